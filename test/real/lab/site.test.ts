@@ -70,6 +70,20 @@ describe("openSite", function () {
     });
   });
 
+  it("keeps the hardware addresses of a host and of its gateway over a power cut, so that nobody's cache of them is stale", async () => {
+    const site = await openSite(plan);
+    try {
+      const host = site.hosts[0] ?? expect.fail("no host");
+      const addresses = () => host.run(`cat /sys/class/net/eth0/address; ip neigh show ${site.subnet}.1 | cut -d ' ' -f 5`);
+      const before = await addresses();
+      await host.powerOff();
+      await host.powerOn();
+      expect(await addresses()).to.equal(before);
+    } finally {
+      await site.close();
+    }
+  });
+
   it("puts a host's disk back and keeps its host key when it is restored", async () => {
     const site = await openSite(plan);
     try {

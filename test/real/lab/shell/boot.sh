@@ -13,7 +13,9 @@ if [ "$1" != inside ]; then
   if [ -e "/run/netns/$namespace" ]; then ip netns del "$namespace"; fi
   ip link del "$port" 2>/dev/null || true
   ip netns add "$namespace"
-  ip link add "$port" type veth peer name eth0 netns "$namespace"
+  # A card keeps its hardware address. With a new one at each start, a host that sends nothing by itself is out of reach
+  # until its neighbours have forgotten the old one: up to 50 s.
+  ip link add "$port" type veth peer name eth0 address "$(printf '02:00:%02x:%02x:%02x:%02x' ${address//./ })" netns "$namespace"
   ip link set "$port" master "qlab$slot" up
   ip -n "$namespace" link set lo up
   ip -n "$namespace" addr add "$address/24" dev eth0

@@ -28,7 +28,8 @@ mount -t tmpfs -o mode=755 lab-disks "$directory/machines"
 mkdir -p /run/netns
 mount -t tmpfs -o mode=755 lab-netns /run/netns
 # The machine's end of the lab's only network. It leads nowhere: nothing is forwarded from it, it has no other port.
-ip link add "$bridge" type bridge
+# Without a hardware address of its own a bridge takes that of a port, and another when that host is switched off.
+ip link add "$bridge" address "$(printf '02:00:%02x:%02x:%02x:01' ${subnet//./ })" type bridge
 echo 0 >"/proc/sys/net/ipv4/conf/$bridge/forwarding"
 echo 1 >"/proc/sys/net/ipv6/conf/$bridge/disable_ipv6"
 ip addr add "$subnet.1/24" dev "$bridge"
