@@ -49,6 +49,12 @@ export const controlPlaneConfig = {
     .string()
     .optional()
     .describe("Where replaced and stray files go, on each node. Default: /var/lib/quorate/archive."),
+  backups: z
+    .string()
+    .optional()
+    .describe(
+      "The `quorate:directory` of the stack that backs these nodes up. `preview`, `doctor` and `watch` tell the age of the newest backup.",
+    ),
   repairSeveral: z
     .boolean()
     .optional()

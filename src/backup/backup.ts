@@ -85,6 +85,10 @@ export const backupRecordSchema = z.object({
   totalKeys: z.number().int().min(0).optional(),
   isEncrypted: z.boolean(),
   files: z.array(fileSchema).min(1),
+  authorities: z
+    .record(z.string(), z.array(z.string()))
+    .optional()
+    .describe("Path -> SHA-256 of each certificate authority that a node had there. Absent in older backups."),
   missingNodes: z.array(z.string()).describe("Declared nodes whose certificates and keys could not be archived."),
 });
 export type BackupRecord = Readonly<z.infer<typeof backupRecordSchema>>;

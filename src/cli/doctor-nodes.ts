@@ -26,6 +26,8 @@ interface NodesToExamine {
   readonly isDeclared: boolean;
   /** Does a stack declare them? */
   readonly isOfStack: boolean;
+  /** The folders of backups that it names. */
+  readonly backups: readonly string[];
 }
 
 /** The nodes to look at. @throws RecoveryError "input" where they are named in several ways, or in none and no stack is selected. */
@@ -36,7 +38,7 @@ export async function nodesToExamine(context: CommandContext, options: DoctorNod
     throw inputError("nodes are named in several ways", {
       hint: "give one of --node, --inventory, --deployment, --stack, --kubeconfig and --local",
     });
-  const undeclared = (nodes: ControlPlaneDeclaration) => ({ nodes, isDeclared: false, isOfStack: false });
+  const undeclared = (nodes: ControlPlaneDeclaration) => ({ nodes, isDeclared: false, isOfStack: false, backups: [] });
   if (local === true) return undeclared(declareNodes({ [hostname().toLowerCase()]: { kind: "local" } }, service));
   if (kubeconfig !== undefined)
     return undeclared(controlPlaneOfNodes(mastersOfCluster(resolve(context.cwd, kubeconfig)), service, sshConfig));
@@ -62,8 +64,9 @@ function nodesOfStack(stack: OpenStack, services: readonly string[]): NodesToExa
   });
   const accesses = controlPlanes.flatMap(({ nodes }) => Object.entries(mapValues(nodes, ({ access }) => access)));
   const isDeclared = controlPlanes.some(({ etcd }) => etcd !== undefined);
+  const backups = controlPlanes.flatMap((one) => one.backups ?? []);
   if (accesses.length > 0)
-    return { nodes: declareNodes(Object.fromEntries(accesses), services), isDeclared, isOfStack: true };
+    return { nodes: declareNodes(Object.fromEntries(accesses), services), isDeclared, isOfStack: true, backups };
   throw inputError(`the state of stack ${stack.name} has no nodes`, {
     hint: "a first `quorate up` records those that it declares; until then name them with --node",
   });

@@ -13,8 +13,11 @@ import type { SeenEtcd } from "../control-plane/plan/seen-etcd";
 import { countText } from "../core/count";
 import { inputError } from "../core/errors";
 import type { Finding } from "../core/finding";
+import { knownFields } from "../core/known-fields";
 import { printable } from "../core/printable";
 import { type NodeObservation, valueIn } from "../nodes/observation";
+import { lookAtBackups } from "../provider/newest-backup";
+import { oldestBackup } from "../reports/run-record";
 import { type ResultPart, type RunResult, runResult } from "../reports/run-result";
 import { renderResultBody, renderVerdict } from "../reports/text/result-text";
 import { exitCodes, sentence } from "../reports/text/verdict";
@@ -64,7 +67,7 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
   for (const file of [options.report, options.bundle])
     if (file !== undefined) checkWritable(resolve(context.cwd, file));
   const startedAt = Date.now();
-  const { nodes, isDeclared, isOfStack } = await nodesToExamine(context, options);
+  const { nodes, isDeclared, isOfStack, backups } = await nodesToExamine(context, options);
   const { controlPlane, observations, etcd } = await lookAtNodes(nodes, { withClues: true });
   const symptoms = findFaults(
     controlPlane,
@@ -77,13 +80,20 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
   );
   const causes = findCauses(observations, symptoms, controlPlane.manifestDirectory);
   const { others, findings: ofDirector } = await lookAtDeployment(options, nodes, observations, causes);
-  const findings = [...causes, ...ofDirector, ...(isBareOnly(observations) ? [] : etcdNotJudged(etcd))];
+  const stored = await Promise.all(backups.map((folder) => lookAtBackups(folder, observations, Date.now())));
+  const findings = [
+    ...causes,
+    ...ofDirector,
+    ...stored.flatMap(({ notes }) => notes),
+    ...(isBareOnly(observations) ? [] : etcdNotJudged(etcd)),
+  ];
   const declarable =
     !isDeclared && isEtcdSick(findings) && etcd.kind === "seen" ? { "quorate:etcd": etcd.etcd } : undefined;
   const seconds = (Date.now() - startedAt) / 1000;
   const result = {
     ...resultOf(observations, findings, others, controlPlane.manifestDirectory),
     seconds,
+    ...knownFields({ backup: oldestBackup(stored) }),
     ...(declarable && { details: { declarable } }),
   };
   keep(context, options, result, observations);

@@ -23,6 +23,7 @@ interface RestoreOptions {
   readonly sshConfig?: string;
   readonly passphraseFile?: string;
   readonly unsealed?: boolean;
+  readonly replaceAuthorities?: boolean;
   readonly dryRun?: boolean;
 }
 
@@ -32,10 +33,21 @@ interface RestoreOptions {
  */
 const defaultPaths = ["/etc/kubernetes/ssl", "/etc/kubernetes/pki", "/etc/ssl/etcd"];
 
+/** What all masters share, as kubeadm and kubespray keep it. Keys first: while a certificate is the old one, a preview goes on naming it. */
+const authorityPaths = [
+  ...["/etc/kubernetes/ssl", "/etc/kubernetes/pki"].flatMap((folder) =>
+    ["sa.key", "sa.pub", ...["etcd/ca", "front-proxy-ca", "ca"].flatMap((name) => [`${name}.key`, `${name}.crt`])].map(
+      (name) => `${folder}/${name}`,
+    ),
+  ),
+  "/etc/ssl/etcd/ssl/ca-key.pem",
+  "/etc/ssl/etcd/ssl/ca.pem",
+];
+
 export function register(program: Command): void {
   program
     .command("restore-pki")
-    .description("put the certificates and keys of a backup on a node that lost them; replaces nothing that is there")
+    .description("put the certificates and keys of a backup on a node that lost them; replaces nothing unless asked")
     .requiredOption("-n, --node <name=[user@]host[:port]>", "the node, as the backup names it and as ssh reaches it")
     .requiredOption("--backup <folder>", "a backup: the folder that holds backup.json")
     .option("--from <node>", "take the archive of this node of the backup (default: that of the same name)")
@@ -44,6 +56,10 @@ export function register(program: Command): void {
       `what to put in place; repeat it (default: ${defaultPaths.join(", ")}, as far as the backup has them)`,
       collect,
       [],
+    )
+    .option(
+      "--replace-authorities",
+      "for a node that made authorities of its own: archive them and put the backup's in their place; `quorate up` then signs the rest",
     )
     .option("--passphrase-file <file>", "file that holds the passphrase of an encrypted backup")
     .option("--unsealed", "accept an encrypted backup of an older quorate, which does not show who wrote it")
@@ -57,6 +73,11 @@ export function register(program: Command): void {
 }
 
 async function restorePki(options: RestoreOptions): Promise<void> {
+  const isReplacing = options.replaceAuthorities === true;
+  if (isReplacing && options.path.length > 0)
+    throw inputError("--replace-authorities is given with --path", {
+      hint: "it replaces the authorities alone: leave --path out",
+    });
   const controlPlane = controlPlaneOfNodes([options.node], [], options.sshConfig);
   const [node = ""] = Object.keys(controlPlane.nodes);
   const folder = path.resolve(options.backup);
@@ -73,6 +94,7 @@ async function restorePki(options: RestoreOptions): Promise<void> {
     paths: options.path.length > 0 ? options.path : defaultPaths,
     localFile,
     sha256: file.dataSha256,
+    ...(isReplacing && { paths: authorityPaths, archiveDirectory: controlPlane.archiveDirectory }),
   };
   if (options.dryRun === true) {
     writeData(process.stdout, renderPkiStep(step));
@@ -87,9 +109,10 @@ async function restorePki(options: RestoreOptions): Promise<void> {
   try {
     const outcome = await nodes.deliver(step, { path: localFile, ...knownFields({ passphrase }) });
     if (outcome.kind !== "done") throw convergenceError(`${node}: ${outcome.message}`, []);
-    process.stdout.write(
-      `${node}: in place from the backup of ${record.takenAt} (node ${file.node}): ${step.paths.join(" ")}\n`,
-    );
+    const what = isReplacing
+      ? `the authorities; those that were replaced are in ${step.archiveDirectory}. Run \`quorate up\` now: it signs the other certificates anew`
+      : step.paths.join(" ");
+    process.stdout.write(`${node}: in place from the backup of ${record.takenAt} (node ${file.node}): ${what}\n`);
   } finally {
     await nodes.close();
   }

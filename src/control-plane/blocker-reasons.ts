@@ -56,6 +56,20 @@ export const controlPlaneReasons = {
     act: "Bring another master back. If there is none, put the certificates and keys of a backup in place with `quorate restore-pki`. Then run `quorate up` again.",
     avoid: "Do not let kubeadm make a new authority: workers, and the kubeconfigs of people, trust the old one.",
   },
+  "certificates-disputed": {
+    meaning:
+      "A master has a certificate authority that no other has, and no two others agree on one whose key they have.",
+    cause: "`kubeadm init` was run on a machine that was set up anew, and only one other master answers.",
+    act: "Bring a third master back. Or give the wrong one the authorities of a backup: `quorate restore-pki --replace-authorities`.",
+    avoid: "Do not go by which master runs. A new, empty cluster runs well.",
+  },
+  "machine-not-prepared": {
+    meaning: "A new machine lacks what a master needs. It gets no key, and no member of etcd is changed.",
+    cause:
+      "The runtime, the kubelet, openssl or an image is not installed, the kubelet is of another version, or the host has another name.",
+    act: "Install or set what the message names. Then run `quorate preview` again.",
+    avoid: "Do not run `kubeadm init` on it: that begins another cluster.",
+  },
   "undo-changed": {
     meaning: "`quorate undo` puts nothing back: the file was written again since that run, or is gone.",
     cause: "A later run, or somebody by hand.",

@@ -47,6 +47,11 @@ export const controlPlaneSchema = z
       .describe(
         "Keep the certificates and kubeconfigs of these nodes valid: what ends soon, has ended or was signed by another authority is signed anew by the cluster's own. Default: they are left alone.",
       ),
+    backups: absolutePath
+      .optional()
+      .describe(
+        "The folder of this control plane's ControlPlaneBackup, on the machine that quorate runs on. Previews tell the age of the newest backup, and where a node has another certificate authority than that. Default: none.",
+      ),
     etcd: etcdDeclarationSchema
       .optional()
       .describe(
@@ -78,6 +83,11 @@ export const controlPlaneSchema = z
   });
 
 export type ControlPlaneDeclaration = Readonly<z.infer<typeof controlPlaneSchema>>;
+
+/** Is it a master that `up` can set up on a new machine? That takes declared certificates. */
+export function canBeSetUp({ certificates, nodes }: ControlPlaneDeclaration, name: string): boolean {
+  return certificates !== undefined && nodes[name]?.staticPods["kube-apiserver"] !== undefined;
+}
 
 function isWithin(path: string, folder: string): boolean {
   return `${path}/`.startsWith(`${folder.replace(/\/+$/, "")}/`);

@@ -19,8 +19,6 @@ import { managers } from "../nodes/managers";
 import { type NodeChangeStep, type NodeEffect, type NodeStep, type NodeWaitStep, nodeStepKind } from "../nodes/steps";
 import type { CollectArchivedManifestStep } from "../nodes/steps/collect-archived-manifest";
 import type { CopyAuthoritiesStep } from "../nodes/steps/copy-authorities";
-import type { WaitForPodStep } from "../nodes/steps/wait-for-pod";
-import type { WaitForServiceStep } from "../nodes/steps/wait-for-service";
 
 /** What has to hold when a step begins; undefined: nothing but what the step itself looks at. */
 interface Conditional {
@@ -57,9 +55,11 @@ export function isAboutServer(step: Step): boolean {
   return !isEtcdStep(step) && "manager" in step && managers[step.manager].runsServers;
 }
 
-/** Does it wait for what may be an API server, a pod or a process of monit, which runs only once etcd does? */
-export function isWaitForServer(step: Step): step is WaitForPodStep | WaitForServiceStep {
-  return step.kind === "waitForPod" || (step.kind === "waitForService" && isAboutServer(step));
+/** Does it wait for what comes only once etcd runs: a pod or a process of monit, which may be an API server, or a Node object? */
+export function isWaitForServer(step: Step): step is NodeWaitStep {
+  return (
+    step.kind === "waitForPod" || step.kind === "waitForNode" || (step.kind === "waitForService" && isAboutServer(step))
+  );
 }
 
 export function isWait(step: Step): step is WaitStep {

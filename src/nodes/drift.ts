@@ -22,6 +22,7 @@ type OtherDrift = { readonly node: string } & (
   | { readonly kind: "manifest-stray"; readonly fileName: string; readonly reason: string }
   /** `isRefused`: nobody accepts it any more; otherwise it ends soon. */
   | { readonly kind: "certificate"; readonly path: string; readonly fault: string; readonly isRefused: boolean }
+  | { readonly kind: "node-unregistered"; readonly reason: string }
   | { readonly kind: "service-not-running"; readonly service: string; readonly state: string; readonly detail: string }
 );
 

@@ -6,6 +6,7 @@ import { certificatesSchema } from "../certificates/observation";
 import type { JsonObject } from "../core/json";
 import { etcdObservationSchema } from "../etcd/observation";
 import { clueSchemas } from "./clues";
+import { equipmentSchema, registrationSchema } from "./machine";
 import { managerNames } from "./managers";
 import { seconds, serviceReportSchema } from "./managers/service-manager";
 
@@ -124,6 +125,16 @@ export const observedNodeSchema = z.object({
   etcd: section(etcdObservationSchema).optional().describe("The node's member; absent when none is declared for it."),
   residue: section(z.array(residueSchema)),
   certificates: section(certificatesSchema).optional().describe("Absent where none are declared."),
+  equipment: section(equipmentSchema)
+    .optional()
+    .describe(
+      "What is installed. Asked where certificates are declared, of a master that has no manifest of an API server.",
+    ),
+  registration: section(registrationSchema)
+    .optional()
+    .describe(
+      "Its Node object. Asked of masters where certificates are declared; unknown while no API server answers.",
+    ),
   clues: cluesSchema.optional().describe("Why something does not run; absent when that was not looked for."),
 });
 

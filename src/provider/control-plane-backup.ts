@@ -3,6 +3,7 @@
 import { type BackupDeclaration, backupSchema } from "../backup/backup";
 import type { BackupStore } from "../backup/backup-store";
 import { listBackups, rotateBackups, takeBackup } from "../backup/converge/take-backup";
+import { authoritiesIn } from "../backup/plan/authorities";
 import {
   describeNewest,
   isFromFuture,
@@ -22,6 +23,7 @@ import { blockedError, convergenceError } from "../core/errors";
 import type { JsonObject } from "../core/json";
 import { viewOf } from "../etcd/plan/views";
 import type { Planning } from "../etcd/planning";
+import type { NodeObservation } from "../nodes/observation";
 import { type OpenNodes, withNodes } from "./open-nodes";
 import { isNew, type ResourceContext, type ResourceType, resourceType } from "./resource";
 
@@ -31,6 +33,7 @@ interface Look {
   readonly declared: BackupDeclaration;
   readonly store: BackupStore;
   readonly planning: Planning;
+  readonly observations: readonly NodeObservation[];
   readonly newest: VerifiedBackup | undefined;
   readonly overdue: Overdue | undefined;
   /** What is wrong with other backups, one sentence each. */
@@ -44,8 +47,8 @@ export function controlPlaneBackupResource(openNodes: OpenNodes, openStore: Open
     use: (look: Look, nodes: NodeAccess, clock: Clock) => Promise<T>,
   ): Promise<T> => {
     const declared = backupSchema.parse({ ...inputs, overdue: {} });
-    // Enough for the probe to ask etcd; nothing else is looked at.
-    const controlPlane = controlPlaneSchema.parse({ nodes: declared.nodes, etcd: declared.etcd });
+    // Enough for the probe to ask etcd and to read the authorities; nothing else is looked at.
+    const controlPlane = controlPlaneSchema.parse({ nodes: declared.nodes, etcd: declared.etcd, certificates: {} });
     return withNodes(openNodes, controlPlane, context, async ({ nodes, clock }) => {
       const store = openStore(declared.directory);
       const observations = await observeAll(controlPlane, nodes);
@@ -56,7 +59,11 @@ export function controlPlaneBackupResource(openNodes: OpenNodes, openStore: Open
       const planning = judgeMembers(declared, observations.map(viewOf), newest);
       const clusterId = planning.assessment.quorum?.clusterId;
       const need = { clusterId, answering, maxAgeHours: declared.maxAgeHours, nowMs: clock.nowMs() };
-      return use({ declared, store, planning, newest, overdue: judgeNewest(newest, need), troubles }, nodes, clock);
+      return use(
+        { declared, store, planning, observations, newest, overdue: judgeNewest(newest, need), troubles },
+        nodes,
+        clock,
+      );
     });
   };
   return resourceType<Look>({
@@ -86,7 +93,8 @@ export function controlPlaneBackupResource(openNodes: OpenNodes, openStore: Open
         if (plan.kind === "blocked") throw blockedError(plan.message, [`${plan.message}; ${plan.nextStep}`]);
         const { isCancelled } = context;
         const onProgress = (text: string) => void context.log("info", text);
-        const outcome = await takeBackup({ declared, nodes, store, clock, plan, isCancelled, onProgress });
+        const authorities = authoritiesIn(look.observations);
+        const outcome = await takeBackup({ declared, nodes, store, clock, plan, authorities, isCancelled, onProgress });
         if (outcome.kind === "not-kept") {
           // The earlier backups are as they were.
           const message = `no backup was kept in ${declared.directory}: ${outcome.message}`;

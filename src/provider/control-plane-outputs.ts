@@ -50,7 +50,7 @@ export function podNamesOf(controlPlane: ControlPlaneDeclaration, outputs: JsonO
 /** Why the control plane is not well, one sentence each; empty when all runs. Drift alone is no reason: it is shown as a difference. */
 export function reasonsOf(plan: Plan): readonly string[] {
   const notRunning = plan.drifts.flatMap((drift) => {
-    if (["pod-not-running", "pod-outdated", "etcd-member", "etcd-alarm"].includes(drift.kind))
+    if (["pod-not-running", "pod-outdated", "node-unregistered", "etcd-member", "etcd-alarm"].includes(drift.kind))
       return [renderDrift(drift)];
     const evidence = "evidence" in drift ? drift.evidence : undefined;
     return evidence === undefined || !("pod" in drift) ? [] : [`${drift.node} ${drift.pod}: does not run: ${evidence}`];

@@ -49,6 +49,18 @@ const replacedSchema = z.object({
   writtenAtSeconds: z.number().describe("When the new one was written, by the node's clock."),
 });
 
+export const newestBackupSchema = z.object({
+  folder: z.string(),
+  takenAtSeconds: z.number().describe("Unix time."),
+  ageSeconds: z.number(),
+});
+export type NewestBackup = Readonly<z.infer<typeof newestBackupSchema>>;
+
+/** Of the newest backups of several control planes, that by which most would be lost. */
+export function oldestBackup(all: readonly { readonly backup?: NewestBackup | undefined }[]): NewestBackup | undefined {
+  return all.flatMap(({ backup }) => backup ?? []).sort((a, b) => b.ageSeconds - a.ageSeconds)[0];
+}
+
 /** The part of a node that is down when it cannot be reached. */
 export const connectionItem = "connection";
 
@@ -78,6 +90,7 @@ export const runEntrySchema = z.discriminatedUnion("kind", [
       .record(z.string(), z.number())
       .optional()
       .describe("For how many whole days it still holds, by the node's own clock; by the node's name."),
+    backup: newestBackupSchema.optional(),
     leftToEtcd: z
       .array(z.string())
       .readonly()

@@ -3,7 +3,7 @@
 import { z } from "zod";
 import { findingSchema } from "../core/finding";
 import { healthSchema } from "./report";
-import { blockerSchema, plannedStepSchema } from "./run-record";
+import { blockerSchema, newestBackupSchema, plannedStepSchema } from "./run-record";
 
 const partSchema = z.object({
   name: z.string(),
@@ -34,6 +34,9 @@ export const runResultSchema = z.object({
   seconds: z.number().describe("How long it took."),
   nodes: z.array(partSchema).readonly().describe("Nodes, or the instances of a deployment, as they were seen last."),
   clusters: z.array(partSchema).readonly().describe("What is more than its nodes: etcd."),
+  backup: newestBackupSchema
+    .optional()
+    .describe("The newest one, where a folder of backups is declared and has one; of several folders the oldest such."),
   findings: z
     .array(findingSchema)
     .readonly()

@@ -14,6 +14,7 @@ export class ControlPlane extends resourceClass<ControlPlaneArgs, ControlPlaneOu
   "repairSeveral",
   "rehearse",
   "certificates",
+  "backups",
   "etcd",
   "status",
   "etcdVerdict",
@@ -38,6 +39,8 @@ export interface ControlPlaneArgs {
   readonly rehearse?: pulumi.Input<boolean>;
   /** Keep the certificates and kubeconfigs of these nodes valid: what ends soon, has ended or was signed by another authority is signed anew by the cluster's own. Default: they are left alone. */
   readonly certificates?: pulumi.Input<CertificatesArgs>;
+  /** The folder of this control plane's ControlPlaneBackup, on the machine that quorate runs on. Previews tell the age of the newest backup, and where a node has another certificate authority than that. Default: none. */
+  readonly backups?: pulumi.Input<string>;
   /** The etcd of these nodes. Default: none; quorate then only prevents it from being started over lost data. */
   readonly etcd?: pulumi.Input<EtcdArgs>;
 }
@@ -58,6 +61,8 @@ export interface ControlPlaneOutputs {
   readonly rehearse: pulumi.Output<boolean>;
   /** Keep the certificates and kubeconfigs of these nodes valid: what ends soon, has ended or was signed by another authority is signed anew by the cluster's own. Default: they are left alone. */
   readonly certificates: pulumi.Output<pulumi.Unwrap<CertificatesArgs> | undefined>;
+  /** The folder of this control plane's ControlPlaneBackup, on the machine that quorate runs on. Previews tell the age of the newest backup, and where a node has another certificate authority than that. Default: none. */
+  readonly backups: pulumi.Output<string | undefined>;
   /** The etcd of these nodes. Default: none; quorate then only prevents it from being started over lost data. */
   readonly etcd: pulumi.Output<pulumi.Unwrap<EtcdArgs> | undefined>;
   /** Node name -> what it is at the moment. */

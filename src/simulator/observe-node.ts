@@ -1,7 +1,7 @@
 // What a probe of a simulated node would see: the same NodeObservation that the real probe's parsers make.
 
 import type { CertificatesObservation } from "../certificates/observation";
-import type { ControlPlaneDeclaration } from "../control-plane/declaration";
+import { type ControlPlaneDeclaration, canBeSetUp } from "../control-plane/declaration";
 import { etcdRunnerKinds, podNameOf } from "../etcd/runners";
 import { isKubelet, type NodeDeclaration } from "../nodes/declaration";
 import { managers } from "../nodes/managers";
@@ -12,6 +12,7 @@ import {
   type ManifestFile,
   type NodeObservation,
   nodeObservationVersion,
+  type ObservedNode,
   type Residue,
   type Section,
   type ServiceObservation,
@@ -72,14 +73,32 @@ export function observeNode(world: World, name: string, controlPlane?: ControlPl
     ...(controlPlane?.certificates === undefined || node.certificates === undefined
       ? {}
       : { certificates: seen(node.certificates as CertificatesObservation) }),
+    ...(controlPlane !== undefined && canBeSetUp(controlPlane, name) && observeMachine(world, name)),
   };
 }
+
+/** A kubelet that runs has reported as soon as an API server answers. */
+function observeMachine(world: World, name: string): Pick<ObservedNode, "equipment" | "registration"> {
+  const node = nodeOf(world, name);
+  const hasApi = nodeNames(world).some(
+    (peer) => runsProgram(nodeOf(world, peer), "kube-apiserver") && hasQuorum(world, peer),
+  );
+  const images = hasRuntime(world, name) ? { images: node.images.map((image) => image.name) } : {};
+  return {
+    ...(node.manifests["kube-apiserver.yaml"] === undefined && { equipment: seen(images) }),
+    registration:
+      hasApi && isKubeletRunning(world, name)
+        ? seen({ kind: "present", bootId: bootIdOf(node.bootCount), isMaster: true })
+        : unknown("no API server answers the kubelet"),
+  };
+}
+
+const bootIdOf = (bootCount: number) => `00000000-0000-4000-8000-${String(bootCount).padStart(12, "0")}`;
 
 const seconds = (ms: number) => Math.floor(ms / 1000);
 
 function observeHost({ script, clockSkewMs, bootCount }: SimulatedNode, name: string, nowMs: number): HostObservation {
-  const bootId = `00000000-0000-4000-8000-${String(bootCount).padStart(12, "0")}`;
-  const host = { hostName: name, kubeletNodeName: name, timeSeconds: seconds(nowMs), bootId };
+  const host = { hostName: name, kubeletNodeName: name, timeSeconds: seconds(nowMs), bootId: bootIdOf(bootCount) };
   if (script === undefined) return host;
   const since = new Date(script.sinceMs + clockSkewMs).toISOString();
   return { ...host, lock: { holder: script.holder, host: script.host, since, step: script.title } };

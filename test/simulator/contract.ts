@@ -9,7 +9,8 @@ import type { Clock } from "../../src/core/clock";
 import type { JsonObject } from "../../src/core/json";
 import { type ContainerObservation, containersOf, type ObservedNode, valueIn } from "../../src/nodes/observation";
 import { judgePod } from "../../src/nodes/plan/pod-health";
-import type { NodeChangeStep, NodeStep } from "../../src/nodes/steps";
+import { diffRegistration } from "../../src/nodes/plan/registration";
+import type { NodeChangeStep, NodeStep, NodeWaitStep } from "../../src/nodes/steps";
 import type { Fault } from "../../src/simulator";
 import { command0, kubeletIn, manifestIn, otherFiles, podIn, stagedIn } from "./node-parts";
 import { misspeltScheduler } from "./worlds";
@@ -143,6 +144,7 @@ export const contract: { readonly [K in NodeStep["kind"]]: readonly [ContractCas
         others: [],
         added: [],
         replaced: [],
+        settings: [],
       }),
       check: (after, before) => {
         const authorities = (seen: ObservedNode) => valueIn(seen.certificates)?.authorities;
@@ -272,6 +274,16 @@ export const contract: { readonly [K in NodeStep["kind"]]: readonly [ContractCas
       },
     },
   ],
+  waitForNode: [
+    {
+      title: "the Node of a kubelet that runs is a master's, of this start of the machine",
+      faults: () => [],
+      isReady: (before) => kubeletIn(before)?.state === "running",
+      step: ({ node }) => ({ kind: "waitForNode", node, reason: "contract", timeoutSeconds: 60 }),
+      check: (after) =>
+        expect(valueIn(after.registration)).to.include({ isMaster: true, bootId: valueIn(after.host)?.bootId }),
+    },
+  ],
   waitForPod: [
     {
       title: "a pod that does not run comes to run once its manifest is there again",
@@ -325,11 +337,8 @@ export async function runContractCase(row: ContractCase, subject: ContractSubjec
   row.check(after, before, subject);
 }
 
-function holds(
-  step: Extract<NodeStep, { kind: "waitForService" | "waitForPod" }>,
-  node: ObservedNode,
-  subject: ContractSubject,
-): boolean {
+function holds(step: NodeWaitStep, node: ObservedNode, subject: ContractSubject): boolean {
+  if (step.kind === "waitForNode") return node.registration?.kind === "seen" && diffRegistration(node).length === 0;
   if (step.kind === "waitForService") return kubeletIn(node)?.state === "running";
   const file = manifestIn(node, step.fileName);
   return file !== undefined && judgePod(node, subject.pod, file, step.timeoutSeconds).kind === "running";

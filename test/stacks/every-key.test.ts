@@ -49,6 +49,7 @@ const stacks: Readonly<Record<string, Stack>> = {
       archiveDirectory: "/var/archive",
       repairSeveral: true,
       rehearse: true,
+      backups: "/srv/backups",
       masters: "control",
       snapshotDirectory: "/var/snapshots",
       alwaysCheck: true,
@@ -75,6 +76,7 @@ const stacks: Readonly<Record<string, Stack>> = {
       etcd,
       repairSeveral: true,
       rehearse: true,
+      backups: "/srv/backups",
     },
   },
   kubespray: {

@@ -17,6 +17,8 @@ export interface BackupRun {
   readonly store: BackupStore;
   readonly clock: Clock;
   readonly plan: Extract<BackupPlan, { kind: "ready" }>;
+  /** Those of the nodes, for the record. Default: none is recorded. */
+  readonly authorities?: BackupRecord["authorities"];
   readonly isCancelled: () => boolean;
   /** Told of each part as it begins. */
   readonly onProgress: (text: string) => void;
@@ -68,7 +70,7 @@ async function fillDraft(run: BackupRun, draft: BackupDraft): Promise<BackupOutc
     takenAt,
     clusterId: plan.clusterId,
     revision: snapshot.saved.revision ?? 0,
-    ...knownFields({ totalKeys: snapshot.saved.totalKeys }),
+    ...knownFields({ totalKeys: snapshot.saved.totalKeys, authorities: run.authorities }),
     isEncrypted: run.declared.passphrase !== undefined,
     files: [{ ...snapshot.file, role: "snapshot", node: plan.snapshot.node }, ...pki],
     missingNodes: Object.keys(run.declared.nodes)

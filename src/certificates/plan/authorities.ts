@@ -59,6 +59,17 @@ export function findForeignAuthorities(
   });
 }
 
+/** Where a node has an authority that no other has, and the others have another. `own`: with those that it is going to have. */
+export function findDisputedAuthorities(
+  own: CertificatesObservation,
+  peers: readonly PeerCertificates[],
+): readonly string[] {
+  return own.authorities.flatMap(({ path, fingerprints }) => {
+    const theirs = peers.flatMap(({ certificates }) => certificates.authorities.filter((one) => one.path === path));
+    return theirs.length === 0 || theirs.some((one) => sharesOne(one.fingerprints, fingerprints)) ? [] : [path];
+  });
+}
+
 /** The node as it is once it has their authorities: what its own had signed is then signed by none. */
 export function withAuthorities(
   own: CertificatesObservation,

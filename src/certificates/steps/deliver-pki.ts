@@ -6,8 +6,8 @@ import type { StepKind } from "../../core/step-kind";
 const stageDirectory = "/var/lib/quorate/pki-staged";
 
 /**
- * Puts what such an archive holds below `paths` in place. Nothing that is there is replaced: a file with another content
- * refuses the step before anything is changed.
+ * Puts what such an archive holds below `paths` in place. A file that is there with another content refuses the step before
+ * anything is changed, unless a folder is named that keeps it.
  */
 export interface DeliverPkiStep {
   readonly kind: "deliverPki";
@@ -20,6 +20,8 @@ export interface DeliverPkiStep {
   readonly localFile: string;
   /** SHA-256 of the archive as it was collected, hex. */
   readonly sha256: string;
+  /** Files with another content are replaced, and archived here first. */
+  readonly archiveDirectory?: string;
 }
 
 export const deliverPki = {
@@ -27,6 +29,7 @@ export const deliverPki = {
   effects: ["stagePki", "installPki"],
   variables: (step) => ({
     stageDirectory,
+    isReplacing: step.archiveDirectory !== undefined,
     archive: `${stageDirectory}/archive.tar.gz`,
     contents: `${stageDirectory}/contents`,
     parts: step.paths.map((path) => ({ path, staged: `.${path}` })),

@@ -20,7 +20,10 @@ export function register(program: Command, context: CommandContext): void {
     .addOption(new Option("--once", "look once, and end with what was seen").conflicts("every"))
     .addOption(new Option("--webhook <url>", "where to post JSON when the state changes").env("QUORATE_WEBHOOK"))
     .option("--metrics <file>", "a .prom file for node_exporter's textfile collector")
-    .option("--backups <folder>", "with --metrics: the folder of backups, of which the newest is told")
+    .option(
+      "--backups <folder>",
+      "with --metrics: the folder of backups, of which the newest is verified and told (default: quorate:backups, not verified)",
+    )
     .option("-j, --json", "print each look as JSON, one a line")
     .addHelpText(
       "after",

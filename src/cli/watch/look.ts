@@ -18,6 +18,7 @@ export interface Look {
   readonly seconds: number;
   readonly nodes: readonly SeenPart[];
   readonly clusters: readonly SeenPart[];
+  readonly backup?: { readonly takenAtSeconds: number } | undefined;
   readonly findings: readonly { readonly severity: "fault" | "note"; readonly where: string; readonly cause: string }[];
   readonly blockers: readonly { readonly reason: string; readonly where: string }[];
 }

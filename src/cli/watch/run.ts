@@ -41,7 +41,9 @@ export async function watchStack(context: CommandContext, options: WatchCommandO
     writeData(context.stdout, `${line}\n`);
     if (metrics === undefined) return;
     const backupAtSeconds =
-      options.backups === undefined ? undefined : await newestBackup(resolve(context.cwd, options.backups), warn);
+      options.backups === undefined
+        ? look.backup?.takenAtSeconds
+        : await newestBackup(resolve(context.cwd, options.backups), warn);
     const text = renderMetrics(look, { stack: stack.name, lookedAtSeconds: atMs / 1000, backupAtSeconds });
     attempt(() => replaceFile(metrics, text, { backup: false, mode: 0o644 }), `${metrics} was not written`, warn);
   };

@@ -54,3 +54,16 @@ export function lostAuthority(node: string): Blocker {
     nextStep: `bring another master back, or take it from a backup: \`quorate restore-pki -n ${node}=HOST --backup FOLDER\`; then run up again`,
   };
 }
+
+/** Of two that differ either may be the cluster's: only people, or a backup, know. */
+export function disputedAuthorities(node: string, paths: readonly string[]): readonly Blocker[] {
+  if (paths.length === 0) return [];
+  return [
+    {
+      reason: "certificates-disputed",
+      where: node,
+      message: `node ${node}: no other master has the same ${paths.join(", ")}, and no two others can give it theirs`,
+      nextStep: `if ${node} is the one that was set up anew: \`quorate restore-pki -n ${node}=HOST --backup FOLDER --replace-authorities\`; then run up again`,
+    },
+  ];
+}

@@ -4,7 +4,7 @@ import type { NamedPeer, NodeIdentity } from "../../certificates/plan/missing";
 import type { Move } from "../../certificates/renewal";
 import { hostOfUrl } from "../../core/url";
 import { isEtcdPod } from "../../nodes/etcd-pod";
-import { containersOf, type NodeObservation, type ObservedNode, valueIn } from "../../nodes/observation";
+import { containersOf, type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
 import { containerFlag, masterPods } from "../../nodes/pod";
 import type { ControlPlaneDeclaration } from "../declaration";
 
@@ -14,7 +14,7 @@ export function peersOf(controlPlane: ControlPlaneDeclaration, name: string, obs
   if (role === "") return [];
   return observations.flatMap((one): readonly NamedPeer[] => {
     const certificates = one.kind === "observed" ? valueIn(one.certificates) : undefined;
-    const identity = identityOf(controlPlane, one.node);
+    const identity = identityOf(controlPlane, one.node, observations);
     const isPeer = one.node !== name && certificates !== undefined && certificates.authorities.length > 0;
     return isPeer && identity !== undefined && roleOf(controlPlane, one.node) === role
       ? [{ node: one.node, certificates, identity }]
@@ -37,13 +37,24 @@ export function isIdleMaster({ nodes }: ControlPlaneDeclaration, node: ObservedN
 }
 
 /** By what the certificates of a node name it; undefined where no address is declared for it. */
-export function identityOf({ nodes, etcd }: ControlPlaneDeclaration, name: string): NodeIdentity | undefined {
+export function identityOf(
+  { nodes, etcd }: ControlPlaneDeclaration,
+  name: string,
+  observations: readonly NodeObservation[],
+): NodeIdentity | undefined {
   const flags = Object.values(nodes[name]?.staticPods ?? {}).flatMap(
     (pod) => containerFlag(pod, "--advertise-address") ?? [],
   );
   const peerUrl = etcd?.members[name]?.peerUrl;
   const address = flags[0] ?? (peerUrl === undefined ? undefined : hostOfUrl(peerUrl));
-  return address === undefined ? undefined : { name, address };
+  return address === undefined ? undefined : { name: kubeletNameOf(name, observations), address };
+}
+
+/** The declared name where the other nodes go by theirs. A stack may call its nodes otherwise than their kubelets do. */
+function kubeletNameOf(name: string, observations: readonly NodeObservation[]): string {
+  const seenName = (node: string) => valueIn(observedNode(observations, node)?.host)?.kubeletNodeName;
+  const areDeclared = observations.some(({ node }) => node !== name && seenName(node) === node);
+  return areDeclared ? name : (seenName(name) ?? name);
 }
 
 /** What every pod calls the API server. Source: kubernetes cmd/kubeadm/app/util/pkiutil (GetAPIServerAltNames). */

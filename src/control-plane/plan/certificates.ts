@@ -3,7 +3,7 @@
 // Those that etcd shows come first, on every node, before anything starts or ends a member: it reads them at each connection, so that
 // nothing is restarted for them. All others are read when a program starts, so that their users are restarted, one node after the other.
 
-import { type ForeignAuthority, findForeignAuthorities, withAuthorities } from "../../certificates/plan/authorities";
+import { findDisputedAuthorities, findForeignAuthorities, withAuthorities } from "../../certificates/plan/authorities";
 import { findMissingCertificates } from "../../certificates/plan/missing";
 import {
   type FaultyCertificate,
@@ -18,13 +18,13 @@ import { containersOf, type NodeObservation, type ObservedNode, observedNode, va
 import { kubeletOf } from "../../nodes/plan/crash-loop";
 import { masterPods } from "../../nodes/pod";
 import type { NodeStep } from "../../nodes/steps";
-import type { CopyAuthoritiesStep } from "../../nodes/steps/copy-authorities";
 import type { RenewCertificatesStep } from "../../nodes/steps/renew-certificates";
 import type { Blocker, Drift } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import type { Step } from "../step";
-import { certificateBlockers, lostAuthority } from "./certificate-blockers";
+import { certificateBlockers, disputedAuthorities, lostAuthority } from "./certificate-blockers";
 import { identityOf, isIdleMaster, moveOf, peersOf, serviceNamesOf } from "./certificate-names";
+import { describeForeign, planTakeOver } from "./take-over";
 
 /** Looks at nodes are seconds apart, and nobody's certificates hang on minutes. */
 const clocksApartSeconds = 300;
@@ -51,7 +51,7 @@ export function planCertificates(
   const peers = peersOf(controlPlane, name, observations);
   const foreign = findForeignAuthorities(seen, peers);
   const judged = withAuthorities(seen, foreign);
-  const self = identityOf(controlPlane, name);
+  const self = identityOf(controlPlane, name, observations);
   const moves = Object.keys(controlPlane.etcd?.members ?? {}).flatMap((node) => moveOf(controlPlane, node) ?? []);
   const serviceNames = serviceNamesOf(controlPlane, name);
   const ownNames = declared.nodeNames[name] ?? [];
@@ -85,7 +85,7 @@ export function planCertificates(
       }),
     ],
     steps: [
-      ...copies(controlPlane, name, foreign),
+      ...planTakeOver(controlPlane, name, foreign, observations),
       ...renewal(controlPlane, name, ofEtcd, true),
       ...renewal(
         controlPlane,
@@ -96,6 +96,7 @@ export function planCertificates(
     ],
     blockers: [
       ...certificateBlockers(name, faulty),
+      ...disputedAuthorities(name, findDisputedAuthorities(judged, peers)),
       ...(judged.authorities.length === 0 && isIdleMaster(controlPlane, node) ? [lostAuthority(name)] : []),
     ],
     isMemberRefused: ofEtcd.some(({ isRefused, remedy }) => isRefused && isSignable(remedy)),
@@ -145,13 +146,6 @@ function clockTrouble(name: string, aheadSeconds: number): Blocker {
   };
 }
 
-function describeForeign({ isMissing, others }: ForeignAuthority): string {
-  const where = others.join(" and ");
-  return isMissing
-    ? `is missing, and ${where} ${others.length === 1 ? "has" : "have"} it`
-    : `is another authority than that of ${where}`;
-}
-
 /** The controller manager and the scheduler read their kubeconfig when they start. */
 function readAt(node: ObservedNode, path: string): number | undefined {
   const name = /^\/etc\/kubernetes\/(controller-manager|scheduler)\.conf$/.exec(path)?.[1];
@@ -162,47 +156,6 @@ function readAt(node: ObservedNode, path: string): number | undefined {
 /** Those of the members themselves; the API server's for etcd lies elsewhere. */
 function isOfEtcd({ path }: Pick<FaultyCertificate, "path">): boolean {
   return path.includes("/etcd/");
-}
-
-/** How kubeadm sets a kubelet up. */
-const kubeletFiles = ["/var/lib/kubelet/config.yaml", "/var/lib/kubelet/kubeadm-flags.env"];
-
-function copies(
-  controlPlane: ControlPlaneDeclaration,
-  node: string,
-  foreign: readonly ForeignAuthority[],
-): readonly CopyAuthoritiesStep[] {
-  const [first] = foreign;
-  const [from] = first?.others ?? [];
-  if (first === undefined || from === undefined) return [];
-  // A machine that was set up anew signs the tokens of service accounts with a key of its own, too.
-  const ofAccounts = foreign.flatMap(({ path }) =>
-    /\/(pki|ssl)\/ca\.crt$/.test(path) ? ["sa.key", "sa.pub"].map((name) => path.replace(/ca\.crt$/, name)) : [],
-  );
-  const isNew = foreign.some(({ isMissing }) => isMissing);
-  const [self, other] = [identityOf(controlPlane, node), identityOf(controlPlane, from)];
-  const replaced =
-    self === undefined || other === undefined
-      ? []
-      : [
-          { from: other.address, to: self.address },
-          { from: other.name, to: self.name },
-        ];
-  return [
-    {
-      kind: "copyAuthorities",
-      node,
-      from,
-      reason: `${first.path} ${describeForeign(first)}`,
-      authorities: foreign.map(({ path, right }) => {
-        return { path, keyPath: right.keyPath, fingerprint: right.fingerprints[0] ?? "" };
-      }),
-      others: ofAccounts,
-      added: isNew ? kubeletFiles : [],
-      replaced: isNew ? replaced : [],
-      archiveDirectory: controlPlane.archiveDirectory,
-    },
-  ];
 }
 
 function renewal(

@@ -8,6 +8,7 @@ import type { NodeDrift } from "../../nodes/drift";
 import { type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
 import { declaredPods, diffNode, manifestOf, noteNode } from "../../nodes/plan/drift";
 import { judgePod } from "../../nodes/plan/pod-health";
+import { planRegistration } from "../../nodes/plan/registration";
 import { planNode } from "../../nodes/plan/steps";
 import type { NodeStep } from "../../nodes/steps";
 import type { Blocker, Plan, Problem } from "../control-plane-plan";
@@ -17,6 +18,7 @@ import { withBootCondition } from "./boot-condition";
 import { judgeBoot } from "./boot-guard";
 import { bringsBack, type CertificatePlan, isRenewalOfEtcd, planCertificates } from "./certificates";
 import { afterRenewal, type EtcdGuard, type EtcdPlanner, guardEtcd, guardSteps, joinEtcd, noHistory } from "./etcd";
+import { judgeNewMachine, type NewMachine } from "./new-machine";
 import { undeclaredEtcdNotes } from "./undeclared-etcd";
 
 type NodePlan = Omit<Plan, "etcd"> & { readonly node: string };
@@ -40,13 +42,25 @@ export function planControlPlane(
   const renewals = mapValues(controlPlane.nodes, (_declared, name) =>
     planCertificates(controlPlane, name, observations),
   );
-  const refused = Object.keys(renewals).filter((node) => renewals[node]?.isMemberRefused === true);
+  const machines = mapValues(controlPlane.nodes, (_declared, name) =>
+    judgeNewMachine(controlPlane, name, observations),
+  );
+  const refused = Object.keys(renewals).filter(
+    (node) => renewals[node]?.isMemberRefused === true || isUnprepared(machines[node]),
+  );
   const whole = guardEtcd(controlPlane, observations, history, (node) => drifts[node] ?? [], makeEtcdPlan);
   const guard = whole === undefined ? undefined : afterRenewal(whole, refused);
   const plans = Object.entries(controlPlane.nodes)
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([name, declared]) =>
-      planOne(controlPlane, name, declared, byName.get(name), drifts[name] ?? [], renewals[name], guard),
+      planOne(
+        controlPlane,
+        name,
+        declared,
+        byName.get(name),
+        { drifts: drifts[name] ?? [], renewal: renewals[name], machine: machines[name] },
+        guard,
+      ),
     );
   const steps = [...plans].sort(bySafety).flatMap(({ steps }) => steps);
   const rankOf = (step: Step) => (isRenewalOfEtcd(step) ? 0 : bringsBack(step, observations) ? 1 : 2);
@@ -61,13 +75,22 @@ export function planControlPlane(
   return { ...plan, notes: [...plan.notes, ...undeclaredEtcdNotes(controlPlane, observations, plan)] };
 }
 
+interface NodeJudgement {
+  readonly drifts: readonly NodeDrift[];
+  readonly renewal: CertificatePlan | undefined;
+  readonly machine: NewMachine | undefined;
+}
+
+function isUnprepared(machine: NewMachine | undefined): boolean {
+  return machine !== undefined && machine.blockers.length > 0;
+}
+
 function planOne(
   controlPlane: ControlPlaneDeclaration,
   name: string,
   declared: NodeDeclaration,
   observation: NodeObservation | undefined,
-  drifts: readonly NodeDrift[],
-  renewal: CertificatePlan | undefined,
+  { drifts, renewal, machine }: NodeJudgement,
   guard: EtcdGuard | undefined,
 ): NodePlan {
   if (observation === undefined || observation.kind === "unreachable") {
@@ -77,6 +100,7 @@ function planOne(
   const isCovered = guard?.covers(name) === true;
   const pause = isCovered ? { canBootEtcd: true, blockers: [] } : judgeBoot(observation, declared, drifts);
   const blockers = [
+    ...(machine?.blockers ?? []),
     ...unknownBlockers(pause.blockers.length === 0 ? observation : withoutEtcdData(observation), declared),
     ...unknownServices(observation, declared),
     ...lockBlockers(observation),
@@ -84,9 +108,14 @@ function planOne(
   ];
   const isLocked = blockers.some((blocker) => blocker.reason === "node-locked");
   const limits = { canWriteEtcd: pause.canBootEtcd && !isCovered, canBootEtcd: pause.canBootEtcd };
-  const made = isLocked
-    ? []
-    : [...(renewal?.steps ?? []), ...planNode(controlPlane, declared, observation, drifts, limits)];
+  const made =
+    isLocked || isUnprepared(machine)
+      ? []
+      : [
+          ...(renewal?.steps ?? []),
+          ...planNode(controlPlane, declared, observation, drifts, limits),
+          ...planRegistration(name, drifts, machine !== undefined, controlPlane.containerStartTimeoutSeconds),
+        ];
   const resting = withoutSecondStart(made).map((step) =>
     withBootCondition(step, observation, controlPlane.manifestDirectory, guard?.etcd.runner),
   );
@@ -98,7 +127,7 @@ function planOne(
     steps,
     blockers: [...blockers, ...(renewal?.blockers ?? []), ...held],
     problems: failingPods(controlPlane, declared, observation, steps),
-    notes: noteNode(observation, declared),
+    notes: [...(machine?.notes ?? []), ...noteNode(observation, declared)],
   };
 }
 

@@ -118,6 +118,8 @@ function driftFault(drift: Drift, repairsEtcd: string): readonly Symptom[] {
           drift.reason,
         ),
       ];
+    case "node-unregistered":
+      return [fault(node, "kubelet", drift.reason, "read what the kubelet says: journalctl -u kubelet")];
     case "certificate":
       return [
         fault(

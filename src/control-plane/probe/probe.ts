@@ -16,10 +16,11 @@ import { clueParsers } from "../../nodes/probe/clues";
 import { parseCertificates } from "../../nodes/probe/clues/certificates";
 import { type DeclaredContainers, parseContainers } from "../../nodes/probe/containers";
 import { parseHost } from "../../nodes/probe/host";
+import { parseEquipment, parseRegistration } from "../../nodes/probe/machine";
 import { parseManifests } from "../../nodes/probe/manifests";
 import { parseResidue } from "../../nodes/probe/residue";
 import { parseServices } from "../../nodes/probe/services";
-import type { ControlPlaneDeclaration } from "../declaration";
+import { type ControlPlaneDeclaration, canBeSetUp } from "../declaration";
 
 const cluesShape = observedNodeSchema.shape.clues.unwrap().shape;
 
@@ -68,6 +69,11 @@ export function parseSections(
     containers: section("containers", shape.containers, (stdout) => parseContainers(stdout, names)),
     services: section("services", shape.services, (stdout) => parseServices(stdout, declared?.services ?? {})),
     ...knownFields({ etcdData, certificates }),
+    ...(canBeSetUp(controlPlane, node) &&
+      knownFields({
+        equipment: section("equipment", shape.equipment, parseEquipment),
+        registration: section("registration", shape.registration, parseRegistration),
+      })),
     // A staged file is no residue while the step that stages it runs.
     residue:
       host.kind === "seen" && host.value.lock !== undefined && residue.kind === "seen"

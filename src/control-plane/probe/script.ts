@@ -8,7 +8,7 @@ import { type ClueName, clueDeadlines, clueNames, clueSectionName } from "../../
 import { stagedFilePrefix } from "../../nodes/declaration";
 import { podIdentity } from "../../nodes/pod";
 import { askManagers } from "../../nodes/probe/services";
-import type { ControlPlaneDeclaration } from "../declaration";
+import { type ControlPlaneDeclaration, canBeSetUp } from "../declaration";
 
 /** A manifest longer than this is not read, bytes. kubeadm's have 2 to 5 KB. */
 const manifestBytesMax = 1_048_576;
@@ -19,10 +19,11 @@ const patienceSeconds = 12;
 
 /** Seconds that each section about the node may take. An answer takes less than one; the rest is for a node in trouble. */
 const deadlines = { host: 10, manifests: 10, containers: 25, services: 20, residue: 10 } as const;
+const machineDeadlines = { equipment: 15, registration: 10 } as const;
 
 /** Seconds after which every probe has ended, connecting apart. */
 export const probeSecondsMax =
-  Math.max(...[deadlines, etcdDeadlines, clueDeadlines].flatMap((all) => Object.values(all))) + 5;
+  Math.max(...[deadlines, machineDeadlines, etcdDeadlines, clueDeadlines].flatMap((all) => Object.values(all))) + 5;
 
 /** The probe of one declared node. `boundary` is random for every run. `withClues`: it looks for causes too. */
 export function renderProbe(
@@ -45,7 +46,8 @@ export function renderProbe(
     managers: askManagers(declared?.services ?? {}),
     dataDirectories: etcdDataDirectories(controlPlane, node),
   };
-  const sections = Object.entries(deadlines).map(([name, deadlineSeconds]) => ({
+  const own = { ...deadlines, ...(canBeSetUp(controlPlane, node) ? machineDeadlines : {}) };
+  const sections = Object.entries(own).map(([name, deadlineSeconds]) => ({
     name,
     deadlineSeconds,
     text: renderTemplate(`nodes/probe/${name}`, variables),

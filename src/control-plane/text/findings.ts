@@ -26,6 +26,7 @@ const order: readonly Drift["kind"][] = [
   "etcd-paused",
   "pod-not-running",
   "pod-outdated",
+  "node-unregistered",
 ];
 
 /** What is so of a member that does not vote. */
@@ -142,6 +143,8 @@ function describeDrift(drift: Drift): Pick<Finding, "cause" | "evidence"> {
       return withEvidence(`${drift.service} is ${drift.state}`, drift.detail);
     case "pod-not-running":
       return withEvidence(`${drift.pod} ${drift.isUnready === true ? "is not ready" : "does not run"}`, drift.reason);
+    case "node-unregistered":
+      return { cause: drift.reason };
     case "pod-outdated":
       return withEvidence(`${drift.pod} does not follow its manifest`, drift.reason);
     case "etcd-member":

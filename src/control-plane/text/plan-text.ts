@@ -37,6 +37,8 @@ export function renderDrift(drift: Drift): string {
       return `${drift.node} service ${drift.service}: ${drift.state} (${drift.detail}) => running`;
     case "pod-not-running":
       return `${drift.node} ${drift.pod}: does not run: ${drift.reason}`;
+    case "node-unregistered":
+      return `${drift.node}: ${drift.reason}`;
     case "pod-outdated":
       return `${drift.node} ${drift.pod}: ${drift.reason}`;
     default:

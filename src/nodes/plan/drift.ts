@@ -19,6 +19,7 @@ import { podName } from "../pod";
 import { alignPod, canonicalPod } from "./canonical-pod";
 import { describeLoop } from "./crash-loop";
 import { judgePod, podEvidence } from "./pod-health";
+import { diffRegistration, noteRegistration } from "./registration";
 
 /** Static pods in the order in which they depend on each other; any other comes after them, by name. */
 const podOrder: readonly string[] = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];
@@ -35,6 +36,7 @@ export function diffNode(
       podDrift(node, declared, name, pod, containerStartTimeoutSeconds),
     ),
     ...serviceDrift(node, declared),
+    ...diffRegistration(node),
   ];
 }
 
@@ -51,6 +53,7 @@ export function noteNode(observed: ObservedNode, declared: NodeDeclaration): rea
   return [
     ...noteLeft("empty-directory", `is empty and no manifest mentions it: ${unmentioned}`, "rmdir"),
     ...noteLeft("staged-file", "was staged by a step that did not end; the kubelet does not read it", "rm"),
+    ...noteRegistration(observed),
     ...others.map(({ fileName }) => ({
       node,
       text: `manifest ${fileName} is not declared and is left alone`,

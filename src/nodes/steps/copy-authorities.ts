@@ -22,6 +22,8 @@ export interface CopyAuthoritiesStep extends NodeStepBase {
   readonly added: readonly string[];
   /** What in those is another here: the name and the address of the other node. */
   readonly replaced: readonly { readonly from: string; readonly to: string }[];
+  /** Files that go along unchanged where the node has none: what flags of its servers name. They may hold keys. */
+  readonly settings: readonly string[];
   readonly archiveDirectory: string;
 }
 
@@ -29,8 +31,14 @@ export interface CopyAuthoritiesStep extends NodeStepBase {
 const stageDirectory = "/var/lib/quorate/authorities-staged";
 
 /** All that comes from the other node. An authority's certificate is last: while that is the old one, the step is planned again. */
-export function carriedFiles({ authorities, others, added }: CopyAuthoritiesStep): readonly string[] {
-  return [...others, ...added, ...authorities.map(({ keyPath }) => keyPath), ...authorities.map(({ path }) => path)];
+export function carriedFiles({ authorities, others, added, settings }: CopyAuthoritiesStep): readonly string[] {
+  return [
+    ...others,
+    ...added,
+    ...settings,
+    ...authorities.map(({ keyPath }) => keyPath),
+    ...authorities.map(({ path }) => path),
+  ];
 }
 
 export const copyAuthorities: NodeStepKind<CopyAuthoritiesStep, "receiveAuthorities" | "installAuthorities"> = {
@@ -59,9 +67,9 @@ export const copyAuthorities: NodeStepKind<CopyAuthoritiesStep, "receiveAuthorit
       files: files.map((path) => ({
         path,
         staged: stagedAt(path),
-        mode: /\.(crt|pub|yaml)$/.test(path) ? "0644" : "0600",
-        isAdded: step.added.includes(path),
-        edits: step.replaced.map(replaceWordEdit).join(";"),
+        mode: /\.(crt|pub|yaml)$/.test(path) && !step.settings.includes(path) ? "0644" : "0600",
+        isAdded: [...step.added, ...step.settings].includes(path),
+        edits: step.added.includes(path) ? step.replaced.map(replaceWordEdit).join(";") : "",
       })),
     };
   },

@@ -8,6 +8,7 @@ import { restartService } from "./restart-service";
 import { setManifestOwner } from "./set-manifest-owner";
 import { startService } from "./start-service";
 import type { NodeStepKind } from "./step-kind";
+import { waitForNode } from "./wait-for-node";
 import { waitForPod } from "./wait-for-pod";
 import { waitForService } from "./wait-for-service";
 import { writeManifest } from "./write-manifest";
@@ -22,6 +23,7 @@ export const nodeSteps = {
   restartService,
   waitForService,
   waitForPod,
+  waitForNode,
 };
 
 type Kind = (typeof nodeSteps)[keyof typeof nodeSteps];

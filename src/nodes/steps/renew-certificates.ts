@@ -19,9 +19,9 @@ export interface RenewCertificatesStep extends NodeStepBase {
    * whatever ends this step in between leaves a stopped service, which is seen, and never a program that runs on with an old certificate.
    * Absent: who uses these certificates reads them at each connection, as etcd does while its authority stays the same.
    */
+  readonly restarted?: { readonly service: string; readonly programs: readonly string[] };
   /** The node's own move: how its kubelet is set up may name the old address. */
   readonly moved?: Move;
-  readonly restarted?: { readonly service: string; readonly programs: readonly string[] };
 }
 
 /** Where new certificates lie until they are installed. On the node, readable by root only. */

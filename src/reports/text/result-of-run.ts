@@ -1,6 +1,7 @@
 // What a preview or an up came to, made of what the engine told and of the records that the resources left.
 
 import { knownFields } from "../../core/known-fields";
+import { oldestBackup } from "../run-record";
 import { type ResultPart, type RunResult, runResult } from "../run-result";
 import type { UpRun } from "../up-run";
 import { type Machines, machinesOf } from "./machines";
@@ -78,6 +79,7 @@ export function resultOfRun({
     seconds: run.seconds,
     nodes,
     clusters: outcome.clusters.map(({ name, now }) => ({ name, ...now })),
+    ...knownFields({ backup: oldestBackup(runs.flatMap((one) => looksOf(one).at(-1) ?? [])) }),
     findings,
     blockers,
     plan: outcome.plan,

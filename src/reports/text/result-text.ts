@@ -38,7 +38,12 @@ const evidenceCharactersMax = 600;
 export function renderResultBody(result: RunResult, screen: Screen = {}): readonly string[] {
   const { clusters, nodes, findings, blockers, plan } = result;
   return sections(
-    [...renderParts(nodes, screen), ...renderParts(clusters, screen), ...renderCertificates(nodes, screen)],
+    [
+      ...renderParts(nodes, screen),
+      ...renderParts(clusters, screen),
+      ...renderCertificates(nodes, screen),
+      ...renderBackup(result, screen),
+    ],
     renderFindings(findings, screen, result.command === "doctor" ? "wrong" : "not as declared"),
     renderBlockers("Cannot be reached", blockers.filter(isAbsence), screen),
     renderBlockers(
@@ -143,6 +148,14 @@ function renderCertificates(nodes: readonly ResultPart[], screen: Screen): reado
     screen,
     "dim",
   );
+}
+
+function renderBackup({ backup }: RunResult, screen: Screen): readonly string[] {
+  if (backup === undefined) return [];
+  const hours = Math.floor(backup.ageSeconds / 3600);
+  const age =
+    hours < 1 ? "less than an hour" : hours < 48 ? countText(hours, "hour") : `${Math.floor(hours / 24)} days`;
+  return wrapped("      ", `the newest backup is ${age} old`, screen, "dim");
 }
 
 const signs: Readonly<Record<string, string>> = { create: "+", update: "~", replace: "+-", delete: "-" };

@@ -1,0 +1,119 @@
+// A machine that is to become a master again. quorate installs nothing, so what the machine lacks is named before it gets any key, and
+// before its old member of etcd is removed.
+
+import { textAt } from "../../core/json";
+import { quoteWord } from "../../core/quote";
+import type { NodeDeclaration } from "../../nodes/declaration";
+import type { Note } from "../../nodes/drift";
+import { type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
+import { manifestOf } from "../../nodes/plan/drift";
+import { containersIn } from "../../nodes/pod";
+import type { Blocker } from "../control-plane-plan";
+import { type ControlPlaneDeclaration, canBeSetUp } from "../declaration";
+
+/** So many minor versions a kubelet may be behind its API server; it is never ahead. Source: Kubernetes, "Version Skew Policy". */
+const minorsBehindMax = 3;
+
+export interface NewMachine {
+  /** While there is one, nothing is done on the machine. */
+  readonly blockers: readonly Blocker[];
+  readonly notes: readonly Note[];
+}
+
+interface Lack {
+  readonly what: string;
+  readonly nextStep: string;
+}
+
+/** What a master lacks that has none of its manifests; undefined for every other node. */
+export function judgeNewMachine(
+  controlPlane: ControlPlaneDeclaration,
+  name: string,
+  observations: readonly NodeObservation[],
+): NewMachine | undefined {
+  const [declared, node] = [controlPlane.nodes[name], observedNode(observations, name)];
+  if (declared === undefined || node?.manifests.kind !== "seen" || !canBeSetUp(controlPlane, name)) return undefined;
+  if (Object.keys(declared.staticPods).some((pod) => manifestOf(node, pod) !== undefined)) return undefined;
+  const [unseen] = [node.equipment, node.services].filter((section) => section?.kind === "unknown");
+  if (unseen !== undefined) {
+    const message = `node ${name}: what is installed on it could not be observed: ${unseen.reason}`;
+    const nextStep = "mend what the reason names, then look again";
+    return { blockers: [{ reason: "observation-unknown", where: name, message, nextStep }], notes: [] };
+  }
+  const images = missingImages(declared, node);
+  const lacks = [
+    ...missingPrograms(node),
+    ...otherVersion(declared, node),
+    ...otherName(node, observations),
+    ...images
+      .filter(({ isPulled }) => !isPulled)
+      .map(({ image }) => ({ what: `it has no image ${image}, which is never pulled`, nextStep: importImages })),
+  ];
+  const pulled = images.filter(({ isPulled }) => isPulled).map(({ image }) => image);
+  const text = `its kubelet has to pull ${pulled.join(", ")}`;
+  return {
+    blockers: lacks.map(({ what, nextStep }) => ({
+      reason: "machine-not-prepared",
+      where: name,
+      message: `node ${name} cannot be made a master: ${what}`,
+      nextStep: `${nextStep}, then look again`,
+    })),
+    notes: pulled.length === 0 ? [] : [{ node: name, text, command: `where it reaches no registry, ${importImages}` }],
+  };
+}
+
+const importImages =
+  "bring each image from another master: `ctr -n k8s.io images export FILE IMAGE` there, and `ctr -n k8s.io images import FILE` here";
+
+function missingPrograms({ services, certificates }: ObservedNode): readonly Lack[] {
+  const seen = valueIn(certificates);
+  const names = [
+    ...(valueIn(services) ?? []).filter(({ state }) => state === "missing").map(({ name }) => name),
+    ...(seen?.canSign === false && seen.certificates.length === 0 ? ["openssl"] : []),
+  ];
+  return names.map((name) => ({
+    what: `${name} is not installed`,
+    nextStep: `install ${name} as the other masters have it`,
+  }));
+}
+
+function otherVersion({ staticPods }: NodeDeclaration, { equipment }: ObservedNode): readonly Lack[] {
+  const own = valueIn(equipment)?.kubeletVersion;
+  const [server] = containersIn(staticPods["kube-apiserver"] ?? {});
+  const wanted = /:(v\d+\.\d+\.\d+)/.exec(textAt(server, "image") ?? "")?.[1];
+  if (own === undefined || wanted === undefined) return [];
+  const behind = Number(wanted.split(".")[1]) - Number(own.split(".")[1]);
+  if (behind >= 0 && behind <= minorsBehindMax) return [];
+  const what = `its kubelet is ${own}, too ${behind < 0 ? "new" : "old"} for an API server ${wanted}`;
+  return [{ what, nextStep: `install the kubelet ${wanted}` }];
+}
+
+/** A kubelet goes by the host's name, and may register no other Node than its certificate names. It may be a stranger's machine, too. */
+function otherName({ node, host }: ObservedNode, observations: readonly NodeObservation[]): readonly Lack[] {
+  const own = valueIn(host)?.kubeletNodeName;
+  const areHostNames = observations.some(
+    (one) => one.kind === "observed" && one.node !== node && valueIn(one.host)?.hostName.toLowerCase() === one.node,
+  );
+  if (own === undefined || own === node || !areHostNames) return [];
+  return [
+    {
+      what: `the machine calls itself ${JSON.stringify(own)}`,
+      nextStep: `make sure that it is the right machine, and name it there: \`hostnamectl set-hostname ${quoteWord(node)}\``,
+    },
+  ];
+}
+
+function missingImages({ staticPods }: NodeDeclaration, { equipment }: ObservedNode) {
+  const present = valueIn(equipment)?.images;
+  if (present === undefined) return [];
+  return Object.values(staticPods)
+    .flatMap(containersIn)
+    .map((container) => ({ image: String(container.image), isPulled: container.imagePullPolicy !== "Never" }))
+    .filter(({ image }) => !present.some((name) => isNameOf(image, name)));
+}
+
+/** A runtime knows haproxy as docker.io/library/haproxy:latest, and what has a digest by that alone. */
+function isNameOf(image: string, name: string): boolean {
+  const digest = /@.*$/.exec(image)?.[0];
+  return [digest ?? `/${image}`, `/${image}:latest`].some((end) => `/${name}`.endsWith(end));
+}
