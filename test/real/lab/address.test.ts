@@ -1,7 +1,9 @@
 // Real kubeadm nodes that come back under other addresses: the stack says the new ones, and one up puts the nodes right.
 
 import { expect } from "chai";
+import { nodeSteps } from "../../../src/nodes/steps";
 import { chooseCases, wholeOnly } from "../../matrix";
+import { repairThrough } from "./killed-ups";
 import { memberIds, projectWithCertificates } from "./kubeadm-etcd";
 import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
 import { expectExit, type Project } from "./project";
@@ -13,26 +15,37 @@ interface Night {
   readonly moved: (hosts: readonly LabHost[]) => readonly LabHost[];
   /** Its members can find each other no more: they are rebuilt from the data of one. */
   readonly isRestored?: true;
+  /** Its repair is killed before each effect, among which these have to be. */
+  readonly killedBefore?: readonly string[];
 }
+
+const killedBefore = [...nodeSteps.renewCertificates.effects, ...nodeSteps.writeManifest.effects];
 
 const nights: readonly Night[] = [
   { name: "one of three", nodes: 3, moved: ([, second]) => (second === undefined ? [] : [second]) },
   { name: "all three at once", nodes: 3, moved: (hosts) => hosts, isRestored: true },
   { name: "a single node", nodes: 1, moved: (hosts) => hosts },
+  {
+    name: "one of three, though killed before every effect",
+    nodes: 3,
+    moved: (hosts) => hosts.slice(1, 2),
+    killedBefore,
+  },
+  { name: "a single node, though killed before every effect", nodes: 1, moved: (hosts) => hosts, killedBefore },
 ];
 
 /** Far from those that a lab gives. */
 const newAddress = ({ address }: LabHost) => address.replace(/\d+$/, (last) => String(Number(last) + 100));
 
-const isLong = ({ isRestored }: Night) => isRestored === true;
-// Ten minutes: an ordinary run rebuilds a cluster elsewhere.
+const isLong = (night: Night) => night.isRestored === true || night.killedBefore !== undefined;
+// Up to ten minutes each: an ordinary run rebuilds a cluster, and kills an up, elsewhere.
 const chosenNights = [
   ...chooseCases(
     "changed addresses",
     nights.filter((night) => !isLong(night)),
     () => "one",
   ),
-  ...wholeOnly("all addresses changed at once", nights.filter(isLong)),
+  ...wholeOnly("long nights of changed addresses", nights.filter(isLong)),
 ];
 
 for (const nodes of [3, 1] as const) {
@@ -53,7 +66,7 @@ for (const nodes of [3, 1] as const) {
       await lab.reset();
     });
 
-    for (const { name, moved, isRestored } of chosen)
+    for (const { name, moved, isRestored, killedBefore } of chosen)
       it(`is put right, of ${name}`, async () => {
         project = await projectWithCertificates(lab);
         const members = await memberIds(lab);
@@ -75,7 +88,7 @@ for (const nodes of [3, 1] as const) {
           const key = "quorate:etcd.restore";
           await project.succeed("config", "set", "-s", "lab", "--path", key, JSON.stringify(restore));
         }
-        expectExit(await project.up(), 0);
+        expectExit(await repairThrough(lab, project, killedBefore), 0);
 
         await waitUntil("all nodes are ready", async () => {
           const ready = await lab.kubectl("get nodes --no-headers");

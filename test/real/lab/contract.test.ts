@@ -38,7 +38,10 @@ describe("the contract of a node, on a real kubeadm host", function () {
       nodes: {
         [host.name]: {
           access: { kind: "ssh", host: host.name, user: "root", configFile: lab.sshConfig },
-          staticPods: { "kube-scheduler": parse(manifest) },
+          staticPods: {
+            "kube-scheduler": parse(manifest),
+            "kube-apiserver": parse(await host.run(`cat ${manifestDirectory}/kube-apiserver.yaml`)),
+          },
           services: { kubelet: {} },
         },
       },

@@ -4,6 +4,7 @@
 import { readFileSync } from "node:fs";
 import { Agent, request } from "node:https";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import type { LabHost } from "./host";
 
 /** What one endpoint answered. Ids are decimal text, as etcd's gateway writes them. */
@@ -27,15 +28,7 @@ export class EtcdSampler {
   private readonly agent: Agent;
 
   constructor(hosts: readonly LabHost[]) {
-    const [first] = hosts;
-    if (first === undefined) throw new Error("nobody to look at");
-    const read = (name: string) => readFileSync(join(first.diskDirectory, pki, name));
-    this.agent = new Agent({
-      keepAlive: true,
-      ca: read("ca.crt"),
-      cert: read("healthcheck-client.crt"),
-      key: read("healthcheck-client.key"),
-    });
+    this.agent = clientOf(hosts);
     this.timers = hosts.map((host) => {
       let isAsking = false;
       return setInterval(() => {
@@ -61,7 +54,7 @@ export class EtcdSampler {
   /** A silent endpoint leaves no sample: a member that does not answer forks nothing. */
   private async look(host: LabHost): Promise<void> {
     // Not linearizable: what this endpoint itself knows.
-    const text = await this.post(host.address, "/v3/cluster/member/list", '{"linearizable":false}');
+    const text = await post(this.agent, host.address, "/v3/cluster/member/list", '{"linearizable":false}');
     if (text === undefined) return;
     const answer = JSON.parse(text) as {
       readonly header: { readonly cluster_id: string; readonly member_id: string };
@@ -74,21 +67,63 @@ export class EtcdSampler {
       listed: answer.members.map(({ ID }) => ID).sort(),
     });
   }
+}
 
-  private post(address: string, path: string, body: string): Promise<string | undefined> {
-    return new Promise((resolve) => {
-      const asked = request(
-        { host: address, port: 2379, path, method: "POST", agent: this.agent, timeout: 1000 },
-        (response) => {
-          let text = "";
-          response.setEncoding("utf8").on("data", (part: string) => (text += part));
-          response.once("end", () => resolve(response.statusCode === 200 ? text : undefined));
-          response.once("error", () => resolve(undefined));
-        },
-      );
-      asked.once("timeout", () => asked.destroy());
-      asked.once("error", () => resolve(undefined));
-      asked.end(body);
-    });
+/** Asks all members, round after round, for a read that needs a quorum. */
+export class QuorumWatch {
+  private readonly rounds: number[] = [];
+  private readonly agent: Agent;
+  private running: Promise<void> | undefined;
+
+  /** Takes its certificate from the first host now, while that holds. */
+  constructor(private readonly hosts: readonly LabHost[]) {
+    this.agent = clientOf(hosts);
   }
+
+  start(): void {
+    const read = ({ address }: LabHost) => post(this.agent, address, "/v3/kv/range", '{"key":"AA=="}', 8000);
+    this.running = (async () => {
+      do {
+        // A read fails when the leader changes.
+        const answers = await Promise.all(this.hosts.map(async (host) => (await read(host)) ?? read(host)));
+        this.rounds.push(answers.filter((text) => text !== undefined).length);
+        await delay(5 * everyMs);
+      } while (this.running !== undefined);
+    })();
+  }
+
+  /** How many members served in each round, from the first on in which most of them did. */
+  async stop(): Promise<readonly number[]> {
+    const { running } = this;
+    this.running = undefined;
+    await running;
+    this.agent.destroy();
+    const first = this.rounds.findIndex((count) => count > this.hosts.length / 2);
+    return first < 0 ? [] : this.rounds.slice(first);
+  }
+}
+
+function clientOf([first]: readonly LabHost[]): Agent {
+  if (first === undefined) throw new Error("nobody to look at");
+  const read = (name: string) => readFileSync(join(first.diskDirectory, pki, name));
+  return new Agent({
+    keepAlive: true,
+    ca: read("ca.crt"),
+    cert: read("healthcheck-client.crt"),
+    key: read("healthcheck-client.key"),
+  });
+}
+
+function post(agent: Agent, address: string, path: string, body: string, timeout = 1000): Promise<string | undefined> {
+  return new Promise((resolve) => {
+    const asked = request({ host: address, port: 2379, path, method: "POST", agent, timeout }, (response) => {
+      let text = "";
+      response.setEncoding("utf8").on("data", (part: string) => (text += part));
+      response.once("end", () => resolve(response.statusCode === 200 ? text : undefined));
+      response.once("error", () => resolve(undefined));
+    });
+    asked.once("timeout", () => asked.destroy());
+    asked.once("error", () => resolve(undefined));
+    asked.end(body);
+  });
 }

@@ -131,6 +131,16 @@ export class LabHost {
     return `/proc/${this.place.keeperPid}/root${this.place.machines}/${this.name}/disk`;
   }
 
+  /** The root directory as the running host sees it, with /run and every other mount. */
+  get liveDirectory(): string {
+    return `/proc/${this.power?.pid}/root`;
+  }
+
+  /** Removes folders of a switched-off host, such as /var/lib/kubelet, which is a mount of its own. */
+  async erase(...folders: readonly string[]): Promise<void> {
+    await this.keeperRun("erase.sh", [this.place.machines, this.name, ...folders]);
+  }
+
   /** Puts the disk of a switched-off host back to the lab's snapshot. */
   async restoreDisk(): Promise<void> {
     await this.keeperRun("restore.sh", [this.place.machines, this.name]);

@@ -42,6 +42,19 @@ export async function projectWithCertificates(lab: KubeadmLab): Promise<Project>
   return project;
 }
 
+/** Signs all certificates of a node so that they have ended, or by authorities that it makes first. */
+export function signCertificates(host: LabHost, how: "expired" | "anew"): Promise<string> {
+  return host.run(`bash -s ${how}`, {
+    input: fs.readFileSync(path.join(__dirname, "shell/sign-certificates.sh"), "utf8"),
+  });
+}
+
+/** As `kubeadm init` leaves a machine: with authorities of its own, which all that runs there has read. */
+export async function makeOwnAuthorities(host: LabHost): Promise<void> {
+  await signCertificates(host, "anew");
+  await host.run("systemctl stop kubelet; pkill -KILL -x etcd; pkill -KILL kube-; systemctl start kubelet");
+}
+
 /** The ids of the members that the first host lists, sorted. */
 export async function memberIds({ hosts: [first], etcdctl }: KubeadmLab): Promise<readonly string[]> {
   if (first === undefined) throw new Error("a lab has at least one host");

@@ -30,7 +30,7 @@ function inHomeSsh(folder: string): readonly string[] {
 }
 
 /** QUORATE_TEST_LOG=<file> keeps every command with what it printed and how long it took. */
-function logCommand(text: string): void {
+export function logCommand(text: string): void {
   const file = process.env.QUORATE_TEST_LOG;
   if (file !== undefined) fs.appendFileSync(file, text);
 }

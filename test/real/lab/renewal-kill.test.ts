@@ -1,16 +1,12 @@
 // quorate, its ssh or the node are killed between any two effects of a renewal of certificates on a real node: the next up finishes it.
 
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { expect } from "chai";
 import { nodeSteps } from "../../../src/nodes/steps";
 import { chooseCases } from "../../matrix";
 import { HeldUps, victims } from "./held-up";
-import { projectWithCertificates } from "./kubeadm-etcd";
+import { projectWithCertificates, signCertificates } from "./kubeadm-etcd";
 import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
 import { expectExit, type Project } from "./project";
-
-const signCertificates = readFileSync(join(__dirname, "shell/sign-certificates.sh"), "utf8");
 
 /** Once for those of etcd, and once for all others. */
 const effects = ["etcd", "node"].flatMap((whose) =>
@@ -48,7 +44,7 @@ describe("a renewal of a real node's certificates that is killed", function () {
 
   for (const { name, victim, effect, point } of chooseCases("kills of a renewal", all, () => "kill"))
     it(`is finished by the next up: ${name}`, async () => {
-      await host.run("bash -s expired", { input: signCertificates });
+      await signCertificates(host, "expired");
       const up = held.start(project, point);
       await held.kill(victim, up);
       expect(held.effects()[point]).to.equal(effect);

@@ -1,12 +1,16 @@
 // Certificates of real nodes that have ended, or that an authority signed which no other node has: put right by one up, with the API down and
 // kubelets that cannot log in.
 
-import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { randomBytes } from "node:crypto";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
-import { chooseCases } from "../../matrix";
+import { nodeSteps } from "../../../src/nodes/steps";
+import { chooseCases, wholeOnly } from "../../matrix";
 import { declare, systemdProject } from "./etcd-project";
-import { memberIds, projectWithCertificates } from "./kubeadm-etcd";
+import { QuorumWatch } from "./etcd-sampler";
+import { repairThrough } from "./killed-ups";
+import { makeOwnAuthorities, memberIds, projectWithCertificates, signCertificates } from "./kubeadm-etcd";
 import {
   type KubeadmLab,
   type LabHost,
@@ -19,52 +23,104 @@ import {
 } from "./lab";
 import { expectExit, type Project } from "./project";
 
-const signCertificates = readFileSync(join(__dirname, "shell/sign-certificates.sh"), "utf8");
-const sign = (host: LabHost, how: "expired" | "anew") => host.run(`bash -s ${how}`, { input: signCertificates });
-
 interface Night {
   readonly name: string;
-  make(lab: KubeadmLab): Promise<unknown>;
+  /** What the site has done to its cluster before it declared it. */
+  prepare?(lab: KubeadmLab): Promise<unknown>;
+  make(lab: KubeadmLab, project: Project): Promise<unknown>;
   /** What the preview has to name. */
   readonly says: RegExp;
   /** Its member of etcd comes back as another. */
   readonly hasNewMember?: true;
+  /** Its repair is killed before each effect, among which these have to be. */
+  readonly killedBefore?: readonly string[];
 }
 
-const nights: readonly Night[] = [
-  {
-    name: "that all have ended, after a power cut of the whole site",
-    make: async ({ hosts }) => {
-      for (const host of hosts) await sign(host, "expired");
-      await Promise.all(hosts.map((host) => host.powerOff()));
-      await Promise.all(hosts.map((host) => host.powerOn()));
-    },
-    says: /cp-0, cp-1, cp-2: \/etc\/kubernetes\/pki\/apiserver\.crt expired on 2025-12-31/,
+const hostOf = ({ hosts }: KubeadmLab, index: number) => hosts[index] ?? expect.fail(`the lab has no host ${index}`);
+
+/** Leaves an operating system, containerd with its images, and the kubelet. */
+async function setUpAnew(host: LabHost): Promise<void> {
+  await host.powerOff();
+  await host.erase(
+    "/etc/kubernetes",
+    "/var/log/pods",
+    ...["etcd", "kubelet", "quorate", "containerd"].map((name) => `/var/lib/${name}`),
+  );
+  await host.powerOn();
+  await host.run("test ! -e /var/lib/kubelet/config.yaml -a ! -e /var/lib/kubelet/pki -a ! -e /etc/kubernetes/pki");
+}
+
+/** An API server that lacks this file does not start. */
+async function encryptSecrets(lab: KubeadmLab): Promise<void> {
+  const file = "/etc/kubernetes/pki/secrets.yaml";
+  const providers = [
+    { aescbc: { keys: [{ name: "cp-1", secret: randomBytes(32).toString("base64") }] } },
+    { identity: {} },
+  ];
+  const resources = [{ resources: ["secrets"], providers }];
+  const input = JSON.stringify({
+    apiVersion: "apiserver.config.k8s.io/v1",
+    kind: "EncryptionConfiguration",
+    resources,
+  });
+  const edit = `s#^    - kube-apiserver$#&\\n    - --encryption-provider-config=${file}#`;
+  for (const host of lab.hosts)
+    await host.run(
+      `cat > ${file}; cd /etc/kubernetes; sed '${edit}' manifests/kube-apiserver.yaml > new; mv new manifests/kube-apiserver.yaml`,
+      { input },
+    );
+  for (const host of lab.hosts)
+    await waitUntil("the new API server", () => host.run("pgrep -f '[e]ncryption-provider'"), { deadlineMs: 120_000 });
+  await lab.waitHealthy();
+}
+
+const allEnded: Night = {
+  name: "that all have ended, after a power cut of the whole site",
+  make: async ({ hosts }) => {
+    for (const host of hosts) await signCertificates(host, "expired");
+    await Promise.all(hosts.map((host) => host.powerOff()));
+    await Promise.all(hosts.map((host) => host.powerOn()));
   },
+  says: /cp-0, cp-1, cp-2: \/etc\/kubernetes\/pki\/apiserver\.crt expired on 2025-12-31/,
+};
+
+const ownAuthorities: Night = {
+  name: "that a node set up anew signed itself, which keeps its member",
+  make: (lab) => makeOwnAuthorities(hostOf(lab, 1)),
+  says: /cp-1: \/etc\/kubernetes\/pki\/etcd\/ca\.crt is another authority than that of cp-0 and cp-2/,
+};
+
+const newMachine: Night = {
+  name: "that a new machine lacks, which has an operating system, containerd and the kubelet",
+  make: (lab) => setUpAnew(hostOf(lab, 1)),
+  says: /cp-1: \/etc\/kubernetes\/pki\/ca\.crt is missing, and cp-0 and cp-2 have it/,
+  hasNewMember: true,
+};
+
+const nights = [allEnded, ownAuthorities, newMachine];
+
+const longNights: readonly Night[] = [
   {
-    name: "that a node set up anew signed itself, which keeps its member",
-    make: async ({ hosts }) => {
-      const [, host] = hosts;
-      if (host === undefined) throw new Error("the lab has one host");
-      await sign(host, "anew");
-      // All that runs there reads them.
-      await host.run("systemctl stop kubelet; pkill -x etcd; pkill kube-; sleep 2; systemctl start kubelet");
+    name: "that the first node lacks, made anew at another address, whose Node was deleted and whose secrets are encrypted",
+    prepare: encryptSecrets,
+    make: async (lab, project) => {
+      const host = hostOf(lab, 0);
+      await setUpAnew(host);
+      await waitUntil("its Node is deleted", () => lab.kubectl("delete node cp-0 --ignore-not-found", hostOf(lab, 1)));
+      await lab.readdress(host, `${lab.subnet}.102`);
+      await project.succeed("readdress", "-s", "lab", `cp-0=${host.address}`);
+      await host.run("hostname fresh");
+      expect(expectExit(await project.up(), 3)).to.match(/calls itself "fresh" \(machine-not-prepared\)/);
+      await host.run("test ! -e /etc/kubernetes/pki && hostname cp-0");
     },
-    says: /cp-1: \/etc\/kubernetes\/pki\/etcd\/ca\.crt is another authority than that of cp-0 and cp-2/,
-  },
-  {
-    name: "that a new machine lacks, which has an operating system, containerd and the kubelet",
-    make: async ({ hosts }) => {
-      const [, host] = hosts;
-      if (host === undefined) throw new Error("the lab has one host");
-      await host.powerOff();
-      for (const folder of ["etc/kubernetes", "var/lib/etcd", "var/lib/kubelet", "var/lib/quorate"])
-        rmSync(join(host.diskDirectory, folder), { recursive: true, force: true });
-      await host.powerOn();
-    },
-    says: /cp-1: \/etc\/kubernetes\/pki\/ca\.crt is missing, and cp-0 and cp-2 have it/,
+    says: /cp-0: wait until the kubelet has reported to the API server/,
     hasNewMember: true,
   },
+  ...[
+    { ...allEnded, killedBefore: nodeSteps.renewCertificates.effects },
+    { ...ownAuthorities, killedBefore: nodeSteps.copyAuthorities.effects },
+    { ...newMachine, killedBefore: [...nodeSteps.copyAuthorities.effects, ...nodeSteps.writeManifest.effects] },
+  ].map((night) => ({ ...night, name: `${night.name}, though killed before every effect` })),
 ];
 
 /** Where etcd is a unit, its certificates lie elsewhere, and there is no API server beside it. */
@@ -112,12 +168,16 @@ if (chosen.includes(ofUnits))
     });
   });
 
-const ofNodes = nights.filter((night) => chosen.includes(night));
+const ofNodes = [
+  ...nights.filter((night) => chosen.includes(night)),
+  ...wholeOnly("long nights of certificates", longNights),
+];
 if (ofNodes.length > 0)
   describe("certificates of three real kubeadm nodes", function () {
     this.timeout(20 * 60_000);
     let lab: KubeadmLab;
     let project: Project;
+    let quorum: QuorumWatch | undefined;
 
     before(async function () {
       this.timeout(openTimeoutMs);
@@ -125,29 +185,46 @@ if (ofNodes.length > 0)
     });
     after(() => lab?.close());
     afterEach(async () => {
+      await quorum?.stop();
       project?.remove();
       await lab.reset();
     });
 
-    for (const { name, make, says, hasNewMember } of ofNodes)
-      it(`are put right by one up: those ${name}`, async () => {
+    for (const { name, prepare, make, says, hasNewMember, killedBefore } of ofNodes)
+      it(`are put right by up: those ${name}`, async () => {
+        await prepare?.(lab);
         project = await projectWithCertificates(lab);
         const members = await memberIds(lab);
         const keys = await lab.hosts[0]?.run(
           "cat /etc/kubernetes/pki/*.key /etc/kubernetes/pki/etcd/*.key | grep -v PRIVATE",
         );
 
-        await make(lab);
+        await lab.kubectl("create secret generic kept --from-literal=a=b");
+        quorum = new QuorumWatch(lab.hosts);
+
+        await make(lab, project);
         const preview = await project.preview();
         expect(preview.output).to.match(says);
-        const repair = await project.up();
+        quorum.start();
+        const repair = await repairThrough(lab, project, killedBefore);
         expectExit(repair, 0);
+        const serving = await quorum.stop();
+        expect(serving).not.to.deep.equal([]);
+        expect(Math.min(...serving), `members that served: ${serving.join("")}`).to.be.at.least(2);
+        for (const host of lab.hosts) {
+          await lab.kubectl(`get node ${host.name}`, host);
+          expect(await lab.kubectl("get secret kept -o jsonpath='{.data.a}'", host)).to.equal(btoa("b"));
+        }
 
         await waitUntil("all pods run and every node is ready", async () => {
           const nodes = await lab.kubectl("get nodes --no-headers");
           const pods = await lab.kubectl("get pods -n kube-system --no-headers");
           return (nodes.match(/ Ready /g) ?? []).length === 3 && (pods.match(/ 1\/1 +Running /g) ?? []).length === 12;
         });
+        await lab.kubectl("create deployment app --image=registry.local/app:1");
+        await waitUntil("controllers and scheduler to start a pod", async () =>
+          / Running /.test(await lab.kubectl("get pods")),
+        );
         // Through the API server to the kubelet, with a certificate of each.
         expect(await lab.kubectl("logs -n kube-system kube-scheduler-cp-1 --tail=1")).to.not.equal("");
         const after = await memberIds(lab);

@@ -74,7 +74,8 @@ describe("openSite", function () {
     const site = await openSite(plan);
     try {
       const host = site.hosts[0] ?? expect.fail("no host");
-      const addresses = () => host.run(`cat /sys/class/net/eth0/address; ip neigh show ${site.subnet}.1 | cut -d ' ' -f 5`);
+      const addresses = () =>
+        host.run(`cat /sys/class/net/eth0/address; ip neigh show ${site.subnet}.1 | cut -d ' ' -f 5`);
       const before = await addresses();
       await host.powerOff();
       await host.powerOn();
