@@ -46,9 +46,12 @@ export function snapshotOn(planning: Planning, goal: RestoreGoal, node: string):
   const { source } = goal.restore;
   if (source.kind === "snapshot") return found.sha256 === source.sha256 ? found : undefined;
   if (node !== source.node) return found;
-  // A survivor that wrote on after its snapshot was taken is asked again.
-  const status = isRestoredData(etcd, goal) ? undefined : answered(etcd.status);
-  return status === undefined || status.revision <= (found.revision ?? 0) ? found : undefined;
+  if (isRestoredData(etcd, goal)) return found;
+  // The survivor may have written on since, for a second or, after an earlier restore of this name, for a year. While its data is there
+  // the snapshot counts only if it is seen to hold all of that.
+  const revision = answered(etcd.status)?.revision ?? etcd.data.offline?.revision;
+  if (revision === undefined) return etcd.data.state === "present" ? undefined : found;
+  return revision <= (found.revision ?? 0) ? found : undefined;
 }
 
 /** Does the survivor answer nobody, so that its snapshot is made of its files? */

@@ -25,6 +25,9 @@ export function saveSnapshot(planning: Planning, node: string, fileName: string,
   };
 }
 
+/** Those are in its log alone, which only a start reads. Source: etcd server/storage/backend, defaultBatchInterval. */
+const unwritten = "if it crashed and has not been started since, its last writes (100 ms as a rule) are not in it";
+
 export type EtcdSaveSnapshotStep = ReturnType<typeof saveSnapshot>;
 
 export const savingSnapshot: EtcdStepKind<
@@ -34,7 +37,7 @@ export const savingSnapshot: EtcdStepKind<
   kind: "etcdSaveSnapshot",
   effects: ["saveEtcdSnapshot", "verifyEtcdSnapshot", "keepEtcdSnapshot"],
   describe: (step) =>
-    `save a snapshot ${step.isOfFiles === true ? "of the files of the member that stands still " : ""}to ${step.path} and verify it`,
+    `save a snapshot ${step.isOfFiles === true ? "of the files of the member that stands still " : ""}to ${step.path} and verify it${step.isOfFiles === true ? `; ${unwritten}` : ""}`,
   variables: (step) => ({
     ...snapshotVariables(step.path),
     ...fileVariables(step, true),
