@@ -88,7 +88,9 @@ export const backupRecordSchema = z.object({
   authorities: z
     .record(z.string(), z.array(z.string()))
     .optional()
-    .describe("Path -> SHA-256 of each certificate authority that a node had there. Absent in older backups."),
+    .describe(
+      "Path -> SHA-256 of each certificate authority that all nodes had there; empty: they disagreed. Absent in older backups.",
+    ),
   missingNodes: z.array(z.string()).describe("Declared nodes whose certificates and keys could not be archived."),
 });
 export type BackupRecord = Readonly<z.infer<typeof backupRecordSchema>>;

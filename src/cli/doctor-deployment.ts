@@ -35,6 +35,8 @@ export async function judgeDeployment(
     Object.entries(nodes).flatMap(([node, { access }]) => (access.kind === "bosh" ? [[access.instance, node]] : [])),
   );
   const { declaration, access } = parseBosh({ deployment }, undefined);
+  const byNode = (one: Finding) => ({ ...one, where: names.get(one.where) ?? one.where });
+  let judged: SeenDeployment | undefined;
   try {
     const { reach } = await openBoshFrom(openDirector)(access);
     const observation = await observeBosh(declaration, reach);
@@ -51,18 +53,17 @@ export async function judgeDeployment(
     const refused = plan.blockers.map(({ where, message, nextStep }): Finding => {
       return { severity: "note", where, cause: message, nextStep };
     });
+    judged = {
+      others: partsOf(boshSeenEntry(plan)).filter(({ name }) => !names.has(name)),
+      findings: [...findings, ...refused].map(byNode),
+    };
     const around = surroundingsOf(deployment, observation, await reach.director.observeLocks());
     const notes = around.map((one): Finding => ({ severity: "note", where: deployment, ...one }));
-    return {
-      others: partsOf(boshSeenEntry(plan)).filter(({ name }) => !names.has(name)),
-      findings: [...findings, ...refused, ...notes].map((one) => ({
-        ...one,
-        where: names.get(one.where) ?? one.where,
-      })),
-    };
+    return { ...judged, findings: [...judged.findings, ...notes.map(byNode)] };
   } catch (error) {
     if (!isRecoveryError(error) || error.code === "invariant") throw error;
-    const cause = "its other instances were not judged";
-    return { others: [], findings: [{ severity: "note", where: deployment, cause, evidence: error.message }] };
+    const cause = judged === undefined ? "its other instances were not judged" : "its tasks and locks were not judged";
+    const { others = [], findings = [] } = judged ?? {};
+    return { others, findings: [...findings, { severity: "note", where: deployment, cause, evidence: error.message }] };
   }
 }

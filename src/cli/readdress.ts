@@ -3,7 +3,7 @@
 import { isIP } from "node:net";
 import type { Command } from "commander";
 import { inputError } from "../core/errors";
-import { isJsonList, isJsonObject, type JsonValue, parsedJson, textAt } from "../core/json";
+import { isJsonList, isJsonObject, type JsonValue, objectAt, parsedJson, textAt } from "../core/json";
 import { quoteWord } from "../core/quote";
 import { addressPattern, hostOfUrl } from "../core/url";
 import type { PathPart } from "../engine/property-path";
@@ -75,6 +75,18 @@ function declareMove(config: StackConfig, { node, address }: Move): readonly Cha
       hint: `set quorate:nodes.${node}.values.address and the URLs of its member of etcd by hand`,
     });
   if (old === address) return [];
+  if (isIP(old) !== isIP(address))
+    throw inputError(`${old} and ${address} are addresses of different families`, {
+      hint: "that changes URLs and flags too: edit the stack's file and the manifests",
+    });
+  const [leaver] =
+    Object.entries(objectAt(read("quorate:etcd", []), "members")).find(
+      ([name, one]) => name !== node && hostOfUrl(textAt(one, "formerPeerUrl") ?? "") === address,
+    ) ?? [];
+  if (leaver !== undefined)
+    throw inputError(`${address} is declared as the former address of ${leaver}`, {
+      hint: `once an up has finished that move, take formerPeerUrl of ${leaver} out of the stack's file`,
+    });
   const owner = addressesIn(read("quorate:nodes", []), read("quorate:etcd", ["members"])).get(address);
   if (owner !== undefined && owner !== node)
     throw inputError(`${address} is the address of ${owner}`, {
@@ -122,6 +134,7 @@ function describe(changes: readonly Change[], former: readonly (string | undefin
       ? []
       : [`make sure that no machine answers at ${former.join(" or ")} any more: a second copy of a member would vote`]),
     "let names and load balancers lead to the new addresses",
+    "accept the host keys there by `quorate trust`, and declare the same addresses in the stack of your backups",
     `look: \`quorate preview --stack ${quoteWord(stack)}\``,
   ];
   return [...lines, "", "Next:", ...next.map((line, index) => `  ${index + 1}. ${line}`), ""].join("\n");

@@ -83,6 +83,14 @@ async function restorePki(options: RestoreOptions): Promise<void> {
   const folder = path.resolve(options.backup);
   const passphrase = options.passphraseFile === undefined ? undefined : readPassphrase(options.passphraseFile);
   const record = await readRecord(folder, passphrase, options.unsealed === true);
+  if (
+    isReplacing &&
+    options.from === undefined &&
+    Object.values(record.authorities ?? {}).some((shared) => shared.length === 0)
+  )
+    throw inputError("the masters had different authorities when this backup was taken", {
+      hint: "name one that had the right ones by --from, or take an older backup",
+    });
   const file = archiveOf(record, options.from ?? node, options.from === undefined);
   const wrong = options.path.find((wanted) => !/^\/[^\n\0]*[^\n\0/]$/.test(wanted) || wanted.split("/").includes(".."));
   if (wrong !== undefined) throw inputError(`--path ${JSON.stringify(wrong)} is not an absolute path without '..'`);
@@ -110,7 +118,7 @@ async function restorePki(options: RestoreOptions): Promise<void> {
     const outcome = await nodes.deliver(step, { path: localFile, ...knownFields({ passphrase }) });
     if (outcome.kind !== "done") throw convergenceError(`${node}: ${outcome.message}`, []);
     const what = isReplacing
-      ? `the authorities; those that were replaced are in ${step.archiveDirectory}. Run \`quorate up\` now: it signs the other certificates anew`
+      ? `the authorities; those that were replaced are in ${step.archiveDirectory}. Do the same on every master that has wrong ones. Then \`quorate up\` signs the other certificates anew`
       : step.paths.join(" ");
     process.stdout.write(`${node}: in place from the backup of ${record.takenAt} (node ${file.node}): ${what}\n`);
   } finally {

@@ -70,6 +70,12 @@ export const controlPlaneReasons = {
     act: "Install or set what the message names. Then run `quorate preview` again.",
     avoid: "Do not run `kubeadm init` on it: that begins another cluster.",
   },
+  "address-not-changed": {
+    meaning:
+      "A node is declared at another address than before, and the machines do not show that. Nothing is changed on it, nor of etcd.",
+    cause: "A typing error, a move that is declared before it is made, or an old machine that still runs.",
+    act: "Move the machine, or switch the old one off. To take a wrong address back, declare the old one again with `quorate readdress`.",
+  },
   "undo-changed": {
     meaning: "`quorate undo` puts nothing back: the file was written again since that run, or is gone.",
     cause: "A later run, or somebody by hand.",

@@ -88,5 +88,7 @@ export function quoteComment(value: string): string {
 
 /** sed's words that put another name or address in place of one, where that is no part of a longer one. */
 export function replaceWordEdit({ from, to }: { readonly from: string; readonly to: string }): string {
-  return `s/\\(^\\|[^A-Za-z0-9.-]\\)${from.replaceAll(".", "\\.")}\\($\\|[^A-Za-z0-9.-]\\)/\\1${to}\\2/g`;
+  // sed can run commands, and a node says its own name.
+  const literal = (word: string) => word.replace(/[^\w.:-]/g, "_");
+  return `s/\\(^\\|[^A-Za-z0-9.-]\\)${literal(from).replaceAll(".", "\\.")}\\($\\|[^A-Za-z0-9.-]\\)/\\1${literal(to)}\\2/g`;
 }

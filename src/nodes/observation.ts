@@ -26,6 +26,13 @@ const hostSchema = z.object({
   kubeletNodeName: z.string().describe("The name that the kubelet registers and appends to static pod names."),
   timeSeconds: seconds,
   bootId: z.string().optional(),
+  move: z
+    .object({
+      hasAddress: z.boolean().describe("Does the machine have the new one?"),
+      isFormerAnswering: z.boolean().describe("Does another machine answer at the former peer URL?"),
+    })
+    .optional()
+    .describe("Absent where no other address than before is declared, or it could not be seen."),
   lock: z
     .object({ holder: z.string(), host: z.string(), since: z.string(), step: z.string() })
     .optional()

@@ -39,8 +39,18 @@ export function seenEntry(
 ): NewEntry {
   const places = observations.map((observation) => placeOf(observation, controlPlane, plan));
   const cluster = plan.etcd?.assessment.clusterState;
+  // One member that is kept out costs no quorum.
+  const isServing = cluster?.kind === "certificates" && plan.etcd?.assessment.quorum !== undefined;
   const whole =
-    cluster === undefined ? {} : { whole: { name: "etcd", health: clusterHealth[cluster.kind], why: cluster.summary } };
+    cluster === undefined
+      ? {}
+      : {
+          whole: {
+            name: "etcd",
+            health: clusterHealth[isServing ? "minority-lost" : cluster.kind],
+            why: cluster.summary,
+          },
+        };
   const instances = Object.entries(controlPlane.nodes).flatMap(([name, { access }]) =>
     access.kind === "bosh" ? [[name, access.instance]] : [],
   );

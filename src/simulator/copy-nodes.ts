@@ -3,6 +3,7 @@
 // the nodes show is checked by who rehearses.
 
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";
+import { checkedMove } from "../control-plane/plan/moved-machine";
 import { type JsonObject, mapValues } from "../core/json";
 import { etcdRunnerKinds } from "../etcd/runners";
 import type { EtcdWorld } from "../etcd/world/etcd-world";
@@ -32,7 +33,7 @@ export function copyNodes(
     const observation = observations.find(({ node }) => node === name);
     return {
       name,
-      address: name,
+      address: checkedMove(controlPlane, name)?.to ?? name,
       pods: Object.values(staticPods).map((pod) => withFlagsOf(pod, observation)),
       services: mapValues(services, ({ manager }) => ({ manager, needs: [] })),
     };

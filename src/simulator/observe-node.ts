@@ -2,6 +2,7 @@
 
 import type { CertificatesObservation } from "../certificates/observation";
 import { type ControlPlaneDeclaration, canBeSetUp } from "../control-plane/declaration";
+import { checkedMove } from "../control-plane/plan/moved-machine";
 import { etcdRunnerKinds, podNameOf } from "../etcd/runners";
 import { isKubelet, type NodeDeclaration } from "../nodes/declaration";
 import { managers } from "../nodes/managers";
@@ -61,7 +62,9 @@ export function observeNode(world: World, name: string, controlPlane?: ControlPl
   return {
     ...header,
     kind: "observed",
-    host: section("host", () => seen(observeHost(node, name, nodeTimeMs(world, name)))),
+    host: section("host", () =>
+      seen({ ...observeHost(node, name, nodeTimeMs(world, name)), ...observeMove(world, name, controlPlane) }),
+    ),
     manifests: section("manifests", () => seen([...observeManifests(node), ...bare.manifests])),
     containers: section("containers", () => observeContainers(world, name, bare.containers)),
     services: section("services", () => seen(observeServices(node, controlPlane?.nodes[name]?.services))),
@@ -91,6 +94,19 @@ function observeMachine(world: World, name: string): Pick<ObservedNode, "equipme
         ? seen({ kind: "present", bootId: bootIdOf(node.bootCount), isMaster: true })
         : unknown("no API server answers the kubelet"),
   };
+}
+
+function observeMove(
+  world: World,
+  name: string,
+  controlPlane: ControlPlaneDeclaration | undefined,
+): Pick<HostObservation, "move"> {
+  const move = controlPlane && checkedMove(controlPlane, name);
+  if (move === undefined) return {};
+  const isFormerAnswering = nodeNames(world).some(
+    (other) => other !== name && nodeOf(world, other).address === move.from && memberOn(world, other)?.isRunning,
+  );
+  return { move: { hasAddress: nodeOf(world, name).address === move.to, isFormerAnswering } };
 }
 
 const bootIdOf = (bootCount: number) => `00000000-0000-4000-8000-${String(bootCount).padStart(12, "0")}`;

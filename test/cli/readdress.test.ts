@@ -73,6 +73,7 @@ describe("quorate readdress", () => {
     for (const [word, reason] of [
       ["cp-9=10.0.0.21", /declares no node cp-9/],
       ["cp-1=new-host", /is not <node>=<address>/],
+      ["cp-1=fd00::1", /different families/],
       ["cp-1=10.0.0.1", /10\.0\.0\.1 is the address of cp-0/],
     ] as const) {
       const { err, code } = await readdress(word);

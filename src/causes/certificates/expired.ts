@@ -12,7 +12,7 @@ export const certificateExpired: Cause = {
   explanation: {
     meaning: "A certificate has expired, or is not valid yet. Nobody who checks it lets its owner in.",
     cause: "kubeadm's certificates hold for a year and are renewed by an upgrade only. Or a clock is wrong.",
-    act: "Renew them on each control-plane node: `kubeadm certs renew all`. Then restart the static pods one node after the other.",
+    act: "Declare `quorate:certificates: {}`, and `quorate up` renews all of them in a safe order. By hand, on each control-plane node: `kubeadm certs renew all`. Then restart the static pods one node after the other.",
     avoid: "Do not restart a server that still runs with an old certificate before the new one is in place.",
   },
   find: (node) => {
@@ -70,7 +70,7 @@ export function renewal(path: string): string {
   if (path.startsWith("/etc/ssl/etcd/"))
     return "have the cluster's authority sign it anew: `ansible-playbook cluster.yml --tags etcd-secrets` of kubespray";
   if (path.includes("kubelet"))
-    return "make the kubelet a new one: `kubeadm kubeconfig user --org system:nodes --client-name system:node:NAME > /etc/kubernetes/kubelet.conf && systemctl restart kubelet`";
+    return "last of all that have ended here, make the kubelet a new one, with the node's name for NAME: `kubeadm kubeconfig user --org system:nodes --client-name system:node:NAME > /etc/kubernetes/kubelet.conf && systemctl restart kubelet`";
   return "have its authority sign a new one";
 }
 

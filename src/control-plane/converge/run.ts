@@ -12,7 +12,7 @@ import { type ChangeStep, isAboutServer, isWait, isWaitForServer, type Step, sub
 import { Joiners } from "./joiners";
 import { Proofs } from "./proofs";
 import type { ConvergeOptions } from "./round";
-import { LockWaits, lockWaitSeconds, Waits } from "./waits";
+import { hasOutlivedCause, LockWaits, lockWaitSeconds, Waits } from "./waits";
 
 /** More steps than this for each node are no repair: a kubeadm node has four pods, two services and a handful of files. */
 const stepsPerNodeMax = 40;
@@ -112,6 +112,9 @@ export class Run {
     this.joiners.look(plan);
     // What etcd was changed for holds only once its chain has come to its end.
     if (this.applied.some(isEtcdStep) && isEtcdUnderRepair) this.etcdChangedAtMs = this.options.clock.nowMs();
+    // The run that mended etcd may have been killed before it could wait for that.
+    if (!Number.isFinite(this.etcdChangedAtMs) && hasOutlivedCause(plan, observations))
+      this.etcdChangedAtMs = this.options.clock.nowMs();
     const held = this.proofs.next();
     this.refused = [];
     this.unjoined = undefined;

@@ -2,7 +2,8 @@
 // each go on with the time that they have left: only a change of ours gives them their time anew.
 
 import type { Clock } from "../../core/clock";
-import { type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
+import { containersOf, type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
+import type { Plan } from "../control-plane-plan";
 import { isWaitForServer, type Step, type WaitStep } from "../step";
 
 /** Above this many restarts while it is waited for, a service does not come to run by waiting. */
@@ -64,6 +65,19 @@ function restartsOf(step: WaitStep, observations: readonly NodeObservation[]): n
   if (step.kind !== "waitForService") return undefined;
   const services = valueIn(observedNode(observations, step.node)?.services);
   return services?.find((service) => service.name === step.service)?.restarts;
+}
+
+/** Is an API server waiting out the kubelet's back-off, whose last try was before its member of etcd voted as it does now? */
+export function hasOutlivedCause({ etcd, problems }: Plan, observations: readonly NodeObservation[]): boolean {
+  return problems.some(({ node, subject, message, isRetried }) => {
+    const seen = observedNode(observations, node);
+    const isVoting = etcd?.assessment.members.some((one) => one.node === node && one.state === "voting");
+    if (seen === undefined || subject !== "kube-apiserver" || isRetried !== true || !isVoting) return false;
+    const [tried, started] = [subject, "etcd"].map((pod) => containersOf(seen, pod)[0]?.createdAtSeconds);
+    return (
+      message.includes("not supported for learner") || (tried !== undefined && started !== undefined && tried < started)
+    );
+  });
 }
 
 export class LockWaits {

@@ -3,6 +3,7 @@
 import type { NamedPeer, NodeIdentity } from "../../certificates/plan/missing";
 import type { Move } from "../../certificates/renewal";
 import { hostOfUrl } from "../../core/url";
+import { objectName } from "../../nodes/declaration";
 import { isEtcdPod } from "../../nodes/etcd-pod";
 import { containersOf, type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
 import { containerFlag, masterPods } from "../../nodes/pod";
@@ -54,7 +55,8 @@ export function identityOf(
 function kubeletNameOf(name: string, observations: readonly NodeObservation[]): string {
   const seenName = (node: string) => valueIn(observedNode(observations, node)?.host)?.kubeletNodeName;
   const areDeclared = observations.some(({ node }) => node !== name && seenName(node) === node);
-  return areDeclared ? name : (seenName(name) ?? name);
+  const told = objectName.safeParse(seenName(name));
+  return areDeclared || !told.success ? name : told.data;
 }
 
 /** What every pod calls the API server. Source: kubernetes cmd/kubeadm/app/util/pkiutil (GetAPIServerAltNames). */
@@ -68,7 +70,8 @@ export function serviceNamesOf({ nodes }: ControlPlaneDeclaration, name: string)
 
 /** What is declared of a machine that has another address than before. */
 export function moveOf({ etcd }: ControlPlaneDeclaration, name: string): Move | undefined {
-  const { peerUrl = "", formerPeerUrl = "" } = etcd?.members[name] ?? {};
+  const { peerUrl = "", formerPeerUrl } = etcd?.members[name] ?? {};
+  if (formerPeerUrl === undefined) return undefined;
   const [from, to] = [hostOfUrl(formerPeerUrl), hostOfUrl(peerUrl)];
   return from === undefined || to === undefined || from === to ? undefined : { from, to };
 }

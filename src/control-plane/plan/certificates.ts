@@ -49,7 +49,10 @@ export function planCertificates(
   const nowSeconds = valueIn(node?.host)?.timeSeconds;
   if (declared === undefined || node === undefined || seen === undefined || nowSeconds === undefined) return undefined;
   const peers = peersOf(controlPlane, name, observations);
-  const foreign = findForeignAuthorities(seen, peers);
+  // Whoever renews an authority that has ended begins on one node.
+  const foreign = findForeignAuthorities(seen, peers).filter(
+    ({ isMissing, right }) => isMissing || right.notAfterSeconds > nowSeconds,
+  );
   const judged = withAuthorities(seen, foreign);
   const self = identityOf(controlPlane, name, observations);
   const moves = Object.keys(controlPlane.etcd?.members ?? {}).flatMap((node) => moveOf(controlPlane, node) ?? []);

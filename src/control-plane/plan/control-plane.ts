@@ -18,7 +18,8 @@ import { withBootCondition } from "./boot-condition";
 import { judgeBoot } from "./boot-guard";
 import { bringsBack, type CertificatePlan, isRenewalOfEtcd, planCertificates } from "./certificates";
 import { afterRenewal, type EtcdGuard, type EtcdPlanner, guardEtcd, guardSteps, joinEtcd, noHistory } from "./etcd";
-import { judgeNewMachine, type NewMachine } from "./new-machine";
+import { moveBlockers } from "./moved-machine";
+import { judgeNewMachine, type NewMachine, nameBlockers } from "./new-machine";
 import { undeclaredEtcdNotes } from "./undeclared-etcd";
 
 type NodePlan = Omit<Plan, "etcd"> & { readonly node: string };
@@ -45,10 +46,21 @@ export function planControlPlane(
   const machines = mapValues(controlPlane.nodes, (_declared, name) =>
     judgeNewMachine(controlPlane, name, observations),
   );
-  const refused = Object.keys(renewals).filter(
-    (node) => renewals[node]?.isMemberRefused === true || isUnprepared(machines[node]),
-  );
   const whole = guardEtcd(controlPlane, observations, history, (node) => drifts[node] ?? [], makeEtcdPlan);
+  const doubts = mapValues(controlPlane.nodes, (_declared, name): readonly Blocker[] => {
+    const node = observedNode(observations, name);
+    if (node === undefined) return [];
+    const getsKeys =
+      machines[name] !== undefined || renewals[name]?.steps.some(({ kind }) => kind === "copyAuthorities");
+    return [
+      ...(machines[name]?.blockers ?? []),
+      ...(getsKeys ? nameBlockers(node, observations) : []),
+      ...moveBlockers(controlPlane, node, whole?.plan.assessment),
+    ];
+  });
+  const refused = Object.keys(renewals).filter(
+    (node) => renewals[node]?.isMemberRefused === true || doubts[node]?.[0] !== undefined,
+  );
   const guard = whole === undefined ? undefined : afterRenewal(whole, refused);
   const plans = Object.entries(controlPlane.nodes)
     .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -58,7 +70,7 @@ export function planControlPlane(
         name,
         declared,
         byName.get(name),
-        { drifts: drifts[name] ?? [], renewal: renewals[name], machine: machines[name] },
+        { drifts: drifts[name] ?? [], renewal: renewals[name], machine: machines[name], doubts: doubts[name] ?? [] },
         guard,
       ),
     );
@@ -79,10 +91,8 @@ interface NodeJudgement {
   readonly drifts: readonly NodeDrift[];
   readonly renewal: CertificatePlan | undefined;
   readonly machine: NewMachine | undefined;
-}
-
-function isUnprepared(machine: NewMachine | undefined): boolean {
-  return machine !== undefined && machine.blockers.length > 0;
+  /** Why the machine is not, or not yet, the one that is declared: nothing is done on it, nor to etcd. */
+  readonly doubts: readonly Blocker[];
 }
 
 function planOne(
@@ -90,7 +100,7 @@ function planOne(
   name: string,
   declared: NodeDeclaration,
   observation: NodeObservation | undefined,
-  { drifts, renewal, machine }: NodeJudgement,
+  { drifts, renewal, machine, doubts }: NodeJudgement,
   guard: EtcdGuard | undefined,
 ): NodePlan {
   if (observation === undefined || observation.kind === "unreachable") {
@@ -100,7 +110,7 @@ function planOne(
   const isCovered = guard?.covers(name) === true;
   const pause = isCovered ? { canBootEtcd: true, blockers: [] } : judgeBoot(observation, declared, drifts);
   const blockers = [
-    ...(machine?.blockers ?? []),
+    ...doubts,
     ...unknownBlockers(pause.blockers.length === 0 ? observation : withoutEtcdData(observation), declared),
     ...unknownServices(observation, declared),
     ...lockBlockers(observation),
@@ -109,7 +119,7 @@ function planOne(
   const isLocked = blockers.some((blocker) => blocker.reason === "node-locked");
   const limits = { canWriteEtcd: pause.canBootEtcd && !isCovered, canBootEtcd: pause.canBootEtcd };
   const made =
-    isLocked || isUnprepared(machine)
+    isLocked || doubts.length > 0
       ? []
       : [
           ...(renewal?.steps ?? []),

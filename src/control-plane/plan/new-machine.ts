@@ -44,7 +44,6 @@ export function judgeNewMachine(
   const lacks = [
     ...missingPrograms(node),
     ...otherVersion(declared, node),
-    ...otherName(node, observations),
     ...images
       .filter(({ isPulled }) => !isPulled)
       .map(({ image }) => ({ what: `it has no image ${image}, which is never pulled`, nextStep: importImages })),
@@ -52,13 +51,17 @@ export function judgeNewMachine(
   const pulled = images.filter(({ isPulled }) => isPulled).map(({ image }) => image);
   const text = `its kubelet has to pull ${pulled.join(", ")}`;
   return {
-    blockers: lacks.map(({ what, nextStep }) => ({
-      reason: "machine-not-prepared",
-      where: name,
-      message: `node ${name} cannot be made a master: ${what}`,
-      nextStep: `${nextStep}, then look again`,
-    })),
+    blockers: lacks.map((lack) => unprepared(name, lack)),
     notes: pulled.length === 0 ? [] : [{ node: name, text, command: `where it reaches no registry, ${importImages}` }],
+  };
+}
+
+function unprepared(node: string, { what, nextStep }: Lack): Blocker {
+  return {
+    reason: "machine-not-prepared",
+    where: node,
+    message: `node ${node} cannot be made a master: ${what}`,
+    nextStep: `${nextStep}, then look again`,
   };
 }
 
@@ -89,17 +92,20 @@ function otherVersion({ staticPods }: NodeDeclaration, { equipment }: ObservedNo
 }
 
 /** A kubelet goes by the host's name, and may register no other Node than its certificate names. It may be a stranger's machine, too. */
-function otherName({ node, host }: ObservedNode, observations: readonly NodeObservation[]): readonly Lack[] {
+export function nameBlockers(
+  { node, host }: ObservedNode,
+  observations: readonly NodeObservation[],
+): readonly Blocker[] {
   const own = valueIn(host)?.kubeletNodeName;
   const areHostNames = observations.some(
     (one) => one.kind === "observed" && one.node !== node && valueIn(one.host)?.hostName.toLowerCase() === one.node,
   );
   if (own === undefined || own === node || !areHostNames) return [];
   return [
-    {
+    unprepared(node, {
       what: `the machine calls itself ${JSON.stringify(own)}`,
       nextStep: `make sure that it is the right machine, and name it there: \`hostnamectl set-hostname ${quoteWord(node)}\``,
-    },
+    }),
   ];
 }
 

@@ -9,6 +9,7 @@ import { stagedFilePrefix } from "../../nodes/declaration";
 import { podIdentity } from "../../nodes/pod";
 import { askManagers } from "../../nodes/probe/services";
 import { type ControlPlaneDeclaration, canBeSetUp } from "../declaration";
+import { checkedMove } from "../plan/moved-machine";
 
 /** A manifest longer than this is not read, bytes. kubeadm's have 2 to 5 KB. */
 const manifestBytesMax = 1_048_576;
@@ -41,6 +42,7 @@ export function renderProbe(
     stagedFilePrefix,
     manifestBytesMax,
     patienceSeconds,
+    moves: [checkedMove(controlPlane, node) ?? []].flat(),
     namespaces,
     containerFilter: containerFilter(namespaces),
     managers: askManagers(declared?.services ?? {}),

@@ -51,7 +51,8 @@ export function correctPeerUrls(planning: Planning): PlanPart {
     const reason = `the peers look for ${own.name} at ${entry.peerUrls.join(", ")}, and it is declared at ${own.peerUrl}`;
     return [updatePeerUrl(planning, survivor.node, entry.id, own.peerUrl, reason)];
   });
-  return act(steps);
+  // One after each look: a vote may be away meanwhile.
+  return act(steps.slice(0, 1));
 }
 
 function hasOwnData(planning: Planning, member: AssessedMember): boolean {

@@ -46,7 +46,7 @@ export const staticPod: EtcdRunnerKind<z.infer<typeof staticPodSchema>> = {
   isMember: () => false,
   isStartedBy: () => false,
   renewal:
-    "declare them (`quorate config set --path quorate:certificates.renewBeforeDays 30`) and run up, or renew them on the node (`for name in server peer healthcheck-client; do kubeadm certs renew etcd-$name; done`), or set its clock right",
+    "declare them (`quorate config set --path quorate:certificates.renewBeforeDays 30`, with the --stack of these nodes) and run up, or renew them on the node (`for name in server peer healthcheck-client; do kubeadm certs renew etcd-$name; done`), or set its clock right",
   renewalCommand: "for name in server peer healthcheck-client; do kubeadm certs renew etcd-$name; done",
   issuing: "`kubeadm init phase certs etcd-server`, and the same for etcd-peer and etcd-healthcheck-client",
   flag: "isStaticPod",

@@ -18,7 +18,7 @@ export function renderEtcdDrift(drift: EtcdDrift): string {
     case "etcd-alarm":
       return `etcd: alarm ${drift.alarm} is active`;
     case "etcd-paused":
-      return `${drift.node} etcd runs, and nothing would start it again${drift.detail === "" ? "" : ` (${drift.detail})`}`;
+      return `${drift.node} etcd: nothing would start it again${drift.detail === "" ? "" : ` (${drift.detail})`}`;
     default:
       return unreachable(drift);
   }

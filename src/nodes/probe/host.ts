@@ -18,6 +18,10 @@ export function parseHost(stdout: string): HostObservation {
   const timeSeconds = Number(time);
   if (!Number.isSafeInteger(timeSeconds) || timeSeconds <= 0) throw new Error("it does not tell the time");
   const [[bootId] = []] = valuesOf(records, "boot");
+  const [move] = valuesOf(records, "move").map(([own, former]) => ({
+    hasAddress: own === "yes",
+    isFormerAnswering: former !== "no",
+  }));
   return {
     hostName,
     kubeletNodeName:
@@ -26,7 +30,7 @@ export function parseHost(stdout: string): HostObservation {
       textOf("override") ||
       hostName.toLowerCase(),
     timeSeconds,
-    ...knownFields({ bootId: bootId || undefined, lock: parseLock(textOf("lock")) }),
+    ...knownFields({ move, bootId: bootId || undefined, lock: parseLock(textOf("lock")) }),
   };
 }
 

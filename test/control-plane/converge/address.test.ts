@@ -3,9 +3,9 @@
 import { expect } from "chai";
 import { isSettled, type Plan } from "../../../src/control-plane/control-plane-plan";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../../src/control-plane/declaration";
-import { advance, type Fault, injectFault, memoryWorld, type World } from "../../../src/simulator";
+import { advance, type Fault, injectFault, memoryWorld, observeNode, type World } from "../../../src/simulator";
 import { declareMove } from "../../../src/simulator/readdress";
-import { runUp } from "../../../src/simulator/rehearsal/subject";
+import { planOf, runUp } from "../../../src/simulator/rehearsal/subject";
 import { trueCluster } from "../../../src/simulator/rehearsal/truth";
 import { etcdDeclaration, kubeadmWorld } from "../../simulator/worlds";
 
@@ -80,6 +80,58 @@ describe("a node with another address", () => {
     const second = await up({ world: first.world, subject: { ...subject, controlPlane } });
     expect(second.result?.failures).to.deep.equal([]);
     expectWhole(second.result?.plan, second.world);
+  });
+
+  it("is left as it is where the move is declared and was not made", async () => {
+    const { result } = await up({ ...move(["cp-1"]), world: before });
+    expect(result?.applied).to.deep.equal([]);
+    expect(result?.plan.blockers.map(({ reason }) => reason)).to.deep.equal(["address-not-changed"]);
+  });
+
+  it("gets nothing, and costs no member, while the old machine still answers", () => {
+    const { world, subject } = move(["cp-1"], [{ kind: "node-made-anew", node: "cp-1" }]);
+    const seen = Object.keys(world.nodes).map((node) => observeNode(advance(world, 30), node, subject.controlPlane));
+    const answering = JSON.parse(JSON.stringify(seen).replace('"isFormerAnswering":false', '"isFormerAnswering":true'));
+    expect(planOf(subject, world, seen).steps).not.to.deep.equal([]);
+    const { steps, blockers } = planOf(subject, world, answering);
+    expect([steps, blockers.map(({ reason }) => reason)]).to.deep.equal([[], ["address-not-changed"]]);
+  });
+
+  it("is one of two that moved at once, whose addresses are corrected one after the other", async () => {
+    const { result, world } = await up(move(["cp-1", "cp-2"]));
+    expectWhole(result?.plan, world);
+  });
+
+  it("is rebuilt from what it holds now, and not from the snapshot of an earlier restore of the same name", async () => {
+    const nodes = Object.keys(before.nodes);
+    const restoring = ({ controlPlane, lastRevision }: ReturnType<typeof move>["subject"]) => {
+      const restore = { name: "restore-1", source: { kind: "survivor", node: "cp-0" } };
+      return {
+        lastRevision,
+        controlPlane: controlPlaneSchema.parse({ ...controlPlane, etcd: { ...controlPlane.etcd, restore } }),
+      };
+    };
+    const revisionIn = ({ etcd }: World) => (etcd && trueCluster(etcd))?.revision ?? expect.fail("no cluster");
+    const stopped = advance(
+      nodes
+        .map((node): Fault => ({ kind: "manifest-removed", node, fileName: "etcd.yaml" }))
+        .reduce(injectFault, before),
+      60,
+    );
+    const lost = nodes
+      .slice(1)
+      .map((node): Fault => ({ kind: "etcd-data-lost", node, state: "missing" }))
+      .reduce(injectFault, stopped);
+    const { world: rebuilt } = await up({ world: lost, subject: restoring(move([]).subject) });
+    const old = revisionIn(rebuilt);
+    const written: World = JSON.parse(JSON.stringify(rebuilt, (_, value) => (value === old ? old + 5000 : value)));
+    const late = nodes.map(
+      (node): Fault => ({ kind: "member-fault", node, fault: { kind: "etcd-starts-late", node } }),
+    );
+    const moved = move(nodes, late, written);
+    const { result, world } = await up({ world: (await up(moved)).world, subject: restoring(moved.subject) });
+    expectWhole(result?.plan, world);
+    expect(revisionIn(world)).to.be.at.least(old + 5000);
   });
 
   for (const how of ["kill-operator", "cut-link", "lose-power"] as const)

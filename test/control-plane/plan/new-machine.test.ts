@@ -1,7 +1,9 @@
 // What is asked of a machine before it is made a master, and what is waited for afterwards.
 
+import { execFileSync } from "node:child_process";
 import { expect } from "chai";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../../src/control-plane/declaration";
+import { replaceWordEdit } from "../../../src/core/quote";
 import { type ObservedNode, seen, unknown, valueIn } from "../../../src/nodes/observation";
 import { advance, type Fault, injectFault, observeNode } from "../../../src/simulator";
 import { planOf } from "../../../src/simulator/rehearsal/subject";
@@ -107,5 +109,36 @@ describe("two masters with different authorities", () => {
       ["cp-0", "cp-1"],
     );
     expect(steps.map(({ kind }) => kind)).not.to.include("copyAuthorities");
+  });
+});
+
+describe("a master with authorities of its own", () => {
+  const own: Fault = { kind: "authorities-made-anew", node: "cp-1" };
+
+  it("gets no key where it goes by another name, as the master of another cluster does", () => {
+    const { blockers, steps } = planWith([own], (node) => ({
+      host: seen({ ...hostOf(node), kubeletNodeName: "staging-7" }),
+    }));
+    expect(blockers.map(({ reason }) => reason)).to.include("machine-not-prepared");
+    expect(steps).to.deep.equal([]);
+  });
+
+  it("keeps them where those of the others have ended", () => {
+    const world = injectFault(healthy, own);
+    const observations = Object.keys(world.nodes).map((name) => {
+      const one = structuredClone(observeNode(world, name, declared));
+      if (one.kind === "observed" && name !== "cp-1")
+        for (const authority of valueIn(one.certificates)?.authorities ?? []) authority.notAfterSeconds = 1000;
+      return one;
+    });
+    const { steps } = planOf({ controlPlane: declared, lastRevision: 1000 }, world, observations);
+    expect(steps.map(({ kind }) => kind)).not.to.include("copyAuthorities");
+  });
+});
+
+describe("a name that a node tells", () => {
+  it("is no command to the sed that puts another in its place", () => {
+    const edit = replaceWordEdit({ from: "a//;e echo ran #", to: "b/;e echo ran #" });
+    expect(execFileSync("sed", [edit], { input: "a\n", encoding: "utf8" })).to.equal("a\n");
   });
 });

@@ -73,9 +73,9 @@ for (const nodes of [3, 1] as const) {
         await lab.kubectl("create configmap kept --from-literal=a=b");
 
         const hosts = moved(lab.hosts);
+        await project.succeed("readdress", "-s", "lab", ...hosts.map((host) => `${host.name}=${newAddress(host)}`));
+        expect(expectExit(await project.up(), 3)).to.match(/nothing was touched.*address-not-changed/);
         for (const host of hosts) await lab.readdress(host, newAddress(host));
-        const moves = hosts.map((host) => `${host.name}=${host.address}`);
-        await project.succeed("readdress", "-s", "lab", ...moves);
         const preview = await project.preview();
         expect(preview.output).to.match(/leads to https:\/\/[0-9.]+:6443, where no node is any more/);
         if (isRestored) {
