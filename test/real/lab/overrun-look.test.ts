@@ -1,0 +1,40 @@
+// A busy node lets a look run past its deadline at any moment. That must not keep the next look from its answer.
+
+import { expect } from "chai";
+import { controlPlaneSchema } from "../../../src/control-plane/declaration";
+import { etcdSections } from "../../../src/etcd/probe/script";
+import { etcdSectionName } from "../../../src/etcd/probe-sections";
+import { type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs } from "./lab";
+
+/** Ends the question as the probe does, later each time until it is in time. After each, it is put with its whole deadline. */
+const askAfterCuts = (deadlineSeconds: number) => `for ms in $(seq 10 7 3000); do
+timeout -s KILL "$ms"e-3 sh /run/question </dev/null >/run/answer 2>&1 && exec cat /run/answer
+timeout -s KILL ${deadlineSeconds} sh /run/question </dev/null >/dev/null || break
+done; echo "no answer after a question was ended at $ms ms"`;
+
+describe("etcd in a real container", function () {
+  this.timeout(5 * 60_000);
+  let lab: KubeadmLab;
+
+  before(async function () {
+    this.timeout(openTimeoutMs);
+    lab = labOrSkip(this, await openKubeadmLab({ nodes: 1 }));
+  });
+  after(() => lab?.close());
+
+  it("answers a question after others were ended at every moment of their run", async () => {
+    const host = lab.hosts[0] ?? expect.fail("the lab has no host");
+    const { name, address } = host;
+    const member = { name, peerUrl: `https://${address}:2380`, clientUrl: `https://${address}:2379` };
+    const controlPlane = controlPlaneSchema.parse({
+      nodes: { [name]: { access: { kind: "local" } } },
+      etcd: { runner: { kind: "static-pod" }, members: { [name]: member } },
+    });
+    const { text, deadlineSeconds } =
+      etcdSections(controlPlane, name).find((section) => section.name === etcdSectionName("status")) ??
+      expect.fail("no section asks for the status");
+    await host.run("cat >/run/question", { input: text });
+
+    expect(await host.run(askAfterCuts(deadlineSeconds), { timeoutMs: 280_000 })).to.contain('"leader"');
+  });
+});
