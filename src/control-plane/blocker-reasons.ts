@@ -60,7 +60,7 @@ export const controlPlaneReasons = {
     meaning:
       "A master has a certificate authority that no other has, and no two others agree on one whose key they have.",
     cause: "`kubeadm init` was run on a machine that was set up anew, and only one other master answers.",
-    act: "Bring a third master back. Or give the wrong one the authorities of a backup: `quorate restore-pki --replace-authorities`.",
+    act: "Bring a third master back. Or give the wrong one the authorities of a backup: `quorate restore-pki` with `--replace-authorities`.",
     avoid: "Do not go by which master runs. A new, empty cluster runs well.",
   },
   "machine-not-prepared": {
