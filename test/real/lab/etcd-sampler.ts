@@ -17,7 +17,20 @@ export interface EtcdSample {
 }
 
 const everyMs = 100;
-const pki = "etc/kubernetes/pki/etcd";
+
+/** Where the first host keeps what a client of etcd needs. */
+const kubeadmClient = {
+  folder: "etc/kubernetes/pki/etcd",
+  ca: "ca.crt",
+  cert: "healthcheck-client.crt",
+  key: "healthcheck-client.key",
+};
+export const kubesprayClient = {
+  folder: "etc/ssl/etcd/ssl",
+  ca: "ca.pem",
+  cert: "admin-node1.pem",
+  key: "admin-node1-key.pem",
+};
 
 /** Looks until it is stopped. */
 export class EtcdSampler {
@@ -76,8 +89,11 @@ export class QuorumWatch {
   private running: Promise<void> | undefined;
 
   /** Takes its certificate from the first host now, while that holds. */
-  constructor(private readonly hosts: readonly LabHost[]) {
-    this.agent = clientOf(hosts);
+  constructor(
+    private readonly hosts: readonly LabHost[],
+    client = kubeadmClient,
+  ) {
+    this.agent = clientOf(hosts, client);
   }
 
   start(): void {
@@ -103,15 +119,10 @@ export class QuorumWatch {
   }
 }
 
-function clientOf([first]: readonly LabHost[]): Agent {
+function clientOf([first]: readonly LabHost[], { folder, ca, cert, key } = kubeadmClient): Agent {
   if (first === undefined) throw new Error("nobody to look at");
-  const read = (name: string) => readFileSync(join(first.diskDirectory, pki, name));
-  return new Agent({
-    keepAlive: true,
-    ca: read("ca.crt"),
-    cert: read("healthcheck-client.crt"),
-    key: read("healthcheck-client.key"),
-  });
+  const read = (name: string) => readFileSync(join(first.diskDirectory, folder, name));
+  return new Agent({ keepAlive: true, ca: read(ca), cert: read(cert), key: read(key) });
 }
 
 function post(agent: Agent, address: string, path: string, body: string, timeout = 1000): Promise<string | undefined> {

@@ -1,14 +1,15 @@
 // Certificates of real nodes that have ended, or that an authority signed which no other node has: put right by one up, with the API down and
 // kubelets that cannot log in.
 
-import { randomBytes } from "node:crypto";
+import { randomBytes, randomUUID } from "node:crypto";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { expect } from "chai";
 import { nodeSteps } from "../../../src/nodes/steps";
 import { chooseCases, wholeOnly } from "../../matrix";
+import { Authority, type Certificate } from "./certificates";
 import { declare, systemdProject } from "./etcd-project";
-import { QuorumWatch } from "./etcd-sampler";
+import { kubesprayClient, QuorumWatch } from "./etcd-sampler";
 import { repairThrough } from "./killed-ups";
 import { makeOwnAuthorities, memberIds, projectWithCertificates, signCertificates } from "./kubeadm-etcd";
 import {
@@ -36,7 +37,8 @@ interface Night {
   readonly killedBefore?: readonly string[];
 }
 
-const hostOf = ({ hosts }: KubeadmLab, index: number) => hosts[index] ?? expect.fail(`the lab has no host ${index}`);
+const hostOf = ({ hosts }: KubeadmLab | SystemdEtcdLab, index: number) =>
+  hosts[index] ?? expect.fail(`the lab has no host ${index}`);
 
 /** Leaves an operating system, containerd with its images, and the kubelet. */
 async function setUpAnew(host: LabHost): Promise<void> {
@@ -116,56 +118,98 @@ const longNights: readonly Night[] = [
     says: /cp-0: wait until the kubelet has reported to the API server/,
     hasNewMember: true,
   },
-  ...[
-    { ...allEnded, killedBefore: nodeSteps.renewCertificates.effects },
-    { ...ownAuthorities, killedBefore: nodeSteps.copyAuthorities.effects },
-    { ...newMachine, killedBefore: [...nodeSteps.copyAuthorities.effects, ...nodeSteps.writeManifest.effects] },
-  ].map((night) => ({ ...night, name: `${night.name}, though killed before every effect` })),
+  killed(allEnded, nodeSteps.renewCertificates.effects),
+  killed(ownAuthorities, nodeSteps.copyAuthorities.effects),
+  killed(newMachine, [...nodeSteps.copyAuthorities.effects, ...nodeSteps.writeManifest.effects]),
 ];
 
 /** Where etcd is a unit, its certificates lie elsewhere, and there is no API server beside it. */
-const ofUnits = { name: "of an etcd that is a unit, which have all ended" };
-const chosen = chooseCases("certificates of real nodes", [...nights, ofUnits], () => "one");
+interface NightOfUnits extends Pick<Night, "name" | "says" | "killedBefore"> {
+  make(lab: SystemdEtcdLab): Promise<unknown>;
+}
 
-if (chosen.includes(ofUnits))
+/** Gives a host an authority, and certificates of it. */
+async function issueTo(host: LabHost, authority: Authority, dates: { readonly validUntil?: Date } = {}): Promise<void> {
+  const write = (name: string, { certificate, key }: Certificate) => {
+    const file = join(host.diskDirectory, "etc/ssl/etcd/ssl", name);
+    writeFileSync(`${file}.pem`, certificate);
+    writeFileSync(`${file}-key.pem`, key);
+  };
+  write("ca", authority.own);
+  const alternativeNames = [`DNS:${host.name}`, "DNS:localhost", `IP:${host.address}`, "IP:127.0.0.1"];
+  for (const name of [`member-${host.name}`, `admin-${host.name}`])
+    write(name, await authority.issue({ commonName: `etcd-${name}`, alternativeNames, ...dates }));
+}
+
+const unitsEnded: NightOfUnits = {
+  name: "of an etcd that is a unit, which have all ended",
+  make: async ({ hosts, authority }) => {
+    for (const host of hosts) await issueTo(host, authority, { validUntil: new Date(Date.now() - 60_000) });
+    for (const host of hosts) await host.run("systemctl stop etcd");
+    for (const host of hosts) await host.run("systemctl start --no-block etcd");
+  },
+  says: /node1: \/etc\/ssl\/etcd\/ssl\/member-node1\.pem expired on/,
+};
+
+const unitOfAnother: NightOfUnits = {
+  name: "of an etcd that is a unit, which another authority signed on one node",
+  make: async (lab) => {
+    await issueTo(hostOf(lab, 1), await Authority.create(join(dirname(lab.sshConfig), `ca-${randomUUID()}`)));
+    await hostOf(lab, 1).run("systemctl stop etcd && systemctl start --no-block etcd");
+  },
+  says: /node2: \/etc\/ssl\/etcd\/ssl\/ca\.pem is another authority than that of node1 and node3/,
+};
+
+const chosen = chooseCases("certificates of real nodes", [...nights, unitsEnded, unitOfAnother], () => "one");
+
+const ofUnits = [
+  ...[unitsEnded, unitOfAnother].filter((night) => chosen.includes(night)),
+  ...wholeOnly("killed renewals of units", [
+    killed(unitsEnded, nodeSteps.renewCertificates.effects),
+    killed(unitOfAnother, nodeSteps.copyAuthorities.effects),
+  ]),
+];
+if (ofUnits.length > 0)
   describe("certificates of three real hosts with etcd as a unit", function () {
-    this.timeout(10 * 60_000);
+    this.timeout(15 * 60_000);
     let lab: SystemdEtcdLab;
+    let project: Project;
+    let quorum: QuorumWatch | undefined;
 
     before(async function () {
       this.timeout(openTimeoutMs);
       lab = labOrSkip(this, await openSystemdEtcdLab());
     });
     after(() => lab?.close());
+    afterEach(async () => {
+      await quorum?.stop();
+      project?.remove();
+      await lab.reset();
+    });
 
-    it(`are put right by one up: those ${ofUnits.name}`, async () => {
-      const project = await systemdProject(lab);
-      try {
+    for (const { name, make, says, killedBefore } of ofUnits)
+      it(`are put right by up: those ${name}`, async () => {
+        project = await systemdProject(lab);
         declare(project, { "quorate:certificates": {} });
         expectExit(await project.up(), 0);
-        const members = await lab.etcdctl("member list", lab.hosts[0] as LabHost);
-        for (const host of lab.hosts)
-          for (const role of ["member", "admin"]) {
-            const { certificate, key } = await lab.authority.issue({
-              commonName: `etcd-${role}-${host.name}`,
-              alternativeNames: [`DNS:${host.name}`, "DNS:localhost", `IP:${host.address}`, "IP:127.0.0.1"],
-              validUntil: new Date(Date.now() - 60_000),
-            });
-            const file = join(host.diskDirectory, `etc/ssl/etcd/ssl/${role}-${host.name}`);
-            writeFileSync(`${file}.pem`, certificate);
-            writeFileSync(`${file}-key.pem`, key);
-          }
-        // One after the other: the last finds nobody who lets it in.
-        for (const host of lab.hosts) await host.run("systemctl restart --no-block etcd");
+        const members = await lab.etcdctl("member list", hostOf(lab, 0));
+        await lab.etcdctl("put kept whole", hostOf(lab, 0));
+        quorum = new QuorumWatch(lab.hosts, kubesprayClient);
+
+        await make(lab);
         const preview = await project.preview();
-        expect(preview.output).to.match(/node1: \/etc\/ssl\/etcd\/ssl\/member-node1\.pem expired on/);
-        expectExit(await project.up(), 0);
-        expect(await lab.etcdctl("member list", lab.hosts[0] as LabHost)).to.equal(members);
+        expect(preview.output).to.match(says);
+        quorum.start();
+        const repair = await repairThrough(lab, project, killedBefore);
+        expectExit(repair, 0);
+        expectQuorumKept(await quorum.stop());
         expectExit(await project.preview("--expect-no-changes"), 0);
-      } finally {
-        project.remove();
-      }
-    });
+        for (const host of lab.hosts) {
+          expect(await lab.etcdctl("member list", host)).to.equal(members);
+          expect(await lab.etcdctl("get kept", host)).to.contain("whole");
+          expectUntold(await host.run("cat /etc/ssl/etcd/ssl/*-key.pem"), project, preview.output + repair.output);
+        }
+      });
   });
 
 const ofNodes = [
@@ -195,9 +239,7 @@ if (ofNodes.length > 0)
         await prepare?.(lab);
         project = await projectWithCertificates(lab);
         const members = await memberIds(lab);
-        const keys = await lab.hosts[0]?.run(
-          "cat /etc/kubernetes/pki/*.key /etc/kubernetes/pki/etcd/*.key | grep -v PRIVATE",
-        );
+        const keys = await hostOf(lab, 0).run("cat /etc/kubernetes/pki/*.key /etc/kubernetes/pki/etcd/*.key");
 
         await lab.kubectl("create secret generic kept --from-literal=a=b");
         quorum = new QuorumWatch(lab.hosts);
@@ -208,9 +250,7 @@ if (ofNodes.length > 0)
         quorum.start();
         const repair = await repairThrough(lab, project, killedBefore);
         expectExit(repair, 0);
-        const serving = await quorum.stop();
-        expect(serving).not.to.deep.equal([]);
-        expect(Math.min(...serving), `members that served: ${serving.join("")}`).to.be.at.least(2);
+        expectQuorumKept(await quorum.stop());
         for (const host of lab.hosts) {
           await lab.kubectl(`get node ${host.name}`, host);
           expect(await lab.kubectl("get secret kept -o jsonpath='{.data.a}'", host)).to.equal(btoa("b"));
@@ -231,11 +271,25 @@ if (ofNodes.length > 0)
         expect(after.filter((id) => members.includes(id))).to.have.length(hasNewMember === true ? 2 : 3);
         expect(after).to.have.length(3);
         expectExit(await project.preview("--expect-no-changes"), 0);
-        const kept = filesBelow(project.folder);
-        for (const line of (keys ?? "").split("\n").filter((one) => one.length > 40))
-          expect(kept + preview.output + repair.output, "a private key is kept or told").to.not.contain(line);
+        expectUntold(keys, project, preview.output + repair.output);
       });
   });
+
+function killed<T extends { readonly name: string }>(night: T, killedBefore: readonly string[]): T {
+  return { ...night, name: `${night.name}, though killed before every effect`, killedBefore };
+}
+
+function expectQuorumKept(serving: readonly number[]): void {
+  expect(serving).not.to.deep.equal([]);
+  expect(Math.min(...serving), `members that served: ${serving.join("")}`).to.be.at.least(2);
+}
+
+function expectUntold(keys: string, project: Project, output: string): void {
+  const kept = filesBelow(project.folder) + output;
+  const lines = keys.split("\n").filter((one) => one.length > 40);
+  expect(lines).not.to.deep.equal([]);
+  for (const line of lines) expect(kept, "a private key is kept or told").to.not.contain(line);
+}
 
 /** All that is written in a folder, what it links to left out. */
 function filesBelow(folder: string): string {
