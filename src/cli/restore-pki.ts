@@ -83,14 +83,7 @@ async function restorePki(options: RestoreOptions): Promise<void> {
   const folder = path.resolve(options.backup);
   const passphrase = options.passphraseFile === undefined ? undefined : readPassphrase(options.passphraseFile);
   const record = await readRecord(folder, passphrase, options.unsealed === true);
-  if (
-    isReplacing &&
-    options.from === undefined &&
-    Object.values(record.authorities ?? {}).some((shared) => shared.length === 0)
-  )
-    throw inputError("the masters had different authorities when this backup was taken", {
-      hint: "name one that had the right ones by --from, or take an older backup",
-    });
+  if (isReplacing && options.from === undefined) checkAgreed(record);
   const file = archiveOf(record, options.from ?? node, options.from === undefined);
   const wrong = options.path.find((wanted) => !/^\/[^\n\0]*[^\n\0/]$/.test(wanted) || wanted.split("/").includes(".."));
   if (wrong !== undefined) throw inputError(`--path ${JSON.stringify(wrong)} is not an absolute path without '..'`);
@@ -124,6 +117,17 @@ async function restorePki(options: RestoreOptions): Promise<void> {
   } finally {
     await nodes.close();
   }
+}
+
+function checkAgreed({ authorities, files }: BackupRecord): void {
+  if (authorities === undefined && files.filter(({ role }) => role === "pki").length > 1)
+    throw inputError("this backup does not record whether the masters had the same authorities", {
+      hint: "name one that had the right ones by --from",
+    });
+  if (Object.values(authorities ?? {}).some((shared) => shared.length === 0))
+    throw inputError("the masters had different authorities when this backup was taken", {
+      hint: "name one that had the right ones by --from, or take an older backup",
+    });
 }
 
 // A passphrase means that the backup has to be the operator's own: others who can write to the folder must not replace it.

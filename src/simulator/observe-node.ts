@@ -87,8 +87,10 @@ function observeMachine(world: World, name: string): Pick<ObservedNode, "equipme
     (peer) => runsProgram(nodeOf(world, peer), "kube-apiserver") && hasQuorum(world, peer),
   );
   const images = hasRuntime(world, name) ? { images: node.images.map((image) => image.name) } : {};
+  // A machine is prepared with the kubelet and the images of one release.
+  const [kubeletVersion] = node.images.flatMap((image) => /kube-apiserver:(v[\d.]+)/.exec(image.name)?.[1] ?? []);
   return {
-    ...(node.manifests["kube-apiserver.yaml"] === undefined && { equipment: seen(images) }),
+    ...(node.manifests["kube-apiserver.yaml"] === undefined && { equipment: seen({ ...images, kubeletVersion }) }),
     registration:
       hasApi && isKubeletRunning(world, name)
         ? seen({ kind: "present", bootId: bootIdOf(node.bootCount), isMaster: true })

@@ -89,4 +89,15 @@ describe("quorate restore-pki", function () {
     expect(await restore(folder, "--passphrase-file", answer)).to.contain("nothing shows who wrote the record");
     expect(await restore(folder, "--passphrase-file", answer, "--unsealed")).to.equal("taken");
   });
+
+  for (const [known, says] of [
+    [{}, "does not record whether"],
+    [{ authorities: { "/etc/kubernetes/pki/ca.crt": [] as string[] } }, "had different authorities"],
+  ] as const)
+    it(`replaces authorities only by those of a named master when it has to say: ${says}`, async () => {
+      const files = record.files.flatMap((file) => [file, { ...file, node: "cp-1", name: "pki-cp-1.tar.gz.enc" }]);
+      const folder = await store({ ...record, files, ...known }, passphrase);
+      expect(await restore(folder, "--replace-authorities")).to.contain(says);
+      expect(await restore(folder, "--replace-authorities", "--from", "cp-1")).to.equal("taken");
+    });
 });

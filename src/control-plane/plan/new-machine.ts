@@ -52,8 +52,23 @@ export function judgeNewMachine(
   const text = `its kubelet has to pull ${pulled.join(", ")}`;
   return {
     blockers: lacks.map((lack) => unprepared(name, lack)),
-    notes: pulled.length === 0 ? [] : [{ node: name, text, command: `where it reaches no registry, ${importImages}` }],
+    notes: [
+      ...(pulled.length === 0 ? [] : [{ node: name, text, command: `where it reaches no registry, ${importImages}` }]),
+      ...untold(node),
+    ],
   };
+}
+
+/** No refusal: a runtime that is stopped lists no images, and it is the plan that starts it. */
+function untold({ node, equipment }: ObservedNode): readonly Note[] {
+  const seen = valueIn(equipment);
+  if (seen === undefined) return [];
+  return [
+    ...(seen.kubeletVersion === undefined
+      ? [{ node, text: "the version of its kubelet could not be seen", command: "kubelet --version" }]
+      : []),
+    ...(seen.images === undefined ? [{ node, text: "its images could not be listed", command: "crictl images" }] : []),
+  ];
 }
 
 function unprepared(node: string, { what, nextStep }: Lack): Blocker {

@@ -110,7 +110,7 @@ function nodesSaid({
   const count = countText(nodes.length, noun);
   const state =
     whole.length < nodes.length
-      ? `${whole.length} of ${count} ${whole.length === 1 ? "is" : "are"} as declared`
+      ? `${whole.length} of ${count} ${whole.length === 1 || nodes.length === 1 ? "is" : "are"} as declared`
       : nodes.length === 1
         ? `the ${noun} is as declared`
         : `all ${count} are as declared`;

@@ -61,10 +61,22 @@ describe("a new machine", () => {
 
   it("is set up, with the images named that its kubelet has to pull", () => {
     const { blockers, notes } = planWith([madeAnew], ({ equipment }) => ({
-      equipment: seen({ images: valueIn(equipment)?.images?.filter((name) => !name.includes("scheduler")) }),
+      equipment: seen({
+        ...valueIn(equipment),
+        images: valueIn(equipment)?.images?.filter((name) => !name.includes("scheduler")),
+      }),
     }));
     expect(blockers).to.deep.equal([]);
     expect(notes.map(({ text }) => text).join()).to.match(/^its kubelet has to pull \S+kube-scheduler:\S+$/);
+  });
+
+  it("is set up, with a note on what it did not tell of itself", () => {
+    const { blockers, notes } = planWith([madeAnew], () => ({ equipment: seen({}) }));
+    expect(blockers).to.deep.equal([]);
+    expect(notes.map(({ text }) => text)).to.deep.equal([
+      "the version of its kubelet could not be seen",
+      "its images could not be listed",
+    ]);
   });
 
   it("gets the files that flags of its servers name, and no kubeconfig of another node", () => {
