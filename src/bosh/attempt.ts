@@ -1,8 +1,9 @@
 // The steps that were taken in this run, and what may be concluded from them. What the director refused, or left out of a scan's
 // answers, was not tried.
 
+import { remembered } from "../core/remembered";
 import type { BoshStepOutcome, UntouchedInstance } from "./carry-out";
-import { type InstanceRef, instanceName, isSameInstance } from "./deployment";
+import { type InstanceRef, instanceName } from "./deployment";
 import { type BoshStep, changedInstances } from "./step";
 
 /** A step that was taken in this run, and whether it did what it should. */
@@ -25,18 +26,23 @@ export function attemptOf(step: BoshStep, outcome: Exclude<BoshStepOutcome, { ki
 }
 
 /** What an attempt tells of an instance that it left alone; undefined for one that it did something for. */
-export function untouchedOf({ untouched = [] }: BoshAttempt, instance: InstanceRef): UntouchedInstance | undefined {
-  return untouched.find((one) => isSameInstance(one.instance, instance));
+export function untouchedOf(attempt: BoshAttempt, instance: InstanceRef): UntouchedInstance | undefined {
+  return untouchedBy(attempt).get(instanceName(instance));
 }
+
+const untouchedBy = remembered(
+  ({ untouched = [] }: BoshAttempt) => new Map(untouched.toReversed().map((one) => [instanceName(one.instance), one])),
+);
 
 /** What was done to an instance in this run, well or not. */
 export function attemptsOn(attempts: readonly BoshAttempt[], instance: InstanceRef): readonly BoshAttempt[] {
   return attempts.filter(
-    (attempt) =>
-      changedInstances(attempt.step).some((changed) => isSameInstance(changed, instance)) &&
-      untouchedOf(attempt, instance) === undefined,
+    (attempt) => namesIn(attempt.step).has(instanceName(instance)) && untouchedOf(attempt, instance) === undefined,
   );
 }
+
+/** One step of a mass recovery names thousands, and each of them asks. */
+const namesIn = remembered((step: BoshStep) => new Set(changedInstances(step).map(instanceName)));
 
 export function wasIdle(attempt: BoshAttempt): boolean {
   const named = changedInstances(attempt.step);

@@ -68,9 +68,11 @@ export function chooseAnswers(
   const given: GivenAnswer[] = [];
   const chosen = new Map<number, string>();
   const takenGroups = new Set<string>();
+  // Once for each problem: a lost zone has hundreds of them, among thousands of instances.
+  const subjects = problems.map((problem) => problemInstance(problem, known));
   for (const { instance, preferences } of targets) {
-    const own = problems.filter((problem) => {
-      const subject = problemInstance(problem, known);
+    const own = problems.filter((_, index) => {
+      const subject = subjects[index];
       return subject !== undefined && isSameInstance(subject, instance);
     });
     const wanted = own.filter(({ type }) => preferences.some((preference) => preference.type === type));

@@ -16,6 +16,7 @@ export function durationText(seconds: number): string {
 export function timeText(seconds: number, startsAt: string | undefined): string {
   const [hours = 0, minutes = 0, rest = 0] = (startsAt ?? "00:00").split(":").map(Number);
   const total = Math.round(seconds) + hours * 3600 + minutes * 60 + rest;
-  const parts = [Math.floor(total / 3600) % 24, Math.floor(total / 60) % 60, total % 60];
+  const wholeHours = Math.floor(total / 3600);
+  const parts = [startsAt === undefined ? wholeHours : wholeHours % 24, Math.floor(total / 60) % 60, total % 60];
   return `${startsAt === undefined ? "+" : ""}${parts.map((part) => String(part).padStart(2, "0")).join(":")}`;
 }

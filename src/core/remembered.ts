@@ -4,8 +4,10 @@
 export function remembered<Value extends object, Result>(find: (value: Value) => Result): (value: Value) => Result {
   const known = new WeakMap<Value, { readonly result: Result }>();
   return (value) => {
-    const found = known.get(value) ?? { result: find(value) };
-    known.set(value, found);
-    return found.result;
+    const found = known.get(value);
+    if (found !== undefined) return found.result;
+    const result = find(value);
+    known.set(value, { result });
+    return result;
   };
 }

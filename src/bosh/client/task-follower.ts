@@ -8,14 +8,15 @@ import { parseTask } from "../director-responses";
 import { isTaskFinal, type TaskEvent, TaskEventReader, taskOutcome } from "../task";
 import type { DirectorSession } from "./director-session";
 
-// A task of a large deployment may take hours.
-const taskMsMax = 4 * 3_600_000;
+// Counted from its last event: 500 VMs that are rebooted one after the other take 13 hours.
+const silenceMsMax = 4 * 3_600_000;
+const pauseMsMax = 5000;
 // Times that a read is tried while a task runs: long enough for a director that restarts (about ten minutes).
 const attempts = 150;
 
 /**
- * What follows tasks, with a pause of `pollMs` between two looks.
- * @throws RecoveryError `host-unreachable` when the director stays away, `command-failed` past the deadline. The task goes
+ * What follows tasks, with a pause of `pollMs` between two looks. The pause grows while a task tells nothing new.
+ * @throws RecoveryError `host-unreachable` when the director stays away, `command-failed` when the task stays silent. The task goes
  * on in both cases; the sentence names it.
  */
 export function taskFollower(session: DirectorSession, clock: Clock, pollMs: number): DirectorAccess["followTask"] {
@@ -23,7 +24,7 @@ export function taskFollower(session: DirectorSession, clock: Clock, pollMs: num
     const path = `/tasks/${taskId}`;
     const reader = new TaskEventReader();
     const events: TaskEvent[] = [];
-    const deadlineMs = clock.nowMs() + taskMsMax;
+    let heardAtMs = clock.nowMs();
     for (;;) {
       const state = await session.read({ path, purpose: `read task ${taskId}`, statuses: [200], attempts });
       const task = parseTask(state.body.toString("utf8"), `task ${taskId}`);
@@ -38,10 +39,12 @@ export function taskFollower(session: DirectorSession, clock: Clock, pollMs: num
       const fresh = output.status === 200 ? output.body.subarray(reader.offset) : output.body;
       for (const event of output.status === 200 || output.status === 206 ? reader.take(fresh) : []) {
         events.push(event);
+        heardAtMs = clock.nowMs();
         onProgress?.(event, taskId);
       }
       if (isTaskFinal(task)) return taskOutcome(task, events);
-      if (clock.nowMs() >= deadlineMs) {
+      const silentMs = clock.nowMs() - heardAtMs;
+      if (silentMs >= silenceMsMax) {
         throw new RecoveryError({
           code: "command-failed",
           message: `task ${taskId} (${task.description}) on the director ${session.address} did not end in time`,
@@ -50,7 +53,7 @@ export function taskFollower(session: DirectorSession, clock: Clock, pollMs: num
           hint: `it still runs: follow it with \`bosh task ${taskId}\`; the next up waits for it`,
         });
       }
-      await clock.sleep(pollMs);
+      await clock.sleep(Math.max(pollMs, Math.min(pauseMsMax, Math.floor(silentMs / 4))));
     }
   };
 }

@@ -29,7 +29,8 @@ export function planBoshDeployment(declaration: BoshDeploymentDeclaration, obser
   const notes: string[] = [...strays.notes];
   const treatments: Treatment[] = [];
   for (const diagnosed of diagnoses) {
-    const others = diagnoses.filter((other) => other !== diagnosed);
+    // Made when they are asked for: of thousands of instances most need nothing.
+    const others = () => diagnoses.filter((other) => other !== diagnosed);
     const remedy = chooseRemedy(given, diagnosed, others);
     if (remedy.kind === "note") notes.push(remedy.text);
     if (remedy.kind === "blocked") blockers.push(remedy.blocker);
@@ -39,7 +40,7 @@ export function planBoshDeployment(declaration: BoshDeploymentDeclaration, obser
       (isSurgery(remedy.harm) ? quorumBlocker(given, diagnosed.instance) : undefined) ??
       notAgreed(observation, diagnosed, remedy);
     if (blocker === undefined) treatments.push({ diagnosed, remedy });
-    else if (isEtcdInTheWay(blocker) && waitsForEtcd(declaration, diagnosed, others))
+    else if (isEtcdInTheWay(blocker) && waitsForEtcd(declaration, diagnosed, others()))
       putOff.push({ ...blocker, nextStep: `${etcdFirst}; if that is refused: ${blocker.nextStep}` });
     else blockers.push(blocker);
   }
@@ -153,11 +154,11 @@ function residueSteps({ declaration: { deployment }, observation }: DeploymentCa
 function sweep(given: DeploymentCase, diagnoses: readonly DiagnosedInstance[]): readonly Treatment[] {
   const { declaration, observation } = given;
   if (!declaration.isMassRecovery || observation.instances !== undefined) return [];
-  const swept = observation.attempts.flatMap(({ step }) => changedInstances(step));
+  const swept = new Set(observation.attempts.flatMap(({ step }) => changedInstances(step)).map(instanceName));
   const unseen = diagnoses.filter(
     ({ instance, condition }) =>
       condition.kind === "not-observed" &&
-      !swept.some((changed) => isSameInstance(changed, instance)) &&
+      !swept.has(instanceName(instance)) &&
       quorumBlocker(given, instance) === undefined,
   );
   const [first] = unseen;

@@ -25,12 +25,13 @@ export function diagnoseInstances(
   observation: Pick<BoshObservation, "placements" | "instances" | "problems" | "monit">,
 ): readonly DiagnosedInstance[] {
   const marks = instanceMarks(observation);
+  const listing = byName(observation.instances);
   const attributed = observation.problems.map((problem) => ({ problem, subject: problemInstance(problem, marks) }));
   return [...observation.placements]
     .sort((a, b) => compareInstances(a.instance, b.instance))
     .map((placement) => {
       const { instance, zone, vmCid } = placement;
-      const listed = observation.instances?.find((candidate) => isSameInstance(candidate.instance, instance));
+      const listed = listing.get(instanceName(instance));
       const problems = attributed.flatMap(({ problem, subject }) =>
         subject !== undefined && isSameInstance(subject, instance) ? [problem] : [],
       );
@@ -45,10 +46,17 @@ function instanceMarks({
   placements,
   instances,
 }: Pick<BoshObservation, "placements" | "instances">): readonly InstanceMarks[] {
-  return placements.map(({ instance, vmCid }) => {
-    const listed = instances?.find((candidate) => isSameInstance(candidate.instance, instance));
-    return { instance, vmCid, diskCids: listed?.diskCids };
-  });
+  const listing = byName(instances);
+  return placements.map(({ instance, vmCid }) => ({
+    instance,
+    vmCid,
+    diskCids: listing.get(instanceName(instance))?.diskCids,
+  }));
+}
+
+/** Of an instance that is listed twice the first counts. */
+function byName(instances: readonly BoshInstance[] = []): ReadonlyMap<string, BoshInstance> {
+  return new Map(instances.toReversed().map((one) => [instanceName(one.instance), one]));
 }
 
 function diagnose(

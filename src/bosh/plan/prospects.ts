@@ -35,7 +35,7 @@ function foreseeOne({ declaration, observation }: DeploymentCase, diagnosed: Dia
   let attempts = observation.attempts;
   for (;;) {
     // Nobody else: what others stand in the way of now may be possible when they are mended.
-    const remedy = chooseRemedy({ declaration, observation: { ...observation, attempts } }, supposed, []);
+    const remedy = chooseRemedy({ declaration, observation: { ...observation, attempts } }, supposed, () => []);
     const last = remedies.at(-1);
     if (remedy.kind !== "steps" || remedy.harm <= (last?.harm ?? harm.none)) {
       if (last === undefined) return undefined;

@@ -18,7 +18,7 @@ export interface InstanceCase extends DiagnosedInstance, DeploymentCase {
   /** What was done to it in this run, well or not. */
   readonly tried: readonly BoshAttempt[];
   /** All other instances; none when it is asked what may be done once they are mended. */
-  readonly others: readonly DiagnosedInstance[];
+  readonly others: () => readonly DiagnosedInstance[];
 }
 
 export interface RemedySteps {

@@ -26,9 +26,11 @@ const stopErrorPattern = /Stopping (Monitored Services|services)/;
 export function chooseRemedy(
   deployment: DeploymentCase,
   diagnosed: DiagnosedInstance,
-  others: readonly DiagnosedInstance[],
+  others: () => readonly DiagnosedInstance[],
 ): Remedy {
   const { instance, condition } = diagnosed;
+  if (condition.kind === "running" || condition.kind === "errand" || condition.kind === "not-observed")
+    return { kind: "nothing" };
   const name = instanceName(instance);
   const tried = attemptsOn(deployment.observation.attempts, instance);
   const given: InstanceCase = { ...deployment, ...diagnosed, name, tried, others };
@@ -36,10 +38,6 @@ export function chooseRemedy(
   const refused = isOurs ? notCarriedOut(given) : undefined;
   if (refused !== undefined) return refused;
   switch (condition.kind) {
-    case "running":
-    case "errand":
-    case "not-observed":
-      return { kind: "nothing" };
     case "starting":
       return remedyOf([waitForInstance(given, `${name} is starting`)]);
     case "ignored":

@@ -12,9 +12,9 @@ export function mendAgent(given: InstanceCase): Remedy {
   const { name, zone } = given;
   const tried = answered(given);
   if (tried.length === 0) return remedyOf([resolve(given, rebootFirst, `${name} does not answer: it is rebooted`)]);
-  const neighbours = given.others.filter(
-    (other) => other.zone === zone && zone !== undefined && other.vmCid !== undefined,
-  );
+  const neighbours = given
+    .others()
+    .filter((other) => other.zone === zone && zone !== undefined && other.vmCid !== undefined);
   const isZoneSilent = neighbours.length > 0 && neighbours.every(({ condition }) => isSilent(condition));
   if (isZoneSilent) {
     // Recreating would delete VMs of hosts that are down and find no host for new ones.
@@ -58,7 +58,7 @@ export function createVm(given: InstanceCase, isForgotten: boolean): Remedy {
  */
 export function createSteps(given: InstanceCase, reason: string): readonly BoshStep[] {
   const { declaration, instance, others } = given;
-  if (!others.every(({ condition }) => isConvergeSafe(condition))) return [resolve(given, recreateFirst, reason)];
+  if (!others().every(({ condition }) => isConvergeSafe(condition))) return [resolve(given, recreateFirst, reason)];
   return [
     { kind: "recreateInstance", deployment: declaration.deployment, instance, scope: "converge", reason },
     waitForInstance(given, reason),

@@ -34,7 +34,9 @@ const graceMs = 30_000;
 export class HealthMonitor {
   /** Everything said so far, oldest first. */
   readonly alerts: SimulatedAlert[] = [];
-  private readonly lastBeatMs = new Map<SimulatedInstance, number>();
+  /** When the agents beat last, and when each of those did that were silent then. */
+  private beatAtMs = 0;
+  private silentSinceMs = new Map<SimulatedInstance, number>();
   private readonly lastCriticalMs = new Map<SimulatedInstance, number>();
   /** As read last: a config written a moment ago is not known yet. */
   private rules: ResurrectionState["configs"] = [];
@@ -55,9 +57,11 @@ export class HealthMonitor {
 
   private beat(): void {
     const { clock, world } = this.director;
-    for (const instance of world.deployments.flatMap(({ instances }) => instances)) {
-      if (doesAgentAnswer(world, instance)) this.lastBeatMs.set(instance, clock.nowMs());
-    }
+    const silent = world.deployments.flatMap(({ instances }) =>
+      instances.filter((one) => !doesAgentAnswer(world, one)),
+    );
+    this.silentSinceMs = new Map(silent.map((one) => [one, this.silentSinceMs.get(one) ?? this.beatAtMs]));
+    this.beatAtMs = clock.nowMs();
     clock.after(this.timings.heartbeatMs, () => this.beat());
   }
 
@@ -90,7 +94,7 @@ export class HealthMonitor {
   private isDown(instance: SimulatedInstance): boolean {
     if (instance.vm === undefined) return isVmExpected(instance);
     // A VM that never beat counts from its creation on.
-    const lastMs = Math.max(this.lastBeatMs.get(instance) ?? 0, instance.vm.createdAtMs);
+    const lastMs = Math.max(this.silentSinceMs.get(instance) ?? this.beatAtMs, instance.vm.createdAtMs);
     return this.director.clock.nowMs() - lastMs > this.timings.agentTimeoutMs;
   }
 

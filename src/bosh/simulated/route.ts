@@ -57,9 +57,13 @@ export function taskStarted(task: SimulatedTask): DirectorAnswer {
   return { status: 302, headers: { location: `/tasks/${task.id}` }, body: "" };
 }
 
+// Who follows a task asks for the same output thousands of times.
+let lastOutput = { text: "", bytes: Buffer.alloc(0) };
+
 /** A task's output, whole or from a byte on. */
 export function taskOutputAnswer(text: string, range: string | undefined): DirectorAnswer {
-  const bytes = Buffer.from(text, "utf8");
+  if (text !== lastOutput.text) lastOutput = { text, bytes: Buffer.from(text, "utf8") };
+  const { bytes } = lastOutput;
   const headers = { "content-type": "text/plain" };
   const start = /^bytes=(\d+)-$/.exec(range ?? "")?.[1];
   if (start === undefined) return { status: 200, headers, body: bytes };

@@ -255,7 +255,9 @@ export function cfDeployment(
       const id = next(1);
       const vm = { cid: `vm-${next(2)}`, agentId: next(3), createdAtMs };
       const disk = persistent.includes(group) ? { diskCid: `disk-${group}-${index}` } : {};
-      return { id, zone: zones[zone] ?? "zone", address: `10.0.${zone + 1}.${10 + serial / 3}`, vm, ...disk };
+      const host = 9 + serial / 3;
+      const address = `10.${Math.floor(host / 254)}.${zone + 1}.${1 + (host % 254)}`;
+      return { id, zone: zones[zone] ?? "zone", address, vm, ...disk };
     });
     return { group, vmType: "medium", jobs: cfJobs[group] ?? [group], instances };
   });

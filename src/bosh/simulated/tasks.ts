@@ -53,6 +53,8 @@ export class TaskEngine {
   private busyWorkers = 0;
   /** The task whose work is being done this very moment. */
   atWork: SimulatedTask | undefined;
+  /** Counts the pieces of work that were done. The director changes VMs in no other way. */
+  turns = 0;
   /** Counts restarts of the director; work of an earlier life is dropped when it would go on. */
   private life = 0;
 
@@ -157,6 +159,7 @@ export class TaskEngine {
     if (life !== this.life) return;
     let step: IteratorResult<number, string>;
     this.atWork = task;
+    this.turns += 1;
     try {
       step = task.state === "cancelling" ? work.throw(new TaskError(10001, `Task ${task.id} cancelled`)) : work.next();
     } catch (error) {

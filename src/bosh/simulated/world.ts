@@ -34,12 +34,15 @@ export interface SimulatedVm {
 
 /** A VM that is on and answers, with these processes. */
 export function newVm(
-  identity: Pick<SimulatedVm, "cid" | "agentId" | "createdAtMs">,
+  { cid, agentId, createdAtMs }: Pick<SimulatedVm, "cid" | "agentId" | "createdAtMs">,
   jobs: readonly string[],
   state: "running" | "unknown",
 ): SimulatedVm {
   return {
-    ...identity,
+    // Named one by one: by a spread V8 gives each VM a shape of its own, and a count of thousands takes many times as long.
+    cid,
+    agentId,
+    createdAtMs,
     existsInIaas: true,
     isPoweredOn: true,
     isAgentAlive: true,
@@ -101,7 +104,9 @@ export interface SimulatedWorld {
 
 export function doesAgentAnswer(world: SimulatedWorld, instance: SimulatedInstance): boolean {
   const { vm } = instance;
-  return vm?.existsInIaas === true && vm.isPoweredOn && vm.isAgentAlive && !world.zonesDown.has(instance.zone);
+  // A drill asks this of every VM in every second, and mostly no zone is down.
+  const isDark = world.zonesDown.size > 0 && world.zonesDown.has(instance.zone);
+  return !isDark && vm?.existsInIaas === true && vm.isPoweredOn && vm.isAgentAlive;
 }
 
 /** Does the agent tell its state, which listings and scans ask for? */

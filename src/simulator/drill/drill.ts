@@ -3,6 +3,7 @@
 import type { BoshStep } from "../../bosh/step";
 import type { Step } from "../../control-plane/step";
 import { durationText } from "../../core/duration";
+import { remembered } from "../../core/remembered";
 import type { DrillEvent, DrillFigure, DrillResult } from "../../reports/drill";
 import { durationSeconds, secondsUntil } from "../scenario";
 import { compareWithLog } from "./compare-log";
@@ -10,7 +11,7 @@ import { type DrillScenario, describeParameters, type ParameterTable } from "./p
 import { DrillRecord } from "./record";
 import type { DrillChoice, DrillScene, ServiceNow } from "./scene";
 
-// A drill that is not over by then is given up: something is missing that nobody is going to do.
+// A drill that is not over by then is given up, once nothing more is to come: something is missing that nobody is going to do.
 const longestSeconds = 4 * 3600;
 // With nothing left to come, nobody waits longer than this for it to become well by itself.
 const idleSeconds = 1800;
@@ -21,6 +22,8 @@ type PlayedScenario<Fault, Action> = Omit<
   DrillScenario<Fault, Action>,
   "version" | "topology" | "parameters" | "byHand"
 >;
+
+type Timed = Pick<DrillScenario<unknown, unknown>["operator"][number], "at" | "after" | "plus">;
 
 export interface DrillOptions {
   /** False: the scenario's operator does nothing, somebody else chooses. */
@@ -150,15 +153,18 @@ export class Drill<Fault, Action> {
     };
   }
 
-  /** Takes what is due by now: at a moment, or some time after an event. */
-  private takeDue<Act extends Pick<(typeof this.scenario.operator)[number], "at" | "after" | "plus">>(
-    waiting: Set<Act>,
-  ): readonly Act[] {
-    const due = [...waiting].filter(({ at = "0s", after, plus = "0s" }) => {
-      const beganSeconds = after === undefined ? 0 : (this.record.momentOf(after) ?? Number.POSITIVE_INFINITY);
-      const wait = after === undefined ? secondsUntil(at, this.scenario.startsAt) : secondsUntil(plus, undefined);
-      return beganSeconds + wait <= this.scene.nowSeconds();
-    });
+  /** At a moment, or some time after an event; infinite until that has happened. */
+  private dueSeconds(act: Timed): number {
+    const beganSeconds = act.after === undefined ? 0 : this.record.momentOf(act.after);
+    return (beganSeconds ?? Number.POSITIVE_INFINITY) + this.waitSeconds(act);
+  }
+
+  private readonly waitSeconds = remembered(({ at = "0s", after, plus = "0s" }: Timed) =>
+    after === undefined ? secondsUntil(at, this.scenario.startsAt) : secondsUntil(plus, undefined),
+  );
+
+  private takeDue<Act extends Timed>(waiting: Set<Act>): readonly Act[] {
+    const due = [...waiting].filter((act) => this.dueSeconds(act) <= this.scene.nowSeconds());
     for (const act of due) waiting.delete(act);
     return due;
   }
@@ -193,8 +199,9 @@ export class Drill<Fault, Action> {
       this.record.say({ kind: "end", text: "everything is well again", id: "recovered", parameters });
       return;
     }
-    const isHopeless = isIdle && this.options.isScripted && now - this.lastActSeconds >= idleSeconds;
-    if (!isHopeless && now < longestSeconds) return;
+    const isHopeless = (isIdle && this.options.isScripted) || now >= longestSeconds;
+    if (!isHopeless || now - this.lastActSeconds < idleSeconds) return;
+    if ([...this.faults, ...this.acts].some((act) => Number.isFinite(this.dueSeconds(act)))) return;
     this.isOver = true;
     const left = this.scene.services().filter(({ health }) => health !== "up");
     const text = `given up after ${durationText(now)}: ${left.map(({ name }) => name).join(", ")}`;

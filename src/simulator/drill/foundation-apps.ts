@@ -17,6 +17,8 @@ export interface DiegoNow {
 export class AppInstance {
   /** Why it does not run; empty while it does. */
   why = "";
+  /** The cells among which its own was found last. They are the same list until one comes or goes. */
+  private foundIn: DiegoNow["cells"] | undefined;
   private isStarting = false;
   private dueAtMs: number | undefined;
 
@@ -31,7 +33,10 @@ export class AppInstance {
   /** All that has to happen up to now. Called once a second. */
   pass({ nowMs, cells, hasAuctioneer, isBlobstoreUp }: DiegoNow): void {
     const { auction, dropletDownload, appStart } = this.parameters;
-    if (this.why === "" && this.cell !== undefined && cells.includes(this.cell)) return;
+    if (this.why === "" && this.cell !== undefined && (cells === this.foundIn || cells.includes(this.cell))) {
+      this.foundIn = cells;
+      return;
+    }
     this.dueAtMs ??= this.noticedAtMs(nowMs) + auction * 1000;
     if (nowMs < this.dueAtMs) this.why = this.isStarting ? "it starts" : "its cell is lost and Diego has not noticed";
     else if (this.isStarting) {

@@ -31,7 +31,7 @@ const topologySchema = z.strictObject({
     .default([...cfSize.zones]),
   directorZone: zone.describe("Where the BOSH director's own VM is."),
   groups: z
-    .record(z.string(), z.array(z.number().int().min(0).max(50)).readonly())
+    .record(z.string(), z.array(z.number().int().min(0).max(5000)).readonly())
     .default(cfSize.groups)
     .describe("Instances of a group in each zone, in the order of the zones. Default: seed 004's."),
   persistent: z

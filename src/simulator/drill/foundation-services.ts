@@ -15,7 +15,7 @@ const rescheduling = ["presenceTtl", "convergence", "auction", "dropletDownload"
 /** Every service, judged from what lives at this moment, with the reason and the parameters behind it. */
 export function judgeFoundation(site: FoundationSite): readonly ServiceNow[] {
   const { stagingMemory } = site.parameters;
-  const gone = (group: string) => site.up(group).length === 0 && down(`no instance of ${group} answers`, reboot);
+  const gone = (group: string) => site.census.up(group).length === 0 && down(`no instance of ${group} answers`, reboot);
   const entry = first(
     gone("router"),
     !site.hasEntry() && down("the HAProxy in front of the routers is lost and nothing takes its address over", reboot),
@@ -56,8 +56,8 @@ export function judgeFoundation(site: FoundationSite): readonly ServiceNow[] {
     return first(ifDown(login), found !== undefined && down(`its instance runs nowhere (${found.why})`, rescheduling));
   };
   const sources = ["doppler", "loggregator_trafficcontroller"];
-  const lost = sources.filter((group) => site.up(group).length < site.all(group).length);
-  const silent = site.silent().length;
+  const lost = sources.filter((group) => site.census.up(group).length < site.census.all(group).length);
+  const silent = site.census.silent().length;
   const judged: Readonly<Record<FoundationService, Verdict>> = {
     entry,
     apps: first(
@@ -92,7 +92,7 @@ export function judgeFoundation(site: FoundationSite): readonly ServiceNow[] {
 /** Memory that is free on each cell when the apps of all cells are on those that answer. */
 function freeMbOf(site: FoundationSite): number {
   const { cellMemory, cellsAllocated } = site.parameters;
-  const [cells, all] = [site.up("diego_cell").length, site.all("diego_cell").length];
+  const [cells, all] = [site.census.up("diego_cell").length, site.census.all("diego_cell").length];
   return cells === 0 ? 0 : Math.max(0, Math.floor(cellMemory * (1 - (all * cellsAllocated) / 100 / cells)));
 }
 

@@ -4,15 +4,10 @@
 import type { BoshDeploymentDeclaration } from "../../bosh/bosh-plan";
 import { explainMeltdown } from "../../bosh/plan/resurrection";
 import { cfDeployment } from "../../bosh/simulated/scenarios";
-import {
-  cutZonePower,
-  doesAgentAnswer,
-  restoreZonePower,
-  type SimulatedInstance,
-  shortName,
-} from "../../bosh/simulated/world";
+import { cutZonePower, doesAgentAnswer, restoreZonePower, shortName } from "../../bosh/simulated/world";
 import { unreachable } from "../../core/errors";
 import { createPrng } from "../../core/prng";
+import { Census } from "./census";
 import { DirectorScene } from "./director-scene";
 import {
   type ActEnd,
@@ -43,6 +38,7 @@ import type { ServiceNow } from "./scene";
 export class FoundationSite implements DirectorSite<FoundationFault> {
   readonly declaration: BoshDeploymentDeclaration;
   readonly quorum: DirectorSite<FoundationFault>["quorum"];
+  readonly census: Census;
   readonly apps: readonly AppInstance[];
   private isEntrySwitched = false;
   private isBlobstoreRestored = false;
@@ -63,6 +59,7 @@ export class FoundationSite implements DirectorSite<FoundationFault> {
     isMassRecovery: boolean,
     seed: string,
   ) {
+    this.census = new Census(world);
     this.declaration = {
       deployment: world.deployment.name,
       // Groups that lose their data's majority with it. Source: docs.pivotal.io p-mysql, diego-release.
@@ -75,17 +72,17 @@ export class FoundationSite implements DirectorSite<FoundationFault> {
     };
     this.quorum = {
       name: "MySQL",
-      members: this.all("mysql"),
-      hasVote: (member) => this.answers(member),
+      members: this.census.all("mysql"),
+      hasVote: (member) => doesAgentAnswer(world.director.world, member),
       isStopped: () => this.isGaleraStopped,
     };
-    this.controllers = this.up("cloud_controller").length;
+    this.controllers = this.census.up("cloud_controller").length;
     const convergedAtMs =
       world.beganMs + createPrng(seed).fork("convergence").integer(0, parameters.convergence) * 1000;
     this.apps = topology.apps.flatMap(({ name, instances, zone }) =>
       Array.from({ length: instances }, (_, index) => {
         const own = zone ?? topology.zones[index % topology.zones.length];
-        const cell = this.all("diego_cell").findLast((one) => one.zone === own);
+        const cell = this.census.all("diego_cell").findLast((one) => one.zone === own);
         return new AppInstance(name, cell, parameters, convergedAtMs);
       }),
     );
@@ -102,7 +99,7 @@ export class FoundationSite implements DirectorSite<FoundationFault> {
     "bootstrap-galera": {
       title: "bootstrap MySQL: bosh run-errand bootstrap",
       run: async (): Promise<ActEnd> => {
-        const areAllUp = () => this.up("mysql").length === this.quorum.members.length;
+        const areAllUp = () => this.census.up("mysql").length === this.quorum.members.length;
         if (!areAllUp()) return { isDone: false, message: "not every MySQL VM answers yet" };
         await this.world.clock.sleep(this.parameters.galeraBootstrap * 1000);
         this.isGaleraStopped = !areAllUp();
@@ -113,6 +110,7 @@ export class FoundationSite implements DirectorSite<FoundationFault> {
 
   strike(fault: FoundationFault, given?: string): { readonly id: string; readonly text: string } {
     const { director, deployment, clock } = this.world;
+    this.census.forget();
     switch (fault.kind) {
       case "zone-power-lost": {
         const { zone } = fault;
@@ -122,7 +120,7 @@ export class FoundationSite implements DirectorSite<FoundationFault> {
           this.directorUpAtMs = Number.POSITIVE_INFINITY;
           director.restart();
         }
-        return { id: "power-lost", text: `zone ${zone} loses power: ${this.silent(zone).length} VMs` };
+        return { id: "power-lost", text: `zone ${zone} loses power: ${this.census.silent(zone).length} VMs` };
       }
       case "zone-network-back":
       case "zone-power-back": {
@@ -160,14 +158,19 @@ export class FoundationSite implements DirectorSite<FoundationFault> {
     const nowMs = this.world.clock.nowMs();
     // The health monitor is on the director's VM: without it nobody is resurrected.
     this.world.director.isResurrectionOn = this.doesDirectorAnswer();
-    const [votes, controllers] = [this.up("mysql").length, this.up("cloud_controller").length];
+    const [votes, controllers] = [this.census.up("mysql").length, this.census.up("cloud_controller").length];
     if (votes <= this.quorum.members.length / 2) this.isGaleraStopped = true;
     if (controllers < this.controllers) this.staleRoutesUntilMs = nowMs + this.parameters.staleRoute * 1000;
     this.controllers = controllers;
-    const hasAuctioneer = ["diego_brain", "diego_database"].every((group) => this.up(group).length > 0);
-    const now = { nowMs, cells: this.up("diego_cell"), isBlobstoreUp: this.isBlobstoreUp() };
-    for (const app of this.apps) app.pass({ ...now, hasAuctioneer: hasAuctioneer && !this.isGaleraStopped });
-    for (const [service, { zone }] of this.held) if (this.silent(zone).length === 0) this.held.delete(service);
+    const hasAuctioneer = ["diego_brain", "diego_database"].every((group) => this.census.up(group).length > 0);
+    const now = {
+      nowMs,
+      hasAuctioneer: hasAuctioneer && !this.isGaleraStopped,
+      cells: this.census.up("diego_cell"),
+      isBlobstoreUp: this.isBlobstoreUp(),
+    };
+    for (const app of this.apps) app.pass(now);
+    for (const [service, { zone }] of this.held) if (this.census.silent(zone).length === 0) this.held.delete(service);
   }
 
   doesDirectorAnswer(): boolean {
@@ -186,7 +189,7 @@ export class FoundationSite implements DirectorSite<FoundationFault> {
     const { instances, name } = this.world.deployment;
     return [
       ...(this.hasEntry() ? [] : ["lead the traffic around the lost HAProxy: nothing else brings the apps back"]),
-      ...(this.silent().length > 0 ? [explainMeltdown(name, instances.length)] : []),
+      ...(this.census.silent().length > 0 ? [explainMeltdown(name, instances.length)] : []),
       ...(this.doesDirectorAnswer() ? [] : ["wait for the director: without it there is no cck and no resurrector"]),
       ...(this.isGaleraStopped ? ["bootstrap MySQL once all its VMs answer"] : []),
     ];
@@ -197,40 +200,21 @@ export class FoundationSite implements DirectorSite<FoundationFault> {
       ({ id, action: { kind: "bosh-cck", resolutions } }) as const;
     return [
       ...(this.hasEntry() ? [] : [{ id: "entry", action: { kind: "switch-entry" } } as const]),
-      ...(this.silent().length > 0
+      ...(this.census.silent().length > 0
         ? [check("reboot", "reboot_vm", "recreate_vm"), check("recreate", "recreate_vm")]
         : []),
       ...(this.isGaleraStopped ? [{ id: "bootstrap", action: { kind: "bootstrap-galera" } } as const] : []),
     ];
   }
 
-  private answers(instance: SimulatedInstance): boolean {
-    return doesAgentAnswer(this.world.director.world, instance);
-  }
-
-  all(group: string): readonly SimulatedInstance[] {
-    return this.world.deployment.instances.filter((instance) => instance.group === group);
-  }
-
-  up(group: string): readonly SimulatedInstance[] {
-    return this.all(group).filter((instance) => this.answers(instance));
-  }
-
-  /** Those that do not answer, of one zone or of all. */
-  silent(zone?: string): readonly SimulatedInstance[] {
-    return this.world.deployment.instances.filter(
-      (instance) => (zone === undefined || instance.zone === zone) && !this.answers(instance),
-    );
-  }
-
   /** Does traffic get to the routers? */
   hasEntry(): boolean {
-    return this.topology.externalLoadBalancer || this.isEntrySwitched || this.up("ha_proxy").length > 0;
+    return this.topology.externalLoadBalancer || this.isEntrySwitched || this.census.up("ha_proxy").length > 0;
   }
 
   /** Where it was, or where it was restored. */
   isBlobstoreUp(): boolean {
-    return this.topology.externalBlobstore || this.isBlobstoreRestored || this.up("nfs_server").length > 0;
+    return this.topology.externalBlobstore || this.isBlobstoreRestored || this.census.up("nfs_server").length > 0;
   }
 }
 
