@@ -37,6 +37,7 @@ const purposes: Readonly<Record<string, string>> = {
   "jsonc-parser": "Reads a program's `tsconfig.json`, which may have comments.",
   "lossless-json": "Reads etcd's numbers of 64 bits.",
   "p-limit": "How many resources are worked on at once.",
+  "js-yaml": "Reads the YAML of inventories, five times as fast as `yaml`.",
   "proper-lockfile": "One writer at a time for a file.",
   selfsigned: "The certificate of a director that is served for practice.",
   "source-map-support": "Errors that name the line of the source.",

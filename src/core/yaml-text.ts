@@ -37,7 +37,7 @@ export function findYamlExcess(text: string, marksAllowed = marksMax): string | 
  * The parser's document, with errors that tell no more than their place. There may be one for each character, and their stacks and
  * descriptions would take most of its time.
  */
-export function parseWithPlainErrors(text: string, options: YamlOptions): Document.Parsed {
+function parseWithPlainErrors(text: string, options: YamlOptions): Document.Parsed {
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 0;
   try {
@@ -48,8 +48,8 @@ export function parseWithPlainErrors(text: string, options: YamlOptions): Docume
 }
 
 /** Parses a text. @throws Error with its first flaw, in one line that says where; it quotes nothing of the text. */
-export function parseYamlDocument(text: string, options: YamlOptions = {}): Document.Parsed {
-  const excess = findYamlExcess(text);
+export function parseYamlDocument(text: string, options: YamlOptions = {}, marksAllowed = marksMax): Document.Parsed {
+  const excess = findYamlExcess(text, marksAllowed);
   if (excess !== undefined) throw new Error(`it ${excess}`);
   const lineCounter = new LineCounter();
   const document = parseWithPlainErrors(text, { ...options, lineCounter });
@@ -63,8 +63,8 @@ export function parseYamlDocument(text: string, options: YamlOptions = {}): Docu
  * What a text stands for, as plain data.
  * @throws Error as {@link parseYamlDocument}, and for a key that is not a single value, or aliases that lead nowhere or stand for too much.
  */
-export function parseYamlText(text: string): unknown {
-  const document = parseYamlDocument(text);
+export function parseYamlText(text: string, marksAllowed = marksMax): unknown {
+  const document = parseYamlDocument(text, {}, marksAllowed);
   // It would be written out as text, and all that it holds again for each level that it is deep.
   visit(document, {
     Pair: (_, { key }) => {

@@ -116,6 +116,13 @@ describe("parseYamlInventory", () => {
       text: "all:\n  hosts:\n   a: {\n",
       want: /^f:\d: the YAML cannot be read: /,
     },
+    { title: "names a second document", text: "all:\n---\nall:\n", want: /^f:3: .* several documents/ },
+    { title: "names an alias without its anchor", text: "all:\n  hosts: *x\n", want: /^f:2: .* has no anchor/ },
+    {
+      title: "names a template that lacks its quotes",
+      text: "all:\n  vars: {{ x }}\n",
+      want: /^f:2: .* a key is a list/,
+    },
     {
       title: "names a file that is not a mapping",
       text: "- a\n- b\n",
@@ -157,6 +164,16 @@ describe("parseYamlInventory", () => {
     expect(hosts.at(-1)?.variables.map(({ name, value }) => [name, value])).to.deep.equal([
       ["a", 1],
       ["b", 2],
+    ]);
+  });
+
+  it("takes lines between brackets and quotes however they are indented, and leaves those of a block as they are", () => {
+    const text = 'a: [\n1,\n]\nb: "x\ny"\nc: |\n  [\n  ]\nd:\n  e: {\n    f: 2\n  }\n';
+    expect(parseVariables("f", text)?.map(({ value, position }) => [position.line, value])).to.deep.equal([
+      [1, [1]],
+      [4, "x y"],
+      [6, "[\n]\n"],
+      [9, { e: { f: 2 } }],
     ]);
   });
 

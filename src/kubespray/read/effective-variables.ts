@@ -23,7 +23,7 @@ export class EffectiveVariables {
 
   /** All variables of a host, by name. */
   of(host: string): Variables {
-    const variables = new Map(this.fromGroups(this.tree.inPrecedence(this.tree.groupsOf(host))));
+    const variables = new Map(this.fromGroups(host));
     for (const variable of this.hosts.get(host)?.variables ?? []) variables.set(variable.name, variable);
     this.addFiles(variables, "host", host);
     return variables;
@@ -41,10 +41,11 @@ export class EffectiveVariables {
     return extra.findLast((variable) => variable.name === name) ?? this.of(host).get(name);
   }
 
-  private fromGroups(names: readonly string[]): Variables {
-    const key = names.join(" ");
+  private fromGroups(host: string): Variables {
+    const key = this.tree.groupsListing(host).join(" ");
     const known = this.ofGroups.get(key);
     if (known !== undefined) return known;
+    const names = this.tree.inPrecedence(this.tree.groupsOf(host));
     const variables = new Map<string, InventoryVariable>();
     for (const name of names) {
       for (const variable of this.tree.group(name)?.variables ?? []) variables.set(variable.name, variable);

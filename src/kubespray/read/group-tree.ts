@@ -42,9 +42,14 @@ export class GroupTree {
     return [...found];
   }
 
+  /** The groups that name a host themselves. */
+  groupsListing(host: string): readonly string[] {
+    return this.groupsOfHost.get(host) ?? [];
+  }
+
   /** Every group a host is in, itself or through children, with `all` and, where it is in no other, `ungrouped`. */
   groupsOf(host: string): ReadonlySet<string> {
-    const found = new Set(this.groupsOfHost.get(host));
+    const found = new Set(this.groupsListing(host));
     if (found.size === 0) return new Set(["ungrouped", "all"]);
     for (const name of found) for (const parent of this.parents.get(name) ?? []) found.add(parent);
     return found.add("all");

@@ -1,12 +1,11 @@
 // Reads a YAML inventory and the files of group_vars, host_vars and extra variables, with the line of every entry.
 // Source: ansible-core lib/ansible/plugins/inventory/yaml.py.
 
-import { type Document, isAlias, isMap, isScalar, isSeq, LineCounter, type Pair, visit, type YAMLMap } from "yaml";
 import { inputError, type RecoveryError } from "../../core/errors";
-import { findYamlExcess, parseWithPlainErrors } from "../../core/yaml-text";
 import type { Inventory, InventoryValue, InventoryVariable, SourcePosition } from "../inventory";
 import { parseHostPattern } from "./host-pattern";
 import { EntryProblem, InventoryBuilder } from "./inventory-builder";
+import { emptyScalar, parseYamlNodes, type YamlMap, type YamlNode, type YamlPair } from "./yaml-nodes";
 import { plainYamlValue } from "./yaml-scalar";
 
 /** Aliases may make a text stand for more than it has characters, up to this factor: ten lines can stand for billions. */
@@ -14,95 +13,62 @@ const valuesPerCharacter = 10;
 
 /** A YAML text, and what Ansible makes of its nodes. */
 class YamlFile {
-  private readonly document: Document;
-  private readonly lines = new LineCounter();
+  readonly root: YamlNode;
   /** How many more things may be read. */
   private left: number;
-  private targets: ReadonlyMap<unknown, unknown> | undefined;
 
   /** @throws RecoveryError "input" with the line where it is no YAML. */
   constructor(
     private readonly path: string,
     text: string,
   ) {
-    // A site has as many hosts as it has.
-    const excess = findYamlExcess(text, Number.POSITIVE_INFINITY);
-    if (excess !== undefined) throw inputError(`${path} ${excess}`);
-    // Only the syntax is left to the parser: what a scalar means is PyYAML's business (yaml-scalar.ts).
-    this.document = parseWithPlainErrors(text, {
-      schema: "failsafe",
-      version: "1.1",
-      lineCounter: this.lines,
-      logLevel: "silent",
-      // Ansible takes the last of two, with a warning. The parser's own check compares each key with all others.
-      uniqueKeys: false,
-    }) as Document;
+    this.root = parseYamlNodes(path, text);
     this.left = 1000 + valuesPerCharacter * text.length;
-    const [error] = this.document.errors;
-    if (error !== undefined)
-      throw this.error({ range: error.pos }, `the YAML cannot be read: ${error.message.split("\n")[0]}`);
   }
 
-  get root(): unknown {
-    return this.document.contents;
+  placeOf({ line }: YamlNode): SourcePosition {
+    return { file: this.path, line };
   }
 
-  placeOf(node: unknown): SourcePosition {
-    const range = (node as { range?: readonly number[] | null } | null)?.range;
-    return { file: this.path, line: range?.[0] === undefined ? 1 : this.lines.linePos(range[0]).line };
-  }
-
-  error(node: unknown, message: string, hint?: string): RecoveryError {
-    return inputError(`${this.path}:${this.placeOf(node).line}: ${message}`, { hint });
-  }
-
-  /** The node itself, or what it stands for. */
-  resolved(node: unknown): unknown {
-    if (!isAlias(node)) return node;
-    this.targets ??= findTargets(this.document);
-    return this.targets.get(node);
+  error({ line }: YamlNode, message: string, hint?: string): RecoveryError {
+    return inputError(`${this.path}:${line}: ${message}`, { hint });
   }
 
   /** The entries of a mapping, of two with one key the last; those merged in with `<<` first, so that its own entries win. */
-  itemsOf(map: YAMLMap, depth = 0): readonly Pair[] {
+  itemsOf(map: YamlMap, depth = 0): readonly YamlPair[] {
     this.count(map);
-    const entries = new Map<string, Pair>();
-    const [merges, own] = [map.items.filter(isMerge), map.items.filter((pair) => !isMerge(pair))];
-    if (merges.length > 0 && depth > 100) throw this.error(map, "the mapping is merged into itself");
-    for (const pair of merges) {
-      const value = this.resolved(pair.value);
-      const sources = isSeq(value) ? value.items.map((item) => this.resolved(item)) : [value];
-      for (const source of sources.reverse()) {
-        if (isMap(source)) for (const item of this.itemsOf(source, depth + 1)) entries.set(keyText(item), item);
+    const entries = new Map<string, YamlPair>();
+    for (const { value } of map.pairs.filter(isMerge)) {
+      if (depth > 100) throw this.error(map, "the mapping is merged into itself");
+      for (const source of value.kind === "list" ? value.items.toReversed() : [value]) {
+        if (source.kind === "map") for (const item of this.itemsOf(source, depth + 1)) entries.set(item.key.text, item);
       }
     }
-    for (const pair of own) entries.set(keyText(pair), pair);
+    for (const pair of map.pairs) if (!isMerge(pair)) entries.set(pair.key.text, pair);
     return [...entries.values()];
   }
 
-  variableOf(pair: Pair): InventoryVariable {
-    return { name: keyText(pair), value: this.valueOf(pair.value), position: this.placeOf(pair.key) };
+  variableOf({ key, value }: YamlPair): InventoryVariable {
+    return { name: key.text, value: this.valueOf(value), position: this.placeOf(key) };
   }
 
-  /** The value of a node as Ansible would show it. Aliases are followed; tagged secrets are carried unopened. */
-  private valueOf(raw: unknown, depth = 0): InventoryValue {
-    if (depth > 100) throw this.error(raw, "the value is nested too deeply");
-    this.count(raw);
-    const node = this.resolved(raw);
-    if (isMap(node))
+  /** The value of a node as Ansible would show it. Tagged secrets are carried unopened. */
+  private valueOf(node: YamlNode, depth = 0): InventoryValue {
+    if (depth > 100) throw this.error(node, "the value is nested too deeply");
+    this.count(node);
+    if (node.kind === "map")
       return Object.fromEntries(
-        this.itemsOf(node).map((pair) => [keyText(pair), this.valueOf(pair.value, depth + 1)] as const),
+        this.itemsOf(node).map(({ key, value }) => [key.text, this.valueOf(value, depth + 1)] as const),
       );
-    if (isSeq(node)) return node.items.map((item) => this.valueOf(item, depth + 1));
-    if (!isScalar(node)) return null;
-    const text = String(node.value ?? "");
-    if (node.tag === "!vault" || node.tag === "!vault-encrypted") return { __ansible_vault: text };
-    if (node.tag === "!unsafe") return { __ansible_unsafe: text };
-    return isPlain(node) ? plainYamlValue(text) : text;
+    if (node.kind === "list") return node.items.map((item) => this.valueOf(item, depth + 1));
+    const { tag, text, isPlain } = node;
+    if (tag === "!vault" || tag === "!vault-encrypted") return { __ansible_vault: text };
+    if (tag === "!unsafe") return { __ansible_unsafe: text };
+    return isPlain ? plainYamlValue(text) : text;
   }
 
   /** Counts one more thing that is read. @throws RecoveryError "input" when there are more than the text can hold. */
-  private count(node: unknown): void {
+  private count(node: YamlNode): void {
     this.left -= 1;
     if (this.left < 0)
       throw this.error(
@@ -113,35 +79,12 @@ class YamlFile {
   }
 }
 
-/** An alias stands for the last node before it that has the anchor. The parser's own way looks through the whole text for each. */
-function findTargets(document: Document): ReadonlyMap<unknown, unknown> {
-  const anchors = new Map<string, unknown>();
-  const targets = new Map<unknown, unknown>();
-  visit(document, {
-    Node: (_, node) => {
-      if (isAlias(node)) targets.set(node, anchors.get(node.source));
-      else if (node.anchor !== undefined) anchors.set(node.anchor, node);
-    },
-  });
-  return targets;
+function isMerge({ key }: YamlPair): boolean {
+  return key.text === "<<";
 }
 
-function keyText(pair: Pair): string {
-  return isScalar(pair.key) ? String(pair.key.value) : String(pair.key);
-}
-
-function isMerge(pair: Pair): boolean {
-  return keyText(pair) === "<<";
-}
-
-/** Written without quotes and without a tag, so that its text decides what it is. */
-function isPlain({ tag, type = "PLAIN" }: { readonly tag?: string; readonly type?: string }): boolean {
-  return tag === undefined && type === "PLAIN";
-}
-
-function isNothing(node: unknown): boolean {
-  if (node === null || node === undefined) return true;
-  return isScalar(node) && isPlain(node) && plainYamlValue(String(node.value ?? "")) === null;
+function isNothing(node: YamlNode): boolean {
+  return node.kind === "scalar" && node.isPlain && plainYamlValue(node.text) === null;
 }
 
 /**
@@ -153,9 +96,9 @@ export function parseVariables(path: string, text: string): readonly InventoryVa
   const file = new YamlFile(path, text);
   const { root } = file;
   if (isNothing(root)) return [];
-  if (!isMap(root)) throw file.error(root, "expected variables (name: value), found something else");
+  if (root.kind !== "map") throw file.error(root, "expected variables (name: value), found something else");
   // Of two with one key the first stays.
-  const first = new Map([...root.items].reverse().map((pair) => [keyText(pair), pair]));
+  const first = new Map(root.pairs.toReversed().map((pair) => [pair.key.text, pair]));
   return file.itemsOf(root).map((pair) => {
     const variable = file.variableOf(pair);
     const before = first.get(variable.name) ?? pair;
@@ -175,9 +118,9 @@ export function hintToWriteOneFile(path: string): string {
 export function parseYamlInventory(path: string, text: string): Inventory {
   const file = new YamlFile(path, text);
   const { root } = file;
-  if (!isMap(root))
+  if (root.kind !== "map")
     throw inputError(`${path}:1: expected groups with hosts, children and vars, found no mapping at all`);
-  if (root.has("plugin"))
+  if (root.pairs.some(({ key }) => key.text === "plugin"))
     throw inputError(`${path}:1: this configures an inventory plugin and lists no hosts`, {
       hint: hintToWriteOneFile(path),
     });
@@ -193,24 +136,30 @@ export function parseYamlInventory(path: string, text: string): Inventory {
 }
 
 /** `parent`: the group that these are children of, below the first level. */
-function readGroups(file: YamlFile, builder: InventoryBuilder, groups: readonly Pair[], parent = "", depth = 0): void {
+function readGroups(
+  file: YamlFile,
+  builder: InventoryBuilder,
+  groups: readonly YamlPair[],
+  parent = "",
+  depth = 0,
+): void {
   for (const pair of groups) {
     const position = file.placeOf(pair.key);
-    if (depth > 0) builder.child(parent, keyText(pair), position);
+    if (depth > 0) builder.child(parent, pair.key.text, position);
     builder.read(position, () => readGroup(file, builder, pair, depth));
   }
 }
 
-function readGroup(file: YamlFile, builder: InventoryBuilder, pair: Pair, depth: number): void {
-  const group = keyText(pair);
-  const data = file.resolved(pair.value);
+function readGroup(file: YamlFile, builder: InventoryBuilder, pair: YamlPair, depth: number): void {
+  const group = pair.key.text;
+  const data = pair.value;
   builder.group(group, file.placeOf(pair.key));
   // An alias may make a group its own child.
   if (depth > 100) throw file.error(pair.key, `group '${group}' is nested too deeply`);
   if (isNothing(data)) return;
-  if (!isMap(data)) throw new EntryProblem(`group '${group}' must hold hosts, children or vars`);
+  if (data.kind !== "map") throw new EntryProblem(`group '${group}' must hold hosts, children or vars`);
   for (const section of file.itemsOf(data)) {
-    const part = keyText(section);
+    const part = section.key.text;
     const place = file.placeOf(section.key);
     builder.read(place, () => {
       if (part === "hosts") {
@@ -228,22 +177,22 @@ function readGroup(file: YamlFile, builder: InventoryBuilder, pair: Pair, depth:
   }
 }
 
-function entriesOf(file: YamlFile, section: Pair, group: string): readonly Pair[] {
-  const value = file.resolved(section.value);
-  if (isMap(value)) return file.itemsOf(value);
+function entriesOf(file: YamlFile, section: YamlPair, group: string): readonly YamlPair[] {
+  const value = section.value;
+  if (value.kind === "map") return file.itemsOf(value);
   if (isNothing(value)) return [];
   // Ansible takes a lone name for a mapping with that one key.
-  if (isScalar(value) && typeof value.value === "string") return [{ key: value, value: null } as Pair];
-  throw new EntryProblem(`'${keyText(section)}' of group '${group}' must be a mapping (name: ...), not a list`);
+  if (value.kind === "scalar") return [{ key: value, value: emptyScalar(value.line) }];
+  throw new EntryProblem(`'${section.key.text}' of group '${group}' must be a mapping (name: ...), not a list`);
 }
 
-function readHosts(file: YamlFile, builder: InventoryBuilder, group: string, entry: Pair): void {
+function readHosts(file: YamlFile, builder: InventoryBuilder, group: string, entry: YamlPair): void {
   const position = file.placeOf(entry.key);
-  const { names, port } = parseHostPattern(keyText(entry));
-  const data = file.resolved(entry.value);
-  if (!isNothing(data) && !isMap(data))
-    throw new EntryProblem(`the variables of host '${keyText(entry)}' must be a mapping (name: value)`);
-  const variables = isMap(data) ? file.itemsOf(data).map((pair) => file.variableOf(pair)) : [];
+  const { names, port } = parseHostPattern(entry.key.text);
+  const data = entry.value;
+  if (!isNothing(data) && data.kind !== "map")
+    throw new EntryProblem(`the variables of host '${entry.key.text}' must be a mapping (name: value)`);
+  const variables = data.kind === "map" ? file.itemsOf(data).map((pair) => file.variableOf(pair)) : [];
   if (port !== undefined) variables.unshift({ name: "ansible_port", value: port, position });
   for (const name of names) builder.host(name, group, position, variables);
 }

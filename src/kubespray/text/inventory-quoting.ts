@@ -3,12 +3,27 @@
 
 import { invariantError } from "../../core/errors";
 import { quoteWord } from "../../core/quote";
-import type { InventoryValue, InventoryVariable } from "../inventory";
+import type { InventoryHost, InventoryValue, InventoryVariable } from "../inventory";
 
 /** A word of an INI host line: in single quotes when Python's shlex would see more in it than its text. */
 export function quoteIniWord(text: string): string {
   if (/^[A-Za-z0-9_@%+=:,./{}()\u00c0-\u1fff-]+$/.test(text)) return text;
   return text === "" ? "''" : `'${text.replaceAll("'", `'"'"'`)}'`;
+}
+
+/** A comment, a host or a child group with the variables beside it, or a variable of a `:vars` section. */
+export type IniLine = string | Pick<InventoryHost, "name" | "variables"> | InventoryVariable;
+
+function quoteIniLine(line: IniLine): string {
+  if (typeof line === "string") return oneLine(line);
+  // Nothing is quoted there.
+  if ("value" in line) return `${line.name}=${iniText(line)}`;
+  return [quoteIniWord(line.name), ...line.variables.map(quoteIniAssignment)].join(" ");
+}
+
+function oneLine(text: string): string {
+  if (/[\r\n]/.test(text)) throw invariantError("a value for one line holds a line break");
+  return text;
 }
 
 /** `name=value` on a host line. */
@@ -94,18 +109,12 @@ export function quoteMarkdown(text: string): string {
 
 /** By the place where a value lands. */
 const quotings = {
-  "ini-word": (value: unknown) => quoteIniWord(String(value)),
-  "ini-assignment": (value: unknown) => quoteIniAssignment(value as InventoryVariable),
-  /** `name=value` in a `:vars` section, where nothing is quoted. */
-  "ini-line": (value: unknown) => `${(value as InventoryVariable).name}=${iniText(value as InventoryVariable)}`,
+  "ini-line": (value: unknown) => quoteIniLine(value as IniLine),
   yaml: (value: unknown) => quoteYaml(value as InventoryValue),
   shell: (value: unknown) => quoteWord(String(value)),
   markdown: (value: unknown) => quoteMarkdown(String(value)),
   /** Comments, headings and commands that were quoted word by word: one line, printed as they are. */
-  plain: (value: unknown) => {
-    if (/[\r\n]/.test(String(value))) throw invariantError("a value for one line holds a line break");
-    return String(value);
-  },
+  plain: (value: unknown) => oneLine(String(value)),
 };
 
 /** Quotes a value for its place. */

@@ -5,9 +5,9 @@ import { join } from "node:path";
 import Handlebars, { type HelperDelegate, type HelperOptions } from "handlebars";
 import { templateError } from "../../core/errors";
 import { packageFolder } from "../../core/package-folder";
-import type { Inventory, InventoryComment, InventoryHost, SectionPart } from "../inventory";
+import type { Inventory, InventoryComment, SectionPart } from "../inventory";
 import { addTo } from "../read/group-tree";
-import { quote } from "./inventory-quoting";
+import { type IniLine, quote } from "./inventory-quoting";
 
 const engine = Handlebars.create();
 // Ansible's templates use the same braces as Handlebars; this prints an expression for Ansible.
@@ -61,10 +61,7 @@ export function renderIniInventory(inventory: Inventory): string {
     if (!isImplied && (hosts.length > 0 || children.length === 0))
       sections.push(section(name, "hosts", hosts.map(bare)));
     if (children.length > 0) sections.push(section(name, "children", children.map(bare)));
-    if (variables.length > 0) {
-      const entries = variables.map((variable) => ({ name: variable.name, variables: [variable] }));
-      sections.push(section(name, "vars", entries));
-    }
+    if (variables.length > 0) sections.push(section(name, "vars", variables));
   }
   const head = inventory.comments.filter((comment) => comment.group === undefined);
   return renderInventoryTemplate("hosts.ini.hbs", { comments: head.map((comment) => comment.text), sections });
@@ -89,7 +86,7 @@ export function renderInventory(inventory: Inventory): string {
   return inventory.format === "ini" ? renderIniInventory(inventory) : renderYamlInventory(inventory);
 }
 
-type SectionEntry = Pick<InventoryHost, "name" | "variables">;
+type SectionEntry = Exclude<IniLine, string>;
 
 function bare({ name }: { readonly name: string }): SectionEntry {
   return { name, variables: [] };
@@ -101,14 +98,17 @@ function renderedSection(
   entries: readonly SectionEntry[],
   comments: readonly InventoryComment[],
 ) {
-  const commentsOf = new Map(entries.map(({ name }) => [name, [] as string[]]));
-  /** Those whose entry is gone stand there too. */
-  const atEnd: string[] = [];
-  for (const { text, before = "" } of comments) (commentsOf.get(before) ?? atEnd).push(text);
-  return {
-    header: part === "hosts" ? group : `${group}:${part}`,
-    isVars: part === "vars",
-    entries: entries.map((entry) => ({ ...entry, comments: commentsOf.get(entry.name) ?? [] })),
-    comments: atEnd,
-  };
+  const commentsOf = new Map<string, string[]>();
+  for (const { text, before = "" } of comments) addTo(commentsOf, before, text);
+  const lines: IniLine[] = [];
+  const placed = new Set<string>();
+  for (const entry of entries) {
+    const own = commentsOf.get(entry.name);
+    if (own !== undefined) placed.add(entry.name);
+    for (const text of own ?? []) lines.push(text);
+    lines.push(entry);
+  }
+  // Those whose entry is gone stand at the end too.
+  for (const { text, before = "" } of comments) if (!placed.has(before)) lines.push(text);
+  return { header: part === "hosts" ? group : `${group}:${part}`, lines };
 }
