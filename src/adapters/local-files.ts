@@ -26,9 +26,9 @@ async function writeLocalFile<T>(
   const part = join(dirname(path), `${partMark}${basename(path)}-${randomBytes(4).toString("hex")}`);
   try {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-    const [data, file] = [new Sum(), new Sum()];
+    const [data, file] = sumsFor(passphrase);
     const disk = createWriteStream(part, { flags: "wx", mode: 0o600 });
-    const stages = passphrase === undefined ? [file, disk] : [openSsl("encrypt", passphrase), file, disk];
+    const stages = passphrase === undefined ? [disk] : [openSsl("encrypt", passphrase), file, disk];
     const writing = failureOf(flow(data, ...stages));
     try {
       const filled = await fill(data);
@@ -56,9 +56,9 @@ async function writeLocalFile<T>(
 }
 
 function readLocalFile({ path, passphrase }: LocalFile): { readonly data: Readable; sums(): FileSums } {
-  const [data, file] = [new Sum(), new Sum()];
+  const [data, file] = sumsFor(passphrase);
   // An error destroys `data`, whose reader gets it there.
-  const stages = passphrase === undefined ? [file, data] : [file, openSsl("decrypt", passphrase), data];
+  const stages = passphrase === undefined ? [data] : [file, openSsl("decrypt", passphrase), data];
   flow(createReadStream(path), ...stages).catch(() => undefined);
   return { data, sums: () => sumsOf(data, file) };
 }
@@ -83,6 +83,12 @@ class Sum extends Transform {
     this.hash.update(chunk);
     done(null, chunk);
   }
+}
+
+/** Of the data and of its file, which are the same unless that is encrypted. */
+function sumsFor(passphrase: string | undefined): readonly [Sum, Sum] {
+  const data = new Sum();
+  return [data, passphrase === undefined ? data : new Sum()];
 }
 
 function sumsOf(data: Sum, file: Sum): FileSums {

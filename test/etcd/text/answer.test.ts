@@ -12,7 +12,10 @@ import { declare } from "../plan/builders";
 
 describe("an answer of etcdctl", () => {
   let folder: string;
+  /** Not left to what else runs on this machine. */
+  let isEtcdRunning: boolean;
   beforeEach(() => {
+    isEtcdRunning = true;
     folder = mkdtempSync(join(tmpdir(), "quorate-answer-"));
   });
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
@@ -25,7 +28,9 @@ describe("an answer of etcdctl", () => {
     chmodSync(client, 0o755);
     const at = settleMember(declare(1, "monit", { client: { command: [client] } }), "cp-0") ?? expect.fail("no member");
     const script = renderTemplate("etcd/probe/status", etcdClientVariables(at));
-    const { stdout, stderr, status } = spawnSync("sh", ["-c", script], { encoding: "utf8" });
+    const { stdout, stderr, status } = spawnSync("sh", ["-c", `pidof() { ${isEtcdRunning}; }\n${script}`], {
+      encoding: "utf8",
+    });
     return { stdout, stderr, status, calls: readFileSync(count, "utf8").length };
   }
 
@@ -39,5 +44,21 @@ describe("an answer of etcdctl", () => {
     expect(ask("echo '[{}]'")).to.deep.equal({ stdout: "[{}]\n", stderr: "", status: 0, calls: 1 });
     rmSync(join(folder, "calls"));
     expect(ask("echo no >&2; exit 5")).to.deep.equal({ stdout: "", stderr: "no\n", status: 5, calls: 1 });
+  });
+
+  it("is not waited for where no etcd runs and the connection is refused", () => {
+    isEtcdRunning = false;
+    const stderr = "connect: connection refused\n";
+    expect(ask(`printf '${stderr}' >&2; exit 1`)).to.deep.equal({ stdout: "", stderr, status: 1, calls: 1 });
+  });
+
+  it("has its whole time where the brief question fails in another way", () => {
+    isEtcdRunning = false;
+    expect(ask("echo 'context deadline exceeded' >&2; exit 1", "echo '[{}]'")).to.deep.equal({
+      stdout: "[{}]\n",
+      stderr: "",
+      status: 0,
+      calls: 2,
+    });
   });
 });
