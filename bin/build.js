@@ -10,7 +10,7 @@
 // dist/*.v8               what V8 made of the first two, so that they start sooner
 // dist/LICENSES.txt       of the packages whose code is in it
 //
-// dist/{report-charts,selfsigned}.js   what most commands never load
+// dist/{rehearsal-thread,report-charts,selfsigned}.js   what most commands never load
 //
 //   build.js [--if-changed]              one build at a time: the second waits, and with the option finds nothing left to do
 //   build.js --package                   the same, with the types of what programs import: dist/types
@@ -93,6 +93,7 @@ async function build(forPackage = false) {
   const { outputFiles, metafile } = await compile({
     quorate: "src/cli/main.ts",
     plugin: "src/provider/index.ts",
+    "rehearsal-thread": "src/provider/rehearsal-thread.ts",
     ...late,
   });
   // A program has one SDK, with which it makes its own resources too.

@@ -10,6 +10,7 @@ import { renderStep } from "../control-plane/text/step-command";
 import { inputError } from "../core/errors";
 import { printable } from "../core/printable";
 import { fittedLines } from "../core/wrapped-text";
+import { withTeam } from "../provider/rehearsal-team";
 import type { RehearsalSummary } from "../reports/rehearsal";
 import { runResult } from "../reports/run-result";
 import { reportOfRehearsal } from "../reports/text/rehearsal-report";
@@ -46,7 +47,8 @@ export async function rehearseScenario(
       if (isTold) writeControls(process.stderr, `\r${printable(file.name)}: case ${played + 1} of ${inAll}`);
     };
     try {
-      summaries.push(await rehearseDrill(file, showSteps, { onCase, ...sample }));
+      const job = { kind: "drill", file, options: sample } as const;
+      summaries.push(await withTeam(job, (team) => rehearseDrill(file, showSteps, { onCase, ...sample, ...team })));
     } finally {
       if (isTold) writeControls(process.stderr, "\r\u001b[K");
     }

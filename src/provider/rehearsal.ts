@@ -12,6 +12,7 @@ import type { NodeObservation } from "../nodes/observation";
 import type { RehearsalSummary } from "../reports/rehearsal";
 import type { LiveRehearsal, rehearseLive } from "../simulator/rehearsal/live-subject";
 import { writtenPod } from "./plan-secrets";
+import { withTeam } from "./rehearsal-team";
 
 /** A plan that was rehearsed, if it had to be. */
 export interface RehearsedPlan {
@@ -25,6 +26,11 @@ export interface RehearsedPlan {
 const loadSimulator = () =>
   require("../simulator/rehearsal/live-subject") as typeof import("../simulator/rehearsal/live-subject");
 
+const rehearseOnAllCores: typeof rehearseLive = (controlPlane, observations, history) =>
+  withTeam({ kind: "live", given: [controlPlane, observations, history] }, (team) =>
+    loadSimulator().rehearseLive(controlPlane, observations, history, team),
+  );
+
 /** Rehearses the plans of one phase of a resource. What held once is not rehearsed again: the search went over every prefix of it. */
 export class Rehearsal {
   private hasHeld = false;
@@ -33,7 +39,7 @@ export class Rehearsal {
   /** `isAsked`: every plan is rehearsed, an empty one too; else only those of a declaration that demands it. */
   constructor(
     private readonly isAsked = false,
-    private readonly rehearse: typeof rehearseLive = (...given) => loadSimulator().rehearseLive(...given),
+    private readonly rehearse: typeof rehearseLive = rehearseOnAllCores,
   ) {}
 
   /** The plan, without its etcd steps when the rehearsal does not hold. */

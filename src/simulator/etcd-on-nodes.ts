@@ -86,6 +86,7 @@ export const etcdNow = remembered(({ etcd, timeMs }: World): EtcdWorld | undefin
 function followNode(etcd: EtcdWorld, node: SimulatedNode, name: string): EtcdWorld {
   const member = etcd.nodes[name];
   if (member === undefined) return etcd;
+  if (member.isHosted !== true && member.power === node.power && member.link === node.link.kind) return etcd;
   const { definition, hasEtcdContainer, isWriterRunning } = factsOf(node);
   const hosted = {
     definition,

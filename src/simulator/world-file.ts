@@ -24,13 +24,20 @@ export function createWorldFile(file: string, world: World): WorldHolder {
 
 /** Opens a world that is kept in a file. @throws RecoveryError "input" when there is none or it is not a world. */
 export function openWorldFile(file: string): WorldHolder {
-  readWorld(file);
+  // The clock and each look at a node read it. It is held to its schema once for each change.
+  let text = readText(file);
+  let known = parseWorld(file, text);
+  const read = () => {
+    const now = readText(file);
+    if (now !== text) [text, known] = [now, parseWorld(file, now)];
+    return known;
+  };
   return {
-    read: () => readWorld(file),
+    read,
     change: async (make) => {
       const release = await lockFile(file);
       try {
-        const { world, result } = make(readWorld(file));
+        const { world, result } = make(read());
         replaceFile(file, JSON.stringify(world), { backup: false });
         return result;
       } finally {
@@ -51,13 +58,15 @@ async function lockFile(file: string): Promise<() => Promise<void>> {
   }
 }
 
-function readWorld(file: string): World {
-  let text: string;
+function readText(file: string): string {
   try {
-    text = fs.readFileSync(file, "utf8");
+    return fs.readFileSync(file, "utf8");
   } catch (cause) {
     throw inputError(`the simulated world ${file} cannot be read`, { hint: "`npm run demo` makes one", cause });
   }
+}
+
+function parseWorld(file: string, text: string): World {
   const parsed = worldSchema.safeParse(parsedJson(text));
   if (parsed.success) return parsed.data;
   const problems = parsed.error.issues

@@ -21,7 +21,8 @@ import {
 export function areConnected(world: EtcdWorld, a: EtcdWorldNode, b: EtcdWorldNode): boolean {
   if (a.name === b.name) return true;
   // Peers authenticate each other both ways.
-  if (world.cuts.includes(pairOf(a.name, b.name)) || !isLetIn(a) || !isLetIn(b)) return false;
+  if ((world.cuts.length > 0 && world.cuts.includes(pairOf(a.name, b.name))) || !isLetIn(a) || !isLetIn(b))
+    return false;
   // One that is listed elsewhere calls the others, and what it is told goes over that link. Two such find each other never.
   return !(isListedElsewhere(world, a) && isListedElsewhere(world, b));
 }
@@ -87,11 +88,12 @@ function findQuorum(world: EtcdWorld, key: string): RaftQuorum | undefined {
 function leaderOf(world: EtcdWorld, group: RaftGroup, running: readonly EtcdWorldNode[]): EtcdWorldNode | undefined {
   const voters = running.filter((node) => isVoter(group, node));
   const peersOf = (node: EtcdWorldNode) => voters.filter((peer) => areConnected(world, node, peer));
-  const candidates = voters.filter((node) => peersOf(node).length >= votesNeeded(group));
-  const current = candidates.find((node) => isSameId(memberData(node)?.memberId, group.leader));
+  const current = voters.find(
+    (node) => isSameId(memberData(node)?.memberId, group.leader) && peersOf(node).length >= votesNeeded(group),
+  );
   if (current !== undefined) return current;
   // Nobody votes for a log that is older than its own.
-  const electable = candidates.filter(
+  const electable = voters.filter(
     (node) => peersOf(node).filter((peer) => revisionOf(peer) <= revisionOf(node)).length >= votesNeeded(group),
   );
   return [...electable].sort((a, b) => revisionOf(a) - revisionOf(b) || (a.name < b.name ? -1 : 1))[0];

@@ -20,6 +20,7 @@ import { trueCluster, trueGroup } from "./truth";
 export interface NodeRehearsal extends Rehearsal<ChangeStep> {
   readonly subject: Subject;
   readonly start: World;
+  readonly moments: readonly Moment[];
   readonly plans: number;
   /** Revisions newer than the source of the restore; undefined when nothing is restored. */
   readonly lostRevisions: number | undefined;

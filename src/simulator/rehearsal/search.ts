@@ -1,6 +1,7 @@
 // The one search of all rehearsals: every moment of a plan crossed with one more fault, each case played to its end. What a moment is,
 // what can go wrong at it and how a case is played, its subject says: nodes in node-rehearsal.ts, a director in director-rehearsal.ts.
 
+import { invariantError } from "../../core/errors";
 import { createPrng } from "../../core/prng";
 import type { Violation } from "../checkers";
 
@@ -32,6 +33,8 @@ export interface SearchOptions {
   readonly failuresMax?: number;
   /** Told before each case. */
   readonly onCase?: (played: number, inAll: number) => void;
+  /** How the case of a number comes to its result, where several threads share a search. Default: it is played here. */
+  readonly share?: (index: number, inAll: number, play: (index: number) => Promise<PlayedCase>) => Promise<PlayedCase>;
 }
 
 export interface Searched<Moment = unknown> {
@@ -49,7 +52,7 @@ export interface Searched<Moment = unknown> {
 /** Plays every moment of a plan with every one more fault, or a sample of the cases, until too many of them failed. */
 export async function search<Moment, Extra>(
   space: SearchSpace<Moment, Extra>,
-  { sample, failuresMax = 20, onCase }: SearchOptions,
+  { sample, failuresMax = 20, onCase, share }: SearchOptions,
 ): Promise<Searched<Moment>> {
   const { moments, extrasAt, play, isWeighty = () => false } = space;
   const { casesMax, seed } = sample ?? { casesMax: Number.POSITIVE_INFINITY, seed: "" };
@@ -67,11 +70,14 @@ export async function search<Moment, Extra>(
   const failures: PlayedCase[] = [];
   const ends = new Map<string, number>();
   let cases = 0;
-  for (const { moment, extra } of chosen) {
-    if (failures.length >= failuresMax) break;
+  const playAt = (index: number) => {
+    const one = chosen[index];
+    if (one === undefined) throw invariantError(`the search has no case ${index}`);
+    return play(one.moment, one.extra);
+  };
+  for (; cases < chosen.length && failures.length < failuresMax; cases += 1) {
     onCase?.(cases, chosen.length);
-    cases += 1;
-    const played = await play(moment, extra);
+    const played = await (share?.(cases, chosen.length, playAt) ?? playAt(cases));
     ends.set(played.end, (ends.get(played.end) ?? 0) + 1);
     if (played.violations.length > 0) failures.push(played);
   }
