@@ -17,7 +17,7 @@ import { emptyState, type ResourceState, type Timeouts } from "./resource-state"
 type Json = Readonly<Record<string, unknown>>;
 
 /** Inside a secret nothing is encrypted a second time. */
-const unsealed: Crypter = { salt: "", encrypt: (text) => text, decrypt: (text) => text };
+export const unsealed: Crypter = { salt: "", encrypt: (text) => text, decrypt: (text) => text };
 
 /** Ciphertexts of secrets that came from state, so that an unchanged secret does not change the file. */
 const knownCiphertexts = new WeakMap<SecretValue, { readonly salt: string; readonly ciphertext: string }>();

@@ -40,8 +40,11 @@ function loadLater(request, parent, isMain) {
       throw withoutThisFile(error);
     }
   };
-  if (/[\\/]@pulumi[\\/]pulumi[\\/]/.test(parent?.filename) && request.endsWith("/v8Hooks"))
-    return scriptNames(request, loadNow);
+  const isOfSdk = /[\\/]@pulumi[\\/]pulumi[\\/]/.test(parent?.filename);
+  if (isOfSdk && request.endsWith("/v8Hooks")) return scriptNames(request, loadNow);
+  if (isOfSdk && request === "./debuggable") return withoutStacks(loadNow());
+  // The engine shows none of these, three for each resource, and each would be a call.
+  if (isOfSdk && /^[./]+log$/.test(request)) return Object.assign(loadNow(), { debug: async () => undefined });
   const rule = ruleFor(request, parent?.filename);
   return rule === undefined ? loadNow() : loadedOnUse(loadNow, rule);
 }
@@ -64,6 +67,24 @@ function scriptNames(request, loadNow) {
     return session;
   };
   return hooks;
+}
+
+/**
+ * The SDK puts a stack into words for each of its promises, four for each property of each resource, and shows them only to who looks for leaks.
+ * Source: pulumi/pulumi sdk/nodejs/runtime/debuggable.ts.
+ */
+function withoutStacks(debuggable) {
+  if (debuggable.debugPromiseLeaks) return debuggable;
+  const debuggablePromise = (promise, context) => {
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = 0;
+    try {
+      return debuggable.debuggablePromise(promise, context);
+    } finally {
+      Error.stackTraceLimit = stackTraceLimit;
+    }
+  };
+  return { ...debuggable, __esModule: true, debuggablePromise };
 }
 
 /** A module that is missing is the program's matter: its own lines are to be seen, not this file's, of which there is one a module. */

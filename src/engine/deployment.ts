@@ -1,5 +1,6 @@
 // One run: preview, up, refresh or destroy of a stack, from its recorded state to its next one. The API of the engine.
 
+import { setImmediate } from "node:timers/promises";
 import type { LogRequest } from "@pulumi/pulumi/proto/engine_pb";
 import pLimit from "p-limit";
 import { inputError, isRecoveryError } from "../core/errors";
@@ -12,6 +13,7 @@ import { findInstalledPlugin } from "./installed-plugin";
 import { takeLock } from "./lock";
 import { startPlugin } from "./plugin-process";
 import { connectPlugin } from "./plugin-provider";
+import { PreviewReads } from "./preview-reads";
 import { briefProgramError, exitAfterLogging, startProgram } from "./program-process";
 import type { Provider } from "./provider";
 import { ProviderRegistry } from "./provider-registry";
@@ -20,8 +22,8 @@ import { cliOnlyError } from "./refusals";
 import { Registrations } from "./registrations";
 import { indexOlds, type RunContext } from "./run-context";
 import { SnapshotStore } from "./snapshot-store";
-import { type OpenStack, openStack, type StackLocation, saveStack } from "./stack";
-import { parseUrn, stackUrn } from "./urn";
+import { openStack, type ReadStack, readStackWithoutSecrets, type StackLocation, saveStack } from "./stack";
+import { isDefaultProvider, isNamed, parseUrn, stackUrn } from "./urn";
 
 export interface DeploymentOptions extends StackLocation {
   readonly kind: DeploymentKind;
@@ -35,6 +37,8 @@ export interface DeploymentOptions extends StackLocation {
   readonly targets?: readonly string[];
   /** With kind "preview": show what this would do instead of an up. */
   readonly previewOf?: "up" | "refresh" | "destroy";
+  /** What the preview before this up has read. Default: all is read anew. */
+  readonly previewReads?: PreviewReads | undefined;
   /** Ends the run early: what runs is finished, nothing new is started. */
   readonly signal?: AbortSignal;
 }
@@ -50,17 +54,7 @@ export interface DeploymentResult {
   /** True when something was changed, or would be. */
   readonly hasChanges: boolean;
   readonly durationMs: number;
-}
-
-/** Is it a provider that the engine made by itself? Those are not shown and not counted. */
-export function isDefaultProvider(urn: string): boolean {
-  const { type, name } = parseUrn(urn);
-  return type.startsWith("pulumi:providers:") && /^default(_|$)/.test(name);
-}
-
-/** Does an operator mean this resource, by its URN or its name? */
-function isNamed(urn: string, target: string): boolean {
-  return urn === target || parseUrn(urn).name === target;
+  readonly reads: PreviewReads;
 }
 
 /** What is counted for a step; a run that only refreshes counts resources by what the refresh has found. */
@@ -86,13 +80,15 @@ class Deployment {
 
   constructor(
     private readonly options: DeploymentOptions,
-    private readonly stack: OpenStack,
+    private readonly stack: ReadStack,
     private readonly sink: EventSink,
+    persist?: (checkpoint: Checkpoint) => void,
+    /** Nothing is read or registered until the passphrase is known to be right. */
+    private readonly isUnlocked = Promise.resolve(true),
   ) {
     const { kind, previewOf = "up", parallel, targets = [] } = options;
     const preview = kind === "preview";
     this.what = preview ? previewOf : kind;
-    const persist = preview ? undefined : (checkpoint: Checkpoint) => saveStack(stack, checkpoint);
     this.context = {
       project: stack.project,
       stack: stack.name,
@@ -101,6 +97,7 @@ class Deployment {
       parallel,
       registry: new ProviderRegistry((packageName) => this.loadProvider(packageName)),
       snapshot: new SnapshotStore(stack.checkpoint, persist),
+      reads: new PreviewReads(options.refresh === true ? undefined : options.previewReads),
       emit: (event) => this.emit(event),
       isTarget: (urn) => targets.length === 0 || targets.some((target) => isNamed(urn, target)),
       limit: pLimit(parallel),
@@ -133,7 +130,7 @@ class Deployment {
       server.close();
     }
     const isCancelled = signal?.aborted === true;
-    if (!succeeded && (isCancelled || !this.hasSaidWhy)) {
+    if (!succeeded && (isCancelled || !this.hasSaidWhy) && (await this.isUnlocked)) {
       context.emit(message("error", "", `${kind === "up" ? "update" : kind} ${isCancelled ? "cancelled" : "failed"}`));
     }
     return {
@@ -143,6 +140,7 @@ class Deployment {
       failedCount: this.failedCount,
       hasChanges: Object.keys(this.counts).some((op) => op !== "same" && op !== "refresh"),
       durationMs: Date.now() - this.startedAt,
+      reads: context.reads,
     };
   }
 
@@ -153,6 +151,7 @@ class Deployment {
       if (event.kind === "step-failed") this.failedCount += 1;
       else this.counts[op] = (this.counts[op] ?? 0) + 1;
     }
+    this.context.reads.take(event);
     this.sink(event);
   }
 
@@ -199,8 +198,8 @@ class Deployment {
     const { refresh: asked } = this.options;
     const all = this.what === "refresh" || (asked ?? this.context.project.refreshAlways);
     this.warnOfInterruption();
-    if (!all && asked === false) return true;
-    const succeeded = await refresh(this.context, all ? "all" : "asking");
+    if (!all && asked === false) return this.isUnlocked;
+    const succeeded = await refresh(this.context, all ? "all" : "asking", this.isUnlocked);
     return succeeded && !this.registrations.stopped.aborted;
   }
 
@@ -265,14 +264,32 @@ class Deployment {
  * @throws RecoveryError when it cannot begin: no such stack, wrong passphrase, locked, state of another kind.
  */
 export async function runDeployment(options: DeploymentOptions, sink: EventSink): Promise<DeploymentResult> {
-  if (options.kind === "preview") return new Deployment(options, await openStack(options), sink).run();
+  if (options.kind === "preview") return runPreview(options, sink);
   const found = await openStack(options);
   const lock = takeLock(found.backend, found.project.name, found.name);
   try {
     for (const note of lock.notes) sink(message("info", "", note));
     // What was read before the lock was held may be out of date.
-    return await new Deployment(options, await openStack(options), sink).run();
+    const stack = await openStack(options);
+    return await new Deployment(options, stack, sink, (checkpoint) => saveStack(stack, checkpoint)).run();
   } finally {
     lock.release();
+  }
+}
+
+/** The key of a passphrase takes as long as the start of the plugin and the program. Where no secret needs it, these start meanwhile. */
+async function runPreview(options: DeploymentOptions, sink: EventSink): Promise<DeploymentResult> {
+  const opening = openStack(options);
+  const isUnlocked = opening.then(
+    () => true,
+    () => false,
+  );
+  // Until the key is under way, on its thread.
+  await setImmediate();
+  const stack = readStackWithoutSecrets(options) ?? (await opening);
+  try {
+    return await new Deployment(options, stack, sink, undefined, isUnlocked).run();
+  } finally {
+    await opening;
   }
 }

@@ -23,7 +23,7 @@ interface FoundLock {
   readonly holder: LockHolder | undefined;
 }
 
-function lockDirectory(backend: FileBackend, project: string, stack: string): string {
+export function lockDirectory(backend: FileBackend, project: string, stack: string): string {
   return join(backend.root, ".pulumi", "locks", "organization", project, stack);
 }
 
@@ -101,6 +101,13 @@ export function takeLock(backend: FileBackend, project: string, stack: string) {
     refuse(stack, others);
   }
   return { notes, release: () => rmSync(own, { force: true }) };
+}
+
+/** Who is at work on a stack, in words. */
+export function lockHolders(backend: FileBackend, project: string, stack: string): readonly string[] {
+  return findLocks(lockDirectory(backend, project, stack))
+    .filter(({ holder }) => !isAbandoned(holder))
+    .map(describe);
 }
 
 /** Removes every lock of a stack and says whose they were. */

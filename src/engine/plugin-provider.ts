@@ -6,6 +6,7 @@ import { credentials } from "@grpc/grpc-js";
 import { ResourceProviderClient } from "@pulumi/pulumi/proto/provider_grpc_pb";
 import * as messages from "@pulumi/pulumi/proto/provider_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
+import { socketScheme } from "../wire/own-listener";
 import { answerIfKnown, answerOf, describeCallError, findInitFailure, type UnaryCall, unary } from "./grpc-call";
 import { type OutcomeMessage, parseCheckAnswer, parseDiffAnswer, parseOutcome, renderDiff } from "./plugin-messages";
 import type { PluginProcess } from "./plugin-process";
@@ -46,6 +47,8 @@ export async function connectPlugin(
   const client = new ResourceProviderClient(process.address, credentials.createInsecure(), {
     // Otherwise calls to this machine would go through the proxy of https_proxy.
     "grpc.enable_http_proxy": 0,
+    // Nobody reads its statistics, and they cost each call.
+    "grpc.enable_channelz": 0,
     "grpc.max_receive_message_length": messageBytesMax,
     "grpc.max_send_message_length": messageBytesMax,
   });
@@ -78,6 +81,8 @@ export async function connectPlugin(
   };
 
   return {
+    // Only our own serves at a socket.
+    isOurs: process.address.startsWith(socketScheme),
     checkConfig: async ({ urn, oldInputs = {}, newInputs }) => {
       const request = about(new messages.CheckRequest(), urn);
       request.setOlds(renderStruct(oldInputs, { keepSecrets: false }));

@@ -97,6 +97,8 @@ export type ConfigureCall = Omit<ReadCall, "outputs">;
 
 /** Something that manages resources. A failed call throws an Error whose message is for the user. */
 export interface Provider {
+  /** Is it quorate's own plugin? Any other may count on each process and each call that the Pulumi CLI would give it. */
+  readonly isOurs?: boolean;
   checkConfig(call: CheckCall): Promise<CheckAnswer>;
   diffConfig(call: DiffCall): Promise<DiffAnswer>;
   configure(call: ConfigureCall): Promise<void>;

@@ -26,7 +26,7 @@ async function readLive(context: RunContext, old: ResourceState) {
   if (!old.custom || isProviderType(old.type)) return { state: old, diff: noDiff };
   const provider = await context.registry.find(old.provider);
   const declared = declaredOf(old);
-  const outcome = await provider.read({ ...old, inputs: declared });
+  const outcome = await context.reads.read(old, declared, () => provider.read({ ...old, inputs: declared }));
   if (outcome.unhealthy !== undefined) {
     const reasons = outcome.unhealthy;
     const list = reasons.map((reason) => `\n* ${reason}`).join("");
@@ -45,6 +45,8 @@ async function readLive(context: RunContext, old: ResourceState) {
     refreshBeforeUpdate: outcome.refreshBeforeUpdate ?? false,
     modified: isChanged ? new Date().toISOString() : old.modified,
   };
+  // The diff of a refresh is only shown.
+  if (!isChanged && provider.isOurs === true) return { state, diff: noDiff };
   return { state, diff: invert(await diffResource(context, state, old)) };
 }
 
@@ -77,17 +79,23 @@ function repairReferences(states: readonly ResourceState[]): readonly ResourceSt
 }
 
 /**
- * Refreshes all resources, or only those that ask for it before every update.
+ * Refreshes all resources, or only those that ask for it before every update. Their providers are started at once; nothing is read unless
+ * `mayRead` comes true.
  *
  * @returns false when a read failed; the base is then as it was.
  */
-export async function refresh(context: RunContext, only: "all" | "asking"): Promise<boolean> {
+export async function refresh(
+  context: RunContext,
+  only: "all" | "asking",
+  mayRead: Promise<boolean>,
+): Promise<boolean> {
   const base = context.snapshot.baseResources();
   const chosen = base.filter(
     (state) => (only === "all" || state.refreshBeforeUpdate) && (isSpine(state) || context.isTarget(state.urn)),
   );
-  if (chosen.length === 0) return true;
   for (const state of chosen) await context.registry.ensure(state.provider, base);
+  if (!(await mayRead)) return false;
+  if (chosen.length === 0) return true;
   const steps = await Promise.all(chosen.map((state) => context.limit(() => refreshOne(context, state))));
   if (steps.includes(undefined)) return false;
   const stepOf = new Map(steps.map((step) => [step?.old, step]));

@@ -2,6 +2,7 @@
 
 import type { LimitFunction } from "p-limit";
 import type { EventSink } from "./events";
+import type { PreviewReads } from "./preview-reads";
 import type { Project } from "./project";
 import type { ProviderRegistry } from "./provider-registry";
 import type { ResourceState } from "./resource-state";
@@ -21,6 +22,7 @@ export interface RunContext {
   readonly parallel: number;
   readonly registry: ProviderRegistry;
   readonly snapshot: SnapshotStore;
+  readonly reads: PreviewReads;
   readonly emit: EventSink;
   /** May it be read, changed or deleted? False for what the operator has left out. */
   readonly isTarget: (urn: string) => boolean;

@@ -1,6 +1,6 @@
 // A stack of a project, found and opened: its state, its config, the key to both.
 
-import { inputError } from "../core/errors";
+import { inputError, invariantError, isRecoveryError } from "../core/errors";
 import {
   type Checkpoint,
   emptyCheckpoint,
@@ -109,8 +109,34 @@ export async function openStack(location: StackLocation): Promise<OpenStack> {
   return { ...found, checkpoint: parseCheckpoint(file, crypter), config, crypter, configCrypter };
 }
 
-/** Makes a new, empty stack and records its salt in its config file. */
-export async function createStack(location: StackLocation & { readonly stack: string }): Promise<FoundStack> {
+/** A stack that can be looked at, and not written. */
+export type ReadStack = Pick<OpenStack, keyof FoundStack | "checkpoint" | "config"> & {
+  readonly configCrypter: Pick<Crypter, "decrypt">;
+};
+
+/** Reads a stack without its key; undefined where it holds a secret, or cannot be read: {@link openStack} says why. */
+export function readStackWithoutSecrets(location: StackLocation): ReadStack | undefined {
+  const refuse = () => {
+    throw invariantError("a secret is read without its key");
+  };
+  const configCrypter = { salt: "", encrypt: refuse, decrypt: refuse };
+  try {
+    const found = findStack(location);
+    const config = StackConfig.read(found.project, found.name);
+    config.decrypt(configCrypter);
+    const checkpoint = parseCheckpoint(openCheckpoint(requireState(found)), configCrypter);
+    return { ...found, checkpoint, config, configCrypter };
+  } catch (error) {
+    if (isRecoveryError(error)) return undefined;
+    throw error;
+  }
+}
+
+/** Makes a new, empty stack and records its salt in its config file. `newSalt`: for one whose file has none; default: a random one. */
+export async function createStack(
+  location: StackLocation & { readonly stack: string },
+  newSalt?: string,
+): Promise<FoundStack> {
   const found = findProject(location);
   const name = checkStackName(location.stack);
   if (readState(found.backend, found.project.name, name) !== undefined) {
@@ -120,7 +146,7 @@ export async function createStack(location: StackLocation & { readonly stack: st
   }
   const config = StackConfig.read(found.project, name);
   const salt = config.findSalt();
-  const crypter = await openCrypter(await passphraseFor(location), salt);
+  const crypter = await openCrypter(await passphraseFor(location), salt ?? newSalt);
   const checkpoint = emptyCheckpoint(`${organization}/${found.project.name}/${name}`);
   writeState(found.backend, found.project.name, name, renderCheckpoint(checkpoint, crypter, new Date()));
   if (salt === undefined) {

@@ -25,8 +25,9 @@ sourceMapSupport.install({
   environment: "node",
   handleUncaughtExceptions: false,
   retrieveSourceMap: (file) => {
-    // The SDK asks for a stack at every resource; the maps of its own files take longer to read than everything else does.
-    if (/[\\/]node_modules[\\/]/.test(file)) return { url: file, map: noMap };
+    // The SDK asks for a stack at every resource; the maps of packages, and of ours where it is linked, take longer to read than everything else does.
+    if (/[\\/]node_modules[\\/]/.test(file) || file === path.join(__dirname, "index.js"))
+      return { url: file, map: noMap };
     const [, map] =
       /\n\/\/# sourceMappingURL=data:application\/json;base64,(\S+)\s*$/.exec(compiled.get(file) ?? "") ?? [];
     return map === undefined ? null : { url: file, map: Buffer.from(map, "base64").toString() };

@@ -65,3 +65,14 @@ export function parseReference(reference: string): ProviderReference {
 export function renderReference(reference: ProviderReference): string {
   return `${reference.urn}::${reference.id}`;
 }
+
+/** Is it a provider that the engine made by itself? Those are not shown and not counted. */
+export function isDefaultProvider(urn: string): boolean {
+  const { type, name } = parseUrn(urn);
+  return type.startsWith("pulumi:providers:") && /^default(_|$)/.test(name);
+}
+
+/** Does an operator mean this resource, by its URN or its name? */
+export function isNamed(urn: string, target: string): boolean {
+  return urn === target || parseUrn(urn).name === target;
+}

@@ -28,6 +28,7 @@ import { lookAtBackups } from "./newest-backup";
 import { type OpenNodes, withNodes } from "./open-nodes";
 import { lookForCauses, obstacleFinder } from "./plan-causes";
 import { type PlanSecrets, planSecrets, shownSecrets } from "./plan-secrets";
+import { ReadLooks } from "./read-looks";
 import { Rehearsal } from "./rehearsal";
 import {
   isNew,
@@ -63,6 +64,7 @@ interface Look {
 
 export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): ResourceType {
   const declarationOf = (inputs: JsonObject) => controlPlaneSchema.parse(declaredOnly(part.toControlPlane(inputs)));
+  const read = new ReadLooks();
   return resourceType<Look>({
     ...part,
     hasNodes: true,
@@ -71,13 +73,14 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
       const controlPlane = declarationOf(inputs);
       return withNodes(openNodes, controlPlane, context, async ({ nodes, clock }) => {
         const record = context.openRecord(clock);
-        const observations = await observeAll(controlPlane, nodes);
+        const observations = (isToBeShown && read.take(controlPlane, clock)) || (await observeAll(controlPlane, nodes));
+        if (!isToBeShown) read.keep(controlPlane, clock, observations);
         const floor = recordedFloor(context.recorded);
         const history = historyOf(controlPlane, floor);
         const plan = limitPlan(part.planner(controlPlane, observations, history), record?.order.nodes ?? []);
         const { notes, ...backup } = await lookAtBackups(controlPlane.backups, observations, clock.nowMs());
         record?.add({ ...seenEntry(controlPlane, observations, plan), ...backup });
-        const causes = [...(isToBeShown ? await lookForCauses(controlPlane, nodes, plan) : []), ...notes];
+        const causes = [...(isToBeShown ? await lookForCauses(controlPlane, nodes, plan, observations) : []), ...notes];
         record?.add(planEntry(plan, planSecrets(part.podPath, context.isSecret), record.order, causes));
         const podNames = podNamesOf(controlPlane, context.recorded);
         return { controlPlane, podNames, observations, floor, history, plan, causes, record };
@@ -137,6 +140,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
     reasons: ({ plan }) => reasonsOf(plan),
 
     async converge(inputs, context) {
+      read.clear();
       const controlPlane = declarationOf(inputs);
       return withNodes(openNodes, controlPlane, context, async ({ nodes, clock }) => {
         const record = context.openRecord(clock);

@@ -12,16 +12,18 @@ import type { NodeAccess } from "../control-plane/node-access";
 import { findFaults } from "../control-plane/plan/findings";
 import type { Finding } from "../core/finding";
 import { isEtcdPod } from "../nodes/etcd-pod";
-import { observedNode, valueIn } from "../nodes/observation";
+import { type NodeObservation, observedNode, valueIn } from "../nodes/observation";
 
 /** Looks again, for causes, where a plan has found trouble. What a manifest explains that the plan writes is not told twice. */
 export async function lookForCauses(
   controlPlane: ControlPlaneDeclaration,
   nodes: Pick<NodeAccess, "observe">,
   { drifts, problems, blockers }: Plan,
+  justSeen: readonly NodeObservation[] = [],
 ): Promise<readonly Finding[]> {
-  if (drifts.length + problems.length + blockers.length === 0) return [];
-  const observations = await observeAll(controlPlane, nodes, { withClues: true });
+  // The others do not show why a node cannot be reached.
+  if (drifts.length + problems.length === 0 && blockers.every(({ reason }) => reason === "node-unreachable")) return [];
+  const observations = await observeAll(controlPlane, nodes, { withClues: true }, justSeen);
   const hasClues = observations.some(({ node }) => observedNode(observations, node)?.clues !== undefined);
   if (!hasClues) return [];
   const written = new Set(

@@ -158,9 +158,10 @@ describe("the command line on bad input", function () {
   });
 
   it("tells a wrong passphrase from a missing one", async () => {
-    await refused(up, [/the passphrase is not the one this stack was encrypted with/], {
-      PULUMI_CONFIG_PASSPHRASE: "wrong",
-    });
+    for (const words of [up, ["preview", "--stack", "demo"]])
+      await refused(words, [/the passphrase is not the one this stack was encrypted with/], {
+        PULUMI_CONFIG_PASSPHRASE: "wrong",
+      });
   });
 
   it("names the version of a state that it does not know", async () => {

@@ -27,6 +27,14 @@ describe("modules that a program loads on use", () => {
     expect(run(`${start} console.log(JSON.stringify(loaded()))`)).to.deep.equal([]);
   });
 
+  it("send none of the SDK's debug messages, and all others", () => {
+    const script = `${start}
+      const said = [];
+      console.log = console.warn = console.error = (text) => said.push(text);
+      Promise.all([pulumi.log.debug("a"), pulumi.log.info("b")]).then(() => process.stdout.write(JSON.stringify(said)));`;
+    expect(run(script)).to.deep.equal(["info: [runtime] b"]);
+  });
+
   it("are there for a program that uses them", () => {
     const script = `${start}
       tracing.start("http://127.0.0.1:9/api/v2/spans");

@@ -1,18 +1,13 @@
 // preview, up, refresh, destroy: the commands that run a deployment, with their options.
 
-import { type Command, InvalidArgumentError, Option } from "commander";
+import { type Command, Option } from "commander";
 import type { DeploymentKind } from "../../engine/events";
 import { exitCodes } from "../../reports/text/verdict";
 import { type CommandContext, collect, runCommand, withLocation } from "../context";
+import { parseCount } from "../count-option";
 import { type DeployOptions, deploy } from "./deploy";
 
 const defaultParallel = 8;
-
-function parseParallel(text: string): number {
-  const count = Number(text);
-  if (Number.isInteger(count) && count >= 1 && count <= 1024) return count;
-  throw new InvalidArgumentError("it has to be a whole number from 1 to 1024");
-}
 
 const descriptions: Readonly<Record<DeploymentKind, string>> = {
   preview: "show what differs on the live nodes and what up would do; changes nothing",
@@ -32,7 +27,7 @@ function addDeployCommand(program: Command, context: CommandContext, action: Dep
   const command = withLocation(program.command(action).description(descriptions[action]))
     .option("-j, --json", "print one JSON document instead of progress")
     .option("--diff", "show every resource too, property by property")
-    .option("-p, --parallel <count>", "how many resources are worked on at once", parseParallel, defaultParallel)
+    .option("-p, --parallel <count>", "how many resources are worked on at once", parseCount, defaultParallel)
     .option("--expect-no-changes", `exit with ${exitCodes.unexpectedChanges} when anything is, or would be, changed`)
     .option("--no-continue-on-error", "start nothing new once something has failed")
     .addHelpText("after", `\nExample:\n  ${examples[action]}`);

@@ -6,6 +6,7 @@ import { printable } from "../../core/printable";
 import { type DeploymentOptions, type DeploymentResult, runDeployment } from "../../engine/deployment";
 import type { DeploymentKind } from "../../engine/events";
 import { findStack, passphraseFor, requireState } from "../../engine/stack";
+import type { RunOrder } from "../../provider/run-recorder";
 import { stepKey } from "../../reports/run-record";
 import type { RunResult } from "../../reports/run-result";
 import { resultOfRun } from "../../reports/text/result-of-run";
@@ -74,7 +75,7 @@ interface Shown {
 async function runShown(
   context: CommandContext,
   options: DeployOptions,
-  run: Pick<DeploymentOptions, "kind" | "previewOf" | "signal">,
+  run: Pick<DeploymentOptions, "kind" | "previewOf" | "signal" | "previewReads">,
   log: RunLog,
 ): Promise<Shown> {
   const plain = locate(context, options);
@@ -139,7 +140,7 @@ function refuseUnknown(asked: readonly string[], { nodes }: RunResult): void {
 }
 
 /** Shows what it would do; nothing of it is kept. */
-async function preview(
+export async function preview(
   context: CommandContext,
   options: DeployOptions,
   previewOf: Exclude<DeploymentKind, "preview">,
@@ -154,8 +155,20 @@ async function preview(
   }
 }
 
+/** What binds a run to the preview that was shown before it. */
+export function orderOf(
+  { node = [], yes }: Pick<DeployOptions, "node" | "yes">,
+  before?: RunResult,
+): Partial<RunOrder> {
+  const shown = before && {
+    shown: before.plan.map(stepKey),
+    shownNodes: before.plan.filter(({ changesNode }) => changesNode === true).map(({ where }) => where),
+  };
+  return { nodes: node, isAgreed: yes !== true, ...shown };
+}
+
 /** Runs what may change something, and keeps the run in the history of the stack, however it ends. */
-async function runKept(
+export async function runKept(
   context: CommandContext,
   options: DeployOptions,
   kind: Exclude<DeploymentKind, "preview">,
@@ -163,18 +176,7 @@ async function runKept(
   before?: Shown,
 ): Promise<Shown> {
   const found = findStack(locate(context, options));
-  const plan = before?.result.plan;
-  const order = {
-    nodes: options.node ?? [],
-    isAgreed: options.yes !== true,
-    ...(plan === undefined
-      ? {}
-      : {
-          shown: plan.map(stepKey),
-          shownNodes: plan.filter(({ changesNode }) => changesNode === true).map(({ where }) => where),
-        }),
-  };
-  const log = new RunLog(`${found.name} of ${found.project.name}`, false, order);
+  const log = new RunLog(`${found.name} of ${found.project.name}`, false, orderOf(options, before?.result));
   try {
     let end = { succeeded: false, isCancelled: false };
     // Written before anything is changed: a run that is killed is in the history too.
@@ -182,7 +184,7 @@ async function runKept(
     // What a run did that is killed has to be in the history too.
     const keeping = setInterval(() => keepRun(found, kind, log.read(end), false, id), keepEveryMs).unref();
     try {
-      const shown = await runShown(context, options, { kind, signal }, log);
+      const shown = await runShown(context, options, { kind, signal, previewReads: before?.deployment.reads }, log);
       end = shown.deployment;
       return shown;
     } finally {

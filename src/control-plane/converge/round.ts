@@ -51,16 +51,22 @@ export interface ConvergeResult {
   readonly isCancelled: boolean;
 }
 
-/** Observes every declared node, all in parallel, sorted by name. */
+/**
+ * Observes every declared node, all in parallel, sorted by name. `justSeen`: a look of a moment ago, for what only shows things. A node that
+ * could not be reached then is not waited for again.
+ */
 export async function observeAll(
   controlPlane: ControlPlaneDeclaration,
   nodes: Pick<NodeAccess, "observe">,
   wish?: LookWish,
+  justSeen: readonly NodeObservation[] = [],
 ): Promise<readonly NodeObservation[]> {
   return Promise.all(
     Object.keys(controlPlane.nodes)
       .sort()
-      .map((node) => nodes.observe(node, wish)),
+      .map(
+        (node) => justSeen.find((one) => one.node === node && one.kind === "unreachable") ?? nodes.observe(node, wish),
+      ),
   );
 }
 

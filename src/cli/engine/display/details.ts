@@ -1,10 +1,10 @@
 // What a run did to each resource, property by property, as the Pulumi CLI shows it.
 
 import { unreachable } from "../../../core/errors";
-import { type DeploymentResult, isDefaultProvider } from "../../../engine/deployment";
+import type { DeploymentResult } from "../../../engine/deployment";
 import type { DeploymentKind, EngineEvent, Step, StepOp } from "../../../engine/events";
 import type { ResourceState } from "../../../engine/resource-state";
-import { parseUrn, stackType } from "../../../engine/urn";
+import { isDefaultProvider, parseUrn, stackType } from "../../../engine/urn";
 import { diffValues, renderProperties, renderStepDiff } from "./diff";
 import { operations } from "./operations";
 import { keyed, renderValue } from "./values";
@@ -35,7 +35,7 @@ export class Details {
   }
 
   /** Lines of all that there is. */
-  render(result: DeploymentResult, kind: DeploymentKind): readonly string[] {
+  render(result: Omit<DeploymentResult, "reads">, kind: DeploymentKind): readonly string[] {
     const changes = this.renderChanges();
     return [
       ...(changes.length === 0 ? [] : ["Changes:", ...changes, ""]),
@@ -68,7 +68,7 @@ export class Details {
     return ["Outputs:", ...lines, ""];
   }
 
-  private renderCounts(result: DeploymentResult, kind: DeploymentKind): readonly string[] {
+  private renderCounts(result: Omit<DeploymentResult, "reads">, kind: DeploymentKind): readonly string[] {
     const isPreview = kind === "preview";
     const lines = countedOps.flatMap((op) => {
       const count = result.counts[op] ?? 0;
