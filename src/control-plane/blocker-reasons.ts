@@ -23,6 +23,11 @@ export const controlPlaneReasons = {
     cause: "Something on the nodes changed between the preview and your answer.",
     act: "Run `quorate up` again. It shows the plan as it is now.",
   },
+  "manifest-unproven": {
+    meaning: "A pod that runs is not given a setting with which it fails on another node and runs on none.",
+    cause: "A mistake in the declared manifest, or a trouble of that other node's own, such as a missing image.",
+    act: "Correct the declared manifest. If it is right, mend the other node, or name the nodes to change with `--node`.",
+  },
   "etcd-data-empty": {
     meaning: "What would start etcd is not started, because the member's data is gone.",
     cause: "The data folder was deleted, or its disk is not mounted.",

@@ -9,6 +9,7 @@ import { declaredOnly } from "../control-plane/plan/declared-inputs";
 import { limitPlan } from "../control-plane/plan/limit";
 import { liveEtcd } from "../control-plane/plan/live-etcd";
 import { type DeclaredPodNames, liveInputs } from "../control-plane/plan/live-inputs";
+import { holdUnproven } from "../control-plane/plan/unproven";
 import { findingsOf, plannedSteps } from "../control-plane/text/findings";
 import { renderNote, renderStepLine } from "../control-plane/text/plan-text";
 import { renderBlocker } from "../core/blocker";
@@ -77,7 +78,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         if (!isToBeShown) read.keep(controlPlane, clock, observations);
         const floor = recordedFloor(context.recorded);
         const history = historyOf(controlPlane, floor);
-        const plan = limitPlan(part.planner(controlPlane, observations, history), record?.order.nodes ?? []);
+        const plan = scopePlan(part.planner(controlPlane, observations, history), controlPlane, observations, record);
         const { notes, ...backup } = await lookAtBackups(controlPlane.backups, observations, clock.nowMs());
         record?.add({ ...seenEntry(controlPlane, observations, plan), ...backup });
         const causes = [...(isToBeShown ? await lookForCauses(controlPlane, nodes, plan, observations) : []), ...notes];
@@ -156,7 +157,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
           clock,
           planner: async (_declared, seen) => {
             const whole = floor.plan(seen, (known) => part.planner(controlPlane, seen, historyOf(controlPlane, known)));
-            const { plan: made, news } = agreed.judge(limitPlan(whole, record?.order.nodes ?? []));
+            const { plan: made, news } = agreed.judge(scopePlan(whole, controlPlane, seen, record));
             if (news.length > 0)
               void context.log("info", `not in the preview, as the nodes have changed since: ${news.join("; ")}`);
             const guarded = await rehearsal.guard(controlPlane, seen, historyOf(controlPlane, floor.known), made);
@@ -193,6 +194,17 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
       });
     },
   });
+}
+
+/** Whoever names nodes has chosen where a manifest goes. */
+function scopePlan(
+  plan: Plan,
+  controlPlane: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+  record: RunRecorder | undefined,
+): Plan {
+  const named = record?.order.nodes ?? [];
+  return named.length === 0 ? holdUnproven(plan, controlPlane, observations) : limitPlan(plan, named);
 }
 
 function planEntry(

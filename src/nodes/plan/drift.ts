@@ -119,7 +119,8 @@ function undeclaredFiles(node: ObservedNode, declared: NodeDeclaration): readonl
 // Most looks find most Pods as the last one did.
 const unchangedPods = new WeakMap<JsonObject, JsonObject>();
 
-function podChanges(observed: JsonObject, desired: JsonObject): readonly PropertyChange[] {
+/** Where two Pods differ in meaning. */
+export function podChanges(observed: JsonObject, desired: JsonObject): readonly PropertyChange[] {
   if (unchangedPods.get(observed) === desired) return [];
   const changes = diffProperties(alignPod(observed, desired), canonicalPod(desired));
   if (changes.length === 0) unchangedPods.set(observed, desired);

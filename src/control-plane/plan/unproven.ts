@@ -1,0 +1,74 @@
+// A run stops at the first node on which a new manifest does not come up. The next run must not carry it one node further.
+
+import type { JsonObject } from "../../core/json";
+import type { PropertyChange } from "../../core/property-diff";
+import { quoteWord } from "../../core/quote";
+import { isManifestDrift } from "../../nodes/drift";
+import { type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
+import { podChanges } from "../../nodes/plan/drift";
+import { isPodRunning } from "../../nodes/plan/pod-proof";
+import type { Blocker, Plan } from "../control-plane-plan";
+import type { ControlPlaneDeclaration } from "../declaration";
+import type { Step } from "../step";
+
+/** The plan without the steps that would give a running pod a setting with which it fails on one node and runs on none; a blocker for each pod. */
+export function holdUnproven(
+  plan: Plan,
+  { nodes }: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+): Plan {
+  const declaredOn = (node: string, pod: string) => nodes[node]?.staticPods[pod];
+  const held = plan.drifts.flatMap((drift) => {
+    if (drift.kind !== "manifest-differs" || !isPodRunning(observations, drift.node, drift.pod)) return [];
+    const { node, pod, changes } = drift;
+    if (!plan.steps.some((step) => isAbout(step, drift))) return [];
+    const { failing, running } = trialsOf(pod, plan, observations);
+    const [failedOn] = changes.flatMap((change) => {
+      const isTriedOn = (other: string) => isShared(change, declaredOn(other, pod), declaredOn(node, pod));
+      return running.some(isTriedOn) ? [] : failing.filter(isTriedOn);
+    });
+    return failedOn === undefined ? [] : [{ node, pod, failedOn }];
+  });
+  if (held.length === 0) return plan;
+  const blockers = held.map(
+    ({ node, pod, failedOn }): Blocker => ({
+      reason: "manifest-unproven",
+      where: node,
+      message: `node ${node}: ${pod} is left as it is, because it runs there and did not come up on ${failedOn} with the manifest that is declared`,
+      nextStep: `correct the declared manifest; if the trouble is ${failedOn}'s own, run \`quorate up --node ${quoteWord(node)}\``,
+    }),
+  );
+  return {
+    ...plan,
+    steps: plan.steps.filter((step) => !held.some((one) => isAbout(step, one))),
+    blockers: [...plan.blockers, ...blockers],
+  };
+}
+
+function isAbout(step: Step, { node, pod }: { readonly node: string; readonly pod: string }): boolean {
+  return (step.kind === "writeManifest" || step.kind === "waitForPod") && step.node === node && step.pod === pod;
+}
+
+/** The nodes that have the manifest that is declared for them, by what has come of it. */
+function trialsOf(pod: string, { drifts, problems }: Plan, observations: readonly NodeObservation[]) {
+  const driftsOn = (node: string) =>
+    drifts.flatMap((drift) => (drift.node === node && "pod" in drift && drift.pod === pod ? [drift] : []));
+  const failing = problems.flatMap(({ node, subject }) =>
+    subject === pod && !driftsOn(node).some(isManifestDrift) ? [node] : [],
+  );
+  const running = observations
+    .map(({ node }) => node)
+    .filter(
+      (node) =>
+        valueIn(observedNode(observations, node)?.manifests) !== undefined &&
+        driftsOn(node).every(({ kind }) => kind === "manifest-owner") &&
+        isPodRunning(observations, node, pod),
+    );
+  return { failing, running };
+}
+
+/** Is another node declared with the same at this place? One with a manifest of its own proves nothing of the common one. */
+function isShared({ path }: PropertyChange, other: JsonObject | undefined, own: JsonObject | undefined): boolean {
+  if (other === undefined || own === undefined) return false;
+  return !podChanges(other, own).some((apart) => apart.path.startsWith(path) || path.startsWith(apart.path));
+}

@@ -1,0 +1,69 @@
+// What a run does with a declared manifest that an earlier one has left failing on a node.
+
+import { expect } from "chai";
+import { controlPlaneSchema } from "../../../src/control-plane/declaration";
+import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
+import { holdUnproven } from "../../../src/control-plane/plan/unproven";
+import { mapValues } from "../../../src/core/json";
+import { advance, type Fault, injectFault, observeNode } from "../../../src/simulator";
+import { kubeadmDeclaration, kubeadmWorld, misspeltScheduler } from "../../simulator/worlds";
+
+const all = ["cp-0", "cp-1", "cp-2"];
+const scheduler = { fileName: "kube-scheduler.yaml" };
+const tampered = (node: string): Fault => ({
+  kind: "manifest-edited",
+  node,
+  ...scheduler,
+  from: "--bind-address=127.0.0.1",
+  to: "--bind-address=0.0.0.0",
+});
+const withoutImage = (node: string): readonly Fault[] => [
+  {
+    kind: "image-missing",
+    node,
+    image: JSON.stringify(kubeadmDeclaration()).match(/[^"]+kube-scheduler:[^"]+/)?.[0] ?? "",
+  },
+  { kind: "power-lost", node },
+  { kind: "power-back", node },
+];
+
+/** Where steps are left and where they are refused. `misspeltOn`: the nodes whose declaration has the typo. */
+function outcome(faults: readonly Fault[], misspeltOn: readonly string[] = []) {
+  const right = kubeadmDeclaration();
+  const nodes = mapValues(right.nodes, (node, name) =>
+    misspeltOn.includes(name)
+      ? JSON.parse(JSON.stringify(node).replace('["kube-scheduler"', '["kube-schedulerrrr"'))
+      : node,
+  );
+  const declared = controlPlaneSchema.parse({ ...right, nodes });
+  const world = advance(faults.reduce(injectFault, kubeadmWorld()), 600);
+  const observations = all.map((node) => observeNode(world, node, declared));
+  const { steps, blockers } = holdUnproven(planControlPlane(declared, observations), declared, observations);
+  return {
+    changed: [...new Set(steps.map(({ node }) => node))].sort(),
+    held: blockers.filter(({ reason }) => reason === "manifest-unproven").map(({ where }) => where),
+  };
+}
+
+describe("a declared manifest", () => {
+  it("is tried where it has failed nowhere yet", () => {
+    expect(outcome([], all)).to.deep.equal({ changed: all, held: [] });
+  });
+
+  it("is neither written nor waited for where its pod runs, while it fails on one node and runs on none", () => {
+    expect(outcome([misspeltScheduler("cp-0")], all)).to.deep.equal({ changed: [], held: ["cp-1", "cp-2"] });
+  });
+
+  it("is not proved by a node that has a manifest of its own", () => {
+    expect(outcome([misspeltScheduler("cp-0")], ["cp-0", "cp-1"])).to.deep.equal({ changed: [], held: ["cp-1"] });
+  });
+
+  it("is written although it fails on one node, where it runs on another", () => {
+    expect(outcome([...withoutImage("cp-0"), tampered("cp-1")])).to.deep.equal({ changed: ["cp-1"], held: [] });
+  });
+
+  it("is written where its pod does not run anyway", () => {
+    const faults = [...withoutImage("cp-0"), misspeltScheduler("cp-1"), tampered("cp-2")];
+    expect(outcome(faults)).to.deep.equal({ changed: ["cp-1"], held: ["cp-2"] });
+  });
+});
