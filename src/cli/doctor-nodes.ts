@@ -4,10 +4,13 @@ import { execFileSync } from "node:child_process";
 import { hostname } from "node:os";
 import { resolve } from "node:path";
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";
+import { noHistory } from "../control-plane/plan/etcd";
 import { inputError } from "../core/errors";
-import { isJsonObject, mapValues, objectsAt, parsedJson, textAt } from "../core/json";
+import { isJsonObject, type JsonObject, mapValues, objectsAt, parsedJson, textAt } from "../core/json";
 import { findStack, type OpenStack, openStack } from "../engine/stack";
 import { parseUrn } from "../engine/urn";
+import type { EtcdHistory } from "../etcd/assessment";
+import { recordedFloor } from "../provider/etcd-history";
 import { type CommandContext, type LocationOptions, locate } from "./context";
 import { controlPlaneOfNodes, declareNodes, type NodeOptions, namesNodes, nodesOf } from "./node-option";
 import { recordedControlPlane } from "./recorded-control-plane";
@@ -20,7 +23,7 @@ export interface DoctorNodeOptions extends NodeOptions, LocationOptions {
 /** Seconds that an API server in trouble is waited for. */
 const apiTimeoutSeconds = 10;
 
-interface NodesToExamine {
+export interface NodesToExamine {
   readonly nodes: ControlPlaneDeclaration;
   /** Does the stack that they are of declare their etcd? */
   readonly isDeclared: boolean;
@@ -28,6 +31,8 @@ interface NodesToExamine {
   readonly isOfStack: boolean;
   /** The folders of backups that it names. */
   readonly backups: readonly string[];
+  /** What its last up has recorded of etcd. Without that a single member that has lost its data looks well. */
+  readonly history?: EtcdHistory;
 }
 
 /** The nodes to look at. @throws RecoveryError "input" where they are named in several ways, or in none and no stack is selected. */
@@ -57,16 +62,34 @@ function hasStack(context: CommandContext, options: LocationOptions): boolean {
   }
 }
 
-function nodesOfStack(stack: OpenStack, services: readonly string[]): NodesToExamine {
-  const controlPlanes = stack.checkpoint.resources.flatMap(({ urn, type }) => {
+export type RecordedStack = Pick<OpenStack, "name" | "project" | "checkpoint">;
+
+export function controlPlanesOf(stack: RecordedStack): readonly ControlPlaneDeclaration[] {
+  return stack.checkpoint.resources.flatMap(({ urn, type }) => {
     const resource = `${type.replace(/^quorate:index:/, "")} ${parseUrn(urn).name}`;
     return recordedControlPlane(stack, resource)?.controlPlane ?? [];
   });
+}
+
+/** @throws RecoveryError "input" where its state has none. */
+export function nodesOfStack(stack: RecordedStack, services: readonly string[]): NodesToExamine {
+  const controlPlanes = controlPlanesOf(stack);
   const accesses = controlPlanes.flatMap(({ nodes }) => Object.entries(mapValues(nodes, ({ access }) => access)));
   const isDeclared = controlPlanes.some(({ etcd }) => etcd !== undefined);
   const backups = controlPlanes.flatMap((one) => one.backups ?? []);
+  const floors = stack.checkpoint.resources
+    .map(({ outputs }) => recordedFloor(outputs as JsonObject))
+    .filter(({ lastRevision }) => lastRevision !== undefined);
+  // The nodes of several control planes are looked at as one, which none of their records is about.
+  const history = { ...noHistory, ...(floors.length === 1 && floors[0]) };
   if (accesses.length > 0)
-    return { nodes: declareNodes(Object.fromEntries(accesses), services), isDeclared, isOfStack: true, backups };
+    return {
+      nodes: declareNodes(Object.fromEntries(accesses), services),
+      isDeclared,
+      isOfStack: true,
+      backups,
+      history,
+    };
   throw inputError(`the state of stack ${stack.name} has no nodes`, {
     hint: "a first `quorate up` records those that it declares; until then name them with --node",
   });

@@ -23,10 +23,11 @@ import { renderResultBody, renderVerdict } from "../reports/text/result-text";
 import { exitCodes, sentence } from "../reports/text/verdict";
 import { type CommandContext, renderResult, runCommand, screenOf, withLocation } from "./context";
 import { judgeDeployment, type SeenDeployment } from "./doctor-deployment";
-import { type DoctorNodeOptions, nodesToExamine } from "./doctor-nodes";
+import { type DoctorNodeOptions, type NodesToExamine, nodesToExamine } from "./doctor-nodes";
 import { checkWritable } from "./file-fault";
 import { lookAtNodes, withNodes } from "./node-option";
 import { writeControls } from "./screen";
+import { SignOfLife } from "./sign-of-life";
 
 interface DoctorOptions extends DoctorNodeOptions {
   readonly json?: boolean;
@@ -66,9 +67,36 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
   // A look takes its time, and must not be lost for want of a folder.
   for (const file of [options.report, options.bundle])
     if (file !== undefined) checkWritable(resolve(context.cwd, file));
+  const examined = await nodesToExamine(context, options);
+  const { result, observations, declarable } = await diagnose(
+    examined,
+    options.deployment,
+    new SignOfLife(context.stderr),
+  );
+  keep(context, options, result, observations);
+  if (options.json === true) {
+    context.stdout.write(renderResult(result));
+    return result.exitCode;
+  }
+  const screen = screenOf(context);
+  const lines = [
+    ...renderResultBody(result, screen),
+    ...howToDeclare(declarable),
+    ...(examined.isOfStack && result.exitCode === exitCodes.findings ? [howToRepair] : []),
+    ...renderVerdict(result, screen),
+  ];
+  writeControls(context.stdout, `${lines.join("\n")}\n`);
+  return result.exitCode;
+}
+
+/** Looks at nodes and says what is wrong. `declarable`: the setting by which a stack could repair their etcd. */
+export async function diagnose(
+  { nodes, isDeclared, isOfStack, backups, history }: NodesToExamine,
+  deployment?: string,
+  sign?: SignOfLife,
+) {
   const startedAt = Date.now();
-  const { nodes, isDeclared, isOfStack, backups } = await nodesToExamine(context, options);
-  const { controlPlane, observations, etcd } = await lookAtNodes(nodes, { withClues: true });
+  const { controlPlane, observations, etcd } = await lookAtNodes(nodes, { withClues: true }, sign);
   const symptoms = findFaults(
     controlPlane,
     observations,
@@ -77,9 +105,10 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
       : isOfStack
         ? "this stack declares no etcd; `quorate preview` prints the line that does"
         : undefined,
+    history,
   );
   const causes = findCauses(observations, symptoms, controlPlane.manifestDirectory);
-  const { others, findings: ofDirector } = await lookAtDeployment(options, nodes, observations, causes);
+  const { others, findings: ofDirector } = await lookAtDeployment(deployment, nodes, observations, causes);
   const stored = await Promise.all(backups.map((folder) => lookAtBackups(folder, observations, Date.now())));
   const findings = [
     ...causes,
@@ -96,20 +125,7 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
     ...knownFields({ backup: oldestBackup(stored) }),
     ...(declarable && { details: { declarable } }),
   };
-  keep(context, options, result, observations);
-  if (options.json === true) {
-    context.stdout.write(renderResult(result));
-    return result.exitCode;
-  }
-  const screen = screenOf(context);
-  const lines = [
-    ...renderResultBody(result, screen),
-    ...howToDeclare(declarable),
-    ...(isOfStack && result.exitCode === exitCodes.findings ? [howToRepair] : []),
-    ...renderVerdict(result, screen),
-  ];
-  writeControls(context.stdout, `${lines.join("\n")}\n`);
-  return result.exitCode;
+  return { result, observations, declarable };
 }
 
 const howToRepair =
@@ -139,7 +155,7 @@ function keep(
 
 /** Of a deployment its director knows more than its masters. */
 async function lookAtDeployment(
-  { deployment }: DoctorOptions,
+  deployment: string | undefined,
   { nodes }: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
   causes: readonly Finding[],

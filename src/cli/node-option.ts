@@ -14,6 +14,7 @@ import { quoteWord } from "../core/quote";
 import type { AccessDeclaration } from "../nodes/declaration";
 import { renderIssue } from "../provider/check-inputs";
 import { collect } from "./context";
+import type { SignOfLife } from "./sign-of-life";
 
 /** Nodes as they are given to commands that need no stack. */
 export interface NodeOptions {
@@ -47,18 +48,27 @@ export function withNodes(command: Command): Command {
     .option("--ssh-config <file>", "ssh configuration to use in place of your own");
 }
 
-/** Looks at nodes and finds out what they are. */
-export async function lookAtNodes(declared: ControlPlaneDeclaration, wish?: LookWish): Promise<SeenControlPlane> {
+/** Looks at nodes and finds out what they are. `sign` shows whom it waits for. */
+export async function lookAtNodes(
+  declared: ControlPlaneDeclaration,
+  wish?: LookWish,
+  sign?: SignOfLife,
+): Promise<SeenControlPlane> {
   if (Object.keys(declared.nodes).length === 0)
     return { controlPlane: declared, observations: [], etcd: { kind: "none" } };
   const way = require("../provider/open-nodes") as typeof import("../provider/open-nodes");
   const log = async (_severity: string, note: string) => void process.stderr.write(`${note}\n`);
-  return lookUndeclared(
-    declared,
-    (controlPlane, asked) =>
-      way.withNodes(way.openNodes, controlPlane, { log }, ({ nodes }) => observeAll(controlPlane, nodes, asked)),
-    wish,
-  );
+  let seen: SeenControlPlane["observations"] = [];
+  const look = (controlPlane: ControlPlaneDeclaration, asked?: LookWish) =>
+    way.withNodes(way.openNodes, controlPlane, { log }, async ({ nodes }) => {
+      const observe = (node: string) => {
+        const observation = nodes.observe(node, asked);
+        return sign?.during(node, observation) ?? observation;
+      };
+      seen = await observeAll(controlPlane, { observe }, asked, seen);
+      return seen;
+    });
+  return lookUndeclared(declared, look, wish);
 }
 
 /** Do the options name any node? */

@@ -7,6 +7,7 @@ import { closeSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync }
 import { join } from "node:path";
 import { quoteWord } from "../../core/quote";
 import type { UnreachableNode } from "../../nodes/observation";
+import { patientLimit } from "../patient-limit";
 import { runProcess } from "../run-process";
 import { type DataStreams, type ScriptRun, shellCommand, unreachableNode } from "../script-run";
 import { explainHostKey } from "./host-key";
@@ -17,6 +18,12 @@ import { type SshAccess, type SshTarget, sshArguments, sshEnvironment } from "./
 const idleSecondsMax = 60;
 /** ssh's own exit code for everything that goes wrong outside the remote command. */
 const sshFailedExitCode = 255;
+
+/**
+ * Of the whole process, whose nodes may lie behind one jump host: that drops connections once ten are logging in (sshd, MaxStartups). One that
+ * waits for a dead node has logged in there long ago.
+ */
+const limitLogins = patientLimit({ usual: 8, patienceMs: 3000, most: 32 });
 
 /** A shared connection to one node; nothing is connected before the first run. */
 export class SshConnection {
@@ -70,7 +77,7 @@ export class SshConnection {
 
   private async ensureMaster(): Promise<UnreachableNode | undefined> {
     if (this.master !== undefined && (await this.master) === undefined && (await this.isAlive())) return undefined;
-    this.master = this.connect();
+    this.master = limitLogins(() => this.connect());
     const failed = await this.master;
     if (failed !== undefined) this.master = undefined;
     return failed;

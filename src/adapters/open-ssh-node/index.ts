@@ -9,7 +9,7 @@ import { accessByScripts, type RunScript } from "../script-run";
 import { SshConnection } from "./connection";
 
 export interface SshNodesOptions {
-  /** How many nodes are talked to at once. Default 8: more would make a jump host drop connections (sshd MaxStartups 10). */
+  /** How many nodes are talked to at once. Default 32. */
   readonly parallel?: number;
   /** How long a connection may take to come up, seconds. Default 10. */
   readonly connectTimeoutSeconds?: number;
@@ -17,7 +17,7 @@ export interface SshNodesOptions {
 
 /** Reaches the nodes of a control plane that are declared as `ssh`. Connects to none before it is asked for. */
 export function openSshNodes(controlPlane: ControlPlaneDeclaration, options: SshNodesOptions = {}): NodeAccess {
-  const limit = pLimit(options.parallel ?? 8);
+  const limit = pLimit(options.parallel ?? 32);
   const connections = new Map<string, SshConnection>();
   let directory: PrivateDirectory | undefined;
   const connectionTo = (node: string): SshConnection => {

@@ -3,6 +3,7 @@
 
 import type { Symptom } from "../../core/finding";
 import { type JsonObject, mapValues } from "../../core/json";
+import type { EtcdHistory } from "../../etcd/assessment";
 import { timeFaults } from "../../etcd/plan/certificates";
 import { isKubelet, partOfService } from "../../nodes/declaration";
 import { isEtcdPod } from "../../nodes/etcd-pod";
@@ -24,9 +25,10 @@ export function findFaults(
   controlPlane: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
   repairsEtcd = declareFirst,
+  history?: EtcdHistory,
 ): readonly Symptom[] {
   const nodes = mapValues(controlPlane.nodes, (node, name) => ({ ...node, staticPods: podsOn(name, observations) }));
-  const plan = planControlPlane({ ...controlPlane, nodes }, observations);
+  const plan = planControlPlane({ ...controlPlane, nodes }, observations, history);
   const observed = observations.filter((observation) => observation.kind === "observed");
   const notes = plan.notes.flatMap(({ node, text, command }): readonly Symptom[] =>
     command === undefined ? [] : [{ severity: "note", where: node, about: "host", cause: text, nextStep: command }],

@@ -1,0 +1,35 @@
+// One line on a terminal that says what is waited for. A pipe gets nothing of it.
+
+import { durationText } from "../core/duration";
+import { printable } from "../core/printable";
+import type { Output } from "./context";
+import { writeControls } from "./screen";
+
+const redrawMs = 500;
+
+export class SignOfLife {
+  private readonly startedAt = Date.now();
+  private readonly awaited = new Set<string>();
+  private timer: NodeJS.Timeout | undefined;
+
+  constructor(private readonly output: Output) {}
+
+  /** Names something until its work ends. The line is empty then, so that the caller can print. */
+  async during<T>(name: string, work: Promise<T>): Promise<T> {
+    if (this.output.isTTY !== true) return work;
+    if (this.awaited.size === 0) this.timer = setInterval(() => this.draw(), redrawMs).unref();
+    this.awaited.add(name);
+    try {
+      return await work;
+    } finally {
+      this.awaited.delete(name);
+      if (this.awaited.size === 0) clearInterval(this.timer);
+      writeControls(this.output, "\r\u001b[K");
+    }
+  }
+
+  private draw(): void {
+    const line = `${durationText((Date.now() - this.startedAt) / 1000)}  waiting for ${[...this.awaited].join(", ")}`;
+    writeControls(this.output, `\r\u001b[K${printable(line).slice(0, (this.output.columns || 80) - 1)}`);
+  }
+}
