@@ -12,19 +12,19 @@ const topologies: ReadonlyMap<string, (stacks: string) => void> = new Map([
 ]);
 
 /**
- * Declares what the configuration of the stack (Pulumi.<stack>.yaml) says: a control plane, its backups, a recovery, a foundation.
+ * Declares what the configuration of the stack (Pulumi.<stack>.yaml, fleet.yaml) says: a control plane, its backups, a recovery, a foundation.
  * `stacks`: the folder that its paths start at, the program's own.
  * @throws RunError that lists every mistake in the configuration.
  */
 export function declareStack(stacks: string): void {
+  const isOfFleet = (require("./fleet") as typeof import("./fleet")).configureFromFleet(stacks);
   const topology = new pulumi.Config("quorate").get("topology");
   const declare = topology === undefined ? undefined : topologies.get(topology);
   if (declare === undefined) {
     const known = [...topologies.keys()].join(", ");
     const found = topology === undefined ? "it is not set" : `it is ${JSON.stringify(topology)}`;
-    throw new pulumi.RunError(
-      `quorate:topology must be one of ${known}, and ${found}: quorate config set quorate:topology kubeadm`,
-    );
+    const next = isOfFleet ? "correct `topology` in fleet.yaml" : "quorate config set quorate:topology kubeadm";
+    throw new pulumi.RunError(`quorate:topology must be one of ${known}, and ${found}: ${next}`);
   }
   declare(stacks);
 }

@@ -2,21 +2,33 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { z } from "zod";
+import type { JsonObject, JsonValue } from "../src/core/json";
 import { describeMistake } from "../src/core/mistake";
 import type { AccessArgs, CertificatesArgs, EtcdArgs } from "../src/resources";
 
+const prefix = "quorate:";
+
+let otherSource: string | undefined;
+
+/** Has mistakes name this file too, which some of the settings come from. */
+export function noteSource(file: string): void {
+  otherSource = file;
+}
+
+/** What is set under `quorate:`, unchecked. */
+export function stackSettings(): JsonObject {
+  const own = Object.entries(pulumi.runtime.allConfig()).filter(([key]) => key.startsWith(prefix));
+  return Object.fromEntries(own.map(([key, text]) => [key.slice(prefix.length), parseValue(text)]));
+}
+
 /** The configuration under `quorate:`. @throws RunError that lists every mistake with its path and what was expected. */
 export function parseStackConfig<T extends z.ZodType>(schema: T): z.infer<T> {
-  const prefix = "quorate:";
-  const entries = Object.entries(pulumi.runtime.allConfig())
-    .filter(([key]) => key.startsWith(prefix))
-    .map(([key, text]) => [key.slice(prefix.length), parseValue(text)] as const);
   // They go into manifests, which previews, reports and states show.
   if ((process.env.PULUMI_CONFIG_SECRET_KEYS ?? "").includes(`"${prefix}nodes"`))
     throw configError([
       "quorate:nodes: must hold no secret; a program of your own can give a Pod one by pulumi.secret (docs/how-to/own-program.md)",
     ]);
-  const parsed = schema.safeParse(Object.fromEntries(entries));
+  const parsed = schema.safeParse(stackSettings());
   if (parsed.success) return parsed.data;
   throw configError(
     parsed.error.issues.map((issue) =>
@@ -72,10 +84,10 @@ export const controlPlaneConfig = {
 /** An error that lists mistakes in the configuration. */
 export function configError(mistakes: readonly string[]): pulumi.RunError {
   const count = mistakes.length === 1 ? "1 mistake" : `${mistakes.length} mistakes`;
+  const stack = pulumi.getStack();
+  const files = otherSource === undefined ? "" : ` (${otherSource}, Pulumi.${stack}.yaml)`;
   return new pulumi.RunError(
-    [`${count} in the configuration of stack ${pulumi.getStack()}:`, ...mistakes.map((line) => `  * ${line}`)].join(
-      "\n",
-    ),
+    [`${count} in the configuration of stack ${stack}${files}:`, ...mistakes.map((line) => `  * ${line}`)].join("\n"),
   );
 }
 
@@ -87,7 +99,7 @@ export function withoutUndefined<T extends object>(value: T): { readonly [K in k
 }
 
 // Pulumi hands every value over as text; objects, numbers and booleans as JSON.
-function parseValue(text: string): unknown {
+function parseValue(text: string): JsonValue {
   try {
     return JSON.parse(text);
   } catch {

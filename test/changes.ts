@@ -53,6 +53,8 @@ export const changeRules: readonly ChangeRule[] = [
   {
     change: [
       "src/engine",
+      "src/fleet",
+      "src/cli/fleet",
       "src/provider",
       "src/wire",
       "src/resources",

@@ -27,6 +27,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
   backup: ["core", "certificates", "nodes", "etcd", "control-plane", "adapters"],
   kubespray: ["core", "nodes", "etcd", "control-plane"],
   reports: ["core", "etcd"],
+  fleet: ["core", "reports"],
   simulator: ["core", "certificates", "nodes", "etcd", "control-plane", "bosh", "reports"],
   provider: ["*"],
   resources: ["core", "nodes", "etcd", "bosh"],

@@ -24,6 +24,7 @@ export const commandGroups: readonly CommandGroup[] = [
   { commands: ["doctor"], load: () => (require("./doctor") as typeof import("./doctor")).register },
   { commands: ["drill"], load: () => (require("./drill") as typeof import("./drill")).register },
   { commands: ["explain"], load: () => (require("./explain") as typeof import("./explain")).register },
+  { commands: ["fleet"], load: () => (require("./fleet") as typeof import("./fleet")).register },
   { commands: ["init"], load: () => (require("./init") as typeof import("./init")).register },
   { commands: ["inventory"], load: () => (require("./inventory") as typeof import("./inventory")).register },
   { commands: ["readdress"], load: () => (require("./readdress") as typeof import("./readdress")).register },

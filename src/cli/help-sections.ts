@@ -6,6 +6,7 @@ export const helpSections: Readonly<Record<string, readonly string[]>> = {
   Begin: ["init", "capture", "trust"],
   Look: ["preview", "doctor", "watch", "explain"],
   Repair: ["up", "undo", "cancel"],
+  "Many clusters": ["fleet"],
   "By hand, or by Ansible": ["runbook", "inventory", "restore-pki"],
   "What was done": ["history", "show"],
   Practise: ["rehearse", "drill"],

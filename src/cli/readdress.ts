@@ -66,7 +66,7 @@ function declareMove(config: StackConfig, { node, address }: Move): readonly Cha
   const [own, member] = places.map(([key, path]) => read(key, path));
   if (own === undefined)
     throw inputError(`the stack declares no node ${node}`, {
-      hint: "`quorate config get quorate:nodes` shows them; nodes of an inventory get their addresses there",
+      hint: "`quorate config get quorate:nodes` shows them; nodes of an inventory or of fleet.yaml get their addresses there",
     });
   const peerUrl = textAt(member, "peerUrl");
   const old = textAt(own, "values", "address") ?? hostOfUrl(peerUrl ?? "");

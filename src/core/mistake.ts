@@ -21,7 +21,7 @@ const forms: readonly Form[] = [
     /^Invalid (?:option: expected one of|input: expected) (.+)$/,
     (values) => `has to be ${values.split("|").join(" or ")}`,
   ],
-  [/^Unrecognized keys?: (.+)$/, (keys) => `has no key ${keys}`],
+  [/^Unrecognized keys?: (.+)$/, (keys) => `takes no key ${keys}`],
   [/^Too (?:small|big): expected \w+ to (have|be) (.+)$/, (verb, bound) => `has to ${verb} ${boundOf(bound)}`],
   [/^Invalid string: must (.+)$/, (rule) => `has to ${rule}`],
   [/^Invalid input$/, () => "has none of the forms that it can have"],

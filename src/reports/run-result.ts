@@ -33,7 +33,10 @@ export const runResultSchema = z.object({
     ),
   seconds: z.number().describe("How long it took."),
   nodes: z.array(partSchema).readonly().describe("Nodes, or the instances of a deployment, as they were seen last."),
-  clusters: z.array(partSchema).readonly().describe("What is more than its nodes: etcd."),
+  clusters: z
+    .array(partSchema)
+    .readonly()
+    .describe("What is more than its nodes: etcd; of a fleet, each of its clusters."),
   backup: newestBackupSchema
     .optional()
     .describe("The newest one, where a folder of backups is declared and has one; of several folders the oldest such."),
@@ -96,4 +99,9 @@ export function runResult(
   result: Pick<RunResult, "command" | "about" | "verdict" | "exitCode"> & Partial<RunResult>,
 ): RunResult {
   return { version: 1, ...nothing, ...result };
+}
+
+/** Is it about a node of which nothing is known, rather than about an act? */
+export function isAbsence({ reason }: RunResult["blockers"][number]): boolean {
+  return reason === "node-unreachable";
 }

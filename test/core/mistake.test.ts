@@ -8,7 +8,7 @@ describe("describeMistake", () => {
     ["a text for a number", z.number(), "7", "has to be a number, and is a text"],
     ["a half for a whole number", z.int(), 1.5, "has to be a whole number, and is a number"],
     ["an unknown choice", z.enum(["ssh", "bosh"]), "telnet", 'has to be "ssh" or "bosh"'],
-    ["an unknown key", z.strictObject({}), { hsot: 1 }, 'has no key "hsot"'],
+    ["an unknown key", z.strictObject({}), { hsot: 1 }, 'takes no key "hsot"'],
     ["too small a number", z.number().min(1), 0, "has to be at least 1"],
     ["too short a text", z.string().min(8), "short", "has to have at least 8 characters"],
     ["none of several forms", z.union([z.string(), z.number()]), true, "has none of the forms that it can have"],

@@ -67,6 +67,14 @@ export const simulatedPages: Readonly<Record<string, readonly TypedRow<Simulated
     { types: "export PULUMI_CONFIG_PASSPHRASE=" },
   ],
   "docs/how-to/all-masters-lost.md": [{ types: "quorate drill lost-all-masters" }],
+  "docs/how-to/fleet.md": [
+    { types: "quorate fleet init", before: (site) => site.addStaging() },
+    { types: "quorate fleet up", shows: /Nothing is wrong in 2 clusters/ },
+    { types: "quorate fleet preview", before: inject(misspeltScheduler("cp-0")) },
+    { types: "quorate fleet doctor", exitCode: 2 },
+    { types: "quorate fleet preview --expect-no-changes --json", exitCode: 7 },
+    { types: "quorate fleet up prod", shows: /cp-0 repaired/ },
+  ],
   "docs/how-to/bosh-job.md": [
     {
       types: "quorate stack init prod",

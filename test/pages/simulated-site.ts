@@ -67,6 +67,14 @@ export class SimulatedSite {
     }));
   }
 
+  /** A second cluster like the first, and both as a fleet. */
+  addStaging(): void {
+    const world = path.join(this.home, "staging.json");
+    fs.copyFileSync(this.world, world);
+    this.declare("staging", declaration(world));
+    fs.writeFileSync(path.join(this.folder, "stacks/fleet.yaml"), "clusters:\n  staging:\n  prod:\n");
+  }
+
   /** Serves a BOSH director with an outage, and sets the variables that lead the terminal there. */
   async serveDirector(scenario: string): Promise<void> {
     const authentication = { kind: "basic", client: "ops", secret: "not-a-secret" } as const;

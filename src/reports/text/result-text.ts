@@ -8,8 +8,7 @@ import { printable } from "../../core/printable";
 import { wrappedLines } from "../../core/wrapped-text";
 import type { ReportHealth } from "../report";
 import { type PlannedStep, stepText } from "../run-record";
-import type { ResultPart, RunResult } from "../run-result";
-import { isAbsence } from "./verdict";
+import { isAbsence, type ResultPart, type RunResult } from "../run-result";
 
 export interface Screen {
   /** Characters in a line. Default: as many as a text has. */

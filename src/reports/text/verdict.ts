@@ -2,7 +2,7 @@
 
 import { countText } from "../../core/count";
 import type { ReportHealth } from "../report";
-import type { ResultPart, RunResult } from "../run-result";
+import { isAbsence, type ResultPart, type RunResult } from "../run-result";
 
 /** What the exit codes of every command mean. */
 export const exitCodes = {
@@ -85,11 +85,6 @@ function exitCodeOf(outcome: RunOutcome): number {
   if (expectsNoChanges && hasChanges) return exitCodes.unexpectedChanges;
   // A preview that shows differences has done its work, as the Pulumi CLI has it.
   return hasFaults && !isPreview ? exitCodes.findings : exitCodes.asWanted;
-}
-
-/** Is it about a node of which nothing is known, rather than about an act? */
-export function isAbsence({ reason }: RunResult["blockers"][number]): boolean {
-  return reason === "node-unreachable";
 }
 
 function nodesSaid({
