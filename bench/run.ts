@@ -1,90 +1,81 @@
-// `npm run bench`: how fast, as a ratio to an alternative that is measured in the same run on the same machine.
+// `npm run bench -- [NAME...] [--runs N] [--json]`: each target of docs/performance.md with its ratio and spread. Ends with 1 when one is
+// missed by more than its spread.
 
-import { parse as parseIni } from "ini";
-import { planControlPlane } from "../src/control-plane/plan/control-plane";
-import { parseIniInventory } from "../src/kubespray/read/parse-ini";
-import { createWorld, kubeadmNodes, kubeadmTopology, observeNode } from "../src/simulator";
-import { rehearse } from "../src/simulator/rehearsal/node-rehearsal";
-import { sceneOf } from "../src/simulator/rehearsal/scenario-subject";
-import { scenarioSchema } from "../src/simulator/scenario";
-import { kubeadmDeclaration } from "../test/simulator/worlds";
+import { mkdtempSync, rmSync } from "node:fs";
+import { availableParallelism, cpus, release, tmpdir, totalmem } from "node:os";
+import { join } from "node:path";
+import { Argument, Command } from "commander";
+import { parseCount } from "../src/cli/count-option";
+import { tableLines } from "../src/core/table";
+import { type BenchReport, type Findings, figureRows, hasFailed } from "./figure";
+import { type Bench, measure, quorate } from "./measure";
+import { database } from "./targets/database";
+import { drift } from "./targets/drift";
+import { fleet } from "./targets/fleet";
+import { foundation } from "./targets/foundation";
+import { inventory } from "./targets/inventory";
+import { member } from "./targets/member";
+import { pod } from "./targets/pod";
+import { preview } from "./targets/preview";
+import { quorum } from "./targets/quorum";
+import { rehearsal } from "./targets/rehearsal";
 
-/** Milliseconds of the fastest of several runs: the one that was disturbed least. */
-function fastestMs(run: () => void, runs = 7): number {
-  const times = Array.from({ length: runs }, () => {
-    const start = process.hrtime.bigint();
-    run();
-    return Number(process.hrtime.bigint() - start) / 1e6;
-  });
-  return Math.min(...times);
+const benchmarks = { drift, member, quorum, pod, preview, inventory, rehearsal, fleet, foundation, database };
+
+async function runOne(name: string, benchmark: (bench: Bench) => Promise<void>, runs: number): Promise<Findings> {
+  const found: Findings = { name, figures: [], curves: [], tables: [], versions: {}, skipped: [] };
+  const folder = mkdtempSync(join(tmpdir(), "quorate-bench-"));
+  const ends: (() => unknown)[] = [() => rmSync(folder, { recursive: true, force: true })];
+  try {
+    await benchmark({ ...found, runs, folder, defer: (end) => ends.unshift(end) });
+  } catch (error) {
+    found.error = error instanceof Error ? error.message : String(error);
+  }
+  for (const end of ends) await end();
+  return found;
 }
 
-interface Comparison {
-  readonly name: string;
-  readonly ours: () => void;
-  readonly alternative: string;
-  readonly theirs: () => void;
+function render({ figures, tables, skipped, error }: Findings): string {
+  const lines = [
+    ...(figures.length === 0 ? [] : tableLines(figureRows(figures))),
+    ...tables.flatMap(({ title, rows }) => ["", title, ...tableLines(rows)]),
+    ...skipped.map((why) => `skipped: ${why}`),
+    ...(error === undefined ? [] : [`error: ${error}`]),
+  ];
+  return `${lines.join("\n")}\n\n`;
 }
 
-function inventoryText(lines: number): string {
-  const hosts = Array.from(
-    { length: lines - 2 },
-    (_, index) => `node${index} ansible_host=10.${index >> 16}.${(index >> 8) & 255}.${index & 255} ip=10.0.0.1`,
+async function main(
+  names: readonly string[],
+  { runs, json }: { readonly runs: number; readonly json?: true },
+): Promise<void> {
+  const screen = json ? process.stderr : process.stdout;
+  // Builds what has changed. From then on commands start as those of an installed package do, which has no sources to look through.
+  await measure([...quorate, "--version"]);
+  process.env.QUORATE_BUILT = join(__dirname, "..");
+  const all: Findings[] = [];
+  for (const [name, benchmark] of Object.entries(benchmarks)) {
+    if (names.length > 0 && !names.includes(name)) continue;
+    screen.write(`== ${name}\n`);
+    const found = await runOne(name, benchmark, runs);
+    screen.write(render(found));
+    all.push(found);
+  }
+  const machine = `${availableParallelism()} cores of ${cpus()[0]?.model}, ${Math.round(totalmem() / 2 ** 30)} GiB, Linux ${release().split("-")[0]}, Node.js ${process.versions.node}`;
+  const report: BenchReport = { date: new Date().toISOString().slice(0, 10), machine, benchmarks: all };
+  if (json) process.stdout.write(`${JSON.stringify(report)}\n`);
+  const failed = all.filter(hasFailed).map(({ name }) => name);
+  screen.write(
+    failed.length === 0
+      ? "No target that was measured is missed.\n"
+      : `Missed, or not brought to an end: ${failed.join(", ")}.\n`,
   );
-  return ["[all]", ...hosts, "[etcd]"].join("\n");
+  process.exitCode = failed.length === 0 ? 0 : 1;
 }
 
-const text = inventoryText(200_000);
-const nodeCount = 7;
-const world = createWorld(kubeadmTopology(kubeadmNodes(nodeCount)), "bench");
-const controlPlane = kubeadmDeclaration(nodeCount);
-const observations = Object.keys(controlPlane.nodes).map((node) => observeNode(world, node));
-
-const comparisons: readonly Comparison[] = [
-  {
-    name: "read an inventory of 200,000 lines, with the line of every entry",
-    ours: () => void parseIniInventory("hosts.ini", text),
-    alternative: "the ini package, which knows no hosts and no lines",
-    theirs: () => void parseIni(text),
-  },
-  {
-    name: `plan a control plane of ${nodeCount} nodes`,
-    ours: () => void planControlPlane(controlPlane, observations),
-    alternative: "copying its observations as JSON",
-    theirs: () => void JSON.parse(JSON.stringify(observations)),
-  },
-];
-
-for (const { name, ours, alternative, theirs } of comparisons) {
-  const [oursMs, theirsMs] = [fastestMs(ours), fastestMs(theirs)];
-  process.stdout.write(
-    `${name}: ${oursMs.toFixed(1)} ms, ${(oursMs / theirsMs).toFixed(2)} x ${alternative} (${theirsMs.toFixed(1)} ms)\n`,
-  );
-}
-
-// A rehearsal is exhaustive only if a case costs little: what a million cases would take at the rate of this search.
-const scene = sceneOf(
-  scenarioSchema.parse({
-    version: 1,
-    name: "bench",
-    title: "Three of seven members have lost their disks.",
-    topology: { kind: "etcd", runner: "systemd", members: 7, version: "3.5.21" },
-    declaration: { repairSeveral: true },
-    faults: ["cp-4", "cp-5", "cp-6"].flatMap((node) => [
-      { at: "0s", fault: { kind: "etcd-stopped", node } },
-      { at: "1s", fault: { kind: "disk-lost", node } },
-    ]),
-  }),
-);
-async function rehearseScene(): Promise<void> {
-  const begun = process.hrtime.bigint();
-  const { moments, cases, plans } = await rehearse(scene.subject, scene.world);
-  const seconds = Number(process.hrtime.bigint() - begun) / 1e9;
-  const perCaseMs = (seconds * 1000) / cases;
-  const million = (1_000_000 * perCaseMs) / 60_000;
-  process.stdout.write(
-    `rehearse 7 members, 3 of them lost: ${moments.length} moments, ${cases} cases, ${plans} plans in ${seconds.toFixed(1)} s; at this rate a million cases take ${million.toFixed(1)} min\n`,
-  );
-}
-
-void rehearseScene();
+void new Command("npm run bench --")
+  .addArgument(new Argument("[name...]", "default: all").choices(Object.keys(benchmarks)))
+  .option("--runs <count>", "of each side", parseCount, 3)
+  .option("--json", "print the figures for `npm run bench:page`; the tables go to stderr")
+  .action(main)
+  .parseAsync();

@@ -38,6 +38,10 @@ export function logCommand(text: string): void {
 /** A project of one stack with state of its own. */
 export class Project {
   readonly folder = fs.mkdtempSync(path.join(os.tmpdir(), "quorate-project-"));
+  readonly environment = {
+    PULUMI_BACKEND_URL: `file://${this.folder}/state`,
+    PULUMI_CONFIG_PASSPHRASE: "correct-horse",
+  };
 
   constructor(readonly stack: string) {
     for (const name of ["node_modules", "dist", "src"])
@@ -70,12 +74,7 @@ export class Project {
   private spawn(program: string, args: readonly string[], env: NodeJS.ProcessEnv): RunningCommand {
     const child = spawn(program, args, {
       cwd: this.folder,
-      env: {
-        ...process.env,
-        PULUMI_BACKEND_URL: `file://${this.folder}/state`,
-        PULUMI_CONFIG_PASSPHRASE: "correct-horse",
-        ...env,
-      },
+      env: { ...process.env, ...this.environment, ...env },
       stdio: ["ignore", "pipe", "pipe"],
     });
     let printed = "";

@@ -24,7 +24,7 @@ remove_everything # what a lab left that was killed together with its keeper
 if ip -o -4 route show root "$subnet.0/24" | grep -q . || ip -o -4 addr show | grep -qF " $subnet."; then exit 76; fi
 
 mkdir -m 755 -p "$directory/machines"
-mount -t tmpfs -o mode=755 lab-disks "$directory/machines"
+mount -t tmpfs -o mode=755,size=80% lab-disks "$directory/machines"
 mkdir -p /run/netns
 mount -t tmpfs -o mode=755 lab-netns /run/netns
 # The machine's end of the lab's only network. It leads nowhere: nothing is forwarded from it, it has no other port.

@@ -1,0 +1,23 @@
+// Preloaded by NODE_OPTIONS: each process of a command leaves its CPU profile in QUORATE_PROFILES. Unlike --cpu-prof it does so when it is
+// asked to end, as the plugin is.
+
+const { writeFileSync } = require("node:fs");
+const { Session } = require("node:inspector");
+const { join } = require("node:path");
+
+if (require("node:worker_threads").isMainThread) {
+  const session = new Session();
+  const bootMs = performance.now();
+  session.connect();
+  session.post("Profiler.enable");
+  session.post("Profiler.start");
+  process.on("SIGTERM", () => process.exit());
+  process.on("exit", () =>
+    session.post("Profiler.stop", (_error, { profile }) =>
+      writeFileSync(
+        join(process.env.QUORATE_PROFILES, `${process.pid}.json`),
+        JSON.stringify({ script: process.argv[1], bootMs, profile }),
+      ),
+    ),
+  );
+}

@@ -1,0 +1,106 @@
+// What the benchmarks on real hosts share. The labs are those of the tests, and need what they need: root and Debian.
+
+import { ok } from "node:assert/strict";
+import { join } from "node:path";
+import { recordedControlPlane } from "../src/cli/recorded-control-plane";
+import { renderProbe } from "../src/control-plane/probe/script";
+import { quoteWord } from "../src/core/quote";
+import { openStack } from "../src/engine/stack";
+import { parseUrn } from "../src/engine/urn";
+import type { RunResult } from "../src/reports/run-result";
+import { ansibleTools } from "../test/real/ansible/ansible";
+import type { LabHost, Site } from "../test/real/lab/lab";
+import type { Project } from "../test/real/lab/project";
+import type { LabSkipped } from "../test/real/lab/requirements";
+import { numberText, type Table } from "./figure";
+import { type Bench, findProgram, measure, quorate, secondsOfCommand } from "./measure";
+
+/** The lab, which is closed with the benchmark; undefined, with the reason noted, where there can be none. */
+export function keepLab<Lab extends Site>(bench: Bench, lab: Lab | LabSkipped): Lab | undefined {
+  if ("reason" in lab) return void bench.skipped.push(lab.reason);
+  bench.defer(() => lab.close());
+  return lab;
+}
+
+export async function findAnsible(bench: Bench) {
+  const tools = await ansibleTools();
+  if (tools.kind === "missing") return void bench.skipped.push(tools.reason);
+  findProgram(bench, "ansible-core", [tools.playbook, "--version"]);
+  return tools;
+}
+
+export function hostOf({ hosts }: Site, index: number): LabHost {
+  const host = hosts[index];
+  ok(host, `the lab has no host ${index}`);
+  return host;
+}
+
+/** Where and how the commands of a lab's project are run. */
+export function placeOf({ folder, environment, stack }: Project) {
+  return { cwd: folder, env: { ...environment, PULUMI_STACK: stack } };
+}
+
+/** One `quorate up` without a preview, which has to succeed. */
+export async function up(project: Project, isWeighed = false) {
+  const { stdout, ...measured } = await measure([...quorate, "up", "--yes", "--json"], {
+    ...placeOf(project),
+    isWeighed,
+  });
+  return { ...measured, steps: (JSON.parse(stdout) as RunResult).steps };
+}
+
+export type Repair = Awaited<ReturnType<typeof up>>;
+
+/** The seconds of a shell script. `on HOST COMMAND` and `copy FROM TO` share one connection to each host, as quorate does. */
+export function byHand(bench: Bench, lab: Site, script: string): Promise<number> {
+  const options = ["-F", lab.sshConfig, "-o", `ControlPath=${join(bench.folder, "%n")}`].map(quoteWord).join(" ");
+  const hosts = lab.hosts.map(({ name }) => name).join(" ");
+  const input = `set -eu
+on() { ssh -n ${options} "$@"; }
+copy() { scp -q ${options} "$@"; }
+trap 'for host in ${hosts}; do on -O exit $host; done' EXIT
+for host in ${hosts}; do on -MNf $host >/dev/null 2>&1 & done; wait
+${script}`;
+  return secondsOfCommand(["timeout", "900", "bash"], { input, cwd: bench.folder });
+}
+
+/** Where the time of the last of some repairs went. */
+export function stepTable(title: string, repairs: readonly Repair[]): Table {
+  const { seconds = 0, steps = [] } = repairs.at(-1) ?? {};
+  const rows = steps.map((step) => [
+    `${step.where}: ${step.title.replace(/ [0-9a-f-]{12,}|: .*/g, "")}`,
+    numberText(step.seconds ?? 0),
+  ]);
+  const rest = steps.reduce((left, step) => left - (step.seconds ?? 0), seconds);
+  return {
+    title,
+    rows: [["step", "seconds"], ...rows, ["the start, looks at all nodes, and waits", numberText(rest)]],
+  };
+}
+
+/** The script of a look at a node of a project, as its state has it. */
+export async function probeOf(project: Project, node: string): Promise<string> {
+  const stack = await openStack({ ...placeOf(project), stack: project.stack });
+  const [recorded] = stack.checkpoint.resources.flatMap(
+    ({ urn }) => recordedControlPlane(stack, `ControlPlane ${parseUrn(urn).name}`) ?? [],
+  );
+  ok(recorded, "the stack has no control plane");
+  return renderProbe(recorded.controlPlane, node, "0".repeat(32));
+}
+
+/** What one look costs a node. What etcd and the container runtime do to answer it is in the time alone. */
+export async function weighLook(bench: Bench, what: string, host: LabHost, input: string): Promise<void> {
+  const { stdout, stderr } = await host.ssh(
+    "TIMEFORMAT='%R %U %S'; time sh; sed -n 's/^rchar: //p' /proc/$$/io >&2; :",
+    { input },
+  );
+  const [real = 0, user = 0, system = 0, read = 0] = stderr.trim().split(/\s+/).slice(-4).map(Number);
+  const costs = {
+    seconds: real,
+    "seconds of CPU": user + system,
+    "kB sent": input.length / 1e3,
+    "kB received": stdout.length / 1e3,
+    "MB read there": read / 1e6,
+  };
+  bench.tables.push({ title: `One look at ${what}`, rows: [Object.keys(costs), Object.values(costs).map(numberText)] });
+}

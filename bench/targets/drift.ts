@@ -1,0 +1,114 @@
+// The drift check of 30 real hosts, each with its own sshd, systemd and containerd, beside plain ssh and Ansible.
+
+import { ok } from "node:assert/strict";
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { stringify } from "yaml";
+import { controlPlaneOfNodes } from "../../src/cli/node-option";
+import { renderProbe } from "../../src/control-plane/probe/script";
+import { mapValues } from "../../src/core/json";
+import { observeNodes } from "../../src/provider/real-nodes";
+import { emptyProject } from "../../test/cli/simulated-fleet";
+import { ansibleEnvironment } from "../../test/real/ansible/ansible";
+import { prepareMachine } from "../../test/real/lab/requirements";
+import { openSite, type Site } from "../../test/real/lab/site";
+import { median, type Point } from "../figure";
+import { type Bench, findProgram, inTurns, measure, quorate, secondsOf, secondsOfCommand } from "../measure";
+import { findAnsible, hostOf, keepLab, weighLook } from "../real-nodes";
+
+const hostNames = Array.from({ length: 30 }, (_, index) => `n${index}`);
+const services = ["containerd", "dbus"];
+/** Of a connection. Source: src/adapters/open-ssh-node. */
+const timeoutSeconds = 10;
+
+const tasks = [
+  { setup: { gather_subset: "!all,!min,date_time,platform" } },
+  { find: { paths: "/etc/kubernetes/manifests", get_checksum: true } },
+  { stat: { path: "/var/lib/etcd/member" } },
+  ...services.map((name) => ({ systemd: { name, state: "started" } })),
+];
+
+/** A stack of so many of the hosts, and its check by quorate and by plain ssh. */
+async function checkOf(bench: Bench, lab: Site, count: number) {
+  const names = hostNames.slice(0, count);
+  const declared = controlPlaneOfNodes(
+    names.map((name) => `${name}=${name}`),
+    services,
+    lab.sshConfig,
+  );
+  const project = emptyProject(join(bench.folder, String(count)));
+  const config = {
+    "quorate:topology": "kubeadm",
+    "quorate:nodes": mapValues(declared.nodes, ({ access }) => ({ access })),
+    "quorate:services": Object.fromEntries(services.map((name) => [name, {}])),
+  };
+  writeFileSync(join(project.cwd, "stacks/Pulumi.bench.yaml"), stringify({ config }));
+  await measure([...quorate, "stack", "init", "bench"], project);
+  await measure([...quorate, "up", "--yes", "--skip-preview"], project);
+  const input = renderProbe(declared, "n0", "0".repeat(32));
+  return {
+    input,
+    ours: (exitCode = 0) => secondsOfCommand([...quorate, "preview", "--expect-no-changes"], { ...project, exitCode }),
+    look: () => secondsOf(async () => ok((await observeNodes(declared)).every(({ kind }) => kind === "observed"))),
+    ssh: () =>
+      secondsOf(() => Promise.all(names.map((name) => measure(["ssh", "-F", lab.sshConfig, name, "sh"], { input })))),
+  };
+}
+
+export async function drift(bench: Bench): Promise<void> {
+  const lab = keepLab(bench, (await prepareMachine()) ?? (await openSite({ hostNames, trees: [], programs: [] })));
+  if (lab === undefined) return;
+  for (const host of lab.hosts) await host.run("systemctl start containerd");
+  findProgram(bench, "OpenSSH", ["ssh", "-V"]);
+  const lines = { "quorate preview": [] as Point[], "plain ssh": [] as Point[] };
+  const note = (count: number, { ours, ssh }: Readonly<Record<"ours" | "ssh", readonly number[]>>) => {
+    lines["quorate preview"].push([count, median(ours)]);
+    lines["plain ssh"].push([count, median(ssh)]);
+  };
+  for (const count of [1, 10]) {
+    const { ours, ssh } = await checkOf(bench, lab, count);
+    note(count, await inTurns(bench.runs, { ours, ssh }));
+  }
+  const { input, ...sides } = await checkOf(bench, lab, hostNames.length);
+  const playbook = await playbookOf(bench, lab);
+  const { ours, look, ssh, ansible } = await inTurns(bench.runs, { ...sides, ansible: playbook ?? (async () => 0) });
+  note(hostNames.length, { ours, ssh });
+  bench.curves.push({ title: "Drift check", x: "nodes", y: "seconds", lines });
+  const plain = { name: "the same script by parallel ssh", theirs: ssh };
+  bench.figures.push(
+    { name: "preview of 30 nodes", unit: "s", ours, against: plain, atMost: 1.1 },
+    { name: "its look alone", unit: "s", ours: look, against: plain },
+    ...(playbook
+      ? [
+          {
+            name: "preview of 30 nodes",
+            unit: "s",
+            ours,
+            against: { name: "ansible-playbook --check", theirs: ansible },
+            atMost: 0.25,
+          },
+        ]
+      : []),
+  );
+  await weighLook(bench, "a host without Kubernetes", hostOf(lab, 0), input);
+  // It takes connections and answers none, which lasts longer than a host that is off.
+  await hostOf(lab, 0).run("kill -STOP $(pgrep -o sshd)");
+  const { dead } = await inTurns(bench.runs, { dead: async () => (await sides.ours(4)) - median(ours) });
+  bench.figures.push({ name: "more with one node of 30 dead", unit: "s", ours: dead, atMost: timeoutSeconds });
+}
+
+async function playbookOf(bench: Bench, lab: Site): Promise<(() => Promise<number>) | undefined> {
+  const ansible = await findAnsible(bench);
+  if (ansible === undefined) return undefined;
+  const file = join(bench.folder, "check.yml");
+  writeFileSync(
+    file,
+    stringify([{ hosts: "all", gather_facts: false, vars: { ansible_python_interpreter: "/usr/bin/python3" }, tasks }]),
+  );
+  return () => {
+    // No side finds its connections open.
+    const ssh = `-F ${lab.sshConfig} -o ControlMaster=auto -o ControlPersist=30 -o ControlPath=${mkdtempSync(join(bench.folder, "ssh-"))}/%n`;
+    const env = { ...ansibleEnvironment(ansible), ANSIBLE_PIPELINING: "true", ANSIBLE_SSH_ARGS: ssh };
+    return secondsOfCommand([ansible.playbook, "--check", "--forks", "30", "-i", hostNames.join(), file], { env });
+  };
+}

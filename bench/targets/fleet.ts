@@ -1,0 +1,57 @@
+// `quorate fleet doctor` and `preview` over simulated clusters of five nodes.
+
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { simulatedFleet } from "../../test/cli/simulated-fleet";
+import { median, type Point } from "../figure";
+import { type Bench, findProgram, inTurns, measure, quorate, secondsOfCommand } from "../measure";
+
+const size = 5;
+
+/** One cluster is adopted. The others get a copy of its state, which saves minutes. */
+async function adoptedFleet(bench: Bench, nodes: number) {
+  const names = Array.from({ length: nodes / size }, (_, index) => `cluster-${index}`);
+  const folder = join(bench.folder, String(nodes));
+  const project = simulatedFleet(folder, names, size);
+  await measure([...quorate, "fleet", "init"], project);
+  await measure([...quorate, "fleet", "up", "--yes", "cluster-0"], project);
+  const stateOf = (name: string) => join(folder, "state/.pulumi/stacks/site", `${name}.json`);
+  const first = readFileSync(stateOf("cluster-0"), "utf8");
+  for (const name of names) writeFileSync(stateOf(name), first.replaceAll("cluster-0", name));
+  return { ...project, nodes, isWeighed: true };
+}
+
+export async function fleet(bench: Bench): Promise<void> {
+  const projects = [await adoptedFleet(bench, 10), await adoptedFleet(bench, 100), await adoptedFleet(bench, 1000)];
+  const preview = ["fleet", "preview", "--expect-no-changes"];
+  const lines: Record<string, Point[]> = {};
+  for (const [name, words] of Object.entries({ doctor: ["fleet", "doctor"], preview })) {
+    const points: Point[] = [];
+    let theirs: readonly number[] = [];
+    for (const project of projects) {
+      const { runs } = await inTurns(bench.runs, { runs: () => measure([...quorate, ...words], project) });
+      const ours = runs.map(({ seconds }) => (1000 * seconds) / project.nodes);
+      points.push([project.nodes, median(ours)]);
+      if (project !== projects.at(-1)) {
+        // That of 100 counts: at 10 the start of the command would hide any growth.
+        theirs = ours;
+        continue;
+      }
+      bench.figures.push(
+        { name: `${name}: a node of 1,000`, unit: "ms", ours, against: { name: "one of 100", theirs }, atMost: 1.1 },
+        {
+          name: `${name}: memory at 1,000 nodes, all processes`,
+          unit: "MB",
+          ours: runs.map((run) => run.megabytes),
+          atMost: 300,
+        },
+      );
+    }
+    lines[name] = points;
+  }
+  bench.curves.push({ title: "Fleet", x: "nodes", y: "milliseconds a node", lines });
+  if (!findProgram(bench, "pulumi")) return;
+  const by = (engine: string) => () => secondsOfCommand([...quorate, ...preview, "--engine", engine], projects[0]);
+  const { ours, theirs } = await inTurns(bench.runs, { ours: by("embedded"), theirs: by("pulumi") });
+  bench.figures.push({ name: "preview of 2 clusters", unit: "s", ours, against: { name: "--engine pulumi", theirs } });
+}

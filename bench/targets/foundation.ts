@@ -1,0 +1,102 @@
+// Cloud Foundries of thousands of VMs: a day's drill, and a mass recovery through a simulated director over HTTPS.
+
+import { ok } from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { stringify } from "yaml";
+import { convergeBosh } from "../../src/bosh/converge/round";
+import { connectDirector } from "../../src/bosh/director/connect-director";
+import { planBoshDeployment } from "../../src/bosh/plan/deployment";
+import { SimulatedInstanceAccess } from "../../src/bosh/simulated/direct-access";
+import { createServerCertificate, serveDirector } from "../../src/bosh/simulated/https-face";
+import { cfSize } from "../../src/bosh/simulated/scenarios";
+import { foundationDrillSchema, foundationTable } from "../../src/simulator/drill/foundation-drill";
+import { foundationSite } from "../../src/simulator/drill/foundation-site";
+import { chooseParameters } from "../../src/simulator/drill/parts";
+import { median, type Point } from "../figure";
+import { type Bench, inTurns, measure, quorate } from "../measure";
+import { flameTable, profile } from "../profile";
+
+/** Seed 004's foundation, grown by its cells. A tenth of it lies in the zone that is lost; a day later one more cell is. */
+function drillOf(vms: number) {
+  const { diego_cell: _, ...others } = cfSize.groups;
+  const diego_cell = [0.45, 0.1, 0.45].map((share, zone) =>
+    Object.values(others).reduce((left, counts) => left - (counts[zone] ?? 0), share * vms),
+  );
+  return {
+    version: 1,
+    name: "a-day",
+    title: "A zone is lost, and a day later a cell",
+    source: "the benchmark",
+    topology: {
+      kind: "cloud-foundry",
+      directorZone: "az3",
+      resurrector: false,
+      groups: { ...others, diego_cell },
+      apps: [{ name: "shop", instances: 9 }],
+    },
+    faults: [
+      { at: "1m", fault: { kind: "zone-power-lost", zone: "az2" } },
+      { at: "30m", fault: { kind: "zone-power-back", zone: "az2" } },
+      { at: "24h", fault: { kind: "vms-lost", instances: ["diego_cell/0"] } },
+    ],
+    operator: ["35m", "24h5m"].map((at) => ({ at, action: { kind: "quorate-up" } })),
+    objective: { rto: { vms: "20h" }, rpoWrites: 0 },
+  };
+}
+
+export async function foundation(bench: Bench): Promise<void> {
+  const file = join(bench.folder, "drill.yaml");
+  const words = [...quorate, "drill", file, "--json"];
+  const [drills, requests]: [Point[], Point[]] = [[], []];
+  for (const vms of [500, 1000, 2500, 5000]) {
+    writeFileSync(file, stringify(drillOf(vms)));
+    const { runs } = await inTurns(bench.runs, { runs: () => measure(words) });
+    for (const { stdout } of runs)
+      ok(JSON.parse(stdout).details.drills[0].seconds > 86_400, "the drill ended before its day was over");
+    const ours = runs.map(({ seconds }) => seconds);
+    drills.push([vms, median(ours)]);
+    if (vms === 5000) bench.figures.push({ name: "drill of 5,000 VMs over 24 hours", unit: "s", ours, atMost: 10 });
+    requests.push([vms / 10, await requestsOfRecovery(vms)]);
+  }
+  const each = requests.map(([lost, count]) => count / lost);
+  // Time is simulated, so that every run would count the same.
+  bench.figures.push({
+    name: "recovery of 500 VMs",
+    unit: "requests a VM",
+    ours: each.slice(-1),
+    against: { name: "of 50", theirs: each.slice(0, 1) },
+    atMost: 1.1,
+  });
+  bench.tables.push(flameTable("The drill of 5,000 VMs", await profile(bench, words)));
+  bench.curves.push(
+    { title: "Drill of 24 hours", x: "VMs", y: "seconds", lines: { quorate: drills } },
+    { title: "Mass recovery", x: "lost VMs", y: "requests to the director", lines: { quorate: requests } },
+  );
+}
+
+async function requestsOfRecovery(vms: number): Promise<number> {
+  const scenario = foundationDrillSchema.parse(drillOf(vms));
+  const site = foundationSite(scenario, chooseParameters(foundationTable, {}));
+  for (const { fault } of scenario.faults.slice(0, 2)) site.strike(fault);
+  const { clock, director } = site.world;
+  const certificate = await createServerCertificate(["127.0.0.1"]);
+  const account = { client: "operator", secret: "bench" };
+  const served = await serveDirector(director, { certificate, authentication: { kind: "basic", ...account }, port: 0 });
+  try {
+    const settings = { host: "127.0.0.1", port: served.port, caCertificate: certificate.certificate };
+    const access = connectDirector({ ...settings, credentials: { kind: "client", ...account } }, { clock });
+    const { failures } = await convergeBosh({
+      instances: new SimulatedInstanceAccess(director),
+      quorum: undefined,
+      director: access,
+      clock,
+      declaration: site.declaration,
+      planner: planBoshDeployment,
+    });
+    ok(site.census.silent().length === 0 && failures.length === 0, `VMs are left silent: ${failures.join("; ")}`);
+    return served.requests.length;
+  } finally {
+    await served.close();
+  }
+}

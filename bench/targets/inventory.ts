@@ -1,0 +1,92 @@
+// `quorate inventory`, which reads, derives, writes and proves a recovery, beside `ansible-inventory --list`, which only reads.
+
+import { rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { ansibleEnvironment } from "../../test/real/ansible/ansible";
+import { median, numberText, type Point } from "../figure";
+import { type Bench, inTurns, quorate, secondsOfCommand } from "../measure";
+import { flameTable, profile } from "../profile";
+import { findAnsible } from "../real-nodes";
+
+const counts = [1000, 5000, 20_000, 50_000, 100_000];
+const compared = [5000, 50_000];
+
+function inventoryText(format: "ini" | "yaml", count: number): string {
+  const hosts = Array.from({ length: count }, (_, index) => `node${index}`);
+  const address = (index: number) => `10.${index >> 15}.${(index >> 7) & 255}.${(index & 127) + 1}`;
+  const groups = Object.entries({
+    kube_control_plane: hosts.slice(0, 3),
+    etcd: hosts.slice(0, 3),
+    kube_node: hosts.slice(3),
+  });
+  const lines =
+    format === "ini"
+      ? [
+          "[all]",
+          ...hosts.map((host, index) => `${host} ansible_host=${address(index)} ip=${address(index)}`),
+          ...groups.flatMap(([name, own]) => [`[${name}]`, ...own]),
+          "[k8s_cluster:children]\nkube_control_plane\nkube_node",
+        ]
+      : [
+          "all:\n  hosts:",
+          ...hosts.map(
+            (host, index) => `    ${host}:\n      ansible_host: ${address(index)}\n      ip: ${address(index)}`,
+          ),
+          "  children:",
+          ...groups.flatMap(([name, own]) => [`    ${name}:\n      hosts:`, ...own.map((host) => `        ${host}:`)]),
+          "    k8s_cluster:\n      children:\n        kube_control_plane:\n        kube_node:",
+        ];
+  return `${lines.join("\n")}\n`;
+}
+
+export async function inventory(bench: Bench): Promise<void> {
+  const ansible = await findAnsible(bench);
+  const output = join(bench.folder, "recovery");
+  const lines: Record<string, Point[]> = {};
+  for (const format of ["ini", "yaml"] as const) {
+    const file = join(bench.folder, `hosts.${format}`);
+    const command = () => {
+      rmSync(output, { recursive: true, force: true });
+      const broken = ["--broken-etcd", "node2", "--broken-control-plane", "node2"];
+      return [...quorate, "inventory", "-i", file, ...broken, "--kubespray-version", "v2.28.1", "-o", output];
+    };
+    const [own, other]: [Point[], Point[]] = [[], []];
+    const perHost = new Map<number, number[]>();
+    for (const count of counts) {
+      writeFileSync(file, inventoryText(format, count));
+      const peer = compared.includes(count) ? ansible : undefined;
+      const { ours, theirs } = await inTurns(bench.runs, {
+        ours: () => secondsOfCommand(command()),
+        theirs: async () =>
+          peer ? secondsOfCommand([peer.inventory, "-i", file, "--list"], { env: ansibleEnvironment(peer) }) : 0,
+      });
+      own.push([count, median(ours)]);
+      perHost.set(
+        count,
+        ours.map((seconds) => (1e6 * seconds) / count),
+      );
+      if (count === 50_000 && format === "yaml")
+        bench.tables.push(flameTable("50,000 hosts in YAML", await profile(bench, command())));
+      if (peer === undefined) continue;
+      other.push([count, median(theirs)]);
+      bench.figures.push({
+        name: `${numberText(count)} hosts, ${format}`,
+        unit: "s",
+        ours,
+        against: { name: "ansible-inventory", theirs },
+        atMost: 1 / 3,
+      });
+    }
+    // The start of the command weighs so much at 1,000 that it would hide a square. So it is held to the cheapest of the smaller ones.
+    const [size = 0, theirs = []] = [...perHost].slice(0, -1).sort(([, a], [, b]) => median(a) - median(b))[0] ?? [];
+    bench.figures.push({
+      name: `a host of 100,000, ${format}`,
+      unit: "µs",
+      ours: perHost.get(100_000) ?? [],
+      against: { name: `one of ${numberText(size)}`, theirs },
+      atMost: 1.25,
+    });
+    Object.assign(lines, { [`quorate, ${format}`]: own, [`ansible, ${format}`]: other });
+  }
+  bench.curves.push({ title: "Recovery inventory", x: "hosts", y: "seconds", lines });
+}

@@ -1,0 +1,74 @@
+// `quorate preview` beside `pulumi preview` of the same stack, whose resources are services of simulated nodes.
+
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { openCrypter } from "../../src/engine/passphrase";
+import { simulatedFleet } from "../../test/cli/simulated-fleet";
+import { median, numberText, type Point } from "../figure";
+import { type Bench, findProgram, inTurns, measure, quorate, secondsOf, secondsOfCommand } from "../measure";
+import { profile, type Sample, totalMs } from "../profile";
+
+const counts = [1, 10, 100];
+const phases = ["start", "program", "plugin", "look", "plan", "engine", "print"] as const;
+
+function phaseOf({ script, stack }: Sample): (typeof phases)[number] {
+  const isIn = (names: RegExp) => stack.some((name) => names.test(name));
+  if (script.includes("cmd/run")) return "program";
+  if (script !== quorate[1])
+    return isIn(/^(observeAll|openWorldFile)$/) ? "look" : isIn(/^planControlPlane$/) ? "plan" : "plugin";
+  return isIn(/^(resultOfRun|renderResultBody|parseRunRecord)$/)
+    ? "print"
+    : isIn(/^(Module\._load|\(start of)/)
+      ? "start"
+      : "engine";
+}
+
+export async function preview(bench: Bench): Promise<void> {
+  const hasPulumi = findProgram(bench, "pulumi");
+  const lines = { quorate: [] as Point[], pulumi: [] as Point[] };
+  const profiles: (readonly Sample[])[] = [];
+  for (const count of counts) {
+    const names = Array.from({ length: count }, (_, index) => `n${index}`);
+    const project = simulatedFleet(join(bench.folder, String(count)), names, 1);
+    const resources = names.map((name) => {
+      const inputs = {
+        node: "cp-0",
+        service: "containerd",
+        access: { kind: "simulated", world: project.worldOf(name) },
+      };
+      return `new NodeService("${name}", ${JSON.stringify(inputs)});`;
+    });
+    writeFileSync(
+      join(project.cwd, "stacks/index.ts"),
+      ['import { NodeService } from "quorate";', ...resources].join("\n"),
+    );
+    await measure([...quorate, "stack", "init", "bench"], project);
+    await measure([...quorate, "up", "--yes"], project);
+    const words = ["preview", "--expect-no-changes"];
+    const { ours, theirs } = await inTurns(bench.runs, {
+      ours: () => secondsOfCommand([...quorate, ...words], project),
+      theirs: async () => (hasPulumi ? secondsOfCommand(["pulumi", ...words, "--non-interactive"], project) : 0),
+    });
+    bench.figures.push({
+      name: `preview of ${count}`,
+      unit: "s",
+      ours,
+      ...(hasPulumi && { against: { name: "pulumi preview", theirs }, atMost: 0.5 }),
+    });
+    lines.quorate.push([count, median(ours)]);
+    if (hasPulumi) lines.pulumi.push([count, median(theirs)]);
+    profiles.push(await profile(bench, [...quorate, ...words], project));
+  }
+  bench.curves.push({ title: "Preview", x: "resources", y: "seconds", lines });
+  const rows = phases.map((phase) => [
+    phase,
+    ...profiles.map((samples) => numberText(totalMs(samples.filter((one) => phaseOf(one) === phase)))),
+  ]);
+  // On a thread of its own, which no profile shows.
+  const keyMs = 1000 * (await secondsOf(() => openCrypter("bench", undefined)));
+  rows.splice(1, 0, ["key of the passphrase", ...counts.map(() => numberText(keyMs))]);
+  bench.tables.push({
+    title: "Milliseconds of work, under the profiler; the three processes run side by side",
+    rows: [["resources", ...counts.map(String)], ...rows],
+  });
+}

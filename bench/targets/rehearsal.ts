@@ -1,0 +1,96 @@
+// The exhaustive search of a rehearsal, and the simulator below it.
+
+import { ok } from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { availableParallelism } from "node:os";
+import { join } from "node:path";
+import { stringify } from "yaml";
+import type { RehearsalSummary } from "../../src/reports/rehearsal";
+import { rehearse } from "../../src/simulator/rehearsal/node-rehearsal";
+import { sceneOf } from "../../src/simulator/rehearsal/scenario-subject";
+import { scenarioSchema } from "../../src/simulator/scenario";
+import { runStep } from "../../src/simulator/script";
+import { median, type Point } from "../figure";
+import { type Bench, inTurns, measure, quorate, secondsOf, secondsOfCommand } from "../measure";
+import { flameTable, profile } from "../profile";
+
+function scenarioOf(members: number, lost: number) {
+  const faults = Array.from({ length: lost }, (_, index) => `cp-${members - 1 - index}`).flatMap((node) => [
+    { at: "0s", fault: { kind: "etcd-stopped", node } },
+    { at: "1s", fault: { kind: "disk-lost", node } },
+  ]);
+  const topology = { kind: "etcd", runner: "systemd", members, version: "3.5.21" };
+  return {
+    version: 1,
+    name: "bench",
+    title: "Members have lost their disks.",
+    topology,
+    declaration: { repairSeveral: true },
+    faults,
+  };
+}
+
+export async function rehearsal(bench: Bench): Promise<void> {
+  const core = /^Cpus_allowed_list:\s*(\d+)/m.exec(readFileSync("/proc/self/status", "utf8"))?.[1] ?? "0";
+  const file = join(bench.folder, "scenario.yaml");
+  const onAll = [...quorate, "rehearse", file, "--json"];
+  const onOne = ["taskset", "-c", core, ...onAll];
+  const [byMembers, bySteps]: [Point[], Point[]] = [[], []];
+  for (const [members, lost] of [
+    [3, 1],
+    [5, 1],
+    [7, 1],
+    [7, 2],
+    [7, 3],
+  ] as const) {
+    writeFileSync(file, stringify(scenarioOf(members, lost)));
+    const [{ cases, steps }] = JSON.parse((await measure(onAll)).stdout).details.rehearsals as [RehearsalSummary];
+    const isShared = lost === 3 && availableParallelism() > 1;
+    const { one, all } = await inTurns(bench.runs, {
+      one: () => secondsOfCommand(onOne),
+      all: async () => (isShared ? secondsOfCommand(onAll) : 0),
+    });
+    if (lost === 1) byMembers.push([members, median(one)]);
+    if (members < 7) continue;
+    bySteps.push([steps.length, median(one)]);
+    bench.figures.push({
+      name: `7 members, ${lost} lost: all ${cases} cases on one core`,
+      unit: "s",
+      ours: one,
+      atMost: 10,
+    });
+    if (isShared)
+      bench.figures.push({
+        name: "the same on all cores",
+        unit: "s",
+        ours: all,
+        against: { name: "one core", theirs: one },
+        atMost: 0.8,
+      });
+  }
+  bench.tables.push(flameTable("7 members, 3 lost, on one core", await profile(bench, onOne)));
+  bench.figures.push({
+    name: "steps of the simulator on 7 members, without looks and plans",
+    unit: "a second",
+    ours: await stepRates(bench.runs),
+    atLeast: 50_000,
+  });
+  bench.curves.push(
+    { title: "Rehearsal of one lost member", x: "members", y: "seconds", lines: { "one core": byMembers } },
+    { title: "Rehearsal of 7 members", x: "steps of the plan", y: "seconds", lines: { "one core": bySteps } },
+  );
+}
+
+/** Each step of a repair with its condition and all its effects, on the world that it was planned for. */
+async function stepRates(runs: number): Promise<readonly number[]> {
+  const { subject, world } = sceneOf(scenarioSchema.parse(scenarioOf(7, 1)));
+  const { moments } = await rehearse(subject, world, { kinds: [] });
+  const steps = moments.flatMap(({ world, under }) => (under?.done === 0 ? [{ world, step: under.step }] : []));
+  const rounds = 2000;
+  const play = async () => {
+    for (let round = 0; round < rounds; round += 1)
+      for (const { world, step } of steps)
+        ok(runStep(world, step, { holder: "bench", host: "here" }, {}).world !== world);
+  };
+  return (await inTurns(runs, { rates: async () => (rounds * steps.length) / (await secondsOf(play)) })).rates;
+}
