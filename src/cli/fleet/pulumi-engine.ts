@@ -7,11 +7,12 @@ import { text as textOf } from "node:stream/consumers";
 import { stripVTControlCharacters } from "node:util";
 import type * as Automation from "@pulumi/pulumi/automation";
 import { inputError, stateError } from "../../core/errors";
-import type { JsonObject } from "../../core/json";
+import { type JsonObject, textAt } from "../../core/json";
 import { emptyCheckpoint } from "../../engine/checkpoint";
 import { parseResource, unsealed } from "../../engine/checkpoint-resource";
 import { spawnGroup } from "../../engine/child-process";
 import { message } from "../../engine/events";
+import { findPassphrase, openCrypter } from "../../engine/passphrase";
 import type { Project } from "../../engine/project";
 import { isDefaultProvider, parseUrn, stackType } from "../../engine/urn";
 import type { Cluster } from "../../fleet/declaration";
@@ -77,8 +78,10 @@ export async function pulumiEngine(
   return {
     listStacks: async () => (await workspace.listStacks().catch(refuse)).map(({ name }) => name),
     createStack: async (name, sibling) => {
-      // An export shows secrets, and so fails with a wrong passphrase.
-      if (sibling !== undefined) await workspace.exportStack(sibling).catch(refuse);
+      // The CLI tries a passphrase only where it has a secret to read.
+      const other = sibling === undefined ? undefined : await workspace.exportStack(sibling).catch(refuse);
+      const salt = textAt(other?.deployment, "secrets_providers", "state", "salt");
+      if (salt !== undefined) await openCrypter(findPassphrase(env), salt);
       // The API's own createStack would select it.
       await pulumiCommand.run(["stack", "init", name, "--no-select"], project.root, env).catch(refuse);
     },
