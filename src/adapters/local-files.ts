@@ -22,6 +22,7 @@ async function writeLocalFile<T>(
   { path, passphrase }: LocalFile,
   fill: (sink: Writable) => Promise<T>,
   isWhole: (filled: T) => boolean,
+  sha256?: string,
 ): Promise<WriteOutcome<T>> {
   const part = join(dirname(path), `${partMark}${basename(path)}-${randomBytes(4).toString("hex")}`);
   try {
@@ -40,6 +41,7 @@ async function writeLocalFile<T>(
       }
       const broken = await writing;
       if (broken !== undefined) return failed(path, broken);
+      if (sha256 !== undefined && data.digest !== sha256) return { kind: "refused", filled };
       syncPath(part);
       renameSync(part, path);
       syncPath(dirname(path));

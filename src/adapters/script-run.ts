@@ -12,6 +12,7 @@ import { renderCollectScript, renderDeliverScript, renderStepScript } from "../c
 import { knownFields } from "../core/known-fields";
 import type { LocalFile, ReplacedFile, StepOutcome, TransferOutcome } from "../core/step";
 import { secondsMaxOf } from "../etcd/database-size";
+import { otherSnapshotWords } from "../etcd/steps/collect-snapshot";
 import { type NodeObservation, nodeObservationVersion, type UnreachableNode } from "../nodes/observation";
 import { parseLock } from "../nodes/probe/host";
 import { isCutOff, localFiles } from "./local-files";
@@ -102,11 +103,13 @@ async function collectThrough(run: RunScript, step: CollectStep, into: LocalFile
       return outcomeOf(step, result, result.stderr, boundary, transferSecondsMax);
     },
     (outcome) => outcome.kind === "done",
+    // Compared here, and not on the node: what a login shell prints there arrives with it.
+    step.kind === "etcdCollectSnapshot" ? step.sha256 : undefined,
   );
   if (written.kind === "failed") return { kind: "failed", message: written.message };
   if (written.kind === "kept") return { kind: "done", ...written.sums };
   if (written.filled.kind !== "done") return written.filled;
-  return { kind: "failed", message: `${into.path} was not written` };
+  return { kind: "failed", message: `${step.kind} failed: ${otherSnapshotWords}` };
 }
 
 /** Carries a local file to a step. Never throws for a node in trouble. */

@@ -12,12 +12,14 @@ export type WriteOutcome<T> =
 export interface LocalFiles {
   /**
    * Writes a file, mode 0600. `fill` writes the data to the sink, ends the sink and then resolves. The new file replaces an old
-   * one only when `isWhole` agrees and all data is on the disk; until then the old one stays. Never throws.
+   * one only when `isWhole` agrees, the data has the `sha256` that is asked for, and all of it is on the disk; until then the old
+   * one stays. Never throws.
    */
   write<T>(
     file: LocalFile,
     fill: (sink: Writable) => Promise<T>,
     isWhole: (filled: T) => boolean,
+    sha256?: string,
   ): Promise<WriteOutcome<T>>;
   /** The data of a file. Failing to read or to decrypt it destroys `data` with the reason. `sums` hold at its end. */
   read(file: LocalFile): { readonly data: Readable; sums(): FileSums };

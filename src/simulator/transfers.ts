@@ -7,6 +7,7 @@ import type { CollectStep, DeliverStep } from "../control-plane/step";
 import type { LocalFiles } from "../core/local-files";
 import type { LocalFile, StepOutcome, TransferOutcome } from "../core/step";
 import { applyEtcdEffect } from "../etcd/simulated/etcd-effects";
+import { otherSnapshotWords } from "../etcd/steps/collect-snapshot";
 import { revisionOfContent, snapshotContent } from "../etcd/world/new-ids";
 import { renderManifest } from "../nodes/manifest-text";
 import { memberOn, withEtcd } from "./etcd-on-nodes";
@@ -84,7 +85,7 @@ function printed(world: World, step: CollectStep, isCut: boolean) {
   const isManifest = step.kind === "collectArchivedManifest";
   const data = isManifest ? archivedText(world, step.node, step.archived) : dataAt(world, step.node, step.path);
   if (data === undefined || (!isManifest && sum(data) !== step.sha256)) {
-    const why = isManifest ? `${step.archived} is not there` : "the snapshot is not the one that was verified";
+    const why = isManifest ? `${step.archived} is not there` : otherSnapshotWords;
     return none({ kind: "failed", message: `${step.kind} failed: ${why}` });
   }
   if (isCut) return { data: data.subarray(0, Math.floor(data.length / 2)), outcome: lost(step) };

@@ -17,7 +17,7 @@ import { expect } from "chai";
 import type { NodeAccess } from "../../src/control-plane/node-access";
 import { etcdDeclarationSchema } from "../../src/etcd/declaration";
 import { settleMember } from "../../src/etcd/settings";
-import type { EtcdCollectSnapshotStep } from "../../src/etcd/steps/collect-snapshot";
+import { type EtcdCollectSnapshotStep, otherSnapshotWords } from "../../src/etcd/steps/collect-snapshot";
 import type { EtcdDeliverSnapshotStep } from "../../src/etcd/steps/deliver-snapshot";
 
 /** A node to carry data to and from. Its paths need not be this machine's. */
@@ -120,7 +120,7 @@ export function describeTransfers(makeSubject: () => TransferSubject): void {
     const outcome = await nodes.collect(collectStep(subject().node, path, sumOf(awkward)), { path: into });
     expect(outcome).to.deep.equal({
       kind: "failed",
-      message: "etcdCollectSnapshot failed: the snapshot is not the one that was verified",
+      message: `etcdCollectSnapshot failed: ${otherSnapshotWords}`,
     });
     expect(readFileSync(into, "utf8")).to.equal("old");
     expect(readdirSync(local)).to.deep.equal(["snapshot.db"]);

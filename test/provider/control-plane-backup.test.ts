@@ -18,6 +18,7 @@ import { localBackupStore } from "../../src/backup/store/local-backup-store";
 import type { NodeAccess } from "../../src/control-plane/node-access";
 import type { JsonObject } from "../../src/core/json";
 import type { LocalFile, StepOutcome, TransferOutcome } from "../../src/core/step";
+import { otherSnapshotWords } from "../../src/etcd/steps/collect-snapshot";
 import { type NodeObservation, nodeObservationVersion } from "../../src/nodes/observation";
 import { controlPlaneBackupResource } from "../../src/provider/control-plane-backup";
 import type { ResourceContext } from "../../src/provider/resource";
@@ -49,7 +50,7 @@ class Members {
       const refusal = step.kind === "collectPki" ? undefined : this.refusals.shift();
       if (refusal !== undefined) return refusal;
       if (step.kind === "collectPki" && this.pkiFails.has(step.node)) return { kind: "failed", message: "tar: no" };
-      return this.write(into);
+      return this.write(into, step.kind === "etcdCollectSnapshot" ? step.sha256 : undefined);
     },
     deliver: async () => ({ kind: "failed", message: "nothing is delivered here" }),
     close: async () => {},
@@ -77,14 +78,15 @@ class Members {
     };
   }
 
-  private async write(into: LocalFile): Promise<TransferOutcome> {
+  private async write(into: LocalFile, sha256: string | undefined): Promise<TransferOutcome> {
     const kept = await localFiles.write(
       into,
       (sink) => new Promise<void>((resolve) => sink.on("error", () => resolve()).end(this.sends, () => resolve())),
       () => true,
+      sha256,
     );
     if (kept.kind === "kept") return { kind: "done", ...kept.sums };
-    return { kind: "failed", message: kept.kind === "failed" ? kept.message : "refused" };
+    return { kind: "failed", message: kept.kind === "failed" ? kept.message : otherSnapshotWords };
   }
 }
 
@@ -236,7 +238,7 @@ describe("ControlPlaneBackup", function () {
 
   it("keeps nothing that is not what was verified on the node", async () => {
     members.sends = Buffer.from("something else");
-    expect(await refused()).to.contain("the snapshot has not arrived as it was verified");
+    expect(await refused()).to.contain(otherSnapshotWords);
     expect(readdirSync(directory)).to.deep.equal([]);
   });
 

@@ -99,10 +99,7 @@ async function bringSnapshot(run: BackupRun, draft: BackupDraft) {
   run.onProgress(`${node}: bring the snapshot here`);
   const step = collectSnapshotOf(plan.snapshot, at, saved.sha256);
   const carriedOver = await carried(run, draft, "snapshot.db", (into) => nodes.collect(step, into));
-  if (carriedOver.kind === "failed") return failed(carriedOver.message);
-  // The script on the node has compared its own file; this is what has arrived.
-  if (carriedOver.file.dataSha256 !== saved.sha256) return failed("the snapshot has not arrived as it was verified");
-  return { ...carriedOver, saved };
+  return carriedOver.kind === "failed" ? failed(carriedOver.message) : { ...carriedOver, saved };
 }
 
 // An encrypted file is opened again at once, so that a wrong passphrase is not noticed only when the backup is needed.

@@ -49,7 +49,5 @@ async function storeSnapshot(nodes: NodeAccess, step: EtcdSaveSnapshotStep, fold
     { kind: "etcdCollectSnapshot", node, subject, reason, at, path, sha256 },
     { path: join(folder, basename(path)) },
   );
-  if (collected.kind !== "done") return { kind: "not-kept", message: collected.message };
-  // The node has compared its own file; this is what has arrived.
-  return collected.sha256 === sha256 ? { kind: "kept" } : { kind: "not-kept", message: `${path} did not arrive whole` };
+  return collected.kind === "done" ? { kind: "kept" } : { kind: "not-kept", message: collected.message };
 }

@@ -1,4 +1,4 @@
-// Copies a snapshot from the node to the operator's machine. The adapter runs it there.
+// Copies a snapshot from the node to the operator's machine. The adapter runs it there, and keeps only what has the sum.
 
 import type { Planning } from "../planning";
 import { happened, refused, worldNode } from "../world/etcd-world";
@@ -11,6 +11,10 @@ interface CollectedSnapshot {
   readonly sha256: string;
 }
 
+/** Why what has arrived is not kept. */
+export const otherSnapshotWords =
+  "what has arrived is not the snapshot that was verified: the file has changed, or the login shell of the node prints something";
+
 export function collectSnapshot(planning: Planning, node: string, snapshot: CollectedSnapshot, reason: string) {
   return { ...stepOn("etcdCollectSnapshot", planning, node, snapshot.path, reason), ...snapshot };
 }
@@ -21,7 +25,7 @@ export const collectingSnapshot: EtcdStepKind<EtcdCollectSnapshotStep, "collectE
   kind: "etcdCollectSnapshot",
   effects: ["collectEtcdSnapshot"],
   describe: (step) => `copy ${step.path} to ${step.localFile ?? "a file"} on this machine`,
-  variables: ({ path, sha256 }) => ({ path, sha256 }),
+  variables: ({ path }) => ({ path }),
   guide: (step) => ({
     title: "Bring the snapshot to your machine",
     expected:

@@ -1,6 +1,7 @@
 import { expect } from "chai";
 import { membersOf } from "../../../src/bosh/director/etcd-members";
 import type { NodeAccess } from "../../../src/control-plane/node-access";
+import { otherSnapshotWords } from "../../../src/etcd/steps/collect-snapshot";
 import type { EtcdSaveSnapshotStep } from "../../../src/etcd/steps/save-snapshot";
 
 describe("the etcd members of a BOSH group", () => {
@@ -20,9 +21,9 @@ describe("the etcd members of a BOSH group", () => {
         return { kind: "done" };
       },
       observe: async () => ({ kind: "observed", etcd }),
-      collect: async ({ kind }: { kind: string }, into: unknown) => {
-        calls.push([kind, into]);
-        return { kind: "done", sha256: arrived };
+      collect: async (asked: { kind: string; sha256: string }, into: unknown) => {
+        calls.push([asked.kind, into]);
+        return asked.sha256 === arrived ? { kind: "done" } : { kind: "failed", message: otherSnapshotWords };
       },
     } as unknown as NodeAccess;
     return { calls, members: membersOf(nodes, "/kept") };
@@ -36,7 +37,7 @@ describe("the etcd members of a BOSH group", () => {
 
   it("keep none that did not arrive whole", async () => {
     const { members } = open("b".repeat(64));
-    const message = `${path} did not arrive whole`;
+    const message = otherSnapshotWords;
     expect(await members.storeSnapshot(step as EtcdSaveSnapshotStep)).to.deep.equal({ kind: "not-kept", message });
   });
 });

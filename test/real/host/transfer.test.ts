@@ -65,6 +65,15 @@ describe("carrying data over a real sshd", function () {
     );
   describeTransfers(subject);
 
+  it("keeps no snapshot that arrives behind other words, although the file on the node is the right one", async () => {
+    const path = await subject().put("greeted.db", awkward);
+    const into = join(operator.sshd.root, "greeted-here.db");
+    operator.sshd.shim("cat", 'echo "Welcome to cp-0"; exec /usr/bin/cat "$@"');
+    const outcome = await operator.open().collect(collectStep("cp-0", path, sumOf(awkward)), { path: into });
+    expect(outcome).to.have.property("message").that.contains("is not the snapshot that was verified");
+    expect(existsSync(into)).to.equal(false);
+  });
+
   /** Lets the node print so much and then nothing more, until somebody ends it. */
   function stall(program: string): void {
     operator.sshd.shim(
