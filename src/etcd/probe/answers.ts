@@ -110,27 +110,29 @@ export function parseKeyCount(output: ToolOutput | undefined): EtcdAnswer<number
   return readCall(output, "a JSON range answer", (stdout) => readJsonLine(stdout, rangeAnswer)?.count);
 }
 
-const hashAnswer = firstEndpoint({ HashKV: z.object({ hash: z.bigint(), compact_revision: z.bigint().catch(0n) }) });
+const hashAnswer = firstEndpoint({
+  HashKV: z.object({ header, hash: z.bigint(), compact_revision: z.bigint().catch(0n) }),
+});
 const earlierQuestion = z.object({ earlierRevision: count });
 
 /**
- * Three lines: status, `endpoint hashkv -w json`, status. The hash belongs to a revision only when both say the same one:
- * before 3.6 the answer does not name it, and the store may have moved in between. Two more lines where an earlier revision
- * was asked for: the revision, and the hash at it.
+ * Two lines: status and `endpoint hashkv -w json`, whose header has the revision that was hashed, however the store has moved since.
+ * Two more where an earlier revision was asked for: the revision, and the hash at it, whose header has the newest one still.
+ * Source: etcd server/etcdserver/api/v3rpc/maintenance.go HashKV, mvcc/kvstore.go hashByRev.
  */
 export function parseHash(output: ToolOutput | undefined): EtcdAnswer<EtcdHash> {
-  return readCall(output, "the JSON hash of one endpoint between two statuses", (stdout) => {
-    const [before, newest, after, question, older] = readJsonLines(stdout) ?? [];
+  return readCall(output, "the JSON hash of one endpoint after its status", (stdout) => {
+    const [, newest, question, older] = readJsonLines(stdout) ?? [];
     const found = hashAnswer.safeParse(newest).data?.HashKV;
-    if (found === undefined) return undefined;
-    const [revision, revisionAfter] = [before, after].map((line) => statusAnswer.safeParse(line).data?.revision);
+    // An empty store has revision 1.
+    if (found === undefined || found.header.revision === 0) return undefined;
     const earlierRevision = earlierQuestion.safeParse(question).data?.earlierRevision;
     const earlier = hashAnswer.safeParse(older).data?.HashKV;
     // A hash is over what a compaction left: one that was made meanwhile takes the two of them apart.
     const isComparable = earlierRevision !== undefined && earlier?.compact_revision === found.compact_revision;
     return {
       hash: String(found.hash),
-      ...knownFields({ revision: revision === revisionAfter ? revision : undefined }),
+      revision: found.header.revision,
       // -1 is what etcd says for "never".
       compactRevision: Math.max(0, Number(found.compact_revision)),
       ...(isComparable ? { earlier: { hash: String(earlier.hash), revision: earlierRevision } } : {}),

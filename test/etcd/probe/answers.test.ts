@@ -179,12 +179,16 @@ describe("parsers on what is no answer", () => {
     expect(failureOf(parseMemberList(given))).to.equal("garbage");
   });
 
-  it("leave a hash without revision when the store moved while it was made", () => {
-    const status = (revision: number) =>
-      `[{"Status":{"header":{"cluster_id":1,"member_id":2,"revision":${revision}},"version":"3.4.23","dbSize":1,"raftIndex":1,"raftTerm":1}}]`;
-    const hash = '[{"HashKV":{"header":{},"hash":77,"compact_revision":5}}]';
-    const given = output({ stdout: [status(8), hash, status(9)].join("\n") });
-    expect(answered(parseHash(given))).to.deep.equal({ hash: "77", compactRevision: 5 });
+  it("give a hash the revision of its own answer when the store has moved since the status, and take none without one", () => {
+    const status = '[{"Status":{"header":{"cluster_id":1,"member_id":2,"revision":8},"version":"3.4.23"}}]';
+    const parse = (header: string) =>
+      parseHash(output({ stdout: `${status}\n[{"HashKV":{"header":{${header}},"hash":77,"compact_revision":5}}]` }));
+    expect(answered(parse('"cluster_id":1,"revision":9'))).to.deep.equal({
+      hash: "77",
+      revision: 9,
+      compactRevision: 5,
+    });
+    expect(failureOf(parse('"cluster_id":1'))).to.equal("garbage");
   });
 });
 

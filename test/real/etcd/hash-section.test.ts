@@ -1,6 +1,7 @@
 // The probe's hash section as it runs, on real etcd: two looks at different revisions have a hash in common.
 
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
 import { expect } from "chai";
 import { renderTemplate } from "../../../src/core/template";
 import { etcdDeclarationSchema } from "../../../src/etcd/declaration";
@@ -42,6 +43,27 @@ for (const minor of ["3.3", "3.4", "3.5", "3.6"] as const) {
         expect(before.earlier).to.deep.include({ revision: compacted === 0 ? 20 : compacted + 1 });
         expect(after.earlier).to.deep.equal(before.earlier);
       });
+
+    it("names the revision that was hashed, while a client writes without a pause", async () => {
+      const lab = await LoopbackCluster.create(etcd(), ["cp-0"]);
+      cluster = lab;
+      lab.start("cp-0");
+      await lab.untilServing();
+      const client = [lab.binaries.etcdctl, `--endpoints=${lab.member("cp-0").clientUrl}`];
+      const loop = 'n=0; while ETCDCTL_API=3 "$@" put key $((n += 1)); do :; done';
+      const writer = spawn("sh", ["-c", loop, "sh", ...client], { stdio: ["ignore", "pipe", "ignore"] });
+      try {
+        await once(writer.stdout.resume(), "data");
+        const seen = Array.from({ length: 5 }, () => look(lab));
+        expect(new Set(seen.map(({ revision }) => revision)).size).to.be.above(1);
+        for (const { hash, revision } of seen) {
+          const { stdout } = lab.etcdctl(["cp-0"], "endpoint", "hashkv", "--rev", String(revision), "-w", "json");
+          expect(stdout).to.contain(`"hash":${hash},`);
+        }
+      } finally {
+        writer.kill();
+      }
+    });
   });
 }
 

@@ -230,7 +230,6 @@ export class LoopbackNodes {
     ];
     const answers = await Promise.all(questions.map((question) => (isDown ? status : ask(...question))));
     const [members, alarms, read, keys, hash] = answers;
-    const after = isDown ? status : await ask("endpoint", "status");
     const sections = parseMemberSections({
       tool: this.said(this.versions),
       status,
@@ -238,7 +237,7 @@ export class LoopbackNodes {
       alarms,
       read,
       keys,
-      hash: { ...status, stdout: [status, hash, after].map((output) => output?.stdout ?? "").join("") },
+      hash: { ...status, stdout: [status, hash].map((output) => output?.stdout ?? "").join("") },
       data: this.said(this.describeData(name, isDown)),
       log: this.said(this.logOf(name)),
       snapshots: this.describeSnapshots(name),

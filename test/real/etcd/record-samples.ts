@@ -11,7 +11,7 @@ type Sample = Record<string, ToolOutput | string>;
 
 function probe(cluster: LoopbackCluster, name: string): Sample {
   const status = () => cluster.etcdctl([name], "endpoint", "status", "-w", "json");
-  const [before, hash, after] = [status(), cluster.etcdctl([name], "endpoint", "hashkv", "-w", "json"), status()];
+  const [before, hash] = [status(), cluster.etcdctl([name], "endpoint", "hashkv", "-w", "json")];
   return {
     "etcd-status": status(),
     "etcd-members": cluster.etcdctl([name], "member", "list", "-w", "json"),
@@ -30,8 +30,8 @@ function probe(cluster: LoopbackCluster, name: string): Sample {
     ),
     "etcd-hash": {
       ...hash,
-      stdout: [before, hash, after].map((output) => output.stdout).join(""),
-      stderr: [before, hash, after].map((output) => output.stderr).join(""),
+      stdout: [before, hash].map((output) => output.stdout).join(""),
+      stderr: [before, hash].map((output) => output.stderr).join(""),
     },
   };
 }
