@@ -27,9 +27,11 @@ export interface EtcdVotersCondition {
   /** The member of the node that asks: it tells how etcd's tools are run there. */
   readonly at: EtcdMemberSettings;
   readonly clientUrls: readonly string[];
+  /** Those of them that are learners so far. They serve no read that needs a quorum, and are only asked whether they are there. */
+  readonly learnerUrls: readonly string[];
   /** An answer counts that is of this cluster and of no older revision: a member that began anew answers, too. */
   readonly clusterId: MemberId;
   readonly revision: number;
-  /** So many of them have to answer a read that needs a quorum; a learner that is to be promoted answers that it is one. */
+  /** So many of them have to answer. */
   readonly needed: number;
 }

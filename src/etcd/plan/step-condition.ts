@@ -60,9 +60,13 @@ function votersCondition(planning: Planning, quorum: EtcdQuorum, step: EtcdStep)
   const isCostly = spareVotes(left) < spareVotes(before) || kind.restsOn?.quorum === true;
   // Where the quorum does not outlast the step it was planned for another reason: the only member has no peer.
   if (!isQuorate(left) || !isCostly) return undefined;
+  const voting = [...left.voting].sort();
+  const urlOf = (node: string) => settingsOf(planning, node).clientUrl;
+  const isLearner = (node: string) => members.some((one) => one.node === node && one.entry?.isLearner === true);
   return {
     at: settingsOf(planning, step.node),
-    clientUrls: [...left.voting].sort().map((node) => settingsOf(planning, node).clientUrl),
+    clientUrls: voting.map(urlOf),
+    learnerUrls: voting.filter(isLearner).map(urlOf),
     clusterId: quorum.clusterId,
     revision: quorum.revision,
     needed: majorityOf(left.voters),

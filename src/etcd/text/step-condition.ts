@@ -3,7 +3,7 @@
 import { renderTemplate } from "../../core/template";
 import { etcdClientWords } from "../client-words";
 import type { EtcdDataIdentity } from "../observation";
-import type { StepCondition } from "../step-condition";
+import type { EtcdVotersCondition, StepCondition } from "../step-condition";
 import { etcdToolVariables } from "./variables";
 
 /** The commands of a step behind those that ask whether its condition still holds. */
@@ -23,14 +23,20 @@ export function withCondition(node: string, condition: StepCondition | undefined
     identity: data?.kind === "present" && data.identity !== undefined ? identityBytes(data.identity) : "",
     isBlank: data?.kind === "blank",
     isJoining: data?.kind === "blank" && data.isJoining,
-    voters: voters?.clientUrls.map((url) => ({ url, words: etcdClientWords(voters.at.client, url) })) ?? [],
+    voters: voters?.clientUrls.map((url) => questionTo(voters, url)) ?? [],
     ownWords: leaderless === undefined ? undefined : etcdClientWords(leaderless.client),
     needed: voters?.needed ?? 0,
-    revision: voters?.revision ?? 0,
     // etcdctl writes ids as decimal numbers.
     readRevision: `s/.*"cluster_id":${BigInt(`0x${voters?.clusterId ?? "0"}`)},.*"revision":\\([0-9]*\\).*/\\1/p`,
   });
   return `${text.trimEnd()} &&\n${commands}`;
+}
+
+/** A learner is asked for what it holds by itself, of any revision: etcdctl would take 2.5 s to believe that it refuses the other read. */
+function questionTo({ at, learnerUrls, revision }: EtcdVotersCondition, url: string) {
+  const isLearner = learnerUrls.includes(url);
+  const words = [...etcdClientWords(at.client, url), "get", "quorate-probe", "--keys-only", "-w", "json"];
+  return { url, words: isLearner ? [...words, "--consistency=s"] : words, revision: isLearner ? 0 : revision };
 }
 
 /**

@@ -114,25 +114,36 @@ describe("the condition of a step", () => {
 case "$*" in
 *cp-1*) ${header(99, 1000)} ;;
 *cp-2*) echo "Error: etcdserver: permission denied" >&2; exit 1 ;;
+*cp-6*) echo "OCI runtime exec failed: permission denied" >&2; exit 1 ;;
 *cp-4*) ${header(98, 1000)} ;;
 *cp-5*) ${header(99, 1)} ;;
+*learner*--consistency=s*) ${header(99, 990)} ;;
+*stranger*--consistency=s*) ${header(98, 1000)} ;;
 *) exit 1 ;; esac\n`,
     );
     chmodSync(tool, 0o755);
     const members = { "cp-0": { name: "cp-0", peerUrl: "http://cp-0:2380", clientUrl: "http://cp-0:2379" } };
     const declared = { runner: { kind: "systemd" }, members, client: { command: [tool] } };
     const at = settleMember(etcdDeclarationSchema.parse(declared), "cp-0") ?? expect.fail("no member");
-    const voters = (clientUrls: readonly string[]) => ({
+    const voters = (clientUrls: readonly string[], learnerUrls: readonly string[] = []) => ({
       voters: {
         at,
-        clientUrls,
+        clientUrls: [...clientUrls, ...learnerUrls],
+        learnerUrls,
         clusterId: identityOf(walHead).clusterId,
         revision: 1000,
         needed: 2,
       },
     });
-    for (const silent of ["http://cp-3:2379", "http://cp-4:2379", "http://cp-5:2379"])
+    for (const silent of ["http://cp-3:2379", "http://cp-4:2379", "http://cp-5:2379", "http://cp-6:2379"])
       expectChanged(voters(["http://cp-1:2379", silent]), `do not answer as such: ${silent}`);
+    expectChanged(
+      voters(["http://cp-1:2379"], ["http://stranger:2379"]),
+      "do not answer as such: http://stranger:2379",
+    );
+    expectChanged(voters(["http://cp-1:2379", "http://learner:2379"]), "do not answer as such: http://learner:2379");
     expectDone(voters(["http://cp-1:2379", "http://cp-2:2379", "http://cp-3:2379"]));
+    rmSync(join(root, "kubernetes/manifests/kube-scheduler.yaml"));
+    expectDone(voters(["http://cp-1:2379"], ["http://learner:2379"]));
   });
 });
