@@ -150,6 +150,20 @@ describe("renderProbe", function () {
     expect(run().containers).to.have.nested.property("value.source", "crictl");
   });
 
+  it("asks crictl for each container alone when one has gone between the list and the question for all", () => {
+    const labels = { "io.kubernetes.pod.name": "p", "io.kubernetes.container.name": "c" };
+    const list = JSON.stringify({ containers: [{ id: "a1", state: "CONTAINER_EXITED", labels }] });
+    shim(
+      "crictl",
+      `case "$*" in
+"ps -a -o json") echo '${list}' ;;
+"ps -a -q"*) echo a1; echo gone ;;
+"inspect -o json a1") echo '{"status": {"id": "a1", "state": "CONTAINER_EXITED", "exitCode": 7}}' ;;
+*) exit 1 ;; esac`,
+    );
+    expect(run().containers).to.have.nested.property("value.containers[0].exitCode", 7);
+  });
+
   it("sees nothing without base64, and does not take that for empty", () => {
     writeFileSync(join(manifests, "a.yaml"), "a: b\n");
     mkdirSync(join(root, "kubernetes", "WRONG"));

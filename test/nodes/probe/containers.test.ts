@@ -112,6 +112,17 @@ describe("parseContainers", () => {
     });
   });
 
+  it("reads what crictl says of several containers at once: one list, or before 1.31 one document after the other", () => {
+    const ids = ["b304", "c415"];
+    const list = { containers: ids.map((id) => ({ ...crictlList.containers[0], id })) };
+    const details = ids.map((id, exitCode) => ({ ...crictlDetail, status: { ...crictlDetail.status, id, exitCode } }));
+    const indented = (value: unknown) => JSON.stringify(value, undefined, 2);
+    for (const text of [indented(details), details.map(indented).join("\n")]) {
+      const stdout = `crictl-ps ${base64(JSON.stringify(list))}\ncrictl-inspect ${base64(text)}\n`;
+      expect(parseContainers(stdout, declared).containers.map(({ exitCode }) => exitCode)).to.deep.equal([0, 1]);
+    }
+  });
+
   it("takes the kubelet's API next, with what really runs from containerd", () => {
     const running = {
       containerID: "containerd://b304",

@@ -3,6 +3,7 @@
 import { expect } from "chai";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
 import { etcdSections } from "../../../src/etcd/probe/script";
+import { explainFailure } from "../../../src/etcd/probe/tool-output";
 import { etcdSectionName } from "../../../src/etcd/probe-sections";
 import { type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs } from "./lab";
 
@@ -22,7 +23,8 @@ describe("etcd in a real container", function () {
   });
   after(() => lab?.close());
 
-  it("answers a question after others were ended at every moment of their run", async () => {
+  /** Puts the question for the status on the host, as /run/question. */
+  async function prepare() {
     const host = lab.hosts[0] ?? expect.fail("the lab has no host");
     const { name, address } = host;
     const member = { name, peerUrl: `https://${address}:2380`, clientUrl: `https://${address}:2379` };
@@ -34,7 +36,26 @@ describe("etcd in a real container", function () {
       etcdSections(controlPlane, name).find((section) => section.name === etcdSectionName("status")) ??
       expect.fail("no section asks for the status");
     await host.run("cat >/run/question", { input: text });
+    return { host, deadlineSeconds };
+  }
 
+  it("answers a question after others were ended at every moment of their run", async () => {
+    const { host, deadlineSeconds } = await prepare();
     expect(await host.run(askAfterCuts(deadlineSeconds), { timeoutMs: 280_000 })).to.contain('"leader"');
   });
+
+  for (const tool of ["ctr", "crictl"])
+    it(`is not said to refuse connections when it is containerd that does, asked by ${tool}`, async () => {
+      const { host } = await prepare();
+      try {
+        if (tool === "crictl") await host.run("mv /usr/bin/ctr /usr/bin/ctr.away");
+        expect(await host.run("sh /run/question")).to.contain('"leader"');
+        await host.run("systemctl mask --runtime containerd; systemctl kill --kill-who=main -s KILL containerd");
+        const { stdout, stderr, exitCode } = await host.ssh("pidof etcd >/dev/null && sh /run/question");
+        expect(stderr).to.contain("connection refused");
+        expect(explainFailure({ stdout, stderr, exitCode, timedOut: false })?.failure).to.equal("tool-missing");
+      } finally {
+        await lab.reset();
+      }
+    });
 });

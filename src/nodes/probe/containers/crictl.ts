@@ -8,7 +8,10 @@ import { endReason, hostPathsAmong, labels, type RuntimeContainer } from "./runt
 /** Containers from `crictl ps -a -o json` and the `crictl inspect` of each. @throws Error when the list is not JSON. */
 export function parseCrictl(list: string, details: readonly string[]): readonly RuntimeContainer[] {
   const inspected = new Map(
-    details.flatMap(inspectedObjects).map((detail) => [textAt(detail, "status", "id") ?? "", detail] as const),
+    details
+      .flatMap(documentsIn)
+      .flatMap(inspectedObjects)
+      .map((detail) => [textAt(detail, "status", "id") ?? "", detail] as const),
   );
   return objectsAt(readJson(list), "containers").flatMap((container) => {
     const id = textAt(container, "id") ?? "";
@@ -52,7 +55,11 @@ function detailOf(detail: JsonObject | undefined): Partial<RuntimeContainer> {
   };
 }
 
-// Several ids give several documents or one list, by crictl's version; here each was asked for alone.
+// Several ids give one list, or before crictl 1.31 one indented document after the other.
+function documentsIn(text: string): readonly string[] {
+  return text.split(/(?<=^})\s*(?=^{)/m);
+}
+
 function inspectedObjects(text: string): readonly JsonObject[] {
   try {
     const value: JsonValue = readJson(text);
