@@ -2,11 +2,14 @@
 
 import { basename } from "node:path";
 import { type EtcdQuorum, observedViews } from "../assessment";
+import { restoreFileName } from "../cluster-id";
+import { isSameId } from "../member-id";
 import { answered, type EtcdSnapshot } from "../observation";
 import { healthyVoters, type QuorumPlanning } from "../planning";
 import { type EtcdStep, etcdStepKind } from "../steps";
 import { saveSnapshot } from "../steps/save-snapshot";
 import { act, nothing, type PlanPart, refuse } from "./plan-part";
+import { restoreGoal } from "./restore-goal";
 import { snapshotSource } from "./room";
 
 /** The file name of a snapshot before surgery. The cluster id in it tells whose it is: no tool can say so afterwards. */
@@ -21,32 +24,42 @@ export function preserveFirst(
   steps: readonly EtcdStep[],
 ): PlanPart {
   if (steps.length === 0) return nothing;
-  const kept = preserve(planning, target);
+  const takesAway = steps.some((step) => etcdStepKind(step).takesAway);
+  const isOwn = (path: string) => basename(path).startsWith(`${planning.quorum.clusterId}-`);
+  // What the cluster was just made from is enough for it to grow. It lacks the raised revision, and so is not enough to take anything away.
+  const counts = (path: string) => isOwn(path) || (!takesAway && isOrigin(planning, path));
+  const kept = isKept(planning, target, counts) ? nothing : save(planning, target);
   // What is half done is brought to its end: a member that was taken out already comes back without one more snapshot.
-  if (kept.blockers.length > 0 && steps.some((step) => etcdStepKind(step).takesAway)) return kept;
+  if (kept.blockers.length > 0 && takesAway) return kept;
   return act([...kept.steps, ...steps]);
 }
 
-/** The step that saves a snapshot, unless a fresh one of this cluster lies on a node other than the target; or why it cannot. */
-function preserve(planning: QuorumPlanning, target: string | undefined): PlanPart {
-  const isKept = observedViews(planning.input.views).some(
+/** Does a fresh snapshot that counts lie on a node other than the target? */
+function isKept(planning: QuorumPlanning, target: string | undefined, counts: (path: string) => boolean): boolean {
+  return observedViews(planning.input.views).some(
     ({ node, etcd, timeSeconds }) =>
-      node !== target && answered(etcd.snapshots)?.files.some((file) => isFresh(planning, file, timeSeconds)),
+      node !== target &&
+      answered(etcd.snapshots)?.files.some((file) => counts(file.path) && isFresh(planning, file, timeSeconds)),
   );
-  if (isKept) return nothing;
+}
+
+/** Is it the snapshot that the declared restore has made this cluster from? */
+function isOrigin(planning: QuorumPlanning, path: string): boolean {
+  const { restore } = planning.input.etcd;
+  if (restore === undefined || basename(path) !== restoreFileName(restore)) return false;
+  return isSameId(restoreGoal(planning, restore).clusterId, planning.quorum.clusterId);
+}
+
+/** The step that saves a snapshot on a node other than the target, or why it cannot. */
+function save(planning: QuorumPlanning, target: string | undefined): PlanPart {
   const source = snapshotSource(planning, healthyVoters(planning, target));
   if (source.kind === "blocked") return refuse(source.blocker);
   const reason = "nothing is taken away before a verified snapshot is kept on a healthy node";
   return act([saveSnapshot(planning, source.node, snapshotFileName(planning.quorum), reason)]);
 }
 
-function isFresh({ input, quorum }: QuorumPlanning, snapshot: EtcdSnapshot, nowSeconds: number): boolean {
+function isFresh({ input }: QuorumPlanning, snapshot: EtcdSnapshot, nowSeconds: number): boolean {
   const ageSeconds = nowSeconds - snapshot.takenAtSeconds;
-  return (
-    snapshot.isVerified &&
-    basename(snapshot.path).startsWith(`${quorum.clusterId}-`) &&
-    // A snapshot of the future is one of a clock that was wrong.
-    ageSeconds >= -60 &&
-    ageSeconds <= input.etcd.snapshotMaxAgeMinutes * 60
-  );
+  // A snapshot of the future is one of a clock that was wrong.
+  return snapshot.isVerified && ageSeconds >= -60 && ageSeconds <= input.etcd.snapshotMaxAgeMinutes * 60;
 }

@@ -65,6 +65,14 @@ const reasons = (world: EtcdWorld, options: RunOptions = {}) =>
   planEtcd(inputOf(world, options)).blockers.map((blocker) => blocker.reason);
 
 describe("planEtcd with a lost quorum", () => {
+  it("takes no member out of a rebuilt cluster before that has a snapshot of its own", () => {
+    const { world } = expectRebuilt(twoWiped("systemd", "3.5.21"), { declaration: survivor });
+    const { effects } = runCluster(wipe(world, "cp-2"), { declaration: survivor });
+    const kinds = effects.map((effect) => effect.split(" ")[0] ?? "");
+    const order = ["saveEtcdSnapshot", "removeEtcdMember"];
+    expect(kinds.filter((kind) => order.includes(kind))).to.deep.equal(order);
+  });
+
   for (const runner of etcdRunnerNames) {
     it(`changes nothing without the opt-in, and names the survivor (${runner})`, () => {
       // Index 0 under monit and kubeadm's first node boot a fork of their own; what is left must still not be touched.
@@ -85,6 +93,9 @@ describe("planEtcd with a lost quorum", () => {
           worldNode(world, "cp-1").archive.some((data) => data.kind === "present" && data.revision === 1000),
         ).to.equal(true);
         expect(world.backups).to.have.length(1);
+        // Without learners the last member is taken out and added again, behind a snapshot of the rebuilt cluster.
+        const saves = effects.filter((effect) => effect.startsWith("saveEtcdSnapshot"));
+        expect(saves).to.have.length(version === "3.3.17" ? 2 : 1);
         const order = ["collectEtcdSnapshot cp-1", "stopEtcdService cp-1"];
         expect(effects.filter((effect) => order.includes(effect))).to.deep.equal(order);
         expect(worldNodes(world).every((node) => !node.isWriterRunning)).to.equal(true);
