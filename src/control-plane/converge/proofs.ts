@@ -4,7 +4,7 @@
 import type { Clock } from "../../core/clock";
 import { manifestFileName } from "../../nodes/declaration";
 import { type NodeObservation, observedNode } from "../../nodes/observation";
-import { hasProved, isPodRunning, provenAfterSeconds } from "../../nodes/plan/pod-proof";
+import { hasProved, mayPodRun, provenAfterSeconds } from "../../nodes/plan/pod-proof";
 import { podWait } from "../../nodes/steps/wait-for-pod";
 import type { WriteManifestStep } from "../../nodes/steps/write-manifest";
 import type { Plan } from "../control-plane-plan";
@@ -42,20 +42,22 @@ export class Proofs {
 
   /**
    * Strikes off what has proved itself, and what lies on a node that is out of the run; the nodes on which one has had its time in vain.
-   * `isEtcdUnderRepair`: no API server runs on without its etcd, so that time stands still.
+   * `isEtcdUnderRepair`: no API server runs on without its etcd, so that time stands still. So it does on a node that waits its turn.
    */
   judge(observations: readonly NodeObservation[], isEtcdUnderRepair: boolean, isOut: (node: string) => boolean) {
     const timeoutSeconds = this.controlPlane.containerStartTimeoutSeconds + provenAfterSeconds;
     const nowMs = this.clock.nowMs();
+    const turn = this.next()?.node;
     return [...this.unproven].flatMap(([step, sinceMs]) => {
       const { node, pod } = step;
       const observed = observedNode(observations, node);
-      if (isEtcdUnderRepair) this.unproven.set(step, nowMs);
+      const isStill = isEtcdUnderRepair || node !== turn;
+      if (isStill) this.unproven.set(step, nowMs);
       if (isOut(node) || (observed !== undefined && hasProved(observed, pod, step.fileName))) {
         this.unproven.delete(step);
         return [];
       }
-      if (isEtcdUnderRepair || nowMs - sinceMs <= timeoutSeconds * 1000) return [];
+      if (isStill || nowMs - sinceMs <= timeoutSeconds * 1000) return [];
       this.unproven.delete(step);
       this.untaken.set(pod, node);
       const message = `node ${node}: ${pod} has not come to run for ${provenAfterSeconds} s on end within ${timeoutSeconds} s`;
@@ -80,7 +82,7 @@ export class Proofs {
     if (step.kind !== "writeManifest" && step.kind !== "waitForPod") return undefined;
     const { node, pod } = step;
     const failedOn = this.failedNode(pod, plan);
-    if (failedOn === undefined || failedOn === node || !isPodRunning(observations, node, pod)) return undefined;
+    if (failedOn === undefined || failedOn === node || !mayPodRun(observations, node, pod)) return undefined;
     if (this.written.some((earlier) => earlier.node === node && earlier.pod === pod)) return undefined;
     return `node ${node}: ${pod} is left as it is, because it runs there and did not come up on ${failedOn} with the manifest that is declared`;
   }

@@ -8,6 +8,7 @@ import { restartedWithinSeconds } from "../../nodes/plan/pod-health";
 import { podWait } from "../../nodes/steps/wait-for-pod";
 import type { BlockerReason, Plan } from "../control-plane-plan";
 import { bringsBack } from "../plan/certificates";
+import { putsBackApiServer } from "../plan/etcd";
 import { type ChangeStep, isAboutServer, isWait, isWaitForServer, type Step, subjectOf, type WaitStep } from "../step";
 import { Joiners } from "./joiners";
 import { Proofs } from "./proofs";
@@ -116,6 +117,7 @@ export class Run {
     if (!Number.isFinite(this.etcdChangedAtMs) && hasOutlivedCause(plan, observations))
       this.etcdChangedAtMs = this.options.clock.nowMs();
     const held = this.proofs.next();
+    const losesNothing = (step: Step) => bringsBack(step, observations) || putsBackApiServer(step, plan, observations);
     this.refused = [];
     this.unjoined = undefined;
     for (const step of this.locks.defer(plan.steps)) {
@@ -125,8 +127,7 @@ export class Run {
       if (this.hasFailedRenewal && isRestart(step) && !bringsBack(step, observations)) continue;
       // One node at a time: no other is changed before what was written last runs and goes on running. No API server runs
       // on without its etcd, so that etcd does not wait for that.
-      if (held !== undefined && step.node !== held.node && !isEtcdStep(step) && !bringsBack(step, observations))
-        continue;
+      if (held !== undefined && step.node !== held.node && !isEtcdStep(step) && !losesNothing(step)) continue;
       const unjoined = isEtcdStep(step) && !isWait(step) ? this.joiners.findRepeat(step, observations) : undefined;
       const refusal = this.proofs.distrust(step, plan, observations) ?? unjoined;
       if (refusal !== undefined) {

@@ -17,6 +17,7 @@ import { isKubelet } from "../../nodes/declaration";
 import { describeManifestDrift, isManifestDrift, type NodeDrift } from "../../nodes/drift";
 import { isEtcdPod } from "../../nodes/etcd-pod";
 import { type NodeObservation, type ObservedNode, observedNode } from "../../nodes/observation";
+import { mayPodRun } from "../../nodes/plan/pod-proof";
 import { type NodeStep, nodeStepKind } from "../../nodes/steps";
 import type { Blocker, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
@@ -170,7 +171,8 @@ export function joinEtcd(plan: Plan, guard: EtcdGuard): Plan {
   const chain = isLocked ? [] : steps;
   // A server that a service manager runs may be an API server as well as a pod may: it is started after etcd, and without a
   // quorum not waited for.
-  const isLate = (step: Step) => isWaitForServer(step) || isAboutServer(step);
+  const isLate = (step: Step) =>
+    isWaitForServer(step) || isAboutServer(step) || (chain.length > 0 && needsVote(guard, plan, step));
   const late = plan.steps.filter(isLate).filter((step) => assessment.quorum !== undefined || !isWaitForServer(step));
   return {
     drifts: [
@@ -190,6 +192,24 @@ export function joinEtcd(plan: Plan, guard: EtcdGuard): Plan {
     notes: [...plan.notes, ...notes],
     etcd: { assessment, chain },
   };
+}
+
+/**
+ * Does it put back an API server whose member, in the pod beside it, has yet to become a voter of a quorum? Until then the server would end
+ * at each start, and the kubelet would let it wait longer each time.
+ */
+function needsVote({ etcd, observations, plan: { assessment } }: EtcdGuard, plan: Plan, step: Step): boolean {
+  if (podNameOf(etcd.runner) === undefined || assessment.quorum === undefined) return false;
+  const member = assessment.members.find(({ node }) => node === step.node);
+  return member !== undefined && member.entry?.isLearner !== false && putsBackApiServer(step, plan, observations);
+}
+
+/** Does it write the manifest of an API server where there is none, and none runs? Nothing is lost by that, whatever it says. */
+export function putsBackApiServer(step: Step, { drifts }: Plan, observations: readonly NodeObservation[]): boolean {
+  if (step.kind !== "writeManifest" || step.pod !== "kube-apiserver") return false;
+  const { node, pod } = step;
+  const isMissing = drifts.some((one) => one.kind === "manifest-missing" && one.node === node && one.pod === pod);
+  return isMissing && !mayPodRun(observations, node, pod);
 }
 
 /** etcd's own definition and its own service belong to the chain. */

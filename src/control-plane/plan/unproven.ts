@@ -6,7 +6,7 @@ import { quoteWord } from "../../core/quote";
 import { isManifestDrift } from "../../nodes/drift";
 import { type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
 import { podChanges } from "../../nodes/plan/drift";
-import { isPodRunning } from "../../nodes/plan/pod-proof";
+import { isPodRunning, mayPodRun } from "../../nodes/plan/pod-proof";
 import type { Blocker, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import type { Step } from "../step";
@@ -19,7 +19,7 @@ export function holdUnproven(
 ): Plan {
   const declaredOn = (node: string, pod: string) => nodes[node]?.staticPods[pod];
   const held = plan.drifts.flatMap((drift) => {
-    if (drift.kind !== "manifest-differs" || !isPodRunning(observations, drift.node, drift.pod)) return [];
+    if (drift.kind !== "manifest-differs" || !mayPodRun(observations, drift.node, drift.pod)) return [];
     const { node, pod, changes } = drift;
     if (!plan.steps.some((step) => isAbout(step, drift))) return [];
     const { failing, running } = trialsOf(pod, plan, observations);

@@ -48,8 +48,15 @@ function isProbed({ content }: ManifestFile, name: string): boolean {
   return declared?.startupProbe !== undefined || declared?.readinessProbe !== undefined;
 }
 
-/** Does the pod run on that node? A node that does not answer is taken to run it: nothing there may be lost. */
+/** Is the pod seen to run on that node? */
 export function isPodRunning(observations: readonly NodeObservation[], node: string, podName: string): boolean {
   const observed = observedNode(observations, node);
-  return observed === undefined || containersOf(observed, podName)[0]?.state === "running";
+  return observed !== undefined && containersOf(observed, podName)[0]?.state === "running";
+}
+
+/** The same, or it is not known: nothing there may be lost. */
+export function mayPodRun(observations: readonly NodeObservation[], node: string, podName: string): boolean {
+  const observed = observedNode(observations, node);
+  const isSeen = observed?.containers.kind === "seen" && observed.host.kind === "seen";
+  return !isSeen || isPodRunning(observations, node, podName);
 }

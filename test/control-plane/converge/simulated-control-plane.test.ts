@@ -5,10 +5,18 @@ import { isSettled } from "../../../src/control-plane/control-plane-plan";
 import { converge } from "../../../src/control-plane/converge/round";
 import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
 import { type Fault, injectFault, memoryWorld, simulatedClock, simulatedNodes } from "../../../src/simulator";
+import { advance } from "../../../src/simulator/advance";
+import type { World } from "../../../src/simulator/world";
 import { etcdDeclaration, kubeadmWorld } from "../../simulator/worlds";
 
-async function repair(faults: readonly Fault[], controlPlane = etcdDeclaration()) {
-  const holder = memoryWorld(faults.reduce(injectFault, kubeadmWorld(3, "repair")));
+/** A number among the faults: so many seconds pass. */
+async function repair(faults: readonly (Fault | number)[], controlPlane = etcdDeclaration()) {
+  const holder = memoryWorld(
+    faults.reduce<World>(
+      (world, fault) => (typeof fault === "number" ? advance(world, fault) : injectFault(world, fault)),
+      kubeadmWorld(3, "repair"),
+    ),
+  );
   const steps: string[] = [];
   const result = await converge({
     controlPlane,
@@ -21,6 +29,7 @@ async function repair(faults: readonly Fault[], controlPlane = etcdDeclaration()
       }),
     onEvent: (event) => {
       if (event.kind === "step-ended") steps.push(`${event.step.kind} ${event.step.node}`);
+      if (event.kind === "waiting" && event.step.kind === "waitForPod") steps.push("waitForPod");
     },
   });
   return { result, steps, world: holder.read() };
@@ -70,5 +79,50 @@ describe("converge, on simulated kubeadm nodes with etcd", () => {
     expect(result.failures).to.deep.equal([]);
     expect(isSettled(result.plan), JSON.stringify([result.plan.drifts, result.plan.blockers])).to.equal(true);
     expect(world.incidents).to.deep.equal([]);
+  });
+
+  it("saves one snapshot for a rebuilt cluster, and puts each API server back as soon as its member votes", async () => {
+    const lost = ["cp-1", "cp-2"].flatMap((node): Fault[] => [
+      { kind: "manifest-removed", node, fileName: "etcd.yaml" },
+      { kind: "member-fault", node, fault: { kind: "etcd-stopped", node } },
+      { kind: "member-fault", node, fault: { kind: "disk-lost", node } },
+    ]);
+    const restore = { name: "that-night", source: { kind: "survivor", node: "cp-0" } };
+    const { steps } = await repair(lost, etcdDeclaration({ restore }));
+    const told = steps
+      .map((step) => step.replace(/^(etcdPromoteMember) .*/, "$1"))
+      .filter((step) => /^(etcdSaveSnapshot|etcdPromoteMember|writeManifest|waitForPod)/.test(step));
+    expect(told.slice(0, told.indexOf("waitForPod"))).to.deep.equal([
+      "etcdSaveSnapshot cp-0",
+      "writeManifest cp-0",
+      "etcdPromoteMember",
+      "writeManifest cp-1",
+      "etcdPromoteMember",
+      "writeManifest cp-2",
+    ]);
+  });
+});
+
+describe("converge, where no node has the manifest of its API server", () => {
+  const nodes = ["cp-0", "cp-1", "cp-2"];
+  const removed = nodes.map((node): Fault => ({ kind: "manifest-removed", node, fileName: "kube-apiserver.yaml" }));
+  const declared = JSON.stringify(etcdDeclaration());
+
+  it("gives each node its whole time when its turn comes, however long the one before it took", async () => {
+    const image = /"image":"([^"]*kube-apiserver[^"]*)"/.exec(declared)?.[1] ?? expect.fail("no image");
+    const stopped = nodes.map((node): Fault => ({ kind: "service-stopped", node, service: "kubelet" }));
+    const { result } = await repair([...removed, 90, { kind: "image-missing", node: "cp-0", image }, ...stopped, 30]);
+    expect([...new Set(result.plan.drifts.map(({ node }) => node))]).to.deep.equal(["cp-0"]);
+  });
+
+  it("tries a bad manifest on one node only while it is not known whether the old servers still run", async () => {
+    const bad = JSON.parse(declared.replaceAll('"command":["kube-apiserver"', '"command":["kube-apiserverrr"'));
+    expect(JSON.stringify(bad)).to.contain("kube-apiserverrr");
+    const unknown = nodes.flatMap((node): Fault[] => [
+      { kind: "kubelet-ignores", node, what: "changes" },
+      { kind: "section-unseen", node, section: "containers", reason: "late" },
+    ]);
+    const { steps } = await repair([...unknown, ...removed, 30], bad);
+    expect(steps.filter((step) => step.startsWith("writeManifest"))).to.deep.equal(["writeManifest cp-0"]);
   });
 });
