@@ -7,6 +7,7 @@ import type { ControlPlaneDeclaration } from "../control-plane/declaration";
 import { noHistory } from "../control-plane/plan/etcd";
 import { inputError } from "../core/errors";
 import { isJsonObject, type JsonObject, mapValues, objectsAt, parsedJson, textAt } from "../core/json";
+import { renderWireValue } from "../engine/property-value";
 import { findStack, type OpenStack, openStack } from "../engine/stack";
 import { parseUrn } from "../engine/urn";
 import type { EtcdHistory } from "../etcd/assessment";
@@ -78,7 +79,7 @@ export function nodesOfStack(stack: RecordedStack, services: readonly string[]):
   const isDeclared = controlPlanes.some(({ etcd }) => etcd !== undefined);
   const backups = controlPlanes.flatMap((one) => one.backups ?? []);
   const floors = stack.checkpoint.resources
-    .map(({ outputs }) => recordedFloor(outputs as JsonObject))
+    .map(({ outputs }) => recordedFloor(renderWireValue(outputs, { keepSecrets: false }) as JsonObject))
     .filter(({ lastRevision }) => lastRevision !== undefined);
   // The nodes of several control planes are looked at as one, which none of their records is about.
   const history = { ...noHistory, ...(floors.length === 1 && floors[0]) };

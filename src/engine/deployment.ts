@@ -1,6 +1,5 @@
 // One run: preview, up, refresh or destroy of a stack, from its recorded state to its next one. The API of the engine.
 
-import { setImmediate } from "node:timers/promises";
 import type { LogRequest } from "@pulumi/pulumi/proto/engine_pb";
 import pLimit from "p-limit";
 import { inputError, isRecoveryError } from "../core/errors";
@@ -22,7 +21,7 @@ import { cliOnlyError } from "./refusals";
 import { Registrations } from "./registrations";
 import { indexOlds, type RunContext } from "./run-context";
 import { SnapshotStore } from "./snapshot-store";
-import { openStack, type ReadStack, readStackWithoutSecrets, type StackLocation, saveStack } from "./stack";
+import { openStack, openStackEarly, type ReadStack, type StackLocation, saveStack } from "./stack";
 import { isDefaultProvider, isNamed, parseUrn, stackUrn } from "./urn";
 
 export interface DeploymentOptions extends StackLocation {
@@ -279,17 +278,14 @@ export async function runDeployment(options: DeploymentOptions, sink: EventSink)
 
 /** The key of a passphrase takes as long as the start of the plugin and the program. Where no secret needs it, these start meanwhile. */
 async function runPreview(options: DeploymentOptions, sink: EventSink): Promise<DeploymentResult> {
-  const opening = openStack(options);
-  const isUnlocked = opening.then(
+  const { stack, unlocked } = await openStackEarly(options);
+  const isUnlocked = unlocked.then(
     () => true,
     () => false,
   );
-  // Until the key is under way, on its thread.
-  await setImmediate();
-  const stack = readStackWithoutSecrets(options) ?? (await opening);
   try {
     return await new Deployment(options, stack, sink, undefined, isUnlocked).run();
   } finally {
-    await opening;
+    await unlocked;
   }
 }

@@ -98,34 +98,54 @@ export function requireState({ backend, project, name }: FoundStack): string {
  * @throws RecoveryError "input" when it does not exist or the passphrase is wrong, "unsupported" or "state" for its state.
  */
 export async function openStack(location: StackLocation): Promise<OpenStack> {
-  const found = findStack(location);
-  const file = openCheckpoint(requireState(found));
-  const config = StackConfig.read(found.project, found.name);
-  const configSalt = config.findSalt();
-  const salt = findSalt(file) ?? configSalt;
-  const passphrase = await passphraseFor(location);
-  const crypter = await openCrypter(passphrase, salt);
-  const configCrypter = await openCrypter(passphrase, configSalt ?? crypter.salt);
-  return { ...found, checkpoint: parseCheckpoint(file, crypter), config, crypter, configCrypter };
+  const sealed = readSealedStack(location);
+  const keys = await deriveKeys(sealed, await passphraseFor(location));
+  return { ...unseal(sealed, keys), ...keys };
 }
 
-/** A stack that can be looked at, and not written. */
-export type ReadStack = Pick<OpenStack, keyof FoundStack | "checkpoint" | "config"> & {
-  readonly configCrypter: Pick<Crypter, "decrypt">;
-};
+/** The same, but one without secrets does not wait for its key. `unlocked` rejects when the passphrase is wrong. */
+export async function openStackEarly(location: StackLocation) {
+  const sealed = readSealedStack(location);
+  const unlocked = deriveKeys(sealed, await passphraseFor(location));
+  return { stack: unsealWithoutKeys(sealed) ?? unseal(sealed, await unlocked), unlocked };
+}
 
-/** Reads a stack without its key; undefined where it holds a secret, or cannot be read: {@link openStack} says why. */
-export function readStackWithoutSecrets(location: StackLocation): ReadStack | undefined {
+/** A stack as it is written, with its secrets encrypted. */
+interface SealedStack extends FoundStack {
+  readonly file: ReturnType<typeof openCheckpoint>;
+  readonly config: StackConfig;
+}
+
+type Keys = Pick<OpenStack, "crypter" | "configCrypter">;
+
+/** A stack that can be looked at, and not written. */
+export type ReadStack = Omit<OpenStack, "crypter">;
+
+function readSealedStack(location: StackLocation): SealedStack {
+  const found = findStack(location);
+  return { ...found, file: openCheckpoint(requireState(found)), config: StackConfig.read(found.project, found.name) };
+}
+
+/** Takes a third of a second, on another thread. @throws RecoveryError "input" when the passphrase is wrong. */
+async function deriveKeys({ file, config }: SealedStack, passphrase: string): Promise<Keys> {
+  const configSalt = config.findSalt();
+  const crypter = await openCrypter(passphrase, findSalt(file) ?? configSalt);
+  return { crypter, configCrypter: await openCrypter(passphrase, configSalt ?? crypter.salt) };
+}
+
+function unseal({ file, ...stack }: SealedStack, { crypter, configCrypter }: Keys): ReadStack {
+  return { ...stack, checkpoint: parseCheckpoint(file, crypter), configCrypter };
+}
+
+/** undefined where it holds a secret, or cannot be read: {@link unseal} says why. */
+function unsealWithoutKeys(sealed: SealedStack): ReadStack | undefined {
   const refuse = () => {
     throw invariantError("a secret is read without its key");
   };
-  const configCrypter = { salt: "", encrypt: refuse, decrypt: refuse };
+  const none = { salt: "", encrypt: refuse, decrypt: refuse };
   try {
-    const found = findStack(location);
-    const config = StackConfig.read(found.project, found.name);
-    config.decrypt(configCrypter);
-    const checkpoint = parseCheckpoint(openCheckpoint(requireState(found)), configCrypter);
-    return { ...found, checkpoint, config, configCrypter };
+    sealed.config.decrypt(none);
+    return unseal(sealed, { crypter: none, configCrypter: none });
   } catch (error) {
     if (isRecoveryError(error)) return undefined;
     throw error;
