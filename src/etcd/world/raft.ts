@@ -6,7 +6,6 @@ import { isSameId } from "../member-id";
 import {
   addHarm,
   changeGroup,
-  changeNode,
   type EtcdWorld,
   type EtcdWorldNode,
   isLetIn,
@@ -153,10 +152,10 @@ function replicate(world: EtcdWorld, key: string, nodes: readonly EtcdWorldNode[
   const group = world.groups[key];
   if (group === undefined) return world;
   const quick = nodes.filter((node) => node.disk !== "slow" && isVoter(group, node)).length;
-  let next = world;
+  const changed: EtcdWorldNode[] = [];
   let members = group.members;
   for (const { name } of nodes) {
-    const node = worldNode(next, name);
+    const node = worldNode(world, name);
     const data = memberData(node);
     if (data === undefined) continue;
     const entry = members.find((member) => isSameId(member.id, data.memberId));
@@ -170,8 +169,9 @@ function replicate(world: EtcdWorld, key: string, nodes: readonly EtcdWorldNode[
     const own = Math.min(data.revision, group.revision);
     const revision = isLate ? Math.max(own, group.revision - 1) : group.revision;
     if (data.revision !== revision || data.term !== group.term)
-      next = changeNode(next, name, withMemberData(node, { revision, term: group.term }));
+      changed.push(withMemberData(node, { revision, term: group.term }));
   }
+  let next = withNodes(world, changed);
   const heard = nodes.flatMap((node) => memberData(node)?.memberId ?? []).filter((id) => !group.heard.includes(id));
   if (members !== group.members) next = changeGroup(next, key, { members });
   if (heard.length > 0) next = changeGroup(next, key, { heard: [...group.heard, ...heard].sort() });
@@ -192,10 +192,19 @@ function raiseAlarm(world: EtcdWorld, key: string, nodes: readonly EtcdWorldNode
 
 function shareList(world: EtcdWorld, key: string, nodes: readonly EtcdWorldNode[]): EtcdWorld {
   const listed = world.groups[key]?.members ?? [];
-  return nodes.reduce((next, { name }) => {
-    const node = worldNode(next, name);
-    return memberData(node)?.listed === listed ? next : changeNode(next, name, withMemberData(node, { listed }));
-  }, world);
+  const behind = nodes.map(({ name }) => worldNode(world, name)).filter((node) => memberData(node)?.listed !== listed);
+  return withNodes(
+    world,
+    behind.map((node) => withMemberData(node, { listed })),
+  );
+}
+
+/** Every write changes all members, so that the world is copied once for all of them. */
+function withNodes(world: EtcdWorld, changed: readonly EtcdWorldNode[]): EtcdWorld {
+  if (changed.length === 0) return world;
+  const nodes = { ...world.nodes };
+  for (const node of changed) nodes[node.name] = node;
+  return { ...world, nodes };
 }
 
 /**
