@@ -1,5 +1,6 @@
 // `quorate`: the one place that knows every command. Only what the command at hand needs is loaded.
 
+import { setFlagsFromString } from "node:v8";
 import { Command } from "commander";
 import { packageVersion } from "../core/package-folder";
 import { type CommandGroup, commandGroups } from "./command-groups";
@@ -35,6 +36,8 @@ for (const stream of [process.stdout, process.stderr]) guardScreen(stream);
 const [first = "--help", ...rest] = process.argv.slice(2);
 // The Pulumi CLI has it as a command.
 const words = [first === "version" ? "--version" : first, ...rest];
+// These last long and mostly wait. V8 would let their garbage grow to twice of what they need.
+if (["up", "fleet", "watch"].includes(first)) setFlagsFromString("--optimize-for-size");
 const context = processContext(words);
 createProgram(groupsFor(words), context)
   .parseAsync(words, { from: "user" })

@@ -30,10 +30,20 @@ export async function embeddedEngine(
     preview: async (cluster) => {
       const context = { ...given, env: { ...env, ...environmentOf(cluster) } };
       const options = { ...wishes, stack: cluster.name, parallel: 8, continueOnError: true };
-      const shown = await preview(context, { ...options, json: true }, "up", signal);
+      const shown = await preview(
+        { ...context, env: withSmallHeap(context.env) },
+        { ...options, json: true },
+        "up",
+        signal,
+      );
       const up = async (output: Output) =>
         (await runKept({ ...context, stdout: output, stderr: output }, options, "up", signal, shown)).result;
       return { result: shown.result, up: shown.deployment.succeeded && shown.deployment.hasChanges ? up : undefined };
     },
   };
+}
+
+/** Several programs and plugins run at once. Each takes a quarter less memory so, and a fifth more time. The user's own options come later, and win. */
+function withSmallHeap(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  return { ...env, NODE_OPTIONS: `--max-semi-space-size=1 ${env.NODE_OPTIONS ?? ""}` };
 }
