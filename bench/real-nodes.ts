@@ -2,12 +2,12 @@
 
 import { ok } from "node:assert/strict";
 import { join } from "node:path";
+import { listRuns } from "../src/cli/engine/run-history";
 import { recordedControlPlane } from "../src/cli/recorded-control-plane";
 import { renderProbe } from "../src/control-plane/probe/script";
 import { quoteWord } from "../src/core/quote";
-import { openStack } from "../src/engine/stack";
+import { findStack, openStack } from "../src/engine/stack";
 import { parseUrn } from "../src/engine/urn";
-import type { RunResult } from "../src/reports/run-result";
 import { ansibleTools } from "../test/real/ansible/ansible";
 import type { LabHost, Site } from "../test/real/lab/lab";
 import type { Project } from "../test/real/lab/project";
@@ -40,13 +40,16 @@ export function placeOf({ folder, environment, stack }: Project) {
   return { cwd: folder, env: { ...environment, PULUMI_STACK: stack } };
 }
 
-/** One `quorate up` without a preview, which has to succeed. */
+/** One `quorate up` without a preview, which has to succeed; with what it has written down in the stack's history. */
 export async function up(project: Project, isWeighed = false) {
-  const { stdout, ...measured } = await measure([...quorate, "up", "--yes", "--json"], {
+  const begunAtMs = Date.now();
+  const { seconds, megabytes } = await measure([...quorate, "up", "--yes", "--json"], {
     ...placeOf(project),
     isWeighed,
   });
-  return { ...measured, steps: (JSON.parse(stdout) as RunResult).steps };
+  const [kept] = listRuns(findStack({ ...placeOf(project), stack: project.stack }));
+  ok(kept, "the run is not in the history");
+  return { seconds, megabytes, begunAtMs, entries: kept.run.records.flat().sort((a, b) => a.atMs - b.atMs) };
 }
 
 export type Repair = Awaited<ReturnType<typeof up>>;
@@ -64,18 +67,25 @@ ${script}`;
   return secondsOfCommand(["timeout", "900", "bash"], { input, cwd: bench.folder });
 }
 
-/** Where the time of the last of some repairs went. */
+/** Where the time of the last of some repairs went: each step, and the looks since the one before it. */
 export function stepTable(title: string, repairs: readonly Repair[]): Table {
-  const { seconds = 0, steps = [] } = repairs.at(-1) ?? {};
-  const rows = steps.map((step) => [
-    `${step.where}: ${step.title.replace(/ [0-9a-f-]{12,}|: .*/g, "")}`,
-    numberText(step.seconds ?? 0),
-  ]);
-  const rest = steps.reduce((left, step) => left - (step.seconds ?? 0), seconds);
-  return {
-    title,
-    rows: [["step", "seconds"], ...rows, ["the start, looks at all nodes, and waits", numberText(rest)]],
-  };
+  const { seconds = 0, begunAtMs = 0, entries = [] } = repairs.at(-1) ?? {};
+  const between = (fromMs: number, toMs: number) => numberText((toMs - fromMs) / 1000);
+  const looksIn = (fromMs: number, toMs: number) => [
+    String(entries.filter(({ kind, atMs }) => kind === "seen" && atMs > fromMs && atMs <= toMs).length),
+    between(fromMs, toMs),
+  ];
+  let sinceMs = entries[0]?.atMs ?? 0;
+  const rows = [["the start of engine and plugin", "", "", between(begunAtMs, sinceMs)]];
+  for (const [index, entry] of entries.entries()) {
+    if (entry.kind !== "step-started") continue;
+    const endMs = entries.slice(index).find(({ kind }) => kind === "step-ended")?.atMs ?? Number.NaN;
+    const step = `${entry.where}: ${entry.title.replace(/ [0-9a-f-]{12,}|: .*/g, "")}`;
+    rows.push([step, ...looksIn(sinceMs, entry.atMs), between(entry.atMs, endMs)]);
+    sinceMs = endMs;
+  }
+  rows.push(["until all is seen to run", ...looksIn(sinceMs, begunAtMs + 1000 * seconds), ""]);
+  return { title, rows: [["step", "looks before it", "seconds of looks and waits", "seconds of its own"], ...rows] };
 }
 
 /** The script of a look at a node of a project, as its state has it. */

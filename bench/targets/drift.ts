@@ -12,7 +12,7 @@ import { emptyProject } from "../../test/cli/simulated-fleet";
 import { ansibleEnvironment } from "../../test/real/ansible/ansible";
 import { prepareMachine } from "../../test/real/lab/requirements";
 import { openSite, type Site } from "../../test/real/lab/site";
-import { median, type Point } from "../figure";
+import { median, numberText, type Point } from "../figure";
 import { type Bench, findProgram, inTurns, measure, quorate, secondsOf, secondsOfCommand } from "../measure";
 import { findAnsible, hostOf, keepLab, weighLook } from "../real-nodes";
 
@@ -90,6 +90,15 @@ export async function drift(bench: Bench): Promise<void> {
         ]
       : []),
   );
+  const seconds = (values: readonly number[]) => numberText(median(values));
+  const besideLook = ours.map((whole, run) => whole - (look[run] ?? 0));
+  bench.tables.push({
+    title: "A preview of 30 nodes, in seconds",
+    rows: [
+      ["the look", "the rest: start, key, program, plan", "the target allows for both"],
+      [seconds(look), seconds(besideLook), seconds(ssh.map((plainSeconds) => 1.1 * plainSeconds))],
+    ],
+  });
   await weighLook(bench, "a host without Kubernetes", hostOf(lab, 0), input);
   // It takes connections and answers none, which lasts longer than a host that is off.
   await hostOf(lab, 0).run("kill -STOP $(pgrep -o sshd)");

@@ -4,7 +4,7 @@ import { kubeadmProject } from "../../test/real/lab/kubeadm-etcd";
 import { openKubeadmLab, waitUntil } from "../../test/real/lab/lab";
 import type { Project } from "../../test/real/lab/project";
 import { type Bench, inTurns, secondsOf } from "../measure";
-import { hostOf, keepLab, probeOf, up, weighLook } from "../real-nodes";
+import { hostOf, keepLab, probeOf, type Repair, stepTable, up, weighLook } from "../real-nodes";
 
 const manifest = "/etc/kubernetes/manifests/kube-apiserver.yaml";
 const kept = "/etc/kubernetes/kept.yaml";
@@ -32,12 +32,14 @@ export async function pod(bench: Bench): Promise<void> {
     ]);
     return seconds;
   };
+  const repairs: Repair[] = [];
   const { ours, theirs } = await inTurns(bench.runs, {
-    ours: untilRunning(up),
+    ours: untilRunning(async (project) => repairs.push(await up(project))),
     theirs: untilRunning(() => host.run(`mv ${kept} ${manifest}`)),
   });
   bench.figures.push(
     { name: "until the container runs", unit: "s", ours, against: { name: "mv over ssh", theirs } },
     { name: "more than by hand", unit: "s", ours: ours.map((seconds, run) => seconds - (theirs[run] ?? 0)), atMost: 2 },
   );
+  bench.tables.push(stepTable("One manifest put back", repairs));
 }

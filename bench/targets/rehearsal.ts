@@ -10,9 +10,9 @@ import { rehearse } from "../../src/simulator/rehearsal/node-rehearsal";
 import { sceneOf } from "../../src/simulator/rehearsal/scenario-subject";
 import { scenarioSchema } from "../../src/simulator/scenario";
 import { runStep } from "../../src/simulator/script";
-import { median, type Point } from "../figure";
+import { median, numberText, type Point } from "../figure";
 import { type Bench, inTurns, measure, quorate, secondsOf, secondsOfCommand } from "../measure";
-import { flameTable, profile } from "../profile";
+import { flameTable, profile, profileHere } from "../profile";
 
 function scenarioOf(members: number, lost: number) {
   const faults = Array.from({ length: lost }, (_, index) => `cp-${members - 1 - index}`).flatMap((node) => [
@@ -69,12 +69,7 @@ export async function rehearsal(bench: Bench): Promise<void> {
       });
   }
   bench.tables.push(flameTable("7 members, 3 lost, on one core", await profile(bench, onOne)));
-  bench.figures.push({
-    name: "steps of the simulator on 7 members, without looks and plans",
-    unit: "a second",
-    ours: await stepRates(bench.runs),
-    atLeast: 50_000,
-  });
+  await timeSteps(bench);
   bench.curves.push(
     { title: "Rehearsal of one lost member", x: "members", y: "seconds", lines: { "one core": byMembers } },
     { title: "Rehearsal of 7 members", x: "steps of the plan", y: "seconds", lines: { "one core": bySteps } },
@@ -82,15 +77,19 @@ export async function rehearsal(bench: Bench): Promise<void> {
 }
 
 /** Each step of a repair with its condition and all its effects, on the world that it was planned for. */
-async function stepRates(runs: number): Promise<readonly number[]> {
+async function timeSteps(bench: Bench): Promise<void> {
   const { subject, world } = sceneOf(scenarioSchema.parse(scenarioOf(7, 1)));
   const { moments } = await rehearse(subject, world, { kinds: [] });
   const steps = moments.flatMap(({ world, under }) => (under?.done === 0 ? [{ world, step: under.step }] : []));
   const rounds = 2000;
-  const play = async () => {
+  const play = () => {
     for (let round = 0; round < rounds; round += 1)
       for (const { world, step } of steps)
         ok(runStep(world, step, { holder: "bench", host: "here" }, {}).world !== world);
   };
-  return (await inTurns(runs, { rates: async () => (rounds * steps.length) / (await secondsOf(play)) })).rates;
+  const count = rounds * steps.length;
+  const { ours } = await inTurns(bench.runs, { ours: async () => count / (await secondsOf(async () => play())) });
+  const name = "steps of the simulator on 7 members, without looks and plans";
+  bench.figures.push({ name, unit: "a second", ours, atLeast: 50_000 });
+  bench.tables.push(flameTable(`${numberText(count)} steps of the simulator`, await profileHere(play)));
 }
