@@ -9,6 +9,7 @@ import { podWait } from "../../nodes/steps/wait-for-pod";
 import type { WriteManifestStep } from "../../nodes/steps/write-manifest";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
+import { describeHeldPod } from "../plan/unproven";
 import type { ChangeStep, Step } from "../step";
 
 /** A pod that has to come to run. */
@@ -84,7 +85,7 @@ export class Proofs {
     const failedOn = this.failedNode(pod, plan);
     if (failedOn === undefined || failedOn === node || !mayPodRun(observations, node, pod)) return undefined;
     if (this.written.some((earlier) => earlier.node === node && earlier.pod === pod)) return undefined;
-    return `node ${node}: ${pod} is left as it is, because it runs there and did not come up on ${failedOn} with the manifest that is declared`;
+    return describeHeldPod(node, pod, failedOn);
   }
 
   /** The node on which a pod was written and did not come up. */

@@ -34,7 +34,7 @@ export function holdUnproven(
     ({ node, pod, failedOn }): Blocker => ({
       reason: "manifest-unproven",
       where: node,
-      message: `node ${node}: ${pod} is left as it is, because it runs there and did not come up on ${failedOn} with the manifest that is declared`,
+      message: describeHeldPod(node, pod, failedOn),
       nextStep: `correct the declared manifest; if the trouble is ${failedOn}'s own, run \`quorate up --node ${quoteWord(node)}\``,
     }),
   );
@@ -43,6 +43,10 @@ export function holdUnproven(
     steps: plan.steps.filter((step) => !held.some((one) => isAbout(step, one))),
     blockers: [...plan.blockers, ...blockers],
   };
+}
+
+export function describeHeldPod(node: string, pod: string, failedOn: string): string {
+  return `node ${node}: ${pod} is left as it is, because it runs there and did not come up on ${failedOn} with the manifest that is declared`;
 }
 
 function isAbout(step: Step, { node, pod }: { readonly node: string; readonly pod: string }): boolean {

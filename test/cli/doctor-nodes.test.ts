@@ -1,0 +1,18 @@
+import { expect } from "chai";
+import { nodesOfStack, type RecordedStack } from "../../src/cli/doctor-nodes";
+import { SecretValue } from "../../src/engine/property-value";
+
+describe("nodesOfStack", () => {
+  it("knows the revision that the last up has recorded, also where the state keeps it as a secret", () => {
+    for (const etcdLastRevision of [1000, new SecretValue(1000)]) {
+      const resource = {
+        urn: "urn:pulumi:prod::site::quorate:index:ControlPlane::control-plane",
+        type: "quorate:index:ControlPlane",
+        inputs: { nodes: { "cp-0": { access: { kind: "local" }, services: { kubelet: {} } } } },
+        outputs: { etcdLastRevision },
+      };
+      const stack = { name: "prod", project: { programDirectory: "/site" }, checkpoint: { resources: [resource] } };
+      expect(nodesOfStack(stack as unknown as RecordedStack, []).history?.lastRevision).to.equal(1000);
+    }
+  });
+});
