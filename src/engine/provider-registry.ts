@@ -17,10 +17,7 @@ function withoutInternal({ [internalKey]: _own, ...inputs }: PropertyMap): Prope
 export class ProviderRegistry {
   private readonly byReference = new Map<string, Promise<Provider>>();
   private readonly unconfigured = new Map<string, Provider>();
-  private readonly configured = new Map<
-    string,
-    { readonly inputs: PropertyMap; readonly provider: Promise<Provider> }
-  >();
+  private readonly configured = new Map<string, Promise<Provider>>();
   private readonly started: Promise<Provider>[] = [];
 
   /** `load` starts the provider of a package. */
@@ -42,20 +39,16 @@ export class ProviderRegistry {
     await this.configure(state);
   }
 
-  /** Checks a provider's configuration with a process of its own, unless one that runs with the very same can do it. */
+  /** Checks a provider's configuration with a process of its own. Our plugin takes nothing from it, so that the one that runs goes on. */
   async check(call: CheckCall): Promise<CheckAnswer> {
-    const known = this.configured.get(call.urn);
-    const running =
-      known && valuesEqual(withoutInternal(known.inputs), withoutInternal(call.newInputs))
-        ? await known.provider
-        : undefined;
+    const running = await this.configured.get(call.urn);
     const provider = running?.isOurs === true ? running : await this.start(call.urn);
     const answer = await provider.checkConfig({
       ...call,
       oldInputs: withoutInternal(call.oldInputs ?? {}),
       newInputs: withoutInternal(call.newInputs),
     });
-    if (provider !== running) this.unconfigured.set(call.urn, provider);
+    this.unconfigured.set(call.urn, provider);
     const own = Object.entries(call.newInputs).filter(([name]) => name === "version" || name === internalKey);
     return { ...answer, inputs: { ...answer.inputs, ...Object.fromEntries(own) } };
   }
@@ -84,7 +77,7 @@ export class ProviderRegistry {
       return provider;
     })();
     this.byReference.set(renderReference({ urn, id }), ready);
-    this.configured.set(urn, { inputs, provider: ready });
+    this.configured.set(urn, ready);
     await ready;
   }
 
