@@ -36,8 +36,8 @@ for (const stream of [process.stdout, process.stderr]) guardScreen(stream);
 const [first = "--help", ...rest] = process.argv.slice(2);
 // The Pulumi CLI has it as a command.
 const words = [first === "version" ? "--version" : first, ...rest];
-// These last long and mostly wait. V8 would let their garbage grow to twice of what they need.
-if (["up", "fleet", "watch"].includes(first)) setFlagsFromString("--optimize-for-size");
+// Hundreds of engines run in this process, one after the other. V8 would let their garbage grow to twice of what they need.
+if (first === "fleet" && ["preview", "up"].includes(rest[0] ?? "")) setFlagsFromString("--optimize-for-size");
 const context = processContext(words);
 createProgram(groupsFor(words), context)
   .parseAsync(words, { from: "user" })
