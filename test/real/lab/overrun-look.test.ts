@@ -44,6 +44,17 @@ describe("etcd in a real container", function () {
     expect(await host.run(askAfterCuts(deadlineSeconds), { timeoutMs: 280_000 })).to.contain('"leader"');
   });
 
+  it("is asked by crictl in time where containerd's socket is not where ctr looks", async () => {
+    const { host, deadlineSeconds } = await prepare();
+    try {
+      await host.run(`mv /run/containerd/containerd.sock /run/elsewhere.sock
+echo 'runtime-endpoint: unix:///run/elsewhere.sock' >/etc/crictl.yaml`);
+      expect(await host.run(`timeout -s KILL ${deadlineSeconds} sh /run/question`)).to.contain('"leader"');
+    } finally {
+      await host.run("rm /etc/crictl.yaml; mv /run/elsewhere.sock /run/containerd/containerd.sock");
+    }
+  });
+
   for (const tool of ["ctr", "crictl"])
     it(`is not said to refuse connections when it is containerd that does, asked by ${tool}`, async () => {
       const { host } = await prepare();
