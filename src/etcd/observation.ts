@@ -65,7 +65,7 @@ const alarmSchema = z.object({ memberId: id, alarm: z.enum(["NOSPACE", "CORRUPT"
 
 const hashSchema = z.object({
   hash: z.string(),
-  revision: count.optional().describe("The revision it belongs to; absent when the store moved while it was made."),
+  revision: count.describe("The revision it belongs to."),
   compactRevision: count.describe("0: never compacted."),
   earlier: z
     .object({ hash: z.string(), revision: count })

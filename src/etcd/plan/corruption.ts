@@ -1,4 +1,4 @@
-// Whose data differs. Hashes are comparable at one revision and one compaction only; a hash without revision says nothing.
+// Whose data differs. Hashes are comparable at one revision and one compaction only.
 
 import { type EtcdNodeView, type EtcdQuorum, observedViews } from "../assessment";
 import { isSameId } from "../member-id";
@@ -43,8 +43,9 @@ export function compareHashes(views: readonly EtcdNodeView[], quorum: EtcdQuorum
 function knownHashes(views: readonly EtcdNodeView[], quorum: EtcdQuorum, isEarlier: boolean) {
   return observedViews(views).flatMap(({ node, etcd }) => {
     const newest = answered(etcd.hash);
-    const { hash, revision } = (isEarlier ? newest?.earlier : newest) ?? {};
-    if (!quorum.nodes.includes(node) || hash === undefined || revision === undefined) return [];
+    const known = isEarlier ? newest?.earlier : newest;
+    if (!quorum.nodes.includes(node) || known === undefined) return [];
+    const { hash, revision } = known;
     return [
       { node, hash, revision, at: `${revision} ${newest?.compactRevision}`, isQuarantined: etcd.data.isQuarantined },
     ];

@@ -30,7 +30,11 @@ export const believesSilence = reading((etcd, views) => {
   if (status === undefined) return etcd;
   const { clusterId, memberId } = status;
   const hashes = views.flatMap((view) => (view.kind === "observed" ? (answered(view.etcd.hash) ?? []) : []));
-  const hash = hashes.find(({ revision }) => revision === status.revision) ?? { hash: "42", compactRevision: 0 };
+  const hash = hashes.find(({ revision }) => revision === status.revision) ?? {
+    hash: "42",
+    revision: status.revision,
+    compactRevision: 0,
+  };
   return {
     ...etcd,
     alarms: etcd.alarms.kind === "seen" ? etcd.alarms : { kind: "seen", value: [] },
