@@ -2,7 +2,7 @@
 
 import { ok } from "node:assert/strict";
 import { join } from "node:path";
-import { listRuns } from "../src/cli/engine/run-history";
+import { findRun, runIds } from "../src/cli/engine/run-history";
 import { recordedControlPlane } from "../src/cli/recorded-control-plane";
 import { renderProbe } from "../src/control-plane/probe/script";
 import { quoteWord } from "../src/core/quote";
@@ -47,9 +47,11 @@ export async function up(project: Project, isWeighed = false) {
     ...placeOf(project),
     isWeighed,
   });
-  const [kept] = listRuns(findStack({ ...placeOf(project), stack: project.stack }));
-  ok(kept, "the run is not in the history");
-  return { seconds, megabytes, begunAtMs, entries: kept.run.records.flat().sort((a, b) => a.atMs - b.atMs) };
+  const stack = findStack({ ...placeOf(project), stack: project.stack });
+  const [newest] = runIds(stack);
+  ok(newest, "the run is not in the history");
+  const { run } = findRun(stack, newest);
+  return { seconds, megabytes, begunAtMs, entries: run.records.flat().sort((a, b) => a.atMs - b.atMs) };
 }
 
 export type Repair = Awaited<ReturnType<typeof up>>;
