@@ -118,6 +118,7 @@ case "$*" in
 *cp-4*) ${header(98, 1000)} ;;
 *cp-5*) ${header(99, 1)} ;;
 *learner*--consistency=s*) ${header(99, 990)} ;;
+*guarded*) echo "Error: etcdserver: rpc not supported for learner" >&2; exit 1 ;;
 *stranger*--consistency=s*) ${header(98, 1000)} ;;
 *) exit 1 ;; esac\n`,
     );
@@ -145,5 +146,8 @@ case "$*" in
     expectDone(voters(["http://cp-1:2379", "http://cp-2:2379", "http://cp-3:2379"]));
     rmSync(join(root, "kubernetes/manifests/kube-scheduler.yaml"));
     expectDone(voters(["http://cp-1:2379"], ["http://learner:2379"]));
+    // A learner lets nobody log in.
+    rmSync(join(root, "kubernetes/manifests/kube-scheduler.yaml"));
+    expectDone(voters(["http://cp-1:2379"], ["http://guarded:2379"]));
   });
 });
