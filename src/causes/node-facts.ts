@@ -162,7 +162,7 @@ function podFacts(
 ): PodFacts {
   const name = podName(pod);
   const words = containersIn(pod).flatMap(wordsOf);
-  const containers = containersOf(seen, name);
+  const containers = containersOf(seen, name) ?? [];
   const said = containers.flatMap(({ reason, message }) =>
     message === undefined ? [] : [`${reason ?? ""}: ${message}`],
   );

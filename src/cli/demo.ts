@@ -105,7 +105,7 @@ async function play(project: DemoProject): Promise<void> {
 function describeScheduler(world: World): string {
   const observation = observeNode(world, node);
   if (observation.kind !== "observed") return observation.message;
-  const [newest] = containersOf(observation, "kube-scheduler");
+  const [newest] = containersOf(observation, "kube-scheduler") ?? [];
   if (newest === undefined) return "there is no container";
   return newest.state === "running" ? newest.state : `${newest.reason}: ${newest.message}`;
 }

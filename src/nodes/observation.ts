@@ -196,9 +196,9 @@ export function intendedPod(content: ManifestContent): JsonObject | undefined {
   return content.kind === "pod" || content.kind === "not-a-pod" ? content.pod : undefined;
 }
 
-/** The containers of a static pod on this node, newest first; empty when the section is unknown. */
-export function containersOf(observation: ObservedNode, podName: string): readonly ContainerObservation[] {
-  if (observation.containers.kind === "unknown" || observation.host.kind === "unknown") return [];
+/** The containers of a static pod on this node, newest first; undefined when they or the node's name were not seen. */
+export function containersOf(observation: ObservedNode, podName: string): readonly ContainerObservation[] | undefined {
+  if (observation.containers.kind === "unknown" || observation.host.kind === "unknown") return undefined;
   const fullName = `${podName}-${observation.host.value.kubeletNodeName}`;
   return observation.containers.value.containers
     .filter((container) => container.pod === fullName)

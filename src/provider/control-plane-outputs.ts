@@ -72,9 +72,9 @@ export function serviceStatus({ services }: ObservedNode, name: string): string 
 
 /** "running", "not running" or "unknown". */
 export function podStatus(observation: ObservedNode, name: string): string {
-  if (observation.containers.kind === "unknown") return "unknown";
-  const isThere = containersOf(observation, name).length > 0;
-  return isThere && manifestEvidence(observation, name) === undefined ? "running" : "not running";
+  const containers = containersOf(observation, name);
+  if (containers === undefined) return "unknown";
+  return containers.length > 0 && manifestEvidence(observation, name) === undefined ? "running" : "not running";
 }
 
 /** What the containers of a pod say for themselves, given the manifest that is on the node. */

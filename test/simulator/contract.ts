@@ -253,8 +253,8 @@ export const contract: { readonly [K in NodeStep["kind"]]: readonly [ContractCas
         expect(kubeletIn(after)?.startedAtSeconds).to.be.above(
           kubeletIn(before)?.startedAtSeconds ?? Number.POSITIVE_INFINITY,
         );
-        expect(containersOf(after, "etcd")[0]?.createdAtSeconds).to.equal(
-          containersOf(before, "etcd")[0]?.createdAtSeconds,
+        expect(containersOf(after, "etcd")?.[0]?.createdAtSeconds).to.equal(
+          containersOf(before, "etcd")?.[0]?.createdAtSeconds,
         );
       },
     },
@@ -361,7 +361,7 @@ async function lookUntil(
 
 /** The container of the pod, where the newest of them runs. */
 function runningIn(node: ObservedNode): ContainerObservation | undefined {
-  const [newest] = containersOf(node, pod);
+  const [newest] = containersOf(node, pod) ?? [];
   return newest?.state === "running" ? newest : undefined;
 }
 

@@ -19,12 +19,12 @@ export function look(world: World, node = "cp-0"): ObservedNode {
 
 /** The newest container of a static pod; undefined when there is none. */
 export function newestContainer(world: World, pod: string, node = "cp-0"): ContainerObservation | undefined {
-  return containersOf(look(world, node), pod)[0];
+  return containersOf(look(world, node), pod)?.[0];
 }
 
 /** Every container of a static pod, newest first. */
 export function containersNamed(world: World, pod: string, node = "cp-0"): readonly ContainerObservation[] {
-  return containersOf(look(world, node), pod);
+  return containersOf(look(world, node), pod) ?? [];
 }
 
 /** A manifest file; undefined when there is none. */

@@ -73,7 +73,7 @@ export function hasOutlivedCause({ etcd, problems }: Plan, observations: readonl
     const seen = observedNode(observations, node);
     const isVoting = etcd?.assessment.members.some((one) => one.node === node && one.state === "voting");
     if (seen === undefined || subject !== "kube-apiserver" || isRetried !== true || !isVoting) return false;
-    const [tried, started] = [subject, "etcd"].map((pod) => containersOf(seen, pod)[0]?.createdAtSeconds);
+    const [tried, started] = [subject, "etcd"].map((pod) => containersOf(seen, pod)?.[0]?.createdAtSeconds);
     return (
       message.includes("not supported for learner") || (tried !== undefined && started !== undefined && tried < started)
     );

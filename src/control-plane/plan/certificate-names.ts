@@ -31,10 +31,10 @@ function roleOf({ nodes, etcd }: ControlPlaneDeclaration, name: string): string 
   return [...pods.sort(), ...(etcd?.members[name] === undefined ? [] : ["member of etcd"])].join(", ");
 }
 
-/** Does no API server run on a node that is declared to have one? Whoever has one that runs keeps its certificates elsewhere. */
+/** Is no API server seen to run on a node that is declared to have one? Whoever has one that runs keeps its certificates elsewhere. */
 export function isIdleMaster({ nodes }: ControlPlaneDeclaration, node: ObservedNode): boolean {
   const isMaster = nodes[node.node]?.staticPods["kube-apiserver"] !== undefined;
-  return isMaster && containersOf(node, "kube-apiserver")[0]?.state !== "running";
+  return isMaster && containersOf(node, "kube-apiserver")?.[0]?.state !== "running";
 }
 
 /** By what the certificates of a node name it; undefined where no address is declared for it. */

@@ -16,6 +16,7 @@ import { isKubelet } from "../../nodes/declaration";
 import type { NodeDrift } from "../../nodes/drift";
 import { containersOf, type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
 import { kubeletOf } from "../../nodes/plan/crash-loop";
+import { mayPodRun } from "../../nodes/plan/pod-proof";
 import { masterPods } from "../../nodes/pod";
 import type { NodeStep } from "../../nodes/steps";
 import type { RenewCertificatesStep } from "../../nodes/steps/renew-certificates";
@@ -118,7 +119,7 @@ export function isRenewalOfEtcd(step: Step): boolean {
 export function bringsBack(step: Step, observations: readonly NodeObservation[]): boolean {
   const node = observedNode(observations, step.node);
   if (step.kind !== "renewCertificates" || node === undefined || kubeletOf(node)?.state === "running") return false;
-  return containersOf(node, "kube-apiserver")[0]?.state !== "running";
+  return !mayPodRun(observations, step.node, "kube-apiserver");
 }
 
 /** The recorded part with what was seen in its place: which certificates have to be put right. */
@@ -152,7 +153,7 @@ function clockTrouble(name: string, aheadSeconds: number): Blocker {
 /** The controller manager and the scheduler read their kubeconfig when they start. */
 function readAt(node: ObservedNode, path: string): number | undefined {
   const name = /^\/etc\/kubernetes\/(controller-manager|scheduler)\.conf$/.exec(path)?.[1];
-  const [newest] = name === undefined ? [] : containersOf(node, `kube-${name}`);
+  const newest = name === undefined ? undefined : containersOf(node, `kube-${name}`)?.[0];
   return newest?.state === "running" ? newest.startedAtSeconds : undefined;
 }
 

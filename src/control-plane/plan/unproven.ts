@@ -46,7 +46,7 @@ export function holdUnproven(
 }
 
 export function describeHeldPod(node: string, pod: string, failedOn: string): string {
-  return `node ${node}: ${pod} is left as it is, because it runs there and did not come up on ${failedOn} with the manifest that is declared`;
+  return `node ${node}: ${pod} is left as it is, because it did not come up on ${failedOn} with the manifest that is declared`;
 }
 
 function isAbout(step: Step, { node, pod }: { readonly node: string; readonly pod: string }): boolean {
@@ -66,7 +66,7 @@ function trialsOf(pod: string, { drifts, problems }: Plan, observations: readonl
       (node) =>
         valueIn(observedNode(observations, node)?.manifests) !== undefined &&
         driftsOn(node).every(({ kind }) => kind === "manifest-owner") &&
-        isPodRunning(observations, node, pod),
+        isPodRunning(observations, node, pod) === true,
     );
   return { failing, running };
 }

@@ -26,8 +26,8 @@ function isPodRunning(pod: string, node: NodeWithoutEtcd): boolean | undefined {
   const { manifests } = node;
   const isDeclared =
     manifests.kind === "unknown" || manifests.value.some((file) => file.fileName === manifestFileName(pod));
-  if (!isDeclared && containers.length === 0) return undefined;
-  return node.containers.kind === "unknown" || containers.some(({ state }) => state === "running");
+  if (!isDeclared && (containers ?? []).length === 0) return undefined;
+  return containers === undefined || containers.some(({ state }) => state === "running");
 }
 
 function isServiceRunning(

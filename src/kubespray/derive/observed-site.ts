@@ -119,8 +119,9 @@ function sightOf(observation: NodeObservation, hasQuorum: boolean): Sighting {
 
 /** undefined: the runtime could not be asked. */
 function isRunning(observation: ObservedNode, pod: string): boolean | undefined {
-  if (observation.containers.kind === "unknown") return undefined;
-  const [newest] = containersOf(observation, pod);
+  const containers = containersOf(observation, pod);
+  if (containers === undefined) return undefined;
+  const [newest] = containers;
   return newest?.state === "running" && newest.ready !== false;
 }
 

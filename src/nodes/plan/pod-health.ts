@@ -63,7 +63,7 @@ export function judgePod(node: ObservedNode, pod: JsonObject, file: ManifestFile
   if (node.host.kind === "unknown") return { kind: "unknown", reason: node.host.reason };
   // What a kubelet says of readiness that has just come up, and will be gone in a moment, changes from second to second.
   const isLooping = isKubeletLooping(node);
-  const observed = containersOf(node, podName(pod)).map((container) => {
+  const observed = (containersOf(node, podName(pod)) ?? []).map((container) => {
     const { ready: _ready, ...rest } = container;
     return isLooping ? rest : container;
   });
@@ -102,7 +102,7 @@ export function judgePod(node: ObservedNode, pod: JsonObject, file: ManifestFile
 export function podEvidence(node: ObservedNode, name: string, pod?: JsonObject): string | undefined {
   const own = pod === undefined ? undefined : new Set(containersIn(pod).map((container) => container.name));
   const newest = new Map<string, ContainerObservation>();
-  for (const container of containersOf(node, name)) {
+  for (const container of containersOf(node, name) ?? []) {
     if ((own === undefined || own.has(container.name)) && !newest.has(container.name))
       newest.set(container.name, container);
   }
@@ -199,6 +199,7 @@ function isProbedAgain(
 export function isMadeFrom(node: ObservedNode, { content, modifiedAtSeconds }: ManifestFile): boolean {
   if (content.kind !== "pod") return false;
   const observed = containersOf(node, podName(content.pod));
+  if (observed === undefined) return false;
   return containersIn(content.pod).every((declared) => {
     const newest = newestOf(observed, declared);
     // Whole seconds of a runtime against fractions of a file system.

@@ -22,7 +22,8 @@ export function hasProved(node: ObservedNode, podName: string, fileName: string)
   if (node.manifests.kind === "unknown" || node.host.kind === "unknown") return false;
   const nowSeconds = node.host.value.timeSeconds;
   const file = node.manifests.value.find((candidate) => candidate.fileName === fileName);
-  const newest = new Map([...containersOf(node, podName)].reverse().map((container) => [container.name, container]));
+  const oldestFirst = [...(containersOf(node, podName) ?? [])].reverse();
+  const newest = new Map(oldestFirst.map((container) => [container.name, container]));
   if (file === undefined || newest.size === 0) return false;
   const isTakenUp =
     nowSeconds - file.modifiedAtSeconds >= takenUpAfterSeconds &&
@@ -48,15 +49,18 @@ function isProbed({ content }: ManifestFile, name: string): boolean {
   return declared?.startupProbe !== undefined || declared?.readinessProbe !== undefined;
 }
 
-/** Is the pod seen to run on that node? */
-export function isPodRunning(observations: readonly NodeObservation[], node: string, podName: string): boolean {
+/** Does the pod run on that node? undefined: that was not seen. */
+export function isPodRunning(
+  observations: readonly NodeObservation[],
+  node: string,
+  podName: string,
+): boolean | undefined {
   const observed = observedNode(observations, node);
-  return observed !== undefined && containersOf(observed, podName)[0]?.state === "running";
+  const containers = observed && containersOf(observed, podName);
+  return containers && containers[0]?.state === "running";
 }
 
-/** The same, or it is not known: nothing there may be lost. */
+/** Does it run, or is that not known? Nothing there may be lost. */
 export function mayPodRun(observations: readonly NodeObservation[], node: string, podName: string): boolean {
-  const observed = observedNode(observations, node);
-  const isSeen = observed?.containers.kind === "seen" && observed.host.kind === "seen";
-  return !isSeen || isPodRunning(observations, node, podName);
+  return isPodRunning(observations, node, podName) !== false;
 }

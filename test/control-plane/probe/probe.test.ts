@@ -41,7 +41,7 @@ describe("parseProbe on a real node", () => {
     ] as const) {
       it(`shows seed 002's error text of ${fault} with the API server ${api}`, () => {
         const seen = parse(sample(`${fault}-api-${api}`));
-        const [container] = containersOf(seen, want.pod);
+        const [container] = containersOf(seen, want.pod) ?? [];
         expect(container).to.include({ state, exitCode: want.exitCode });
         expect(container?.message).to.contain(want.words);
         expect(container?.command?.[0]).to.equal(fault === "scheduler-command" ? "kube-schedulerrrr" : want.pod);
@@ -58,12 +58,12 @@ describe("parseProbe on a real node", () => {
     expect(seen.manifests).to.have.property("value").with.length(4);
     expect(seen.etcdData).to.have.nested.property("value.state", "present");
     expect(seen.residue).to.have.property("value").with.length(0);
-    const [scheduler] = containersOf(seen, "kube-scheduler");
+    const [scheduler] = containersOf(seen, "kube-scheduler") ?? [];
     expect(scheduler).to.deep.include({ state: "running", hostPaths: ["/etc/kubernetes/scheduler.conf"] });
   });
 
   it("names the wrong hostPath that the running container has", () => {
-    const [container] = containersOf(parse(sample("controller-pki-api-up")), "kube-controller-manager");
+    const [container] = containersOf(parse(sample("controller-pki-api-up")), "kube-controller-manager") ?? [];
     expect(container?.hostPaths).to.include("/etc/kubernetes/WRONG-PKI-DIRECTORY");
   });
 
@@ -95,7 +95,7 @@ describe("parseProbe on a real node in other trouble", () => {
     ["down", "FailedMount"],
   ] as const) {
     it(`says why a pod has no container when a volume cannot be mounted, with the API server ${api}`, () => {
-      const [container] = containersOf(parse(sample(`mount-failure-api-${api}`)), "kube-controller-manager");
+      const [container] = containersOf(parse(sample(`mount-failure-api-${api}`)), "kube-controller-manager") ?? [];
       expect(container).to.include({
         state: "waiting",
         reason,

@@ -5,7 +5,7 @@ import type { ProbeSection } from "../../../src/core/probe-output";
 import { etcdObservationSchema, isStartable } from "../../../src/etcd/observation";
 import { parseEtcdMember } from "../../../src/etcd/probe/member";
 import { type EtcdProbeSection, etcdSectionName } from "../../../src/etcd/probe-sections";
-import { observed } from "../../builders";
+import { observed, pod, unknown } from "../../builders";
 import { sectionLine } from "../../readers/probe-text";
 import { declare, type RunnerKind } from "../plan/builders";
 
@@ -57,6 +57,12 @@ describe("parseEtcdMember", () => {
 
   it("takes a writer for running that nobody told of", () => {
     expect(look("monit", {}).writers).to.deep.equal([{ name: "kube-apiserver", isRunning: true }]);
+  });
+
+  it("takes an API server for running where its containers were seen, but not the name by which they are found", () => {
+    const node = observed("cp-0", [pod("kube-apiserver", ["kube-apiserver"])], { host: unknown("it came late") });
+    const member = parseEtcdMember({ etcd: declare(1, "static-pod") }, node, new Map());
+    expect(member?.writers).to.deep.equal([{ name: "kube-apiserver", isRunning: true }]);
   });
 
   it("gives a whole observation of which everything is unknown when no section came", () => {

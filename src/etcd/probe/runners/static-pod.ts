@@ -72,7 +72,10 @@ function readService(pod: string, look: MemberLook, definition: EtcdDefinition):
     return { state: "stopped", isPaused: true, detail: "its manifest is not in the manifest directory" };
   const [[kubelet] = []] = valuesOf(recordsOf(service), "kubelet");
   if (kubelet !== "running") return { state: "stopped", isPaused: false, detail: "the kubelet does not run" };
-  const [newest] = containersOf(node, pod);
+  const containers = containersOf(node, pod);
+  if (containers === undefined)
+    return { state: "starting", isPaused: false, detail: "no process runs, and its containers were not seen" };
+  const [newest] = containers;
   const nowSeconds = node.host.kind === "seen" ? node.host.value.timeSeconds : 0;
   const createdAtSeconds = newest?.createdAtSeconds ?? 0;
   const isRecent = nowSeconds - createdAtSeconds < crashLoopSecondsMax;

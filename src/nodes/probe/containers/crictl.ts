@@ -65,7 +65,7 @@ function inspectedObjects(text: string): readonly JsonObject[] {
     const value: JsonValue = readJson(text);
     return objectsAt({ list: isJsonList(value) ? value : [value] }, "list");
   } catch {
-    // One container that cannot be inspected keeps what the list says of it.
+    // The containers of an answer that cannot be read keep what the list says of them.
     return [];
   }
 }
