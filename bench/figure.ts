@@ -61,8 +61,9 @@ export function judge({ ours, against, atMost, atLeast }: Figure) {
   const spread = (Math.max(...values) - Math.min(...values)) / 2;
   if (atMost === undefined && atLeast === undefined) return { value, spread, verdict: "" } as const;
   const beyond = (one: number) => Math.max(one - (atMost ?? one), (atLeast ?? one) - one);
-  // One run that was far slower widens the spread, and excuses nothing.
-  const isNear = beyond(value) <= spread && values.some((one) => beyond(one) <= 0);
+  // One run that was far slower widens the spread, and excuses no more than a tenth of the target.
+  const isNear =
+    beyond(value) <= Math.min(spread, (atMost ?? atLeast ?? 0) / 10) && values.some((one) => beyond(one) <= 0);
   return { value, spread, verdict: beyond(value) <= 0 ? "met" : isNear ? "within the spread" : "missed" } as const;
 }
 

@@ -90,14 +90,19 @@ export function stepTable(title: string, repairs: readonly Repair[]): Table {
   return { title, rows: [["step", "looks before it", "seconds of looks and waits", "seconds of its own"], ...rows] };
 }
 
-/** The script of a look at a node of a project, as its state has it. */
-export async function probeOf(project: Project, node: string): Promise<string> {
+/** The control plane of a project, as its state has it. */
+export async function controlPlaneOf(project: Project) {
   const stack = await openStack({ ...placeOf(project), stack: project.stack });
   const [recorded] = stack.checkpoint.resources.flatMap(
     ({ urn }) => recordedControlPlane(stack, `ControlPlane ${parseUrn(urn).name}`) ?? [],
   );
   ok(recorded, "the stack has no control plane");
-  return renderProbe(recorded.controlPlane, node, "0".repeat(32));
+  return recorded.controlPlane;
+}
+
+/** The script of a look at one of its nodes. */
+export async function probeOf(project: Project, node: string): Promise<string> {
+  return renderProbe(await controlPlaneOf(project), node, "0".repeat(32));
 }
 
 /** What one look costs a node. What etcd and the container runtime do to answer it is in the time alone. */

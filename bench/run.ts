@@ -1,5 +1,5 @@
 // `npm run bench -- [NAME...] [--runs N] [--json]`: each target of docs/performance.md with its ratio and spread. Ends with 1 when one is
-// missed by more than its spread.
+// missed by more than its spread, or one that was named could not be measured.
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { availableParallelism, cpus, release, tmpdir, totalmem } from "node:os";
@@ -64,7 +64,8 @@ async function main(
   const machine = `${availableParallelism()} cores of ${cpus()[0]?.model}, ${Math.round(totalmem() / 2 ** 30)} GiB, Linux ${release().split("-")[0]}, Node.js ${process.versions.node}`;
   const report: BenchReport = { date: new Date().toISOString().slice(0, 10), machine, benchmarks: all };
   if (json) process.stdout.write(`${JSON.stringify(report)}\n`);
-  const failed = all.filter(hasFailed).map(({ name }) => name);
+  const isLeftOut = ({ name, figures }: Findings) => names.includes(name) && figures.length === 0;
+  const failed = all.filter((found) => hasFailed(found) || isLeftOut(found)).map(({ name }) => name);
   screen.write(
     failed.length === 0
       ? "No target that was measured is missed.\n"

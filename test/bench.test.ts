@@ -14,6 +14,7 @@ describe("a figure of a benchmark", () => {
     ["within the spread", "the median is less than the spread above", { ours: [9, 11, 13], atMost: 10 }],
     ["missed", "the median is more than the spread above", { ours: [11, 12, 13], atMost: 10 }],
     ["missed", "every run is above, however widely they spread", { ours: [2, 2, 4], atMost: 1.1 }],
+    ["missed", "one run is below, and the other far above", { ours: [9, 300], atMost: 10 }],
     ["missed", "a rate is too low", { ours: [7, 8], atLeast: 10 }],
     ["missed", "the other side has no value", { ours: [1], ...against(), atMost: 10 }],
     ["missed", "nothing was measured", { ours: [], atMost: 10 }],

@@ -83,6 +83,7 @@ export async function database(bench: Bench): Promise<void> {
     memory.push([size, median(megabytes)]);
     own.push([size, median(ours)]);
     other.push([size, median(theirs)]);
+    if (index === 0) bench.figures.push({ name: `memory at ${size} MB, all processes`, unit: "MB", ours: megabytes });
     if (!isLargest) continue;
     bench.figures.push(
       {
@@ -92,7 +93,7 @@ export async function database(bench: Bench): Promise<void> {
         against: { name: "etcdctl and scp", theirs },
         atMost: 1.2,
       },
-      { name: "memory, all processes", unit: "MB", ours: megabytes, atMost: 200 },
+      { name: "memory at 2 GB, all processes", unit: "MB", ours: megabytes, atMost: 200 },
     );
     bench.tables.push(stepTable("One restore of 2 GB", repairs));
   }

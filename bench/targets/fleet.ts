@@ -27,18 +27,29 @@ export async function fleet(bench: Bench): Promise<void> {
   const lines: Record<string, Point[]> = {};
   for (const [name, words] of Object.entries({ doctor: ["fleet", "doctor"], preview })) {
     const points: Point[] = [];
+    let before = { nodes: 0, seconds: [] as readonly number[] };
     let theirs: readonly number[] = [];
     for (const project of projects) {
       const { runs } = await inTurns(bench.runs, { runs: () => measure([...quorate, ...words], project) });
-      const ours = runs.map(({ seconds }) => (1000 * seconds) / project.nodes);
-      points.push([project.nodes, median(ours)]);
+      const seconds = runs.map((run) => run.seconds);
+      points.push([project.nodes, (1000 * median(seconds)) / project.nodes]);
+      // What the nodes cost that have been added: the start of the command would hide any growth.
+      const ours = seconds.map(
+        (all, run) => (1000 * (all - (before.seconds[run] ?? 0))) / (project.nodes - before.nodes),
+      );
+      before = { nodes: project.nodes, seconds };
       if (project !== projects.at(-1)) {
-        // That of 100 counts: at 10 the start of the command would hide any growth.
         theirs = ours;
         continue;
       }
       bench.figures.push(
-        { name: `${name}: a node of 1,000`, unit: "ms", ours, against: { name: "one of 100", theirs }, atMost: 1.1 },
+        {
+          name: `${name}: a node from 100 to 1,000`,
+          unit: "ms",
+          ours,
+          against: { name: "one from 10 to 100", theirs },
+          atMost: 1.1,
+        },
         {
           name: `${name}: memory at 1,000 nodes, all processes`,
           unit: "MB",

@@ -6,11 +6,23 @@ import { once } from "node:events";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { quoteWord } from "../../src/core/quote";
+import { observeNodes } from "../../src/provider/real-nodes";
 import { pksProject } from "../../test/real/lab/etcd-project";
 import { openPksLab, type PksLab, waitUntil } from "../../test/real/lab/lab";
 import type { Project } from "../../test/real/lab/project";
-import { type Bench, inTurns, quorate, secondsOfCommand } from "../measure";
-import { byHand, hostOf, keepLab, placeOf, probeOf, type Repair, stepTable, up, weighLook } from "../real-nodes";
+import { type Bench, inTurns, quorate, secondsOf } from "../measure";
+import {
+  byHand,
+  controlPlaneOf,
+  hostOf,
+  keepLab,
+  placeOf,
+  probeOf,
+  type Repair,
+  stepTable,
+  up,
+  weighLook,
+} from "../real-nodes";
 
 const monit = "/var/vcap/bosh/bin/monit";
 const etcdctl = "ETCDCTL_API=3 LOCAL=true /var/vcap/jobs/etcd/bin/etcdctl";
@@ -61,7 +73,10 @@ export async function member(bench: Bench): Promise<void> {
     }),
     theirs: afterLoss(() => byHand(bench, lab, script(lab))),
     asked: afterLoss(async () => {
-      looks.push(await secondsOfCommand([...quorate, "refresh", "--preview-only"], placeOf(project)));
+      const controlPlane = await controlPlaneOf(project);
+      looks.push(
+        await secondsOf(async () => ok((await observeNodes(controlPlane)).every(({ kind }) => kind === "observed"))),
+      );
       return secondsAfterYes(project);
     }),
   });
@@ -71,7 +86,7 @@ export async function member(bench: Bench): Promise<void> {
       name: 'from "yes" to the first step',
       unit: "s",
       ours: asked,
-      against: { name: "one look (refresh --preview-only)", theirs: looks },
+      against: { name: "one look with its logins", theirs: looks },
       atMost: 1,
     },
   );
