@@ -62,7 +62,7 @@ export function recoveryInventoryResource(observe: ObserveSite): ResourceType {
       if (derived.isWhole) {
         await context.log(
           "info",
-          "every etcd member votes and no control plane is broken: there is nothing to recover",
+          "every etcd member votes and no control plane is seen to be broken: there is nothing to recover",
         );
         if (earlier.isHalfDone) {
           const last = `the recovery in ${order.folder} did not come to its end: what PROOF.md there lists after the playbook is still to be done`;

@@ -88,7 +88,7 @@ describe("factsFromAssessment", () => {
       view(2),
       { kind: "unreachable", node: "cp3", reason: "no answer" },
     ];
-    const controlPlane = [{ host: "cp3", isBroken: undefined, apiServerAnswers: undefined }];
+    const controlPlane = [{ host: "cp3", isReachable: false, isBroken: undefined, apiServerAnswers: undefined }];
     const facts = factsFromAssessment(assessment(kept, members), views, controlPlane, "host");
     expect(
       facts.hosts.map((host) => [host.host, host.isReachable, host.isHealthyVoter, host.member?.name]),
@@ -109,7 +109,7 @@ describe("factsFromAssessment", () => {
     const facts = factsFromAssessment(
       assessment(lost, members),
       views,
-      [{ host: "w1", isBroken: true, apiServerAnswers: false }],
+      [{ host: "w1", isReachable: true, isBroken: true, apiServerAnswers: false }],
       "host",
     );
     expect(facts.verdict).to.equal("quorum-lost");

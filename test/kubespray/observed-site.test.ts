@@ -148,9 +148,11 @@ describe("judgeObservedSite", () => {
     {
       name: "a runtime that cannot be asked",
       change: { containers: unknown("no answer") },
-      isBroken: false,
+      isBroken: undefined,
       answers: undefined,
     },
+    { name: "a host whose name came late", change: { host: unknown("late") }, isBroken: undefined, answers: undefined },
+    { name: "services that came late", change: { services: unknown("late") }, isBroken: undefined, answers: true },
     {
       name: "manifests that cannot be read",
       change: { manifests: unknown("permission denied") },

@@ -115,7 +115,7 @@ function nothingBroken(facts: EtcdFacts | undefined): Violation {
     facts === undefined
       ? ["no broken host is named", "name them with --broken-etcd and --broken-control-plane, or look with --observe"]
       : [
-          "every etcd member is a healthy voter and no control plane is broken: there is nothing to recover",
+          "every etcd member is a healthy voter and no control plane is seen to be broken: there is nothing to recover",
           "leave the inventory as it is",
         ];
   return { code: "nothing-broken", message, smallestChange };

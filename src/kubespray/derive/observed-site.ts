@@ -15,8 +15,6 @@ import type { SiteControlPlane } from "./observed-control-plane";
 /** What was seen of a site. */
 export type ObservedSite = Readonly<ReturnType<typeof judgeObservedSite>>;
 
-/** The static pods without which a node serves no control plane. */
-
 /**
  * Judges one observation of every host.
  *
@@ -99,7 +97,7 @@ interface Sighting extends ControlPlaneSight {
  */
 function sightOf(observation: NodeObservation, hasQuorum: boolean): Sighting {
   const host = observation.node;
-  const unseen = { host, isBroken: undefined, apiServerAnswers: undefined };
+  const unseen = { host, isReachable: false, isBroken: undefined, apiServerAnswers: undefined };
   if (observation.kind === "unreachable") return { ...unseen, because: [] };
   if (observation.manifests.kind === "unknown") return { ...unseen, because: [observation.manifests.reason] };
   const files = new Map(observation.manifests.value.map((file) => [file.fileName, file]));
@@ -114,7 +112,17 @@ function sightOf(observation: NodeObservation, hasQuorum: boolean): Sighting {
     ...(kubelet === undefined ? [] : [kubelet]),
   ];
   const apiServerAnswers = missing.includes("kube-apiserver") ? false : isRunning(observation, "kube-apiserver");
-  return { host, isBroken: because.length > 0, apiServerAnswers, because };
+  if (because.length > 0) return { host, isReachable: true, isBroken: true, apiServerAnswers, because };
+  const untold = [observation.services, ...(hasQuorum ? [observation.containers, observation.host] : [])].flatMap(
+    (part) => (part.kind === "unknown" ? [`its control plane was not seen whole: ${part.reason}`] : []),
+  );
+  return {
+    host,
+    isReachable: true,
+    isBroken: untold.length > 0 ? undefined : false,
+    apiServerAnswers,
+    because: untold,
+  };
 }
 
 /** undefined: the runtime could not be asked. */
@@ -135,6 +143,8 @@ function kubeletFault(observation: ObservedNode): string | undefined {
 /** What was seen of a host's control plane. */
 export interface ControlPlaneSight {
   readonly host: string;
+  /** Could its manifests be looked at? */
+  readonly isReachable: boolean;
   /** undefined: not seen. */
   readonly isBroken: boolean | undefined;
   /** undefined: it has none, or it was not seen. */
@@ -174,7 +184,7 @@ export function factsFromAssessment(
     .map(
       (sight): HostFacts => ({
         host: sight.host,
-        isReachable: sight.isBroken !== undefined,
+        isReachable: sight.isReachable,
         isHealthyVoter: false,
         ...controlPlaneOf(sight),
       }),
