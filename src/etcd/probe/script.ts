@@ -48,6 +48,7 @@ function memberVariables(controlPlane: EtcdControlPlane, node: string) {
     writerUnits: writersOf(controlPlane.etcd).flatMap((writer) =>
       writer.kind === "service" && writer.manager === "systemd" ? [writer.name] : [],
     ),
+    writerPods: writersOf(controlPlane.etcd).flatMap((writer) => (writer.kind === "static-pod" ? [writer.pod] : [])),
     archiveDirectory,
     snapshotDirectory,
     pausedManifest,

@@ -14,20 +14,23 @@ export function readWriters(etcd: EtcdDeclaration, node: NodeWithoutEtcd, servic
   return writersOf(etcd).flatMap((writer) => {
     const [name, isRunning] =
       writer.kind === "static-pod"
-        ? [writer.pod, isPodRunning(writer.pod, node)]
+        ? [writer.pod, isPodRunning(writer.pod, node, service)]
         : [writer.name, isServiceRunning(writer, service)];
     return isRunning === undefined ? [] : [{ name, isRunning }];
   });
 }
 
 /** undefined: the node has none. */
-function isPodRunning(pod: string, node: NodeWithoutEtcd): boolean | undefined {
+function isPodRunning(pod: string, node: NodeWithoutEtcd, service: string): boolean | undefined {
   const containers = containersOf(node, pod);
   const { manifests } = node;
   const isDeclared =
     manifests.kind === "unknown" || manifests.value.some((file) => file.fileName === manifestFileName(pod));
-  if (!isDeclared && (containers ?? []).length === 0) return undefined;
-  return containers === undefined || containers.some(({ state }) => state === "running");
+  if (containers !== undefined)
+    return isDeclared || containers.length > 0 ? containers.some(({ state }) => state === "running") : undefined;
+  // A pod outlives its manifest. A node of etcd alone has neither, and may have no runtime to ask.
+  const hasProcess = valuesOf(recordsOf(service), "writer-process").some(([name]) => decodeText(name) === pod);
+  return isDeclared || hasProcess ? true : undefined;
 }
 
 function isServiceRunning(

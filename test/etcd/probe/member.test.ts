@@ -65,6 +65,18 @@ describe("parseEtcdMember", () => {
     expect(member?.writers).to.deep.equal([{ name: "kube-apiserver", isRunning: true }]);
   });
 
+  it("knows an API server without a manifest by its process, where containers were not seen", () => {
+    const writersBy = (stdout: string) => {
+      const node = observed("cp-0", [], { containers: unknown("it came late") });
+      const service: ProbeSection = { kind: "ended", stdout, stderr: "", exitCode: 0 };
+      const sections = new Map([[etcdSectionName("service"), service]]);
+      return parseEtcdMember({ etcd: declare(1, "static-pod") }, node, sections)?.writers;
+    };
+    const name = "kube-apiserver";
+    expect(writersBy(sectionLine("writer-process", name))).to.deep.equal([{ name, isRunning: true }]);
+    expect(writersBy("")).to.deep.equal([]);
+  });
+
   it("gives a whole observation of which everything is unknown when no section came", () => {
     const member = look("monit", {});
     expect(etcdObservationSchema.safeParse(member).success).to.equal(true);

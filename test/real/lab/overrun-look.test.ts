@@ -4,7 +4,9 @@ import { expect } from "chai";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
 import { etcdSections } from "../../../src/etcd/probe/script";
 import { explainFailure } from "../../../src/etcd/probe/tool-output";
-import { etcdSectionName } from "../../../src/etcd/probe-sections";
+import { readWriters } from "../../../src/etcd/probe/writers";
+import { type EtcdProbeSection, etcdSectionName } from "../../../src/etcd/probe-sections";
+import { observed, unknown } from "../../builders";
 import { type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs } from "./lab";
 
 /** Ends the question as the probe does, later each time until it is in time. After each, it is put with its whole deadline. */
@@ -23,20 +25,20 @@ describe("etcd in a real container", function () {
   });
   after(() => lab?.close());
 
-  /** Puts the question for the status on the host, as /run/question. */
-  async function prepare() {
+  /** Puts the question of a section on the host, as /run/question. */
+  async function prepare(asked: EtcdProbeSection = "status", etcd = {}) {
     const host = lab.hosts[0] ?? expect.fail("the lab has no host");
     const { name, address } = host;
     const member = { name, peerUrl: `https://${address}:2380`, clientUrl: `https://${address}:2379` };
     const controlPlane = controlPlaneSchema.parse({
       nodes: { [name]: { access: { kind: "local" } } },
-      etcd: { runner: { kind: "static-pod" }, members: { [name]: member } },
+      etcd: { runner: { kind: "static-pod" }, members: { [name]: member }, ...etcd },
     });
     const { text, deadlineSeconds } =
-      etcdSections(controlPlane, name).find((section) => section.name === etcdSectionName("status")) ??
-      expect.fail("no section asks for the status");
+      etcdSections(controlPlane, name).find((section) => section.name === etcdSectionName(asked)) ??
+      expect.fail(`there is no section ${asked}`);
     await host.run("cat >/run/question", { input: text });
-    return { host, deadlineSeconds };
+    return { host, deadlineSeconds, etcd: controlPlane.etcd ?? expect.fail("no etcd is declared") };
   }
 
   it("answers a question after others were ended at every moment of their run", async () => {
@@ -52,6 +54,24 @@ echo 'runtime-endpoint: unix:///run/elsewhere.sock' >/etc/crictl.yaml`);
       expect(await host.run(`timeout -s KILL ${deadlineSeconds} sh /run/question`)).to.contain('"leader"');
     } finally {
       await host.run("rm /etc/crictl.yaml; mv /run/elsewhere.sock /run/containerd/containerd.sock");
+    }
+  });
+
+  it("has writers that count as running: a unit between two starts, and a pod of which only the process is seen", async () => {
+    const units = ["looping", "nowhere"].map((name) => ({ kind: "service", manager: "systemd", name }));
+    const writers = [...units, ...["kube-apiserver", "other-server"].map((pod) => ({ kind: "static-pod", pod }))];
+    const { host, etcd } = await prepare("service", { writers });
+    try {
+      await host.run(`systemd-run --unit looping -p Restart=always -p RestartSec=1h false
+until [ "$(systemctl show -p SubState --value looping)" = auto-restart ]; do :; done`);
+      const node = observed(host.name, [], { containers: unknown("it came late") });
+      expect(readWriters(etcd, node, await host.run("sh /run/question"))).to.deep.equal([
+        { name: "looping", isRunning: true },
+        { name: "nowhere", isRunning: false },
+        { name: "kube-apiserver", isRunning: true },
+      ]);
+    } finally {
+      await host.run("systemctl stop looping");
     }
   });
 
