@@ -99,6 +99,8 @@ describe("the condition of a step", () => {
     };
     answer('"version":"3.4.23","leader":881,"raftTerm":4');
     expectChanged({ leaderless }, "has a leader again");
+    rmSync(tool);
+    expectChanged({ leaderless }, "cannot be asked");
     answer('"version":"3.4.23","raftTerm":4,"errors":["etcdserver: no leader"]');
     expectDone({ leaderless });
   });
