@@ -61,7 +61,7 @@ export class Proofs {
       if (isStill || nowMs - sinceMs <= timeoutSeconds * 1000) return [];
       this.unproven.delete(step);
       this.untaken.set(pod, node);
-      const message = `node ${node}: ${pod} has not come to run for ${provenAfterSeconds} s on end within ${timeoutSeconds} s`;
+      const message = `node ${node}: ${pod} was not seen to run for ${provenAfterSeconds} s on end within ${timeoutSeconds} s`;
       return [{ node, message }];
     });
   }

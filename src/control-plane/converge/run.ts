@@ -7,8 +7,7 @@ import type { NodeObservation } from "../../nodes/observation";
 import { restartedWithinSeconds } from "../../nodes/plan/pod-health";
 import { podWait } from "../../nodes/steps/wait-for-pod";
 import type { BlockerReason, Plan } from "../control-plane-plan";
-import { bringsBack } from "../plan/certificates";
-import { putsBackApiServer } from "../plan/etcd";
+import { bringsBack, losesNothing } from "../plan/nothing-lost";
 import { type ChangeStep, isAboutServer, isWait, isWaitForServer, type Step, subjectOf, type WaitStep } from "../step";
 import { Joiners } from "./joiners";
 import { Proofs } from "./proofs";
@@ -100,7 +99,8 @@ export class Run {
   }
 
   private chooseStep(plan: Plan, observations: readonly NodeObservation[]): Step | undefined {
-    const stepsMax = stepsPerNodeMax * Object.keys(this.options.controlPlane.nodes).length;
+    const { controlPlane } = this.options;
+    const stepsMax = stepsPerNodeMax * Object.keys(controlPlane.nodes).length;
     if (this.applied.length >= stepsMax) {
       this.fail(`gave up after ${stepsMax} steps, with the control plane still not as declared`);
       return undefined;
@@ -117,17 +117,17 @@ export class Run {
     if (!Number.isFinite(this.etcdChangedAtMs) && hasOutlivedCause(plan, observations))
       this.etcdChangedAtMs = this.options.clock.nowMs();
     const held = this.proofs.next();
-    const losesNothing = (step: Step) => bringsBack(step, observations) || putsBackApiServer(step, plan, observations);
+    const needNotWait = (step: Step) => isEtcdStep(step) || losesNothing(controlPlane, step, plan, observations);
     this.refused = [];
     this.unjoined = undefined;
     for (const step of this.locks.defer(plan.steps)) {
       if (this.givenUp.has(step.node) || this.skipped.has(stepKey(step))) continue;
       // A forecast stays one when the node of the step before it was given up.
       if (isEtcdStep(step) && step.isForecast === true) continue;
-      if (this.hasFailedRenewal && isRestart(step) && !bringsBack(step, observations)) continue;
+      if (this.hasFailedRenewal && isRestart(step) && !bringsBack(controlPlane, step, observations)) continue;
       // One node at a time: no other is changed before what was written last runs and goes on running. No API server runs
       // on without its etcd, so that etcd does not wait for that.
-      if (held !== undefined && step.node !== held.node && !isEtcdStep(step) && !losesNothing(step)) continue;
+      if (held !== undefined && step.node !== held.node && !needNotWait(step)) continue;
       const unjoined = isEtcdStep(step) && !isWait(step) ? this.joiners.findRepeat(step, observations) : undefined;
       const refusal = this.proofs.distrust(step, plan, observations) ?? unjoined;
       if (refusal !== undefined) {

@@ -15,8 +15,6 @@ import type { JsonObject } from "../../core/json";
 import { isKubelet } from "../../nodes/declaration";
 import type { NodeDrift } from "../../nodes/drift";
 import { containersOf, type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
-import { kubeletOf } from "../../nodes/plan/crash-loop";
-import { mayPodRun } from "../../nodes/plan/pod-proof";
 import { masterPods } from "../../nodes/pod";
 import type { NodeStep } from "../../nodes/steps";
 import type { RenewCertificatesStep } from "../../nodes/steps/renew-certificates";
@@ -110,16 +108,6 @@ export function planCertificates(
 /** Does it put right what etcd shows? Nothing may start or end a member before that. */
 export function isRenewalOfEtcd(step: Step): boolean {
   return step.kind === "copyAuthorities" || (step.kind === "renewCertificates" && step.isOfEtcd);
-}
-
-/**
- * Does it give a kubelet certificates that cannot start without them? Nothing on its node is lost by it, and a member of etcd may come back
- * for which others wait.
- */
-export function bringsBack(step: Step, observations: readonly NodeObservation[]): boolean {
-  const node = observedNode(observations, step.node);
-  if (step.kind !== "renewCertificates" || node === undefined || kubeletOf(node)?.state === "running") return false;
-  return !mayPodRun(observations, step.node, "kube-apiserver");
 }
 
 /** The recorded part with what was seen in its place: which certificates have to be put right. */

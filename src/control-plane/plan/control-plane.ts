@@ -16,10 +16,11 @@ import type { ControlPlaneDeclaration } from "../declaration";
 import { isWait, type Step } from "../step";
 import { withBootCondition } from "./boot-condition";
 import { judgeBoot } from "./boot-guard";
-import { bringsBack, type CertificatePlan, isRenewalOfEtcd, planCertificates } from "./certificates";
+import { type CertificatePlan, isRenewalOfEtcd, planCertificates } from "./certificates";
 import { afterRenewal, type EtcdGuard, type EtcdPlanner, guardEtcd, guardSteps, joinEtcd, noHistory } from "./etcd";
 import { moveBlockers } from "./moved-machine";
 import { judgeNewMachine, type NewMachine, nameBlockers } from "./new-machine";
+import { bringsBack } from "./nothing-lost";
 import { undeclaredEtcdNotes } from "./undeclared-etcd";
 
 type NodePlan = Omit<Plan, "etcd"> & { readonly node: string };
@@ -75,7 +76,7 @@ export function planControlPlane(
       ),
     );
   const steps = [...plans].sort(bySafety).flatMap(({ steps }) => steps);
-  const rankOf = (step: Step) => (isRenewalOfEtcd(step) ? 0 : bringsBack(step, observations) ? 1 : 2);
+  const rankOf = (step: Step) => (isRenewalOfEtcd(step) ? 0 : bringsBack(controlPlane, step, observations) ? 1 : 2);
   const plan: Plan = {
     drifts: plans.flatMap(({ drifts }) => drifts),
     steps: steps.sort((a, b) => rankOf(a) - rankOf(b)),

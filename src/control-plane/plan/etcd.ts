@@ -17,13 +17,13 @@ import { isKubelet } from "../../nodes/declaration";
 import { describeManifestDrift, isManifestDrift, type NodeDrift } from "../../nodes/drift";
 import { isEtcdPod } from "../../nodes/etcd-pod";
 import { type NodeObservation, type ObservedNode, observedNode } from "../../nodes/observation";
-import { mayPodRun } from "../../nodes/plan/pod-proof";
 import { type NodeStep, nodeStepKind } from "../../nodes/steps";
 import type { Blocker, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { isAboutServer, isWaitForServer, type Step } from "../step";
 import { mayBootMember } from "./boot-condition";
 import { describeEnd, isAboutToEnd } from "./ending-etcd";
+import { putsBackApiServer } from "./nothing-lost";
 
 export const noHistory: EtcdHistory = { lastRevision: undefined, backups: [] };
 
@@ -202,14 +202,6 @@ function needsVote({ etcd, observations, plan: { assessment } }: EtcdGuard, plan
   if (podNameOf(etcd.runner) === undefined || assessment.quorum === undefined) return false;
   const member = assessment.members.find(({ node }) => node === step.node);
   return member !== undefined && member.entry?.isLearner !== false && putsBackApiServer(step, plan, observations);
-}
-
-/** Does it write the manifest of an API server where there is none, and none runs? Nothing is lost by that, whatever it says. */
-export function putsBackApiServer(step: Step, { drifts }: Plan, observations: readonly NodeObservation[]): boolean {
-  if (step.kind !== "writeManifest" || step.pod !== "kube-apiserver") return false;
-  const { node, pod } = step;
-  const isMissing = drifts.some((one) => one.kind === "manifest-missing" && one.node === node && one.pod === pod);
-  return isMissing && !mayPodRun(observations, node, pod);
 }
 
 /** etcd's own definition and its own service belong to the chain. */

@@ -34,12 +34,12 @@ export function judgeNewMachine(
   const [declared, node] = [controlPlane.nodes[name], observedNode(observations, name)];
   if (declared === undefined || node?.manifests.kind !== "seen" || !canBeSetUp(controlPlane, name)) return undefined;
   if (Object.keys(declared.staticPods).some((pod) => manifestOf(node, pod) !== undefined)) return undefined;
-  const [unseen] = [node.equipment, node.services].filter((section) => section?.kind === "unknown");
-  if (unseen !== undefined) {
-    const message = `node ${name}: what is installed on it could not be observed: ${unseen.reason}`;
-    const nextStep = "mend what the reason names, then look again";
-    return { blockers: [{ reason: "observation-unknown", where: name, message, nextStep }], notes: [] };
-  }
+  const [unseen] = [node.equipment, node.services, node.certificates].filter((section) => section?.kind === "unknown");
+  if (unseen !== undefined)
+    return {
+      blockers: [unknownOf(name, `what is installed on it could not be observed: ${unseen.reason}`)],
+      notes: [],
+    };
   const images = missingImages(declared, node);
   const lacks = [
     ...missingPrograms(node),
@@ -80,6 +80,11 @@ function unprepared(node: string, { what, nextStep }: Lack): Blocker {
   };
 }
 
+function unknownOf(node: string, what: string): Blocker {
+  const nextStep = "mend what the reason names, then look again";
+  return { reason: "observation-unknown", where: node, message: `node ${node}: ${what}`, nextStep };
+}
+
 const importImages =
   "bring each image from another master: `ctr -n k8s.io images export FILE IMAGE` there, and `ctr -n k8s.io images import FILE` here";
 
@@ -111,11 +116,16 @@ export function nameBlockers(
   { node, host }: ObservedNode,
   observations: readonly NodeObservation[],
 ): readonly Blocker[] {
-  const own = valueIn(host)?.kubeletNodeName;
-  const areHostNames = observations.some(
-    (one) => one.kind === "observed" && one.node !== node && valueIn(one.host)?.hostName.toLowerCase() === one.node,
-  );
-  if (own === undefined || own === node || !areHostNames) return [];
+  if (host.kind === "unknown") return [unknownOf(node, `its name could not be observed: ${host.reason}`)];
+  const own = host.value.kubeletNodeName;
+  if (own === node) return [];
+  // The others tell whether nodes are declared by the names of their hosts at all.
+  const peers = observations.filter((one) => one.node !== node);
+  const names = peers.map((one) => (one.kind === "observed" ? valueIn(one.host)?.hostName.toLowerCase() : undefined));
+  if (!peers.some((one, index) => one.node === names[index])) {
+    if (peers.length === 0 || names.some((name) => name !== undefined)) return [];
+    return [unknownOf(node, `it calls itself ${JSON.stringify(own)}, and the name of no other node could be observed`)];
+  }
   return [
     unprepared(node, {
       what: `the machine calls itself ${JSON.stringify(own)}`,

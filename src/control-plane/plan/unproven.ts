@@ -11,7 +11,7 @@ import type { Blocker, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import type { Step } from "../step";
 
-/** The plan without the steps that would give a running pod a setting with which it fails on one node and runs on none; a blocker for each pod. */
+/** The plan without the steps that would give a running pod a setting with which it fails, or may fail, on one node and runs on none; a blocker for each pod. */
 export function holdUnproven(
   plan: Plan,
   { nodes }: ControlPlaneDeclaration,
@@ -22,31 +22,36 @@ export function holdUnproven(
     if (drift.kind !== "manifest-differs" || !mayPodRun(observations, drift.node, drift.pod)) return [];
     const { node, pod, changes } = drift;
     if (!plan.steps.some((step) => isAbout(step, drift))) return [];
-    const { failing, running } = trialsOf(pod, plan, observations);
-    const [failedOn] = changes.flatMap((change) => {
-      const isTriedOn = (other: string) => isShared(change, declaredOn(other, pod), declaredOn(node, pod));
-      return running.some(isTriedOn) ? [] : failing.filter(isTriedOn);
-    });
-    return failedOn === undefined ? [] : [{ node, pod, failedOn }];
+    const { failing, unseen, running } = trialsOf(pod, plan, observations);
+    const firstAmong = (others: readonly string[]) =>
+      changes.flatMap((change) => {
+        const isTriedOn = (other: string) => isShared(change, declaredOn(other, pod), declaredOn(node, pod));
+        return running.some(isTriedOn) ? [] : others.filter(isTriedOn);
+      })[0];
+    const blocker = blockerOf(node, pod, firstAmong(failing), firstAmong(unseen));
+    return blocker === undefined ? [] : [{ node, pod, blocker }];
   });
   if (held.length === 0) return plan;
-  const blockers = held.map(
-    ({ node, pod, failedOn }): Blocker => ({
-      reason: "manifest-unproven",
-      where: node,
-      message: describeHeldPod(node, pod, failedOn),
-      nextStep: `correct the declared manifest; if the trouble is ${failedOn}'s own, run \`quorate up --node ${quoteWord(node)}\``,
-    }),
-  );
   return {
     ...plan,
     steps: plan.steps.filter((step) => !held.some((one) => isAbout(step, one))),
-    blockers: [...plan.blockers, ...blockers],
+    blockers: [...plan.blockers, ...held.map(({ blocker }) => blocker)],
   };
 }
 
+function blockerOf(node: string, pod: string, failedOn?: string, unseenOn?: string): Blocker | undefined {
+  const overrule = (other: string) => `if the trouble is ${other}'s own, run \`quorate up --node ${quoteWord(node)}\``;
+  if (failedOn !== undefined) {
+    const nextStep = `correct the declared manifest; ${overrule(failedOn)}`;
+    return { reason: "manifest-unproven", where: node, message: describeHeldPod(node, pod, failedOn), nextStep };
+  }
+  if (unseenOn === undefined) return undefined;
+  const message = `node ${node}: ${pod} is left as it is, because the manifest that is declared may have been tried on ${unseenOn}, where the pod could not be observed`;
+  return { reason: "observation-unknown", where: node, message, nextStep: `look again; ${overrule(unseenOn)}` };
+}
+
 export function describeHeldPod(node: string, pod: string, failedOn: string): string {
-  return `node ${node}: ${pod} is left as it is, because it did not come up on ${failedOn} with the manifest that is declared`;
+  return `node ${node}: ${pod} is left as it is, because it was not seen to come up on ${failedOn} with the manifest that is declared`;
 }
 
 function isAbout(step: Step, { node, pod }: { readonly node: string; readonly pod: string }): boolean {
@@ -68,7 +73,14 @@ function trialsOf(pod: string, { drifts, problems }: Plan, observations: readonl
         driftsOn(node).every(({ kind }) => kind === "manifest-owner") &&
         isPodRunning(observations, node, pod) === true,
     );
-  return { failing, running };
+  // A node that cannot be reached holds up no other (safety rule 8); one that answers will tell at the next look.
+  const unseen = observations.flatMap((one) => {
+    if (one.kind !== "observed" || driftsOn(one.node).some(isManifestDrift)) return [];
+    return one.manifests.kind === "unknown" || isPodRunning(observations, one.node, pod) === undefined
+      ? [one.node]
+      : [];
+  });
+  return { failing, unseen, running };
 }
 
 /** Is another node declared with the same at this place? One with a manifest of its own proves nothing of the common one. */

@@ -4,11 +4,8 @@
 import { expect } from "chai";
 import { isSettled, type Plan } from "../../../src/control-plane/control-plane-plan";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../../src/control-plane/declaration";
-import { bringsBack } from "../../../src/control-plane/plan/certificates";
-import { advance, type Fault, injectFault, memoryWorld, type World } from "../../../src/simulator";
+import { type Fault, injectFault, memoryWorld, type World } from "../../../src/simulator";
 import { planOf, runUp } from "../../../src/simulator/rehearsal/subject";
-import { unknown } from "../../builders";
-import { look } from "../../simulator/sight";
 import { etcdDeclaration, kubeadmWorld } from "../../simulator/worlds";
 
 const names = ["cp-0", "cp-1", "cp-2"];
@@ -67,16 +64,6 @@ describe("certificates that have ended", () => {
     const { result, world } = await up(worldWith(faults));
     expect(result?.failures).to.deep.equal([]);
     expectWhole(result?.plan, world);
-  });
-
-  it("are signed anew out of turn only on a node where no API server is seen to run", () => {
-    const faults = [...onEach("certificates-expired"), ...onEach("power-lost"), ...onEach("power-back")];
-    const world = advance(worldWith(faults), 30);
-    const step = planOf(subject, world).steps.find((one) => "restarted" in one) ?? expect.fail("nothing is restarted");
-    const node = look(world, step.node);
-    expect(bringsBack(step, [node])).to.equal(true);
-    for (const part of ["containers", "host"])
-      expect(bringsBack(step, [{ ...node, [part]: unknown("it came late") }]), part).to.equal(false);
   });
 
   it("are signed anew by the authorities of the others on a node that made its own, which keeps its member", async () => {

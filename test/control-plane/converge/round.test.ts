@@ -357,7 +357,7 @@ describe("converge", () => {
     it("leaves the same pod alone where it runs", async () => {
       const { result, attempts } = await run({ plan });
       expect(attempts).to.deep.equal(["writeManifest cp-0"]);
-      expect(result.failures[0]).to.contain("did not come up on cp-0");
+      expect(result.failures[0]).to.contain("was not seen to come up on cp-0");
     });
 
     it("still writes it where it does not run: nothing is lost there", async () => {

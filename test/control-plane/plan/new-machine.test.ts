@@ -44,6 +44,8 @@ describe("a new machine", () => {
     [/its kubelet is v1.2.0, too old/, () => ({ equipment: seen({ kubeletVersion: "v1.2.0" }) })],
     [/calls itself "db-7"/, (node) => ({ host: seen({ ...hostOf(node), kubeletNodeName: "db-7" }) })],
     [/could not be observed: late/, () => ({ equipment: unknown("late") })],
+    [/could not be observed: cut off/, () => ({ certificates: unknown("cut off") })],
+    [/its name could not be observed/, () => ({ host: unknown("late") })],
     [/no image .*etcd.*never pulled/, () => ({ equipment: seen({ images: [] }) }), edited('"IfNotPresent"', '"Never"')],
   ];
   for (const [says, change, controlPlane] of lacks)
