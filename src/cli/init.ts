@@ -101,12 +101,18 @@ export function writeProject(folder: string): void {
   linkPackages(folder);
 }
 
-/** Where npm has not installed this package there, the one that runs serves: with no network, and until \`npm install\` is run. */
+/** Where npm has not installed this package there, the one that runs serves: with no network. npm cannot install over these links. */
 function linkPackages(folder: string): void {
   const modules = path.join(folder, "node_modules");
   if (fs.existsSync(path.join(modules, "quorate"))) return;
   fs.mkdirSync(modules, { recursive: true });
   fs.symlinkSync(packageFolder, path.join(modules, "quorate"), "dir");
-  const sdk = path.resolve(require.resolve("@pulumi/pulumi/package.json"), "../..");
-  if (!fs.existsSync(path.join(modules, "@pulumi"))) fs.symlinkSync(sdk, path.join(modules, "@pulumi"), "dir");
+  const [sdk, scope] = [
+    path.resolve(require.resolve("@pulumi/pulumi/package.json"), "../.."),
+    path.join(modules, "@pulumi"),
+  ];
+  if (fs.existsSync(scope)) return;
+  // Each by itself: npm would go through a link to the whole scope, and delete there what this project does not ask for.
+  fs.mkdirSync(scope);
+  for (const name of fs.readdirSync(sdk)) fs.symlinkSync(path.join(sdk, name), path.join(scope, name), "dir");
 }
