@@ -40,7 +40,7 @@ export function findBackend(project: Project, cwd: string, env: NodeJS.ProcessEn
   const url = (fromEnv === "" ? undefined : fromEnv) ?? project.backendUrl ?? readLoginUrl(env) ?? "file://~";
   if (!url.startsWith(filePrefix)) {
     throw cliOnlyError(`the state backend ${url} is not a folder (file://...)`, {
-      hint: "set PULUMI_BACKEND_URL to a file:// URL to keep this stack's state in a folder",
+      hint: "`quorate fleet` drives that CLI for the stacks of a fleet.yaml; to keep the state in a folder, set PULUMI_BACKEND_URL to a file:// URL",
     });
   }
   const path = url.slice(filePrefix.length).split("?")[0] ?? "";
