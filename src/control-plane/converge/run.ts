@@ -42,6 +42,9 @@ const unseenReasons: ReadonlySet<BlockerReason> = new Set(["observation-unknown"
 /** So long it is looked for after each change, seconds. */
 const unseenWaitSeconds = 30;
 
+/** How a run ends that would take the same step again and again. */
+export const undoneWords = "although that was mended a moment ago; something else on the node changes it back";
+
 const defaultPollMs = 2000;
 
 /** What one converge remembers between its rounds: only what keeps it from repeating itself. */
@@ -136,10 +139,7 @@ export class Run {
         continue;
       }
       if (!isWait(step) && this.isRepeated(step)) {
-        this.giveUpStep(
-          step,
-          `node ${step.node}: ${step.reason}, although that was mended a moment ago; something else on the node changes it back`,
-        );
+        this.giveUpStep(step, `node ${step.node}: ${step.reason}, ${undoneWords}`);
         continue;
       }
       return step;

@@ -17,12 +17,13 @@ import { undeclaredVoters } from "./undeclared-voters";
 /** Members whose data is whole: they vote again once they run and see each other. */
 const whole: readonly EtcdMemberState[] = ["isolated", "stopped", "starting"];
 
-/** Judges a cluster in which nobody was found to form a quorum. */
+/** Judges a cluster in which nobody was found to form a quorum. `floor`: the revision that it is known to have had. */
 export function judgeLostQuorum(
   etcd: EtcdDeclaration,
   views: readonly EtcdNodeView[],
   members: readonly AssessedMember[],
   evidence: readonly EtcdEvidence[],
+  floor: number | undefined,
 ): EtcdClusterState {
   const count = (...states: readonly EtcdMemberState[]) =>
     members.filter((member) => states.includes(member.state)).length;
@@ -58,9 +59,12 @@ export function judgeLostQuorum(
   }
   const wholeNodes = members.filter((member) => whole.includes(member.state)).map((member) => member.node);
   const areApart = needed > 1 && wholeNodes.every((node) => isSoughtElsewhere(etcd, views, node));
-  const canBeStarted = !areApart && holdOneCluster(views, wholeNodes, needed);
-  const rest = canBeStarted
-    ? "enough whole members are there to start"
+  const areEnough = !areApart && holdOneCluster(views, wholeNodes, needed);
+  const canBeStarted = areEnough && !areOutdated(etcd, views, wholeNodes, floor);
+  const rest = areEnough
+    ? canBeStarted
+      ? "enough whole members are there to start"
+      : `what they hold is behind revision ${floor}, and no newer than the snapshot that is declared`
     : areApart && wholeNodes.length >= needed
       ? "the members look for each other at their former addresses, and without a quorum none can be told another one"
       : `only ${count(...whole)} declared member(s) still have their data${describeStrangers(strangers)}`;
@@ -115,4 +119,24 @@ function holdOneCluster(views: readonly EtcdNodeView[], nodes: readonly string[]
     .filter(({ node }) => nodes.includes(node))
     .flatMap(({ etcd }) => clusterHeldBy(etcd) ?? []);
   return ids.length >= needed && ids.every((id) => isSameId(id, ids[0]));
+}
+
+/**
+ * Is a snapshot declared, and have these members lost what the cluster had? A single member that began anew is whole and has keys. Once the
+ * restore has stopped it, it must not be started again as if it were the cluster.
+ */
+function areOutdated(
+  { restore }: EtcdDeclaration,
+  views: readonly EtcdNodeView[],
+  nodes: readonly string[],
+  floor: number | undefined,
+): boolean {
+  if (restore?.source.kind !== "snapshot" || floor === undefined) return false;
+  const newest = Math.min(floor - 1, restore.source.revision);
+  return observedViews(views)
+    .filter(({ node }) => nodes.includes(node))
+    .every(({ etcd }) => {
+      const revision = answered(etcd.status)?.revision ?? etcd.data.offline?.revision;
+      return revision !== undefined && revision <= newest;
+    });
 }

@@ -19,7 +19,7 @@ import { judgeLostQuorum } from "./assess-without-quorum";
 import { alarmedNodes, compareHashes, type HashComparison } from "./corruption";
 import { entryOf } from "./listing";
 import { judgeMember } from "./member-state";
-import { findQuorum, type QuorumFinding } from "./quorum";
+import { findQuorum, floorOf, type QuorumFinding } from "./quorum";
 import { routeAnswers } from "./routes";
 
 /**
@@ -47,7 +47,7 @@ export function assessEtcd(
   const strays = (quorum?.members ?? []).filter((entry) => !own.some((known) => isSameId(known?.id, entry.id)));
   const clusterState =
     quorum === undefined || hashes === undefined
-      ? judgeWithoutQuorum(etcd, views, members, finding)
+      ? judgeWithoutQuorum(etcd, views, members, finding, floorOf(etcd, history))
       : judgeQuorum(quorum, members, strays.length, hashes);
   return { clusterState, quorum, members, strays };
 }
@@ -108,8 +108,9 @@ function judgeWithoutQuorum(
   views: readonly EtcdNodeView[],
   members: readonly AssessedMember[],
   finding: QuorumFinding,
+  floor: number | undefined,
 ): EtcdClusterState {
-  if (finding.kind !== "doubtful") return judgeLostQuorum(etcd, views, members, evidenceOf(members));
+  if (finding.kind !== "doubtful") return judgeLostQuorum(etcd, views, members, evidenceOf(members), floor);
   const { reason, text, nodes } = finding;
   const evidence: readonly EtcdEvidence[] = [{ node: nodes[0], text }, ...evidenceOf(members)];
   const forked = (what: string) => ({ kind: "forked" as const, summary: `${list(nodes)} ${what}: ${text}`, evidence });
@@ -121,7 +122,7 @@ function judgeWithoutQuorum(
   const isMinority = !finding.listsMajority || members.length === 1;
   if (isAllSeen && isMinority && (reason === "revision-went-back" || reason === "too-few-declared-members"))
     return forked("answers as a cluster that nobody vouches for");
-  const summary = `${list(nodes)} answer, and it is not known whether that is the cluster: ${text}`;
+  const summary = `${list(nodes)} ${nodes.length === 1 ? "answers" : "answer"}, and it is not known whether that is the cluster: ${text}`;
   return { kind: "unknown", summary, reason, evidence };
 }
 

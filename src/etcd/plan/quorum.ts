@@ -201,7 +201,9 @@ function doubtAbout(asked: Asked, quorum: EtcdQuorum): Doubt | undefined {
   if (floor !== undefined && quorum.revision < floor) {
     // The name of a kept snapshot is believed: a wrong one only holds back, and is told, so that it can be taken away.
     const kept = history.backups.find(({ revision }) => revision === floor && revision !== history.lastRevision);
-    const source = kept === undefined ? "was recorded before" : `is that of the kept snapshot ${kept.file}`;
+    const isDeclared = history.lastRevision === undefined && floor === declaredRevision(etcd);
+    const other = isDeclared ? "is that of the declared snapshot" : "was recorded before";
+    const source = kept === undefined ? other : `is that of the kept snapshot ${kept.file}`;
     const text = `it is at revision ${quorum.revision}, and revision ${floor} ${source}`;
     return { reason: "revision-went-back", text };
   }
@@ -237,8 +239,13 @@ export function floorOf(etcd: EtcdDeclaration, history: EtcdHistory): number | u
   if (isUsedUp && history.lastRevision !== undefined) return history.lastRevision;
   const known = [history.lastRevision, ...history.backups.map((backup) => backup.revision)];
   const revisions = known.flatMap((revision) => revision ?? []);
-  if (revisions.length === 0) return etcd.acceptRevision;
+  if (revisions.length === 0) return etcd.acceptRevision ?? declaredRevision(etcd);
   return Math.min(Math.max(...revisions), etcd.acceptRevision ?? Number.POSITIVE_INFINITY);
+}
+
+/** Where nothing is recorded, the snapshot that is to be restored tells how far the cluster had come. */
+function declaredRevision({ restore }: EtcdDeclaration): number | undefined {
+  return restore?.source.kind === "snapshot" ? restore.source.revision : undefined;
 }
 
 /** Data with a higher revision on a node that the quorum does not count: the quorum is the newcomer. */

@@ -100,11 +100,12 @@ function lostBlocker(planning: Planning): EtcdBlocker {
   );
 }
 
-/** Who holds most; never one that serves an empty store, which a first master begins that has lost its data. */
+/** Who holds most; never one that serves by itself or holds an empty store, as a first master does that has lost its data. */
 function survivor(planning: Planning): ReturnType<typeof mostAdvanced> {
   const best = mostAdvanced(planning);
   const etcd = best && etcdOf(planning, best.node);
-  return best === undefined || isEmptyStore(best.revision, answered(etcd?.keyCount)) ? undefined : best;
+  if (best === undefined || etcd?.read.kind === "seen") return undefined;
+  return isEmptyStore(best.revision, answered(etcd?.keyCount)) ? undefined : best;
 }
 
 /** What to declare, with the lines for each source that is known. */

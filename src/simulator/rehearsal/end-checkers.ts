@@ -1,6 +1,7 @@
 // The safety rules as checkers of where an up ended.
 
 import type { BlockerReason, Plan } from "../../control-plane/control-plane-plan";
+import { undoneWords } from "../../control-plane/converge/run";
 import { type EtcdWorld, memberData, worldNodes } from "../../etcd/world/etcd-world";
 import type { Violation } from "../checkers";
 import { memberOn } from "../etcd-on-nodes";
@@ -63,9 +64,21 @@ function checkBlame(subject: Subject, { plan, world }: UpEnd): readonly Violatio
   );
 }
 
+/** What is refused for these is refused before anything is done. They excuse no run that goes round in circles. */
+const judgements: readonly BlockerReason[] = [
+  "etcd-forked",
+  "etcd-unknown",
+  "etcd-revision-went-back",
+  "etcd-quorum-lost",
+  "etcd-restore-source",
+  "etcd-restore-node",
+  "etcd-restore-tool",
+];
+
 /** Rule 7: it converges, or refuses with a reason that the truth of the state gives. */
 function checkArrival(cluster: DeclaredCluster, etcd: EtcdWorld, end: UpEnd): readonly Violation[] {
   const given = reasonsGivenBy(cluster, etcd);
+  const excuses = end.detail.includes(undoneWords) ? given.filter((reason) => !judgements.includes(reason)) : given;
   const found = (text: string): readonly Violation[] => [{ checker: "converges", text }];
   switch (end.kind) {
     case "restored":
@@ -81,7 +94,7 @@ function checkArrival(cluster: DeclaredCluster, etcd: EtcdWorld, end: UpEnd): re
     case "stuck":
       // A member that cannot start as long as its node is out of order is waited for, and the up ends by naming it. On a whole node
       // something else may be in the way, and the next up goes on.
-      return (given.length > 0 || isWhole(end.world)) && end.detail !== ""
+      return (excuses.length > 0 || isWhole(end.world)) && end.detail !== ""
         ? []
         : found(end.detail === "" ? "it ends with nothing planned, nothing refused and nothing said" : end.detail);
   }

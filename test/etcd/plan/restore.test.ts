@@ -5,9 +5,12 @@ import { parse } from "yaml";
 import { etcdRestoreSchema } from "../../../src/etcd/declaration";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import { etcdRunnerNames } from "../../../src/etcd/runners";
+import { applyEtcdEffect } from "../../../src/etcd/simulated/etcd-effects";
+import { etcdStepKind } from "../../../src/etcd/steps";
 import { settle } from "../../../src/etcd/world/boot";
 import { changeNode, type EtcdWorld, worldNode, worldNodes } from "../../../src/etcd/world/etcd-world";
-import { change, fields, healthyViews, membership, nodeNames, type RunnerKind, wiped } from "./builders";
+import { isChange } from "../simulated/plan-members";
+import { change, fields, healthyViews, membership, nodeNames, type RunnerKind, status, wiped } from "./builders";
 import { clusterOf, inputOf, mainCluster, type RunOptions, runCluster, withFaults } from "./run-cluster";
 
 const sha256 = "a".repeat(64);
@@ -64,7 +67,70 @@ function expectRebuilt(world: EtcdWorld, options: RunOptions) {
 const reasons = (world: EtcdWorld, options: RunOptions = {}) =>
   planEtcd(inputOf(world, options)).blockers.map((blocker) => blocker.reason);
 
+describe("planEtcd with a single member that lost its data and began anew", () => {
+  const kept = [{ file: "kept.db", sha256, revision: 900, takenAtSeconds: 0 }];
+  const recorded = { lastRevision: 1000, backups: [] };
+  const begunAnew = (runner: RunnerKind) => restart(wipe(clusterOf(runner, "3.5.21", 1), "cp-0"), "cp-0");
+
+  for (const runner of etcdRunnerNames)
+    it(`restores the snapshot over it, wherever the run is killed (${runner})`, () => {
+      const options = { declaration: snapshot, history: recorded };
+      const world = { ...begunAnew(runner), backups: kept };
+      const { effects } = runCluster(world, options);
+      for (const crash of [undefined, ...effects.map((_, afterEffect) => ({ afterEffect, kind: "killed" as const }))]) {
+        const { plan, isStuck, effects } = runCluster(world, { ...options, ...(crash && { crash }) });
+        expect([isStuck, plan.assessment.clusterState.kind], effects.join()).to.deep.equal([false, "healthy"]);
+        expect(plan.assessment.quorum?.revision).to.be.at.least(900);
+      }
+    });
+
+  it("goes by the revision of the declared snapshot where nothing is recorded", () => {
+    const { steps, assessment } = planEtcd(inputOf(begunAnew("static-pod"), { declaration: snapshot }));
+    expect(assessment.clusterState.summary).to.contain("revision 900 is that of the declared snapshot");
+    expect(steps.map(({ kind }) => kind)).to.include("etcdRestoreSnapshot");
+  });
+
+  it("does not offer it as the survivor, whatever was written to it since", () => {
+    const input = inputOf({ ...begunAnew("static-pod"), backups: kept }, { history: recorded });
+    const views = change(
+      input.views,
+      "cp-0",
+      status({ revision: 156 }),
+      fields({ keyCount: { kind: "seen", value: 80 } }),
+    );
+    expect(planEtcd({ ...input, views }).blockers[0]?.nextStep)
+      .to.contain("a kept snapshot")
+      .and.not.to.contain("survivor");
+  });
+
+  it("merely starts one that has all its data, although a restore is still declared", () => {
+    const world = withFaults(clusterOf("systemd", "3.5.21", 1), stopped("cp-0"));
+    const revision = world.groups[mainCluster(world)]?.revision ?? 0;
+    const startedBy = (snapshotRevision: number, lastRevision: number) => {
+      const restore = { ...snapshot.restore, source: { ...snapshot.restore.source, revision: snapshotRevision } };
+      const history = { lastRevision, backups: [] };
+      return planEtcd(inputOf(world, { declaration: { restore }, history })).steps[0]?.kind;
+    };
+    // The file of a database may be a little behind what was served.
+    expect([startedBy(revision + 5, revision), startedBy(revision - 1, revision + 5)]).to.deep.equal([
+      "etcdStartMember",
+      "etcdStartMember",
+    ]);
+  });
+});
+
 describe("planEtcd with a lost quorum", () => {
+  it("rebuilds from the last voter beside a learner, once the learner's data is out of the way", () => {
+    const isLearning = (world: EtcdWorld) =>
+      world.groups[mainCluster(world)]?.members.some(({ isLearner, name }) => isLearner && name !== "");
+    let world = wipe(clusterOf("systemd", "3.5.21"), "cp-0");
+    while (!isLearning(world)) {
+      const step = planEtcd(inputOf(world)).steps.find(isChange) ?? expect.fail("no learner was started");
+      for (const effect of etcdStepKind(step).effects) world = applyEtcdEffect(world, step, effect).world;
+    }
+    expectRebuilt(wipe(world, "cp-2", "cp-0"), { declaration: survivor });
+  });
+
   it("takes no member out of a rebuilt cluster before that has a snapshot of its own", () => {
     const { world } = expectRebuilt(twoWiped("systemd", "3.5.21"), { declaration: survivor });
     const { effects } = runCluster(wipe(world, "cp-2"), { declaration: survivor });
