@@ -9,6 +9,7 @@ import {
   type EtcdNodeView,
   observedViews,
 } from "../assessment";
+import { restoredClusterIds } from "../cluster-id";
 import type { EtcdDeclaration } from "../declaration";
 import { isSameId } from "../member-id";
 import { answered, clusterHeldBy } from "../observation";
@@ -126,17 +127,20 @@ function holdOneCluster(views: readonly EtcdNodeView[], nodes: readonly string[]
  * restore has stopped it, it must not be started again as if it were the cluster.
  */
 function areOutdated(
-  { restore }: EtcdDeclaration,
+  declared: EtcdDeclaration,
   views: readonly EtcdNodeView[],
   nodes: readonly string[],
   floor: number | undefined,
 ): boolean {
+  const { restore } = declared;
   if (restore?.source.kind !== "snapshot" || floor === undefined) return false;
   const newest = Math.min(floor - 1, restore.source.revision);
   return observedViews(views)
     .filter(({ node }) => nodes.includes(node))
     .every(({ etcd }) => {
       const revision = answered(etcd.status)?.revision ?? etcd.data.offline?.revision;
-      return revision !== undefined && revision <= newest;
+      // Before etcd 3.5 what the restore has made is at the snapshot's revision too.
+      const isRestored = restoredClusterIds(declared).some((id) => isSameId(id, clusterHeldBy(etcd)));
+      return !isRestored && revision !== undefined && revision <= newest;
     });
 }

@@ -10,7 +10,7 @@ import { etcdStepKind } from "../../../src/etcd/steps";
 import { settle } from "../../../src/etcd/world/boot";
 import { changeNode, type EtcdWorld, worldNode, worldNodes } from "../../../src/etcd/world/etcd-world";
 import { isChange } from "../simulated/plan-members";
-import { change, fields, healthyViews, membership, nodeNames, type RunnerKind, status, wiped } from "./builders";
+import { change, data, fields, healthyViews, membership, nodeNames, type RunnerKind, status, wiped } from "./builders";
 import { clusterOf, inputOf, mainCluster, type RunOptions, runCluster, withFaults } from "./run-cluster";
 
 const sha256 = "a".repeat(64);
@@ -129,6 +129,17 @@ describe("planEtcd with a lost quorum", () => {
       for (const effect of etcdStepKind(step).effects) world = applyEtcdEffect(world, step, effect).world;
     }
     expectRebuilt(wipe(world, "cp-2", "cp-0"), { declaration: survivor });
+  });
+
+  it("starts a rebuilt cluster that has stopped before its lower revision was recorded", () => {
+    const options = { declaration: snapshot, history: { lastRevision: 1000, backups: [] } };
+    const input = inputOf(
+      withFaults(expectRebuilt(allWiped("systemd", "3.4.23"), options).world, ...nodeNames(3).map(stopped)),
+      options,
+    );
+    const unwritten = data({ offline: { revision: 900, totalKeys: 5 } });
+    const views = nodeNames(3).reduce((all, node) => change(all, node, unwritten), input.views);
+    expect(planEtcd({ ...input, views }).steps[0]?.kind).to.equal("etcdStartMember");
   });
 
   it("takes no member out of a rebuilt cluster before that has a snapshot of its own", () => {
