@@ -72,7 +72,7 @@ const all = [...new Map(reports.flatMap(({ benchmarks }) => benchmarks).map((one
 const versions = [...new Set(all.flatMap((one) => Object.entries(one.versions).map((pair) => pair.join(" "))))];
 const parts = [
   `${readFileSync(page, "utf8").split(mark)[0]}${mark}`,
-  `Measured on ${last.date}: ${[last.machine, ...versions].join(", ")}.`,
+  `Measured on ${[...new Set(reports.map(({ date }) => date))].sort().join(" and ")}: ${[last.machine, ...versions].join(", ")}.`,
   "![Time by nodes, resources, hosts, members and VMs; memory by the size of the database](performance.svg)",
   ...all.flatMap(section),
 ];
