@@ -84,7 +84,7 @@ describe("openQuorum", () => {
       [third]: silent(third),
     };
     expect(await healthOf(quorumOver(given))).to.equal(
-      "cp-0 answer, and it is not known whether that is the cluster: it lists 1 of 3 declared members, which is no majority of them",
+      "cp-0 answers, and it is not known whether that is the cluster: it lists 1 of 3 declared members, which is no majority of them",
     );
   });
 
