@@ -107,11 +107,9 @@ function linkPackages(folder: string): void {
   if (fs.existsSync(path.join(modules, "quorate"))) return;
   fs.mkdirSync(modules, { recursive: true });
   fs.symlinkSync(packageFolder, path.join(modules, "quorate"), "dir");
-  const [sdk, scope] = [
-    path.resolve(require.resolve("@pulumi/pulumi/package.json"), "../.."),
-    path.join(modules, "@pulumi"),
-  ];
+  const scope = path.join(modules, "@pulumi");
   if (fs.existsSync(scope)) return;
+  const sdk = path.resolve(require.resolve("@pulumi/pulumi/package.json"), "../..");
   // Each by itself: npm would go through a link to the whole scope, and delete there what this project does not ask for.
   fs.mkdirSync(scope);
   for (const name of fs.readdirSync(sdk)) fs.symlinkSync(path.join(sdk, name), path.join(scope, name), "dir");

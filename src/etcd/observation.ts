@@ -231,6 +231,11 @@ export function clusterHeldBy({ status, data }: EtcdObservation): MemberId | und
   return answered(status)?.clusterId ?? data.identity?.clusterId;
 }
 
+/** The revision that a member serves, or else that its database has; undefined when neither is known. */
+export function revisionHeldBy({ status, data }: EtcdObservation): number | undefined {
+  return answered(status)?.revision ?? data.offline?.revision;
+}
+
 /** Does a member run there, as far as anybody can tell? What answers does, whatever else was not seen of it. */
 export function mayRun({ service, status }: EtcdObservation): boolean {
   return service.hasProcess || service.state === "unknown" || status.kind === "seen";

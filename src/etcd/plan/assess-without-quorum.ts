@@ -12,7 +12,7 @@ import {
 import { restoredClusterIds } from "../cluster-id";
 import type { EtcdDeclaration } from "../declaration";
 import { isSameId } from "../member-id";
-import { answered, clusterHeldBy } from "../observation";
+import { answered, clusterHeldBy, revisionHeldBy } from "../observation";
 import { undeclaredVoters } from "./undeclared-voters";
 
 /** Members whose data is whole: they vote again once they run and see each other. */
@@ -62,14 +62,14 @@ export function judgeLostQuorum(
   const areApart = needed > 1 && wholeNodes.every((node) => isSoughtElsewhere(etcd, views, node));
   const areEnough = !areApart && holdOneCluster(views, wholeNodes, needed);
   const canBeStarted = areEnough && !areOutdated(etcd, views, wholeNodes, floor);
-  const rest = areEnough
-    ? canBeStarted
-      ? "enough whole members are there to start"
-      : `what they hold is behind revision ${floor}, and no newer than the snapshot that is declared`
-    : areApart && wholeNodes.length >= needed
-      ? "the members look for each other at their former addresses, and without a quorum none can be told another one"
-      : `only ${count(...whole)} declared member(s) still have their data${describeStrangers(strangers)}`;
-  const summary = `no quorum: ${needed} voters are needed; ${rest}${isConfirmed ? "" : "; nodes that were not reached may still have one"}`;
+  const describeRest = () => {
+    if (canBeStarted) return "enough whole members are there to start";
+    if (areEnough) return `what they hold is behind revision ${floor}, and no newer than the snapshot that is declared`;
+    if (areApart && wholeNodes.length >= needed)
+      return "the members look for each other at their former addresses, and without a quorum none can be told another one";
+    return `only ${count(...whole)} declared member(s) still have their data${describeStrangers(strangers)}`;
+  };
+  const summary = `no quorum: ${needed} voters are needed; ${describeRest()}${isConfirmed ? "" : "; nodes that were not reached may still have one"}`;
   return { kind: "quorum-lost", summary, evidence, isConfirmed, canBeStarted };
 }
 
@@ -138,7 +138,7 @@ function areOutdated(
   return observedViews(views)
     .filter(({ node }) => nodes.includes(node))
     .every(({ etcd }) => {
-      const revision = answered(etcd.status)?.revision ?? etcd.data.offline?.revision;
+      const revision = revisionHeldBy(etcd);
       // Before etcd 3.5 what the restore has made is at the snapshot's revision too.
       const isRestored = restoredClusterIds(declared).some((id) => isSameId(id, clusterHeldBy(etcd)));
       return !isRestored && revision !== undefined && revision <= newest;

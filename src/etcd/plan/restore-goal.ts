@@ -5,7 +5,7 @@ import { bootstrapClusterId, restoreFileName, restoreToken } from "../cluster-id
 import type { EtcdRestore } from "../declaration";
 import { isSameId } from "../member-id";
 import { declaredCluster } from "../membership";
-import { answered, type EtcdObservation, type EtcdSnapshot } from "../observation";
+import { answered, type EtcdObservation, type EtcdSnapshot, revisionHeldBy } from "../observation";
 import { etcdOf, type Planning, settingsOf, versionOn } from "../planning";
 import { hasLearners } from "../version";
 
@@ -49,7 +49,7 @@ export function snapshotOn(planning: Planning, goal: RestoreGoal, node: string):
   if (isRestoredData(etcd, goal)) return found;
   // The survivor may have written on since, for a second or, after an earlier restore of this name, for a year. While its data is there
   // the snapshot counts only if it is seen to hold all of that.
-  const revision = answered(etcd.status)?.revision ?? etcd.data.offline?.revision;
+  const revision = revisionHeldBy(etcd);
   if (revision === undefined) return etcd.data.state === "present" ? undefined : found;
   return revision <= (found.revision ?? 0) ? found : undefined;
 }

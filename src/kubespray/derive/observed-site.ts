@@ -4,7 +4,7 @@
 import type { AssessedMember, EtcdAssessment, EtcdMemberState, EtcdNodeView } from "../../etcd/assessment";
 import { bootstrapClusterId } from "../../etcd/cluster-id";
 import { isSameId } from "../../etcd/member-id";
-import { answered, type EtcdObservation } from "../../etcd/observation";
+import { answered, type EtcdObservation, revisionHeldBy } from "../../etcd/observation";
 import { assessEtcd } from "../../etcd/plan/assess";
 import { viewOf } from "../../etcd/plan/views";
 import { containersOf, type NodeObservation, type ObservedNode } from "../../nodes/observation";
@@ -204,7 +204,7 @@ function memberOf(state: AssessedMember, etcd: EtcdObservation | undefined): Hos
 
 function dataOf(etcd: EtcdObservation): Partial<HostFacts> {
   const status = answered(etcd.status);
-  const revision = status?.revision ?? etcd.data.offline?.revision;
+  const revision = revisionHeldBy(etcd);
   const authority = etcd.certificates.find((certificate) => certificate.role === "ca");
   return {
     raftIndex: status === undefined ? undefined : BigInt(status.raftIndex),
