@@ -1,6 +1,7 @@
 // Has a pod proved itself since its manifest was written? Asked before anything else is changed, so that a declaration that
 // does not work, or a kubelet that is slow, is never found out on all nodes at once.
 
+import { objectsAt } from "../../core/json";
 import { containersOf, type ManifestFile, type NodeObservation, type ObservedNode, observedNode } from "../observation";
 import { containersIn } from "../pod";
 import { judgePod } from "./pod-health";
@@ -23,7 +24,9 @@ export function hasProved(node: ObservedNode, podName: string, fileName: string)
   const nowSeconds = node.host.value.timeSeconds;
   const file = node.manifests.value.find((candidate) => candidate.fileName === fileName);
   const oldestFirst = [...(containersOf(node, podName) ?? [])].reverse();
-  const newest = new Map(oldestFirst.map((container) => [container.name, container]));
+  const initContainers = file?.content.kind === "pod" ? objectsAt(file.content.pod, "spec", "initContainers") : [];
+  const servers = oldestFirst.filter(({ name }) => !initContainers.some((init) => init.name === name));
+  const newest = new Map(servers.map((container) => [container.name, container]));
   if (file === undefined || newest.size === 0) return false;
   const isTakenUp =
     nowSeconds - file.modifiedAtSeconds >= takenUpAfterSeconds &&

@@ -1,0 +1,183 @@
+// Decides what `quorate capture --update` adopts: the live manifest of every declared pod that differs and is proven to work.
+// A pod that is broken, or was not observed, keeps its declaration, so that a fault never becomes the intended state.
+
+import { type JsonObject, mapValues } from "../../core/json";
+import type { PropertyChange } from "../../core/property-diff";
+import type { EtcdHistory } from "../../etcd/assessment";
+import { dataElsewhere } from "../../etcd/declared-pod";
+import { answered } from "../../etcd/observation";
+import { adoptableRevision } from "../../etcd/plan/adopt";
+import { viewOf } from "../../etcd/plan/views";
+import { podNameOf } from "../../etcd/runners";
+import { settleMember } from "../../etcd/settings";
+import { lowerVersion } from "../../etcd/version";
+import { podSchema } from "../../nodes/declaration";
+import {
+  type ManifestFile,
+  type NodeObservation,
+  type ObservedNode,
+  observedNode,
+  valueIn,
+} from "../../nodes/observation";
+import { alignPod } from "../../nodes/plan/canonical-pod";
+import { declaredPods, describeUnreadable, manifestOf, podChanges } from "../../nodes/plan/drift";
+import { judgePod } from "../../nodes/plan/pod-health";
+import { hasProved } from "../../nodes/plan/pod-proof";
+import { podName } from "../../nodes/pod";
+import type { ControlPlaneDeclaration } from "../declaration";
+import { guardEtcd, noHistory } from "./etcd";
+
+/** A live manifest that replaces the declared one. */
+export interface AdoptedPod {
+  readonly node: string;
+  readonly pod: string;
+  /** The live Pod, without etcd's membership flags. */
+  readonly manifest: JsonObject;
+  /** `observed` is the new declared value, `desired` the old one. */
+  readonly changes: readonly PropertyChange[];
+}
+
+/** A pod, or a whole node, whose declaration stays although it differs or may differ. */
+export interface KeptDeclaration {
+  readonly node: string;
+  /** Absent: all pods of the node. */
+  readonly pod?: string;
+  /** `unobserved` and `unproven` may pass by themselves. `pending`: the declaration has changed, not the node. */
+  readonly kind: "unobserved" | "faulty" | "unproven" | "pending";
+  readonly reason: string;
+}
+
+export interface DeclarationUpdate {
+  readonly declaration: ControlPlaneDeclaration;
+  readonly adopted: readonly AdoptedPod[];
+  readonly kept: readonly KeptDeclaration[];
+  /** Set if `etcd.version` is declared and the members run another one. */
+  readonly etcdVersion?: { readonly from: string; readonly to: string };
+}
+
+export interface UpdateHistory {
+  readonly etcd?: EtcdHistory;
+  /** Is this live Pod the one that the last `up` applied? Default: not known. */
+  readonly isLastApplied?: (node: string, pod: string, live: JsonObject) => boolean;
+}
+
+type Reason = Pick<KeptDeclaration, "kind" | "reason">;
+
+/** Returns the declaration with the live changes in it. Each node is judged alone, so a half-finished upgrade stays as it is. */
+export function updateDeclaration(
+  declared: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+  history: UpdateHistory = {},
+): DeclarationUpdate {
+  const adopted: AdoptedPod[] = [];
+  const kept: KeptDeclaration[] = [];
+  const etcdPod = declared.etcd && podNameOf(declared.etcd.runner);
+  for (const [node, declaration] of Object.entries(declared.nodes).sort(([a], [b]) => (a < b ? -1 : 1))) {
+    const observed = observedNode(observations, node);
+    if (observed === undefined || observed.manifests.kind === "unknown") {
+      kept.push({ node, kind: "unobserved", reason: whyUnobserved(observations, node) });
+      continue;
+    }
+    for (const [pod, wanted] of declaredPods(declaration)) {
+      const file = manifestOf(observed, pod);
+      if (file === undefined) {
+        kept.push({ node, pod, kind: "faulty", reason: "its manifest is missing" });
+        continue;
+      }
+      if (file.content.kind !== "pod") {
+        const kind = file.content.kind === "unread" ? "unobserved" : "faulty";
+        kept.push({ node, pod, kind, reason: describeUnreadable(file.content) });
+        continue;
+      }
+      const live = file.content.pod;
+      const changes = podChanges(live, wanted);
+      if (changes.length === 0) continue;
+      const objection =
+        (history.isLastApplied?.(node, pod, live) === true ? pendingEdit : undefined) ??
+        podObjection(observed, pod, file, live, declared.containerStartTimeoutSeconds) ??
+        (pod === etcdPod ? memberObjection(declared, observations, history, node, live) : undefined);
+      if (objection === undefined) adopted.push({ node, pod, manifest: alignPod(live, wanted), changes });
+      else kept.push({ node, pod, ...objection });
+    }
+  }
+  const nodes = mapValues(declared.nodes, (declaration, name) => {
+    const pods = adopted.filter(({ node }) => node === name).map(({ pod, manifest }) => [pod, manifest] as const);
+    return { ...declaration, staticPods: { ...declaration.staticPods, ...Object.fromEntries(pods) } };
+  });
+  const etcdVersion = etcdVersionChange(declared, observations);
+  if (etcdVersion === undefined || declared.etcd === undefined)
+    return { declaration: { ...declared, nodes }, adopted, kept };
+  const etcd = { ...declared.etcd, version: etcdVersion.to };
+  return { declaration: { ...declared, nodes, etcd }, adopted, kept, etcdVersion };
+}
+
+const pendingEdit: Reason = { kind: "pending", reason: "the declaration has changes that `up` has not applied yet" };
+
+function whyUnobserved(observations: readonly NodeObservation[], name: string): string {
+  const observation = observations.find(({ node }) => node === name);
+  if (observation === undefined) return "the node was not observed";
+  if (observation.kind === "unreachable") return `the node is unreachable: ${observation.message}`;
+  return `its manifests could not be read: ${observation.manifests.kind === "unknown" ? observation.manifests.reason : ""}`;
+}
+
+/** Why a live manifest is not proven to work; undefined if it is. */
+function podObjection(
+  node: ObservedNode,
+  name: string,
+  file: ManifestFile,
+  live: JsonObject,
+  timeoutSeconds: number,
+): Reason | undefined {
+  if (podName(live) !== name) return { kind: "faulty", reason: `its manifest defines the Pod ${podName(live)}` };
+  const [issue] = podSchema.safeParse(live).error?.issues ?? [];
+  if (issue !== undefined)
+    return { kind: "faulty", reason: `its manifest is invalid: ${issue.path.join(".")}: ${issue.message}` };
+  const copy = valueIn(node.manifests)?.find(
+    ({ fileName, content }) => fileName !== file.fileName && content.kind === "pod" && podName(content.pod) === name,
+  );
+  if (copy !== undefined)
+    return { kind: "faulty", reason: `${copy.fileName} defines the same Pod, and the kubelet may run either file` };
+  const health = judgePod(node, live, file, timeoutSeconds);
+  if (health.kind === "unknown")
+    return { kind: "unobserved", reason: `its containers could not be observed: ${health.reason}` };
+  if (health.kind !== "running") {
+    const kind = health.kind === "pending" ? "unproven" : "faulty";
+    return { kind, reason: `the pod is not healthy with its live manifest: ${health.reason}` };
+  }
+  if (hasProved(node, name, file.fileName)) return undefined;
+  return { kind: "unproven", reason: "its manifest has just changed; run this again in a minute" };
+}
+
+/** An etcd pod can be ready and still be wrong: over an empty data directory, or as a cluster of its own. */
+function memberObjection(
+  declared: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+  history: UpdateHistory,
+  node: string,
+  live: JsonObject,
+): Reason | undefined {
+  const guard = guardEtcd(declared, observations, history.etcd ?? noHistory, () => []);
+  const member = guard?.plan.assessment.members.find((candidate) => candidate.node === node);
+  if (guard === undefined || member === undefined) return undefined;
+  const dataDirectory = settleMember(guard.etcd, node)?.dataDirectory ?? "";
+  if (dataElsewhere(live, dataDirectory) !== undefined)
+    return { kind: "faulty", reason: `its live manifest does not use the declared data directory ${dataDirectory}` };
+  // A single member without a recorded revision is accepted as the first `up` accepts it: if its store is not empty.
+  const views = observations.map(viewOf);
+  if (member.state === "voting" || adoptableRevision(guard.plan.assessment, views) !== undefined) return undefined;
+  return { kind: "faulty", reason: `the etcd member is not a healthy voter (${member.state})` };
+}
+
+/** The lowest version that a member runs, as precise as the declared one. Every member has to report its version. */
+function etcdVersionChange(
+  { etcd }: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+): DeclarationUpdate["etcdVersion"] {
+  if (etcd?.version === undefined) return undefined;
+  const versions = Object.keys(etcd.members).map(
+    (node) => answered(valueIn(observedNode(observations, node)?.etcd)?.status)?.version ?? "",
+  );
+  const parts = /^3\.\d+\.\d+/.exec(versions.reduce(lowerVersion))?.[0].split(".");
+  const to = parts?.slice(0, etcd.version.split(".").length).join(".");
+  return to === undefined || to === etcd.version ? undefined : { from: etcd.version, to };
+}
