@@ -1,16 +1,34 @@
 // The difference of two JSON values as Pulumi property paths.
 
-import { isEqualJson, isJsonList, isJsonObject, type JsonObject, type JsonValue, ownValue } from "./json";
+import { isEqualJson, isJsonList, isJsonObject, type JsonValue, ownValue } from "./json";
 
 /** One property that is not as declared. */
 export interface PropertyChange {
   /** Pulumi property path below the subject, for example `spec.containers[0].command[0]`. */
   readonly path: string;
+  /** Path of the observed value, if it is at another list index than the declared one. */
+  readonly observedPath?: string;
+  /** The command-line flag that the value belongs to, such as `--bind-address`. */
+  readonly flag?: string;
   /** undefined: not there. */
   readonly observed: JsonValue | undefined;
   /** undefined: not declared. */
   readonly desired: JsonValue | undefined;
 }
+
+/** Indexes of two list elements that are compared with each other. An element without a counterpart has only one. */
+export interface ElementPair {
+  readonly observed: number | undefined;
+  readonly desired: number | undefined;
+  readonly flag?: string;
+}
+
+/** Pairs the elements of the two lists at a path. Returns undefined to pair them by index. */
+export type PairElements = (
+  observed: readonly JsonValue[],
+  desired: readonly JsonValue[],
+  path: string,
+) => readonly ElementPair[] | undefined;
 
 /**
  * Every place where two values differ, as deep as both have the same shape, sorted by path; empty when they are equal.
@@ -19,12 +37,9 @@ export interface PropertyChange {
 export function diffProperties(
   observed: JsonValue | undefined,
   desired: JsonValue | undefined,
-  path = "",
+  pairElements?: PairElements,
 ): readonly PropertyChange[] {
-  if (isEqualJson(observed, desired)) return [];
-  if (isJsonObject(observed) && isJsonObject(desired)) return diffObjects(observed, desired, path);
-  if (isJsonList(observed) && isJsonList(desired)) return diffLists(observed, desired, path);
-  return [{ path, observed, desired }];
+  return diffAt({ path: "", observedPath: "", observed, desired }, pairElements);
 }
 
 /** A property path one key deeper. Keys that are not plain names are quoted, as Pulumi does. */
@@ -33,18 +48,36 @@ export function childPath(path: string, key: string): string {
   return path === "" ? key : `${path}.${key}`;
 }
 
-function diffObjects(observed: JsonObject, desired: JsonObject, path: string): readonly PropertyChange[] {
-  const keys = [...new Set([...Object.keys(observed), ...Object.keys(desired)])].sort();
-  return keys.flatMap((key) => diffProperties(ownValue(observed, key), ownValue(desired, key), childPath(path, key)));
+type Place = PropertyChange & { readonly observedPath: string };
+
+function diffAt(place: Place, pairElements: PairElements | undefined): readonly PropertyChange[] {
+  const { observedPath, ...change } = place;
+  const { path, observed, desired } = change;
+  if (isEqualJson(observed, desired)) return [];
+  if (isJsonObject(observed) && isJsonObject(desired)) {
+    const keys = [...new Set([...Object.keys(observed), ...Object.keys(desired)])].sort();
+    return keys.flatMap((key) => {
+      const paths = { path: childPath(path, key), observedPath: childPath(observedPath, key) };
+      return diffAt({ ...paths, observed: ownValue(observed, key), desired: ownValue(desired, key) }, pairElements);
+    });
+  }
+  if (isJsonList(observed) && isJsonList(desired)) {
+    const pairs = pairElements?.(observed, desired, path) ?? pairByIndex(observed, desired);
+    return pairs.flatMap((pair) => {
+      const element = {
+        ...pair,
+        path: `${path}[${pair.desired ?? pair.observed}]`,
+        observedPath: `${observedPath}[${pair.observed ?? pair.desired}]`,
+        observed: pair.observed === undefined ? undefined : observed[pair.observed],
+        desired: pair.desired === undefined ? undefined : desired[pair.desired],
+      };
+      return diffAt(element, pairElements);
+    });
+  }
+  return [observedPath === path ? change : place];
 }
 
-function diffLists(
-  observed: readonly JsonValue[],
-  desired: readonly JsonValue[],
-  path: string,
-): readonly PropertyChange[] {
+function pairByIndex(observed: readonly JsonValue[], desired: readonly JsonValue[]): readonly ElementPair[] {
   const length = Math.max(observed.length, desired.length);
-  return Array.from({ length }, (_, index) => index).flatMap((index) =>
-    diffProperties(observed[index], desired[index], `${path}[${index}]`),
-  );
+  return Array.from({ length }, (_, index) => ({ observed: index, desired: index }));
 }

@@ -4,7 +4,7 @@ import type { Drift, Plan } from "../control-plane/control-plane-plan";
 import type { Step } from "../control-plane/step";
 import { isEqualJson, isJsonList, isJsonObject, type JsonObject, type JsonValue, ownValue } from "../core/json";
 import { isPasswordPlace, withoutPasswords } from "../core/password";
-import { childPath } from "../core/property-diff";
+import { childPath, type PropertyChange } from "../core/property-diff";
 import { podName } from "../nodes/pod";
 
 const masked = "[secret]";
@@ -29,8 +29,10 @@ export function planSecrets(
     const declared = written !== undefined && "manifest" in written ? written.manifest : undefined;
     const changes = drift.changes.map((change) => {
       const path = change.path === "" || change.path.startsWith("[") ? change.path : `.${change.path}`;
-      if (isSecret(`${root}${path}`) || isPasswordAt(declared, change.path))
-        return { ...change, observed: masked, desired: masked };
+      // An undeclared element of a list that holds a secret may be an older secret.
+      const place = change.desired === undefined ? path.replace(/\[\d+\]$/, "") : path;
+      if (isSecret(`${root}${place}`) || isPasswordAt(declared, change.path) || isPasswordArgument(change))
+        return { path: change.path, observed: masked, desired: masked };
       const shown = (value: JsonValue | undefined) => (value === undefined ? undefined : withoutPasswords(value));
       return { ...change, observed: shown(change.observed), desired: shown(change.desired) };
     });
@@ -46,6 +48,12 @@ export function planSecrets(
       return holdsPassword || isSecret(podPath(step.node, pod));
     },
   };
+}
+
+/** Is the change the separate value of a flag such as `--db-password`? */
+function isPasswordArgument({ flag, observed, desired }: PropertyChange): boolean {
+  if (flag === undefined || String(desired ?? observed).startsWith(flag)) return false;
+  return isPasswordPlace([flag], "1");
 }
 
 /** Is a changed property a password by the name beside it? Where the whole pod is not at hand, every variable may be one. */

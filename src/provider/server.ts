@@ -276,9 +276,14 @@ function diffResponse(changes: readonly PropertyChange[]): wire.DiffResponse {
   const response = new wire.DiffResponse().setChanges(changes.length > 0 ? DIFF_SOME : DIFF_NONE);
   const roots = changes.map((change) => /^[^.[]+/.exec(change.path)?.[0] ?? change.path);
   response.setDiffsList([...new Set(roots)]).setHasdetaileddiff(true);
-  for (const change of changes) {
-    const kind = change.observed === undefined ? ADD : change.desired === undefined ? DELETE : UPDATE;
-    response.getDetaileddiffMap().set(change.path, new wire.PropertyDiff().setKind(kind));
+  // The engine looks both values up at one path, so a value that has also moved is a deletion and an addition.
+  const deleted = new Set(
+    changes.filter((one) => one.observed !== undefined).map((one) => one.observedPath ?? one.path),
+  );
+  const added = new Set(changes.filter((one) => one.desired !== undefined).map((one) => one.path));
+  for (const path of new Set([...deleted, ...added])) {
+    const kind = !deleted.has(path) ? ADD : added.has(path) ? UPDATE : DELETE;
+    response.getDetaileddiffMap().set(path, new wire.PropertyDiff().setKind(kind));
   }
   return response;
 }

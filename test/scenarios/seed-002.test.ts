@@ -5,6 +5,7 @@ import { expect } from "chai";
 import { isSettled, type Plan } from "../../src/control-plane/control-plane-plan";
 import { type ConvergeResult, converge, observeAll } from "../../src/control-plane/converge/round";
 import { planControlPlane } from "../../src/control-plane/plan/control-plane";
+import type { PropertyChange } from "../../src/core/property-diff";
 import {
   advance,
   type Fault,
@@ -25,7 +26,7 @@ interface SeedFault {
   readonly fault: Fault;
   /** Where preview has to see it, and what. */
   readonly pod: string;
-  readonly change: { readonly path: string; readonly observed: string; readonly desired: string };
+  readonly change: PropertyChange;
   /** What the container says of itself. */
   readonly evidence: string;
 }
@@ -49,6 +50,7 @@ const seedFaults: readonly SeedFault[] = [
     pod: "kube-controller-manager",
     change: {
       path: "spec.containers[0].command[11]",
+      flag: "--kubeconfig",
       observed: "--kubeconfig=/etc/kubernetes/controller-manager-XXXX.conf",
       desired: "--kubeconfig=/etc/kubernetes/controller-manager.conf",
     },

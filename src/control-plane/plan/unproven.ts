@@ -6,6 +6,7 @@ import { quoteWord } from "../../core/quote";
 import { isManifestDrift } from "../../nodes/drift";
 import { type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
 import { podChanges } from "../../nodes/plan/drift";
+import { isSameSetting } from "../../nodes/plan/pod-diff";
 import { isPodRunning, mayPodRun } from "../../nodes/plan/pod-proof";
 import type { Blocker, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
@@ -84,7 +85,7 @@ function trialsOf(pod: string, { drifts, problems }: Plan, observations: readonl
 }
 
 /** Is another node declared with the same at this place? One with a manifest of its own proves nothing of the common one. */
-function isShared({ path }: PropertyChange, other: JsonObject | undefined, own: JsonObject | undefined): boolean {
+function isShared(change: PropertyChange, other: JsonObject | undefined, own: JsonObject | undefined): boolean {
   if (other === undefined || own === undefined) return false;
-  return !podChanges(other, own).some((apart) => apart.path.startsWith(path) || path.startsWith(apart.path));
+  return !podChanges(other, own).some((apart) => isSameSetting(apart, change));
 }

@@ -27,6 +27,11 @@ export function alignPod(observed: JsonObject, desired: JsonObject): JsonObject 
   return alignValue(canonicalPod(observed), canonicalPod(desired), "") as JsonObject;
 }
 
+/** The field that identifies the elements of a Pod's list; undefined for a list whose order matters. */
+export function mergeKeyOf(listName: string): string | undefined {
+  return Object.hasOwn(mergeKeys, listName) ? mergeKeys[listName] : undefined;
+}
+
 function canonicalValue(value: JsonValue): JsonValue {
   if (isJsonList(value)) return value.map(canonicalValue);
   if (!isJsonObject(value)) return value;
@@ -56,7 +61,7 @@ function alignObject(observed: JsonObject, desired: JsonObject, key: string): Js
 }
 
 function alignList(observed: readonly JsonValue[], desired: readonly JsonValue[], key: string): readonly JsonValue[] {
-  const mergeKey = Object.hasOwn(mergeKeys, key) ? mergeKeys[key] : undefined;
+  const mergeKey = mergeKeyOf(key);
   if (mergeKey === undefined) return observed.map((value, index) => alignValue(value, desired[index], ""));
   const identity = (value: JsonValue) => (isJsonObject(value) ? value[mergeKey] : undefined);
   const rest = [...observed];

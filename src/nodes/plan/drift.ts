@@ -3,7 +3,7 @@
 
 import type { JsonObject } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
-import { diffProperties, type PropertyChange } from "../../core/property-diff";
+import type { PropertyChange } from "../../core/property-diff";
 import { quoteWord } from "../../core/quote";
 import { manifestFileName, type NodeDeclaration } from "../declaration";
 import type { NodeDrift, Note } from "../drift";
@@ -18,6 +18,7 @@ import {
 import { podName } from "../pod";
 import { alignPod, canonicalPod } from "./canonical-pod";
 import { describeLoop } from "./crash-loop";
+import { diffPods } from "./pod-diff";
 import { judgePod, podEvidence } from "./pod-health";
 import { diffRegistration, noteRegistration } from "./registration";
 
@@ -119,10 +120,10 @@ function undeclaredFiles(node: ObservedNode, declared: NodeDeclaration): readonl
 // Most looks find most Pods as the last one did.
 const unchangedPods = new WeakMap<JsonObject, JsonObject>();
 
-/** Where two Pods differ in meaning. */
+/** Where two Pods differ in meaning: images first, flags matched by name. */
 export function podChanges(observed: JsonObject, desired: JsonObject): readonly PropertyChange[] {
   if (unchangedPods.get(observed) === desired) return [];
-  const changes = diffProperties(alignPod(observed, desired), canonicalPod(desired));
+  const changes = diffPods(alignPod(observed, desired), canonicalPod(desired));
   if (changes.length === 0) unchangedPods.set(observed, desired);
   return changes;
 }

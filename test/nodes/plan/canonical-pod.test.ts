@@ -1,13 +1,12 @@
 import { expect } from "chai";
 import type { JsonObject } from "../../../src/core/json";
-import { diffProperties } from "../../../src/core/property-diff";
 import { podWithMembership } from "../../../src/etcd/membership";
 import { isEtcdPod, observedMembershipFlags, withMembershipFlags } from "../../../src/nodes/etcd-pod";
-import { alignPod, canonicalPod } from "../../../src/nodes/plan/canonical-pod";
+import { podChanges } from "../../../src/nodes/plan/drift";
 import { etcdPod, pod } from "../../builders";
 
 const differs = (observed: JsonObject, desired: JsonObject) =>
-  diffProperties(alignPod(observed, desired), canonicalPod(desired)).map((change) => change.path);
+  podChanges(observed, desired).map((change) => change.path);
 
 const withSpec = (fields: JsonObject): JsonObject => ({
   ...pod("a"),

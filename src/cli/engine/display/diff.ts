@@ -50,7 +50,10 @@ function diffPaths(step: Step): DiffNode | undefined {
     const inputDiff = detailed.get(path)?.inputDiff === true;
     const parts = parsePath(path);
     const old = findAtPath(inputDiff ? step.old.inputs : step.old.outputs, parts);
-    const node = diffValues(old ?? findAtPath(step.old.inputs, parts), findAtPath(step.new.inputs, parts));
+    // In a list, an unchanged element may have moved to the index of an added or deleted one.
+    const kind = detailed.get(path)?.kind;
+    const before = kind === "add" ? undefined : (old ?? findAtPath(step.old.inputs, parts));
+    const node = diffValues(before, kind === "delete" ? undefined : findAtPath(step.new.inputs, parts));
     if (node !== undefined) insert(root, parts, node);
   }
   return root.size === 0 ? undefined : { kind: "branch", list: false, children: root };

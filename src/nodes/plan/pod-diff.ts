@@ -1,0 +1,93 @@
+// Compares Pods the way an operator reads them: flags and volumes by name, and the image first.
+
+import { editDistance } from "../../core/edit-distance";
+import { type JsonObject, type JsonValue, textAt } from "../../core/json";
+import { knownFields } from "../../core/known-fields";
+import { diffProperties, type ElementPair, type PropertyChange } from "../../core/property-diff";
+import { mergeKeyOf } from "./canonical-pod";
+
+/** An unknown flag this close to a declared one, at the same index, is reported as one misspelled flag. */
+const typoEditsMax = 3;
+
+/** The differences between two aligned Pods, or between two values that contain Pods. */
+export function diffPods(observed: JsonObject, desired: JsonObject): readonly PropertyChange[] {
+  const changes = diffProperties(observed, desired, pairPodElements);
+  const isImage = ({ path }: PropertyChange) => /ontainers\[\d+\]\.image$/.test(path);
+  return [...changes.filter(isImage), ...changes.filter((change) => !isImage(change))];
+}
+
+/** Do two changes against the same declared Pod concern the same setting? */
+export function isSameSetting(left: PropertyChange, right: PropertyChange): boolean {
+  const listOf = ({ path }: PropertyChange) => path.replace(/\[\d+\]$/, "");
+  if (left.flag !== undefined && right.flag !== undefined)
+    return left.flag === right.flag && listOf(left) === listOf(right);
+  return left.path.startsWith(right.path) || right.path.startsWith(left.path);
+}
+
+/** Pairs the elements of a Pod's list by name. Returns undefined where they have to be compared by index. */
+export function pairPodElements(
+  observed: readonly JsonValue[],
+  desired: readonly JsonValue[],
+  path: string,
+): readonly ElementPair[] | undefined {
+  if (/ontainers\[\d+\]\.(command|args)$/.test(path)) return pairWords(observed.map(String), desired.map(String));
+  const mergeKey = mergeKeyOf(path.slice(path.lastIndexOf(".") + 1));
+  // Aligned lists of equal length already match by index, including a renamed element.
+  if (mergeKey === undefined || observed.length === desired.length) return undefined;
+  const nameOf = (element: JsonValue) => textAt(element, mergeKey) ?? "";
+  return pairByName(observed.map(nameOf), desired.map(nameOf));
+}
+
+function pairWords(observed: readonly string[], desired: readonly string[]): readonly ElementPair[] | undefined {
+  const observedFlags = flagsOf(observed);
+  const desiredFlags = flagsOf(desired);
+  const observedNames = observedFlags.map((flag, index) => {
+    const declared = desiredFlags[index];
+    if (flag === undefined || declared === undefined) return flag;
+    const isUnmatched = !desiredFlags.includes(flag) && !observedFlags.includes(declared);
+    return isUnmatched && editDistance(flag, declared) <= typoEditsMax ? declared : flag;
+  });
+  const keysOf = (words: readonly string[], flags: readonly (string | undefined)[]) =>
+    words.map((word, index) => `${flags[index] ?? ""}${isFlag(word) ? "" : " value"}`);
+  const pairs = pairByName(keysOf(observed, observedNames), keysOf(desired, desiredFlags));
+  if (isReordered(pairs) && !(hasOnlyLongFlags(observed) && hasOnlyLongFlags(desired))) return undefined;
+  return pairs.map((pair) => {
+    const flag = pair.desired === undefined ? observedFlags[pair.observed ?? -1] : desiredFlags[pair.desired];
+    return { ...pair, ...knownFields({ flag }) };
+  });
+}
+
+function isFlag(word: string): boolean {
+  return /^--?[A-Za-z]/.test(word);
+}
+
+/** For each word, the flag that it is or whose separate value it is. Undefined for a positional argument. */
+function flagsOf(words: readonly string[]): readonly (string | undefined)[] {
+  return words.map((word, index) => {
+    if (isFlag(word)) return word.split("=", 1)[0];
+    const previous = words[index - 1] ?? "";
+    return isFlag(previous) && !previous.includes("=") ? previous : undefined;
+  });
+}
+
+/** The order of long flags means nothing, unless a positional argument, a short option or `--` is among them. */
+function hasOnlyLongFlags(words: readonly string[]): boolean {
+  const first = words.findIndex((word) => word.startsWith("-"));
+  return first < 0 || words.slice(first).every((word) => /^--[A-Za-z]/.test(word));
+}
+
+function isReordered(pairs: readonly ElementPair[]): boolean {
+  const order = pairs.flatMap(({ observed, desired }) => (desired === undefined ? [] : (observed ?? [])));
+  return order.some((index, position) => index < (order[position - 1] ?? 0));
+}
+
+/** Pairs in declared order, then the undeclared elements. Repeated names are paired in their order. */
+function pairByName(observed: readonly string[], desired: readonly string[]): readonly ElementPair[] {
+  const unpaired = new Map(observed.entries());
+  const pairs = desired.map((name, index) => {
+    const match = [...unpaired].find(([, candidate]) => candidate === name)?.[0];
+    if (match !== undefined) unpaired.delete(match);
+    return { observed: match, desired: index };
+  });
+  return [...pairs, ...[...unpaired.keys()].map((index) => ({ observed: index, desired: undefined }))];
+}
