@@ -4,7 +4,7 @@
 import { z } from "zod";
 import { certificatesDeclarationSchema } from "../certificates/declaration";
 import { etcdDeclarationSchema } from "../etcd/declaration";
-import { absolutePath, type NodeDeclaration, nodeSchema, objectName } from "../nodes/declaration";
+import { type AccessDeclaration, absolutePath, nodeSchema, objectName } from "../nodes/declaration";
 
 /** Where the kubelet of a kubeadm node looks for static pods. Source: kubeadm cmd/kubeadm/app/constants (ManifestsSubDirName). */
 export const defaultManifestDirectory = "/etc/kubernetes/manifests";
@@ -68,13 +68,20 @@ export const controlPlaneSchema = z
       );
     for (const node of Object.keys(etcd?.members ?? {}))
       if (nodes[node] === undefined) refuse(["etcd", "members", node], "is not the name of a declared node");
-    const worlds = Object.values(nodes).map(({ access }) => (access.kind === "simulated" ? access.world : ""));
+    const retired = Object.entries(etcd?.retired ?? {});
+    for (const [node] of retired)
+      if (Object.hasOwn(nodes, node))
+        refuse(["etcd", "retired", node], "is also in nodes: a retired node is no longer managed, so remove it there");
+    const reached = [...Object.entries(nodes), ...retired].flatMap(([name, { access }]) =>
+      access === undefined ? [] : [[name, access] as const],
+    );
+    const worlds = reached.map(([, access]) => (access.kind === "simulated" ? access.world : ""));
     if (new Set(worlds).size > 1)
       refuse(
         ["nodes"],
         "are partly simulated, or in several simulated worlds: all nodes of one control plane share one world, or none is simulated",
       );
-    for (const [address, names] of nodesByAddress(nodes))
+    for (const [address, names] of nodesByAddress(reached))
       if (names.length > 1)
         refuse(
           ["nodes"],
@@ -93,16 +100,18 @@ function isWithin(path: string, folder: string): boolean {
   return `${path}/`.startsWith(`${folder.replace(/\/+$/, "")}/`);
 }
 
-function nodesByAddress(nodes: Readonly<Record<string, NodeDeclaration>>): ReadonlyMap<string, readonly string[]> {
+function nodesByAddress(
+  nodes: readonly (readonly [string, AccessDeclaration])[],
+): ReadonlyMap<string, readonly string[]> {
   const names = new Map<string, readonly string[]>();
-  for (const [name, { access }] of Object.entries(nodes)) {
+  for (const [name, access] of nodes) {
     const address = addressOf(access);
     if (address !== undefined) names.set(address, [...(names.get(address) ?? []), name]);
   }
   return names;
 }
 
-function addressOf(access: NodeDeclaration["access"]): string | undefined {
+function addressOf(access: AccessDeclaration): string | undefined {
   switch (access.kind) {
     case "simulated":
       return undefined;

@@ -2,7 +2,7 @@
 // out is filled in by how etcd is run; see runners/.
 
 import { z } from "zod";
-import { ownerName } from "../nodes/declaration";
+import { accessSchema, ownerName } from "../nodes/declaration";
 import { absolutePath, certificateSchema, name, url, word, writerSchema } from "./declared-fields";
 import { etcdRunnerSchema } from "./runners";
 
@@ -37,6 +37,28 @@ const member = z
       .meta({ description: "Always declared voting.", previewOnly: true }),
   })
   .meta({ id: "EtcdMember", description: "A member of etcd." });
+
+const retiredMember = z
+  .strictObject({
+    name: name.describe("The member's etcd name. A member with another name is not removed."),
+    peerUrl: url.describe("Its peer URL. A member at another URL is not removed."),
+    formerPeerUrl: url.optional().describe("Its previous peer URL, if a change of address was not finished."),
+    clientUrl: url.optional().describe("Its client URL. Required with `access`."),
+    client: member.shape.client,
+    certificates: member.shape.certificates,
+    access: accessSchema
+      .optional()
+      .describe(
+        "How to reach the machine, to stop its etcd and API server and archive its data. Default: it is never contacted.",
+      ),
+  })
+  .superRefine(({ access, clientUrl }, context) => {
+    const refuse = (field: string, message: string) => context.addIssue({ code: "custom", path: [field], message });
+    if (access !== undefined && clientUrl === undefined) refuse("clientUrl", "is required with access");
+    if (access?.kind === "bosh")
+      refuse("access", "must be left out for a BOSH instance: the director would start its etcd again");
+  })
+  .meta({ id: "EtcdRetiredMember", description: "A member that is to be removed from etcd permanently." });
 
 /** Where the data of a lost cluster comes from. */
 const restoreSource = z.discriminatedUnion("kind", [
@@ -77,6 +99,12 @@ export const etcdDeclarationSchema = z
   .strictObject({
     runner: etcdRunnerSchema.describe("How etcd is run: a process of monit's, a systemd unit, a static pod."),
     members: z.record(name, member).describe("Node name -> the member that runs there."),
+    retired: z
+      .record(name, retiredMember)
+      .optional()
+      .describe(
+        "Node name -> a member to remove from the cluster. `quorate retire` writes it. Default: no member is removed.",
+      ),
     dataDirectory: absolutePath.optional().describe("On the nodes. Default: where such an etcd has it."),
     archiveDirectory: absolutePath
       .optional()
@@ -134,6 +162,18 @@ export const etcdDeclarationSchema = z
     const refuse = (path: string[], message: string) => context.addIssue({ code: "custom", path, message });
     const members = Object.entries(etcd.members);
     if (members.length === 0) refuse(["members"], "must name at least one");
+    for (const [node, retired] of Object.entries(etcd.retired ?? {})) {
+      if (Object.hasOwn(etcd.members, node))
+        refuse(["retired", node], "is also in members: a node is either a member or retired");
+      for (const field of ["name", "peerUrl"] as const) {
+        const owner = members.find(([other, value]) => other !== node && value[field] === retired[field])?.[0];
+        if (owner !== undefined)
+          refuse(
+            ["retired", node, field],
+            `is the same as that of ${owner}: finish the removal with \`quorate up\` and delete this entry before you reuse it`,
+          );
+      }
+    }
     for (const field of ["name", "peerUrl", "clientUrl"] as const) {
       const seen = new Map<string, string>();
       for (const [node, value] of members) {
@@ -157,6 +197,7 @@ export const etcdDeclarationSchema = z
   })
   .meta({ id: "Etcd", description: "The etcd of a control plane. What is left out is as `runner` has it." });
 
+export type EtcdRetiredMember = Readonly<z.infer<typeof retiredMember>>;
 export type EtcdRestore = Readonly<z.infer<typeof etcdRestoreSchema>>;
 export type EtcdDeclaration = Readonly<z.infer<typeof etcdDeclarationSchema>>;
 /** The etcd part of a control plane as a program writes it: what has a default may be left out. */

@@ -52,6 +52,7 @@ const ofOneCluster = [
   "backups",
   "directory",
   "etcd.members",
+  "etcd.retired",
   "etcd.storedSnapshots",
 ];
 

@@ -586,6 +586,8 @@ export interface EtcdArgs {
   readonly runner: pulumi.Input<EtcdByMonitArgs | EtcdBySystemdArgs | EtcdByStaticPodArgs>;
   /** Node name -> the member that runs there. */
   readonly members: pulumi.Input<Readonly<Record<string, pulumi.Input<EtcdMemberArgs>>>>;
+  /** Node name -> a member to remove from the cluster. `quorate retire` writes it. Default: no member is removed. */
+  readonly retired?: pulumi.Input<Readonly<Record<string, pulumi.Input<EtcdRetiredMemberArgs>>>>;
   /** On the nodes. Default: where such an etcd has it. */
   readonly dataDirectory?: pulumi.Input<string>;
   /** Where old data goes; inside the data directory where this is another disk. */
@@ -677,6 +679,24 @@ export interface EtcdCertificateArgs {
   readonly role: pulumi.Input<"ca" | "server" | "peer" | "client">;
   /** On the node. */
   readonly path: pulumi.Input<string>;
+}
+
+/** A member that is to be removed from etcd permanently. */
+export interface EtcdRetiredMemberArgs {
+  /** The member's etcd name. A member with another name is not removed. */
+  readonly name: pulumi.Input<string>;
+  /** Its peer URL. A member at another URL is not removed. */
+  readonly peerUrl: pulumi.Input<string>;
+  /** Its previous peer URL, if a change of address was not finished. */
+  readonly formerPeerUrl?: pulumi.Input<string>;
+  /** Its client URL. Required with `access`. */
+  readonly clientUrl?: pulumi.Input<string>;
+  /** What differs on this node from the cluster's `client`. */
+  readonly client?: pulumi.Input<EtcdClientArgs>;
+  /** This node's certificate files, in place of the cluster's. */
+  readonly certificates?: pulumi.Input<readonly pulumi.Input<EtcdCertificateArgs>[]>;
+  /** How to reach the machine, to stop its etcd and API server and archive its data. Default: it is never contacted. */
+  readonly access?: pulumi.Input<AccessArgs>;
 }
 
 /** An API server that is a static pod. */

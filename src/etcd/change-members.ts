@@ -1,0 +1,105 @@
+// Edits of a declared etcd that retire or add a member. They are pure: the commands write their results to the stack's file.
+
+import { isIP } from "node:net";
+import { inputError } from "../core/errors";
+import { mapTexts } from "../core/json";
+import { knownFields } from "../core/known-fields";
+import { quotePattern, quoteWord } from "../core/quote";
+import { addressPattern, hostOfUrl } from "../core/url";
+import type { AccessDeclaration } from "../nodes/declaration";
+import type { EtcdDeclaration, EtcdRetiredMember } from "./declaration";
+import { isRetired } from "./retired";
+
+/** A member as etcd lists it. */
+export type ListedMember = Pick<EtcdRetiredMember, "name" | "peerUrl">;
+
+interface Retirement {
+  /** How to reach the machine. Without it the machine is never contacted. */
+  readonly access?: AccessDeclaration | undefined;
+  /** Identifies a member that is not in the declaration. */
+  readonly listed?: ListedMember | undefined;
+}
+
+/** A machine to add, and the declared node whose settings it copies. */
+export interface NewNode {
+  readonly node: string;
+  readonly address: string;
+  readonly like: string;
+}
+
+/** Returns the command that retires these declared nodes. */
+export function retireCommand(nodes: readonly string[]): string {
+  return `quorate retire ${nodes.map(quoteWord).join(" ")}`;
+}
+
+/**
+ * Moves a node's member from `members` to `retired`. A restore onto that node is dropped, because it can no longer run.
+ * @throws RecoveryError "input" for an unknown node and for the last member.
+ */
+export function retireMember(etcd: EtcdDeclaration, node: string, retirement: Retirement = {}): EtcdDeclaration {
+  const { access, listed } = retirement;
+  const member = Object.hasOwn(etcd.members, node) ? etcd.members[node] : undefined;
+  if (member === undefined) {
+    if (listed !== undefined) return { ...etcd, retired: { ...etcd.retired, [node]: listed } };
+    if (isRetired(etcd, node)) return etcd;
+    throw inputError(`${node} is not a declared member of etcd`, {
+      hint: `the members are ${Object.keys(etcd.members).sort().join(", ")}; for a member that is only in etcd's own list, add --peer-url`,
+    });
+  }
+  const { [node]: _retired, ...members } = etcd.members;
+  if (Object.keys(members).length === 0)
+    throw inputError(`${node} is the last member of etcd and cannot be retired`, {
+      hint: "add its replacement with `quorate add-node` first",
+    });
+  const { state: _state, ...settings } = member;
+  // The director would start the job again, so only the director stops a BOSH instance.
+  const retired = { ...settings, ...knownFields({ access: access?.kind === "bosh" ? undefined : access }) };
+  const { restore, ...rest } = etcd;
+  const kept = knownFields({ restore: restore?.source.node === node ? undefined : restore });
+  return { ...rest, ...kept, members, retired: { ...etcd.retired, [node]: retired } };
+}
+
+/**
+ * Adds a member with the settings of another, at its own address and under its own name.
+ * @throws RecoveryError "input" if the name or address is in use, or the node to copy is not a member.
+ */
+export function addMemberLike(etcd: EtcdDeclaration, added: NewNode): EtcdDeclaration {
+  const { node, address, like } = added;
+  const peer = Object.hasOwn(etcd.members, like) ? etcd.members[like] : undefined;
+  if (peer === undefined) throw inputError(`${like} is not a declared member of etcd, so ${node} cannot copy it`);
+  for (const [other, { peerUrl }] of Object.entries({ ...etcd.members, ...etcd.retired })) {
+    if (other !== node && hostOfUrl(peerUrl) !== address) continue;
+    const hint = isRetired(etcd, other)
+      ? `finish its removal with \`quorate up\`, then delete etcd.retired.${other} from the stack's file`
+      : "a new node needs its own name and address";
+    const role = isRetired(etcd, other) ? "retired" : "declared";
+    throw inputError(other === node ? `${node} is already ${role}` : `${address} is the address of ${other}`, { hint });
+  }
+  const { formerPeerUrl: _former, ...settings } = peer;
+  const host = isIP(address) === 6 ? `[${address}]` : address;
+  const atAddress = (url: string) => url.replace(/\/\/.*:/, `//${host}:`);
+  const member = {
+    ...adaptToNode(settings, added, hostOfUrl(peer.peerUrl)),
+    name: newMemberName(etcd, added, peer.name),
+    peerUrl: atAddress(peer.peerUrl),
+    clientUrl: atAddress(peer.clientUrl),
+  };
+  return { ...etcd, members: { ...etcd.members, [node]: member } };
+}
+
+/** Replaces the copied node's name and address with those of the new node in every string of a value. */
+export function adaptToNode<T>(value: T, { node, address, like }: NewNode, likeAddress: string | undefined): T {
+  // cp-1 is part of member-cp-1.pem, but not of cp-10.
+  const name = new RegExp(`(?<![A-Za-z0-9])${quotePattern(like)}(?![A-Za-z0-9])`, "g");
+  return mapTexts(value, (text) => {
+    const parts = likeAddress === undefined ? [text] : text.split(addressPattern(likeAddress));
+    return parts.map((part) => part.replace(name, node)).join(address);
+  }) as T;
+}
+
+/** kubeadm names a member after its node. kubespray numbers them: etcd1, etcd2 and so on. */
+function newMemberName(etcd: EtcdDeclaration, { node, like }: NewNode, peerName: string): string {
+  if (peerName === like || !/^etcd\d+$/.test(peerName)) return node;
+  const names = Object.values({ ...etcd.members, ...etcd.retired }).map(({ name }) => name);
+  return `etcd${Math.max(...names.map((name) => Number(/^etcd(\d+)$/.exec(name)?.[1] ?? 0))) + 1}`;
+}

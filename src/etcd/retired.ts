@@ -1,0 +1,30 @@
+// Queries about retired members: members that the declaration asks to remove.
+
+import { remembered } from "../core/remembered";
+import type { EtcdDeclaration } from "./declaration";
+import type { EtcdMember } from "./observation";
+import { isListedAt } from "./settings";
+
+export function isRetired(etcd: EtcdDeclaration, node: string): boolean {
+  return Object.hasOwn(etcd.retired ?? {}, node);
+}
+
+/**
+ * Returns the retired node that a member list entry belongs to. Both the peer URL and the name must match, so that a typo in
+ * either removes no member. A member that has never started has no name yet.
+ */
+export function retiredNodeOf(etcd: EtcdDeclaration, entry: Pick<EtcdMember, "name" | "peerUrls">): string | undefined {
+  return Object.entries(etcd.retired ?? {}).find(
+    ([, retired]) => isListedAt(entry.peerUrls, retired) && (entry.name === "" || entry.name === retired.name),
+  )?.[0];
+}
+
+/** Returns the declaration with every retired member that has `access` back in `members`, so that it can be observed and stopped. */
+export const withRetiredMembers = remembered((etcd: EtcdDeclaration): EtcdDeclaration => {
+  const reachable = Object.entries(etcd.retired ?? {}).flatMap(([node, { access, clientUrl, ...member }]) =>
+    access === undefined || clientUrl === undefined
+      ? []
+      : [[node, { ...member, clientUrl, state: "voting" as const }] as const],
+  );
+  return reachable.length === 0 ? etcd : { ...etcd, members: { ...etcd.members, ...Object.fromEntries(reachable) } };
+});
