@@ -20,7 +20,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
     "bosh/director-declaration",
   ],
   etcd: ["core", "nodes"],
-  "control-plane": ["core", "certificates", "nodes", "etcd"],
+  "control-plane": ["core", "certificates", "nodes", "etcd", "causes"],
   causes: ["core", "nodes"],
   adapters: ["core", "nodes", "etcd", "control-plane"],
   bosh: ["core", "nodes", "etcd", "control-plane", "adapters"],
@@ -54,7 +54,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   probe: ["model", "plan", "text"],
   prove: ["model", "read", "derive", "text"],
   write: ["model", "read", "prove", "text"],
-  converge: ["model", "steps", "plan"],
+  converge: ["model", "steps", "plan", "causes"],
   // The director's protocol, whatever carries it.
   client: ["model"],
   simulated: ["model", "world", "steps", "plan", "client"],
@@ -164,6 +164,23 @@ describe("source files", () => {
       return allowed !== undefined && layerOf(to) !== layerOf(from) && !allowed.includes(layerOf(to));
     });
     expect(wrong).to.deep.equal([]);
+  });
+
+  it("plan a control plane through the one planner, so that a rehearsal proves the plan that up runs", () => {
+    const policies = ["agreed-plan", "boot-order", "control-plane", "limit", "partial-plans", "unproven"].map(
+      (name) => `control-plane/plan/${name}`,
+    );
+    const inner = [...policies, "control-plane/converge/obstacle-finder", "etcd/plan/plan"];
+    const bypasses = imports.filter(({ from, to }) => inner.includes(to) && featureOf(from) !== "control-plane");
+    expect(bypasses).to.deep.equal([]);
+    const users = imports.filter(({ to }) => to === "control-plane/plan/planner").map(({ from }) => from);
+    expect(users).to.include.members(["provider/control-plane-part", "simulator/rehearsal/subject"]);
+  });
+
+  it("build no list of a control plane's steps above the planner", () => {
+    const above = files.filter(({ name }) => /^src\/(provider|cli)\//.test(name));
+    const filtering = above.filter((file) => /\bsteps: [^;]{0,40}\.steps\.filter\(/.test(codeOf(file)));
+    expect(filtering.map(({ name }) => name)).to.deep.equal([]);
   });
 
   it("import only the packages that their layer may know", () => {

@@ -4,6 +4,7 @@ import type { Blocker as Refusal } from "../core/blocker";
 import type { Plan as RepairPlan } from "../core/plan";
 import type { EtcdAssessment } from "../etcd/assessment";
 import type { EtcdBlockerReason, EtcdDrift } from "../etcd/etcd-plan";
+import type { EtcdRunner } from "../etcd/runners";
 import type { EtcdStep } from "../etcd/steps";
 import type { NodeDrift, Note } from "../nodes/drift";
 import type { controlPlaneReasons } from "./blocker-reasons";
@@ -38,7 +39,15 @@ export interface Plan extends RepairPlan<Drift, Step, BlockerReason, Note> {
     readonly assessment: EtcdAssessment;
     /** Its steps, which are among the plan's: a chain, of which only the first may run before everything is observed again. */
     readonly chain: readonly EtcdStep[];
+    readonly boot: BootGuard;
   };
+}
+
+/** The nodes on which etcd must be paused before anything is started that could boot it. */
+export interface BootGuard {
+  readonly runner: EtcdRunner;
+  /** Node -> the step that pauses etcd there. A node is listed until that step has taken effect. */
+  readonly pauses: Readonly<Record<string, EtcdStep>>;
 }
 
 /** Nothing differs, nothing is to be done, nothing stands in the way. */

@@ -1,5 +1,7 @@
 // A reason not to act, the same in the plans of all features, and how it reads.
 
+import type { NextAction } from "./next-action";
+
 /** What is refused and why, with the smallest safe next step. `Reason`: the stable codes of the feature. */
 export interface Blocker<Reason extends string = string> {
   /** Never changes its meaning: scripts and `quorate explain` go by it. */
@@ -10,6 +12,8 @@ export interface Blocker<Reason extends string = string> {
   readonly message: string;
   /** The smallest safe thing that the operator can do. */
   readonly nextStep: string;
+  /** The next step as data, best first. A later action is for when the earlier ones cannot be done. */
+  readonly nextActions?: readonly NextAction[] | undefined;
 }
 
 /** What a code means, whatever node it is about: `quorate explain CODE` prints it. Each field is whole sentences. */

@@ -1,7 +1,7 @@
 // What became of each cluster, what follows from that for the next one, and all of it as one result.
 
 import { countText } from "../core/count";
-import { stepKey } from "../reports/run-record";
+import { stepKey } from "../core/planned-step";
 import { isAbsence, type RunResult, runResult } from "../reports/run-result";
 
 export interface ClusterOutcome {

@@ -2,6 +2,7 @@
 
 import type { Plan } from "../control-plane/control-plane-plan";
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";
+import type { RecordedState } from "../control-plane/plan/history";
 import type { DeclaredPodNames } from "../control-plane/plan/live-inputs";
 import { renderDrift } from "../control-plane/text/plan-text";
 import { blockerSentence } from "../core/blocker";
@@ -9,14 +10,14 @@ import { type JsonObject, mapValues, objectAt } from "../core/json";
 import { containersOf, type NodeObservation, type ObservedNode, valueIn } from "../nodes/observation";
 import { manifestOf } from "../nodes/plan/drift";
 import { podEvidence } from "../nodes/plan/pod-health";
-import { floorOutputs, type RecordedFloor } from "./etcd-history";
+import { floorOutputs } from "./etcd-history";
 
 interface SeenControlPlane {
   readonly controlPlane: ControlPlaneDeclaration;
   readonly podNames: DeclaredPodNames;
   readonly observations: readonly NodeObservation[];
   readonly plan: Plan;
-  readonly floor: RecordedFloor;
+  readonly floor: RecordedState;
 }
 
 /**

@@ -6,28 +6,27 @@ import { type ConvergeEvent, converge, observeAll } from "../control-plane/conve
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../control-plane/declaration";
 import { liveCertificates } from "../control-plane/plan/certificates";
 import { declaredOnly } from "../control-plane/plan/declared-inputs";
-import { limitPlan } from "../control-plane/plan/limit";
+import type { RecordedState } from "../control-plane/plan/history";
 import { liveEtcd } from "../control-plane/plan/live-etcd";
 import { type DeclaredPodNames, liveInputs } from "../control-plane/plan/live-inputs";
-import { holdUnproven } from "../control-plane/plan/unproven";
-import { findingsOf, plannedSteps } from "../control-plane/text/findings";
+import { plannedSteps } from "../control-plane/plan/planned-steps";
+import { Planner, type PlannerInput, type PlannerOptions } from "../control-plane/plan/planner";
+import { findingsOf } from "../control-plane/text/findings";
 import { renderNote, renderStepLine } from "../control-plane/text/plan-text";
 import { renderBlocker } from "../core/blocker";
 import type { Finding } from "../core/finding";
 import { isJsonObject, type JsonObject } from "../core/json";
-import type { EtcdHistory } from "../etcd/assessment";
 import { isEtcdStep } from "../etcd/steps";
 import { renderEndpoints } from "../etcd/text/etcd-text";
 import { manifestFileName } from "../nodes/declaration";
 import type { NodeObservation } from "../nodes/observation";
 import { renderFindings, renderPlanned } from "../reports/text/result-text";
-import { AgreedPlan } from "./agreed-plan";
 import { controlPlaneOutputs, podNamesOf, reasonsOf } from "./control-plane-outputs";
 import { eventEntry, runbookEntry, seenEntry } from "./control-plane-record";
-import { historyOf, type RecordedFloor, RevisionFloor, recordedFloor } from "./etcd-history";
+import { recordedFloor, retireSnapshotsAfterRestore, storedSnapshotsOf } from "./etcd-history";
 import { lookAtBackups } from "./newest-backup";
 import { type OpenNodes, withNodes } from "./open-nodes";
-import { lookForCauses, obstacleFinder } from "./plan-causes";
+import { lookForCauses } from "./plan-causes";
 import { type PlanSecrets, planSecrets, shownSecrets } from "./plan-secrets";
 import { ReadLooks } from "./read-looks";
 import { Rehearsal } from "./rehearsal";
@@ -46,7 +45,8 @@ export interface ControlPlanePart extends Pick<ResourceKind<never>, "name" | "sc
   toControlPlane(inputs: JsonObject): JsonObject;
   /** The way back: the inputs with what such a declaration has in their place. */
   fromControlPlane(inputs: JsonObject, controlPlane: JsonObject): JsonObject;
-  planner(controlPlane: ControlPlaneDeclaration, observations: readonly NodeObservation[], history: EtcdHistory): Plan;
+  /** Default: a whole control plane. */
+  readonly declares?: PlannerInput["declares"];
   /** The property path of a node's pod in the inputs, to know whether it is secret. */
   podPath(node: string, pod: string): string;
 }
@@ -56,8 +56,8 @@ interface Look {
   /** With the pods whose manifest an earlier read has not found. */
   readonly podNames: DeclaredPodNames;
   readonly observations: readonly NodeObservation[];
-  readonly floor: RecordedFloor;
-  readonly history: EtcdHistory;
+  readonly floor: RecordedState;
+  readonly input: PlannerInput;
   readonly plan: Plan;
   readonly causes: readonly Finding[];
   readonly record: RunRecorder | undefined;
@@ -66,6 +66,14 @@ interface Look {
 export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): ResourceType {
   const declarationOf = (inputs: JsonObject) => controlPlaneSchema.parse(declaredOnly(part.toControlPlane(inputs)));
   const read = new ReadLooks();
+  const plannerFor = (controlPlane: ControlPlaneDeclaration, context: ResourceContext, more: Partial<PlannerOptions>) =>
+    new Planner({
+      controlPlane,
+      recorded: recordedFloor(context.recorded),
+      listSnapshots: () => storedSnapshotsOf(controlPlane),
+      declares: part.declares,
+      ...more,
+    });
   return resourceType<Look>({
     ...part,
     hasNodes: true,
@@ -76,24 +84,25 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         const record = context.openRecord(clock);
         const observations = (isToBeShown && read.take(controlPlane, clock)) || (await observeAll(controlPlane, nodes));
         if (!isToBeShown) read.keep(controlPlane, clock, observations);
-        const floor = recordedFloor(context.recorded);
-        const history = historyOf(controlPlane, floor);
-        const plan = scopePlan(part.planner(controlPlane, observations, history), controlPlane, observations, record);
+        const planner = plannerFor(controlPlane, context, { onlyNodes: record?.order.nodes });
+        const floor = planner.recorded;
+        const input = planner.inputFor(observations);
+        const plan = planner.plan(observations);
         const { notes, ...backup } = await lookAtBackups(controlPlane.backups, observations, clock.nowMs());
         record?.add({ ...seenEntry(controlPlane, observations, plan), ...backup });
         const causes = [...(isToBeShown ? await lookForCauses(controlPlane, nodes, plan, observations) : []), ...notes];
         record?.add(planEntry(plan, planSecrets(part.podPath, context.isSecret), record.order, causes));
         const podNames = podNamesOf(controlPlane, context.recorded);
-        return { controlPlane, podNames, observations, floor, history, plan, causes, record };
+        return { controlPlane, podNames, observations, floor, input, plan, causes, record };
       });
     },
 
-    async logNotes({ controlPlane, observations, history, plan, podNames, record }, context) {
+    async logNotes({ input, plan, podNames, record }, context) {
       // Whoever reads the record is told once.
       if (record !== undefined) {
         // Where nothing differs, no preview of an update follows that would rehearse it.
         if (record.order.rehearse === true && plan.drifts.length === 0) {
-          const { summary } = await new Rehearsal(true).guard(controlPlane, observations, history, plan);
+          const { summary } = await new Rehearsal(true).guard(input, plan);
           if (summary !== undefined) record.add({ kind: "rehearsal", summary });
         }
         return;
@@ -105,9 +114,9 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
       await context.log("info", ...notes.map(renderNote));
     },
 
-    async logPlan({ controlPlane, observations, history, plan: made, causes, record }, context) {
+    async logPlan({ controlPlane, input, plan: made, causes, record }, context) {
       const rehearsal = new Rehearsal(record?.order.rehearse);
-      const { plan, summary, words } = await rehearsal.guard(controlPlane, observations, history, made);
+      const { plan, summary, words } = await rehearsal.guard(input, made);
       if (summary !== undefined) record?.add({ kind: "rehearsal", summary });
       if (words !== undefined) await context.log("info", words);
       const secrets = planSecrets(part.podPath, context.isSecret);
@@ -146,21 +155,22 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
       return withNodes(openNodes, controlPlane, context, async ({ nodes, clock }) => {
         const record = context.openRecord(clock);
         const secrets = planSecrets(part.podPath, context.isSecret);
-        const floor = new RevisionFloor(recordedFloor(context.recorded));
         const rehearsal = new Rehearsal();
         // The notes of the first plan are known from the read before; those of what the repair leaves behind are not.
         let firstNotes: readonly string[] | undefined;
-        const agreed = new AgreedPlan(record?.order);
+        const planner = plannerFor(controlPlane, context, {
+          onlyNodes: record?.order.nodes,
+          agreement: record?.order,
+          onUnshownSteps: (steps) =>
+            void context.log("info", `not in the preview, as the nodes have changed since: ${steps.join("; ")}`),
+        });
         const result = await converge({
           controlPlane: controlPlane,
           nodes,
           clock,
           planner: async (_declared, seen) => {
-            const whole = floor.plan(seen, (known) => part.planner(controlPlane, seen, historyOf(controlPlane, known)));
-            const { plan: made, news } = agreed.judge(scopePlan(whole, controlPlane, seen, record));
-            if (news.length > 0)
-              void context.log("info", `not in the preview, as the nodes have changed since: ${news.join("; ")}`);
-            const guarded = await rehearsal.guard(controlPlane, seen, historyOf(controlPlane, floor.known), made);
+            const made = planner.plan(seen);
+            const guarded = await rehearsal.guard(planner.inputFor(seen), made);
             if (guarded.words !== undefined) {
               void context.log("info", guarded.words);
               record?.add({ kind: "said", text: guarded.words });
@@ -168,7 +178,6 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
             return guarded.plan;
           },
           isCancelled: context.isCancelled,
-          findObstacle: obstacleFinder(controlPlane, nodes),
           onEvent: (event) => {
             record?.add(eventEntry(event, controlPlane, secrets));
             if (event.kind === "planned" && firstNotes === undefined) {
@@ -188,23 +197,13 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
           reasons: [...reasons],
         });
         const podNames = podNamesOf(controlPlane, {});
-        const settled = floor.settle(controlPlane, plan);
+        retireSnapshotsAfterRestore(controlPlane, plan);
+        const settled = planner.settle(plan);
         const outputs = controlPlaneOutputs(inputs, { controlPlane, podNames, observations, plan, floor: settled });
         return { inputs, outputs, reasons };
       });
     },
   });
-}
-
-/** Whoever names nodes has chosen where a manifest goes. */
-function scopePlan(
-  plan: Plan,
-  controlPlane: ControlPlaneDeclaration,
-  observations: readonly NodeObservation[],
-  record: RunRecorder | undefined,
-): Plan {
-  const named = record?.order.nodes ?? [];
-  return named.length === 0 ? holdUnproven(plan, controlPlane, observations) : limitPlan(plan, named);
 }
 
 function planEntry(

@@ -2,7 +2,6 @@
 // repair depends on the fault, and the plan that is shown is the plan that runs.
 
 import { controlPlaneSchema } from "../control-plane/declaration";
-import { planControlPlane } from "../control-plane/plan/control-plane";
 import { alignInputs } from "../control-plane/plan/live-inputs";
 import { diffProperties } from "../core/property-diff";
 import { controlPlanePart } from "./control-plane-part";
@@ -21,7 +20,6 @@ export function controlPlaneResource(openNodes: OpenNodes): ResourceType {
       },
       toControlPlane: (inputs) => inputs,
       fromControlPlane: (_inputs, controlPlane) => controlPlane,
-      planner: planControlPlane,
       podPath: controlPlanePodPath,
     },
     openNodes,

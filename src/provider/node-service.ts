@@ -1,8 +1,6 @@
 // The resource quorate:index:NodeService: one systemd unit or monit process on one node, outside a declared control plane.
 
 import { z } from "zod";
-import type { Plan } from "../control-plane/control-plane-plan";
-import { planControlPlane } from "../control-plane/plan/control-plane";
 import { objectAt } from "../core/json";
 import { accessSchema, isKubelet, objectName, serviceName, serviceSchema } from "../nodes/declaration";
 import { isEtcdService } from "../nodes/plan/steps";
@@ -40,20 +38,9 @@ export function nodeServiceResource(openNodes: OpenNodes): ResourceType {
         ...inputs,
         ...objectAt(controlPlane, "nodes", String(inputs.node), "services", String(inputs.service)),
       }),
-      planner: (...given) => servicesOnly(planControlPlane(...given)),
+      declares: "services",
       podPath: () => "",
     },
     openNodes,
   );
-}
-
-// A node without static pods may have no container runtime: only what is unknown of its services is a blocker here.
-function servicesOnly(plan: Plan): Plan {
-  return {
-    ...plan,
-    drifts: plan.drifts.filter((drift) => drift.kind === "service-not-running"),
-    steps: plan.steps.filter((step) => "service" in step),
-    blockers: plan.blockers.filter(({ section }) => section === undefined || ["host", "services"].includes(section)),
-    notes: [],
-  };
 }

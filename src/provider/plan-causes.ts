@@ -1,18 +1,13 @@
 // Why something is not as declared, where the cause lies outside of what is declared: a certificate, a full disk, a port that is taken.
 
 import { findCauses } from "../causes";
-import { notYetValid } from "../causes/certificates/expired";
-import { nodeFacts } from "../causes/node-facts";
-import { distanceTo } from "../causes/parts";
 import type { Plan } from "../control-plane/control-plane-plan";
-import type { FindObstacle } from "../control-plane/converge/obstacles";
 import { observeAll } from "../control-plane/converge/round";
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";
 import type { NodeAccess } from "../control-plane/node-access";
 import { findFaults } from "../control-plane/plan/findings";
 import type { Finding } from "../core/finding";
-import { isEtcdPod } from "../nodes/etcd-pod";
-import { type NodeObservation, observedNode, valueIn } from "../nodes/observation";
+import { type NodeObservation, observedNode } from "../nodes/observation";
 
 /** Looks again, for causes, where a plan has found trouble. What a manifest explains that the plan writes is not told twice. */
 export async function lookForCauses(
@@ -42,51 +37,4 @@ export async function lookForCauses(
     ({ code, severity, about, where, cause }) =>
       code !== undefined && severity === "fault" && !written.has(`${where} ${about}`) && !isOfPlan(where, cause),
   );
-}
-
-const ofCertificates = /x509|tls: |certificate/i;
-
-/**
- * Causes that lie outside of what is declared and that no waiting mends, each with the words by which a server or the kubelet shows that it is
- * kept from running by it.
- */
-const lasting: Readonly<Record<string, RegExp>> = {
-  "certificate-expired": ofCertificates,
-  "authority-other": ofCertificates,
-  "key-other": ofCertificates,
-  "certificate-name-missing": ofCertificates,
-  "disk-full": /no space left on device/i,
-  "read-only-file-system": /read-only file system/i,
-  "port-taken": /address already in use/i,
-};
-
-/** Finds what keeps a pod from running that lies outside of what is declared. Where a look fails, nothing is known to. */
-export function obstacleFinder(
-  controlPlane: ControlPlaneDeclaration,
-  nodes: Pick<NodeAccess, "observe">,
-): FindObstacle {
-  return async ({ node, pod }) => {
-    const observations = [await nodes.observe(node, { withClues: true })];
-    const seen = observedNode(observations, node);
-    const declared = controlPlane.nodes[node];
-    if (seen === undefined || declared === undefined) return undefined;
-    const { etcd, ...withoutEtcd } = controlPlane;
-    const data = valueIn(seen.etcdData)?.state;
-    const hasLostEtcd = Object.values(declared.staticPods).some(isEtcdPod) && (data === "empty" || data === "missing");
-    if (etcd === undefined && hasLostEtcd && (distanceTo(pod, "etcd") ?? 0) > 0)
-      return `its etcd has lost its data, and this stack declares no etcd; ${pod} is not waited for. Next: \`quorate preview\` prints the line that declares it, and \`quorate up\` then repairs it`;
-    if (seen.clues === undefined) return undefined;
-    const symptoms = findFaults({ ...withoutEtcd, nodes: { [node]: declared } }, observations);
-    const facts = nodeFacts(seen, new Set(symptoms.map(({ about }) => about)), controlPlane.manifestDirectory);
-    const said = facts.pod(pod)?.said ?? [];
-    const found = findCauses(observations, symptoms, controlPlane.manifestDirectory).find(
-      ({ code = "", about = "", cause }) =>
-        distanceTo(pod, about) !== undefined &&
-        // Static pods run without the kubelet's own certificate, and one that is not valid yet will be.
-        about !== "kubelet" &&
-        !cause.includes(notYetValid) &&
-        said.some((line) => lasting[code]?.test(line) === true),
-    );
-    return found === undefined ? undefined : `${found.cause}; ${pod} is not waited for. Next: ${found.nextStep}`;
-  };
 }

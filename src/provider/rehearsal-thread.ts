@@ -17,8 +17,8 @@ const share: SearchOptions["share"] = async (_index, inAll, play) => {
 };
 
 if (job.kind === "live") {
-  const [controlPlane, observations, history, options] = job.given;
-  void rehearseLive(controlPlane, observations, history, { ...options, share });
+  const [input, options] = job.given;
+  void rehearseLive(input, { ...options, share });
 } else {
   const unshown = () => ({ title: "" });
   void rehearseDrill(job.file, { node: unshown, bosh: unshown }, { ...job.options, share });

@@ -2,13 +2,11 @@
 // none of its steps is left in the plan.
 
 import type { Blocker, Plan } from "../control-plane/control-plane-plan";
-import type { ControlPlaneDeclaration } from "../control-plane/declaration";
+import type { PlannerInput } from "../control-plane/plan/planner";
+import { holdUnrehearsed } from "../control-plane/plan/unrehearsed";
 import { type ChangeStep, guideStep, isWait } from "../control-plane/step";
 import { hiddenCommands } from "../control-plane/text/runbook";
 import { renderStep } from "../control-plane/text/step-command";
-import type { EtcdHistory } from "../etcd/assessment";
-import { isEtcdStep } from "../etcd/steps";
-import type { NodeObservation } from "../nodes/observation";
 import type { RehearsalSummary } from "../reports/rehearsal";
 import type { LiveRehearsal, rehearseLive } from "../simulator/rehearsal/live-subject";
 import { writtenPod } from "./plan-secrets";
@@ -26,10 +24,8 @@ export interface RehearsedPlan {
 const loadSimulator = () =>
   require("../simulator/rehearsal/live-subject") as typeof import("../simulator/rehearsal/live-subject");
 
-const rehearseOnAllCores: typeof rehearseLive = (controlPlane, observations, history) =>
-  withTeam({ kind: "live", given: [controlPlane, observations, history] }, (team) =>
-    loadSimulator().rehearseLive(controlPlane, observations, history, team),
-  );
+const rehearseOnAllCores: typeof rehearseLive = (input) =>
+  withTeam({ kind: "live", given: [input] }, (team) => loadSimulator().rehearseLive(input, team));
 
 /** Rehearses the plans of one phase of a resource. What held once is not rehearsed again: the search went over every prefix of it. */
 export class Rehearsal {
@@ -43,22 +39,18 @@ export class Rehearsal {
   ) {}
 
   /** The plan, without its etcd steps when the rehearsal does not hold. */
-  async guard(
-    controlPlane: ControlPlaneDeclaration,
-    observations: readonly NodeObservation[],
-    history: EtcdHistory,
-    plan: Plan,
-  ): Promise<RehearsedPlan> {
+  async guard(input: PlannerInput, plan: Plan): Promise<RehearsedPlan> {
+    const { controlPlane } = input;
     const isDue = this.isAsked || (controlPlane.rehearse && !plan.steps.every(isWait));
     if (!isDue || this.hasHeld) return { plan };
-    if (this.refusal !== undefined) return { plan: heldBack(plan, this.refusal) };
-    const result = await this.rehearse(controlPlane, observations, history);
+    if (this.refusal !== undefined) return { plan: holdUnrehearsed(plan, this.refusal) };
+    const result = await this.rehearse(input);
     const name = `control plane of ${Object.keys(controlPlane.nodes).sort().join(", ")}`;
     const summary = loadSimulator().summariseLive(name, "the plan over what was just observed", result, showStep);
     const words = ["rehearsal on a copy of what was observed:", ...summary.words.map((line) => `  ${line}`)].join("\n");
     this.refusal = blockerOf(result, plan.steps[0]?.node ?? "");
     this.hasHeld = this.refusal === undefined;
-    return { plan: this.refusal === undefined ? plan : heldBack(plan, this.refusal), summary, words };
+    return { plan: this.refusal === undefined ? plan : holdUnrehearsed(plan, this.refusal), summary, words };
   }
 }
 
@@ -66,18 +58,6 @@ export class Rehearsal {
 function showStep(step: ChangeStep): { readonly title: string; readonly command?: string } {
   const { title } = guideStep(step);
   return { title, command: writtenPod(step) === undefined ? renderStep(step) : hiddenCommands };
-}
-
-/** A plan that cannot be rehearsed loses its etcd steps only: files and services are repaired all the same. */
-function heldBack(plan: Plan, blocker: Blocker): Plan {
-  const { etcd } = plan;
-  const isFailed = blocker.reason === "rehearsal-failed";
-  return {
-    ...plan,
-    steps: plan.steps.filter((step) => !isFailed && !isEtcdStep(step)),
-    blockers: [...plan.blockers, blocker],
-    ...(etcd === undefined ? {} : { etcd: { ...etcd, chain: [] } }),
-  };
 }
 
 function blockerOf(result: LiveRehearsal, node: string): Blocker | undefined {

@@ -12,7 +12,8 @@ import type { Clock } from "../core/clock";
 import { inputError } from "../core/errors";
 import type { Finding } from "../core/finding";
 import { mapTexts } from "../core/json";
-import type { PlannedStep, RunEntry } from "../reports/run-record";
+import type { PlannedStep } from "../core/planned-step";
+import type { RunEntry } from "../reports/run-record";
 
 /** The folder of a run; not set: nothing is recorded. */
 export const runFolderVariable = "QUORATE_RUN_FOLDER";

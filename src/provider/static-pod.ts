@@ -1,16 +1,13 @@
 // The resource quorate:index:StaticPod: one manifest on one node, outside a declared control plane (kube-vip, haproxy).
 
 import { z } from "zod";
-import type { Plan } from "../control-plane/control-plane-plan";
 import { controlPlaneSchema } from "../control-plane/declaration";
-import { planControlPlane } from "../control-plane/plan/control-plane";
 import { alignInputs } from "../control-plane/plan/live-inputs";
 import { isJsonObject, type JsonObject, type JsonValue, objectAt } from "../core/json";
 import { knownFields } from "../core/known-fields";
 import { diffProperties } from "../core/property-diff";
 import { accessSchema, nodeSchema, objectName, podSchema } from "../nodes/declaration";
 import { isEtcdPod } from "../nodes/etcd-pod";
-import { type NodeObservation, valueIn } from "../nodes/observation";
 import { podName } from "../nodes/pod";
 import { controlPlanePart } from "./control-plane-part";
 import type { OpenNodes } from "./open-nodes";
@@ -54,8 +51,7 @@ export function staticPodResource(openNodes: OpenNodes): ResourceType {
         const { pod: _recorded, ...rest } = inputs;
         return { ...rest, ...knownFields({ pod: podOf(node), manifestOwner: node.manifestOwner }) };
       },
-      planner: (controlPlane, observations, history) =>
-        ownOnly(planControlPlane(controlPlane, observations, history), observations),
+      declares: "pod",
       podPath: () => "pod",
     },
     openNodes,
@@ -75,16 +71,4 @@ function nodeOf(inputs: JsonObject, controlPlane: JsonObject): JsonObject {
 
 function podOf(node: JsonObject): JsonValue | undefined {
   return Object.values(objectAt(node, "staticPods"))[0];
-}
-
-// Other files in the directory are left to the control plane that is declared there, except a second copy of this pod.
-function ownOnly(plan: Plan, observations: readonly NodeObservation[]): Plan {
-  const files = observations.flatMap((one) => (one.kind === "observed" ? (valueIn(one.manifests) ?? []) : []));
-  const copies = new Set(files.filter(({ content }) => content.kind === "pod").map(({ fileName }) => fileName));
-  return {
-    ...plan,
-    drifts: plan.drifts.filter((drift) => drift.kind !== "manifest-stray" || copies.has(drift.fileName)),
-    steps: plan.steps.filter((step) => step.kind !== "archiveStrayManifest" || copies.has(step.fileName)),
-    notes: [],
-  };
 }

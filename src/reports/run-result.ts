@@ -2,8 +2,9 @@
 
 import { z } from "zod";
 import { findingSchema } from "../core/finding";
+import { plannedStepSchema } from "../core/planned-step";
 import { healthSchema } from "./report";
-import { blockerSchema, newestBackupSchema, plannedStepSchema } from "./run-record";
+import { blockerSchema, newestBackupSchema } from "./run-record";
 
 const partSchema = z.object({
   name: z.string(),

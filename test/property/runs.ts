@@ -2,7 +2,7 @@
 
 import * as fc from "fast-check";
 import { isSettled } from "../../src/control-plane/control-plane-plan";
-import { type ConvergeResult, converge, observeAll, type Planner } from "../../src/control-plane/converge/round";
+import { type ConvergeResult, converge, type MakePlan, observeAll } from "../../src/control-plane/converge/round";
 import type { ControlPlaneDeclaration } from "../../src/control-plane/declaration";
 import { planControlPlane } from "../../src/control-plane/plan/control-plane";
 import {
@@ -158,7 +158,7 @@ export function troubled({ size, faults, seconds }: Trouble): World {
 export async function convergeOnce(
   holder: WorldHolder,
   controlPlane: ControlPlaneDeclaration,
-  planner: Planner = planControlPlane,
+  planner: MakePlan = planControlPlane,
 ): Promise<ConvergeResult | undefined> {
   try {
     const nodes = simulatedNodes(holder, { controlPlane });
@@ -172,7 +172,7 @@ export async function convergeOnce(
 /** Converges in that trouble and reports what a checker found, and where it ended. */
 export async function runInTrouble(
   given: Trouble,
-  planner: Planner = planControlPlane,
+  planner: MakePlan = planControlPlane,
 ): Promise<{ readonly violations: readonly Violation[]; readonly result: ConvergeResult; readonly after: World }> {
   const controlPlane = kubeadmDeclaration(given.size);
   const before = troubled(given);

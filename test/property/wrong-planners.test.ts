@@ -2,7 +2,7 @@
 
 import { expect } from "chai";
 import type { Plan } from "../../src/control-plane/control-plane-plan";
-import type { Planner } from "../../src/control-plane/converge/round";
+import type { MakePlan } from "../../src/control-plane/converge/round";
 import { planControlPlane } from "../../src/control-plane/plan/control-plane";
 import type { Step } from "../../src/control-plane/step";
 import { type Fault, memoryWorld } from "../../src/simulator";
@@ -33,7 +33,7 @@ interface WrongPlanner {
   readonly title: string;
   readonly checker: Violation["checker"];
   readonly faults: readonly Fault[];
-  readonly planner: Planner;
+  readonly planner: MakePlan;
 }
 
 const wrongPlanners: readonly WrongPlanner[] = [

@@ -32,7 +32,7 @@ const declared = (rehearsed: boolean): ControlPlaneDeclaration => ({
 async function guard(rehearsal: Rehearsal, isWanted: boolean, observations = look()) {
   const declaration = declared(isWanted);
   const made = planControlPlane(declaration, observations, noHistory);
-  return { made, ...(await rehearsal.guard(declaration, observations, noHistory, made)) };
+  return { made, ...(await rehearsal.guard({ controlPlane: declaration, observations, history: noHistory }, made)) };
 }
 
 describe("a declaration that demands a rehearsal", function () {
@@ -58,8 +58,8 @@ describe("a declaration that demands a rehearsal", function () {
   });
 
   it("holds every etcd step back when a case breaks a rule, names the rules, and leaves the other steps", async () => {
-    const hasty = new Rehearsal(false, async (given, observations, history) => {
-      const real = await rehearseLive(given, observations, history, { sample: { casesMax: 1, seed: "one" } });
+    const hasty = new Rehearsal(false, async (given) => {
+      const real = await rehearseLive(given, { sample: { casesMax: 1, seed: "one" } });
       if (real.kind !== "rehearsed") throw new Error(JSON.stringify(real));
       const planner: typeof planEtcd = (own) => {
         const plan = planEtcd(own);

@@ -2,12 +2,12 @@
 
 import { resolve } from "node:path";
 import { inputError } from "../../core/errors";
+import { stepKey } from "../../core/planned-step";
 import { printable } from "../../core/printable";
 import { type DeploymentOptions, type DeploymentResult, runDeployment } from "../../engine/deployment";
 import type { DeploymentKind } from "../../engine/events";
 import { findStack, passphraseFor, requireState } from "../../engine/stack";
 import type { RunOrder } from "../../provider/run-recorder";
-import { stepKey } from "../../reports/run-record";
 import type { RunResult } from "../../reports/run-result";
 import { resultOfRun } from "../../reports/text/result-of-run";
 import { renderResultBody, renderVerdict } from "../../reports/text/result-text";

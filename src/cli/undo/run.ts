@@ -2,7 +2,8 @@
 
 import { systemClock } from "../../adapters/system-clock";
 import type { ConvergeResult } from "../../control-plane/converge/round";
-import { findingsOf, plannedSteps } from "../../control-plane/text/findings";
+import { plannedSteps } from "../../control-plane/plan/planned-steps";
+import { findingsOf } from "../../control-plane/text/findings";
 import { renderDrift, renderStepLine } from "../../control-plane/text/plan-text";
 import { type Blocker, renderBlocker } from "../../core/blocker";
 import { countText } from "../../core/count";

@@ -14,7 +14,7 @@ export class Obstacles {
   private found: string | undefined;
 
   constructor(
-    private readonly find: FindObstacle | undefined,
+    private readonly find: FindObstacle,
     private readonly clock: Clock,
   ) {}
 
@@ -23,7 +23,7 @@ export class Obstacles {
     const nowMs = this.clock.nowMs();
     // What comes to run at once costs no look.
     this.lookedAtMs ??= nowMs;
-    if (this.find === undefined || nowMs - this.lookedAtMs < betweenLooksMs) return undefined;
+    if (nowMs - this.lookedAtMs < betweenLooksMs) return undefined;
     this.lookedAtMs = nowMs;
     const before = this.found;
     this.found = await this.find(step);

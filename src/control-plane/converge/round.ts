@@ -10,11 +10,12 @@ import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import type { LookWish, NodeAccess } from "../node-access";
 import { type ChangeStep, isWait, type Step } from "../step";
-import { type FindObstacle, Obstacles } from "./obstacles";
+import { obstacleFinder } from "./obstacle-finder";
+import { Obstacles } from "./obstacles";
 import { type PassingWait, Run } from "./run";
 
 /** Makes a plan from one observation of every node; one that is rehearsed first takes its time. */
-export type Planner = (
+export type MakePlan = (
   controlPlane: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
 ) => Plan | Promise<Plan>;
@@ -30,12 +31,10 @@ export interface ConvergeOptions {
   readonly controlPlane: ControlPlaneDeclaration;
   readonly nodes: NodeAccess;
   readonly clock: Clock;
-  readonly planner: Planner;
+  readonly planner: MakePlan;
   /** True: finish the step that runs, start no other. Asked before every step and every poll. */
   readonly isCancelled?: () => boolean;
   readonly onEvent?: (event: ConvergeEvent) => void;
-  /** Asked while a pod is waited for. Default: each has its whole time. */
-  readonly findObstacle?: FindObstacle;
   /** Between two looks while something is waited for, milliseconds. Default 2000: a probe costs a node about 200 ms. */
   readonly pollMs?: number;
 }
@@ -84,7 +83,7 @@ async function applyStep(nodes: NodeAccess, step: ChangeStep): Promise<StepOutco
 export async function converge(options: ConvergeOptions): Promise<ConvergeResult> {
   const { controlPlane, nodes, clock, planner, onEvent } = options;
   const run = new Run(options);
-  const obstacles = new Obstacles(options.findObstacle, clock);
+  const obstacles = new Obstacles(obstacleFinder(controlPlane, nodes), clock);
   const { seen: observations, plan } = await repair({
     look: () => observeAll(controlPlane, nodes),
     plan: async (seen: readonly NodeObservation[]) => {

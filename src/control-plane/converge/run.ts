@@ -7,6 +7,7 @@ import type { NodeObservation } from "../../nodes/observation";
 import { restartedWithinSeconds } from "../../nodes/plan/pod-health";
 import { podWait } from "../../nodes/steps/wait-for-pod";
 import type { BlockerReason, Plan } from "../control-plane-plan";
+import { awaitsPause } from "../plan/boot-order";
 import { bringsBack, losesNothing } from "../plan/nothing-lost";
 import { type ChangeStep, isAboutServer, isWait, isWaitForServer, type Step, subjectOf, type WaitStep } from "../step";
 import { Joiners } from "./joiners";
@@ -125,6 +126,8 @@ export class Run {
     this.unjoined = undefined;
     for (const step of this.locks.defer(plan.steps)) {
       if (this.givenUp.has(step.node) || this.skipped.has(stepKey(step))) continue;
+      // The pause may have been skipped here, or dropped by a caller.
+      if (awaitsPause(step, plan.etcd?.boot)) continue;
       // A forecast stays one when the node of the step before it was given up.
       if (isEtcdStep(step) && step.isForecast === true) continue;
       if (this.hasFailedRenewal && isRestart(step) && !bringsBack(controlPlane, step, observations)) continue;

@@ -22,6 +22,7 @@ import type { Blocker, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { isAboutServer, isWaitForServer, type Step } from "../step";
 import { mayBootMember } from "./boot-condition";
+import { insertPauses } from "./boot-order";
 import { describeEnd, isAboutToEnd } from "./ending-etcd";
 import { putsBackApiServer } from "./nothing-lost";
 
@@ -104,17 +105,12 @@ export function etcdInputOf(
 }
 
 /**
- * The steps of one node with what the etcd plan forbids taken out, and the pause in front of what could boot a member. While the
+ * The steps of one node with what the etcd plan forbids taken out. While the
  * certificates of a member that runs have ended, what would end it or a peer of it is held back: nobody could connect to it again.
  */
 export function guardSteps(guard: EtcdGuard, observation: ObservedNode, steps: readonly NodeStep[]) {
-  const { node } = observation;
   const wanted = steps.filter((step) => !isOwnBusiness(guard, step) && !isHeldWriter(guard, step));
-  const { steps: allowed, blockers } = holdEnds(guard, observation, wanted);
-  const pause = guard.plan.pauses[node];
-  const first = allowed.findIndex((step) => mayBootMember(step, guard.etcd.runner));
-  if (pause === undefined || first < 0) return { steps: allowed, blockers };
-  return { steps: [...allowed.slice(0, first), pause, ...allowed.slice(first)], blockers };
+  return holdEnds(guard, observation, wanted);
 }
 
 function holdEnds(guard: EtcdGuard, observation: ObservedNode, steps: readonly NodeStep[]) {
@@ -174,12 +170,13 @@ export function joinEtcd(plan: Plan, guard: EtcdGuard): Plan {
   const isLate = (step: Step) =>
     isWaitForServer(step) || isAboutServer(step) || (chain.length > 0 && needsVote(guard, plan, step));
   const late = plan.steps.filter(isLate).filter((step) => assessment.quorum !== undefined || !isWaitForServer(step));
+  const boot = { runner: guard.etcd.runner, pauses: guard.plan.pauses };
   return {
     drifts: [
       ...plan.drifts,
       ...drifts.filter((drift) => drift.kind !== "etcd-member" || drift.observed !== "unreachable"),
     ],
-    steps: [...plan.steps.filter((step) => !isLate(step)), ...chain, ...late],
+    steps: insertPauses([...plan.steps.filter((step) => !isLate(step)), ...chain, ...late], boot),
     blockers: [
       ...plan.blockers,
       // The node itself is a blocker already.
@@ -190,7 +187,7 @@ export function joinEtcd(plan: Plan, guard: EtcdGuard): Plan {
     ],
     problems: plan.problems,
     notes: [...plan.notes, ...notes],
-    etcd: { assessment, chain },
+    etcd: { assessment, chain, boot },
   };
 }
 

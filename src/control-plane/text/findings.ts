@@ -1,13 +1,10 @@
 // What a plan has found, for people: each thing once, and before what follows from it.
 
-import { createHmac } from "node:crypto";
 import type { Finding } from "../../core/finding";
 import type { EtcdMemberState } from "../../etcd/assessment";
-import { etcdStepKind, isEtcdStep } from "../../etcd/steps";
 import { renderEtcdDrift } from "../../etcd/text/etcd-text";
 import { describeManifestDrift } from "../../nodes/drift";
 import type { Drift, Plan } from "../control-plane-plan";
-import { isWait, type Step, stepKind, subjectOf } from "../step";
 import { renderChange } from "./plan-text";
 
 /** A service that stands still explains the pods under it, a manifest its own pod. */
@@ -85,41 +82,6 @@ export function findingsOf({
 }
 
 const unmended = "its manifest is as declared, so that no step mends it: go by what the container says";
-
-/**
- * The steps of a plan as they are told before they are taken. `digestKey`: secret to the run, as a password may be among what is digested;
- * without one there are no digests.
- */
-export function plannedSteps({ steps, drifts }: Pick<Plan, "steps" | "drifts">, digestKey?: string) {
-  return steps.map((step) => {
-    const { kind, node: where, reason } = step;
-    const subject = subjectOf(step);
-    return {
-      kind,
-      where,
-      subject,
-      digest: digestKey === undefined ? "" : digestOf(step, drifts, digestKey),
-      changesNode: !isWait(step) && !(isEtcdStep(step) && etcdStepKind(step).sparesItsNode === true),
-      title: stepKind(step).describe(step),
-      reason,
-    };
-  });
-}
-
-/** Of the manifest that a step writes, and of what differs in it. What containers say beside it is another at every look. */
-function digestOf(step: Step, drifts: readonly Drift[], key: string): string {
-  const manifest = "manifest" in step ? step.manifest : undefined;
-  const changes = drifts.flatMap((drift) =>
-    drift.kind === "manifest-differs" && "pod" in step && drift.node === step.node && drift.pod === step.pod
-      ? drift.changes
-      : [],
-  );
-  if (manifest === undefined && changes.length === 0) return "";
-  return createHmac("sha256", key)
-    .update(JSON.stringify([manifest, changes]))
-    .digest("hex")
-    .slice(0, 12);
-}
 
 function describeDrift(drift: Drift): Pick<Finding, "cause" | "evidence"> {
   switch (drift.kind) {

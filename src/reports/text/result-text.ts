@@ -4,10 +4,10 @@ import { styleText } from "node:util";
 import { briefWords } from "../../core/brief-words";
 import { countText } from "../../core/count";
 import type { Finding } from "../../core/finding";
+import { type PlannedStep, stepText } from "../../core/planned-step";
 import { printable } from "../../core/printable";
 import { wrappedLines } from "../../core/wrapped-text";
 import type { ReportHealth } from "../report";
-import { type PlannedStep, stepText } from "../run-record";
 import { isAbsence, type ResultPart, type RunResult } from "../run-result";
 
 export interface Screen {

@@ -2,15 +2,12 @@
 // cannot show all that runs there. A copy counts only when the planner sees on it what it sees on the nodes.
 
 import type { Plan } from "../../control-plane/control-plane-plan";
-import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
-import { planControlPlane } from "../../control-plane/plan/control-plane";
 import { etcdInputOf } from "../../control-plane/plan/etcd";
+import { type PlannerInput, planOnce } from "../../control-plane/plan/planner";
 import { type ChangeStep, isWait, subjectOf } from "../../control-plane/step";
-import type { EtcdHistory } from "../../etcd/assessment";
 import { copyEtcdWorld } from "../../etcd/simulated/copy-world";
 import { isEtcdStep } from "../../etcd/steps";
 import { settle } from "../../etcd/world/boot";
-import type { NodeObservation } from "../../nodes/observation";
 import type { RehearsalSummary } from "../../reports/rehearsal";
 import { worldOfMembers } from "../bare-nodes";
 import { copyNodes } from "../copy-nodes";
@@ -28,17 +25,12 @@ export type LiveRehearsal =
 /** Cases that are played: whole nodes take much longer from moment to moment than members alone. */
 const casesMax = { whole: 150, members: 5000 } as const;
 
-export async function rehearseLive(
-  controlPlane: ControlPlaneDeclaration,
-  observations: readonly NodeObservation[],
-  history: EtcdHistory,
-  options: NodeOptions = {},
-): Promise<LiveRehearsal> {
-  const real = planControlPlane(controlPlane, observations, history);
+export async function rehearseLive(given: PlannerInput, options: NodeOptions = {}): Promise<LiveRehearsal> {
+  const real = planOnce(given);
   let differences: readonly string[] = [
     "the nodes have neither services nor etcd declared, and nothing else is played",
   ];
-  for (const { subject, world } of copiesOf(controlPlane, observations, history, real)) {
+  for (const { subject, world } of copiesOf(given, real)) {
     differences = compare(real, planOf(subject, world), isWhole(world));
     if (differences.length > 0) continue;
     const sample = { casesMax: isWhole(world) ? casesMax.whole : casesMax.members, seed: "live" };
@@ -48,21 +40,18 @@ export async function rehearseLive(
 }
 
 /** The copies of the nodes, that which shows most of them first. */
-function copiesOf(
-  controlPlane: ControlPlaneDeclaration,
-  observations: readonly NodeObservation[],
-  history: EtcdHistory,
-  real: Plan,
-): readonly RehearsalScene[] {
-  const { lastRevision } = history;
+function copiesOf(given: PlannerInput, real: Plan): readonly RehearsalScene[] {
+  const { controlPlane, observations, history, ...scope } = given;
+  const { backups: _backups, directory: _directory, ...recorded } = history;
+  const known = { ...recorded, ...scope };
   const input = etcdInputOf(controlPlane, observations, history, () => []);
   const etcd = input === undefined || real.etcd === undefined ? undefined : copyEtcdWorld(input, real.etcd.assessment);
   const hasServices = Object.values(controlPlane.nodes).some(({ services }) => Object.keys(services).length > 0);
   const whole = hasServices
-    ? [{ subject: { controlPlane, lastRevision }, world: copyNodes(controlPlane, observations, etcd) }]
+    ? [{ subject: { ...known, controlPlane }, world: copyNodes(controlPlane, observations, etcd) }]
     : [];
   if (input === undefined || etcd === undefined) return whole;
-  const members = { controlPlane: controlPlaneOfMembers(input.etcd, input, input.pods), lastRevision };
+  const members = { ...known, controlPlane: controlPlaneOfMembers(input.etcd, input, input.pods) };
   return [...whole, { subject: members, world: worldOfMembers(settle(etcd), "live") }];
 }
 

@@ -2,6 +2,7 @@
 // through the same worlds again and again; what is done in them is never remembered, but done.
 
 import type { Plan } from "../../control-plane/control-plane-plan";
+import type { RecordedState } from "../../control-plane/plan/history";
 import { remembered } from "../../core/remembered";
 import type { EtcdWorld } from "../../etcd/world/etcd-world";
 import type { NodeObservation } from "../../nodes/observation";
@@ -9,7 +10,8 @@ import { isWhole, type World } from "../world";
 
 interface Seen {
   readonly looks: Map<string, NodeObservation>;
-  plan: Plan | undefined;
+  /** By the recorded state that the plan was made with. */
+  readonly plans: Map<number, Plan>;
 }
 
 /** Looks and plans, by their world. On nodes that are modelled whole each moment is another world, and nothing is remembered. */
@@ -34,15 +36,16 @@ export class Memory {
     return seen;
   }
 
-  plan(world: World, make: () => Plan): Plan {
-    const seen = this.seenOf(world);
-    seen.plan ??= make();
-    return seen.plan;
+  plan(world: World, recorded: RecordedState, make: () => Plan): Plan {
+    const { plans } = this.seenOf(world);
+    const plan = plans.get(this.numberOf(recorded)) ?? make();
+    plans.set(this.numberOf(recorded), plan);
+    return plan;
   }
 
   private readonly seenOf = remembered((world: World): Seen => {
     const key = isWhole(world) ? undefined : this.keyOf(world);
-    const seen = (key === undefined ? undefined : this.byKey.get(key)) ?? { looks: new Map(), plan: undefined };
+    const seen = (key === undefined ? undefined : this.byKey.get(key)) ?? { looks: new Map(), plans: new Map() };
     if (key !== undefined) this.byKey.set(key, seen);
     return seen;
   });

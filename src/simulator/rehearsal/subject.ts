@@ -3,12 +3,10 @@
 
 import type { Plan } from "../../control-plane/control-plane-plan";
 import { type ConvergeEvent, type ConvergeResult, converge } from "../../control-plane/converge/round";
-import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
-import { planControlPlane } from "../../control-plane/plan/control-plane";
-import { type EtcdPlanner, noHistory } from "../../control-plane/plan/etcd";
+import type { RecordedState } from "../../control-plane/plan/history";
+import { Planner, type PlannerInput, type PlannerParts } from "../../control-plane/plan/planner";
 import type { Clock } from "../../core/clock";
-import type { EtcdHistory } from "../../etcd/assessment";
 import type { applyEtcdEffect } from "../../etcd/simulated/etcd-effects";
 import type { NodeObservation } from "../../nodes/observation";
 import type { Violation } from "../checkers";
@@ -20,24 +18,17 @@ import { Memory } from "./memory";
 import type { DeclaredCluster } from "./truth";
 
 /** What is under test, each in place of the real one. */
-export interface PartsUnderTest {
-  readonly planner?: (
-    controlPlane: ControlPlaneDeclaration,
-    observations: readonly NodeObservation[],
-    history: EtcdHistory,
-  ) => Plan;
-  readonly planEtcd?: EtcdPlanner;
+export interface PartsUnderTest extends PlannerParts {
   /** What the scripts of the etcd plan do. */
   readonly applyEtcd?: typeof applyEtcdEffect;
   readonly converge?: typeof converge;
 }
 
 /** What is rehearsed beside the world. */
-export interface Subject extends PartsUnderTest {
-  readonly controlPlane: ControlPlaneDeclaration;
-  /** Recorded floor of etcd's revision; undefined before the first run. */
-  readonly lastRevision: number | undefined;
-}
+export interface Subject
+  extends PartsUnderTest,
+    RecordedState,
+    Pick<PlannerInput, "controlPlane" | "onlyNodes" | "declares"> {}
 
 /** The declared cluster; undefined where none is declared. */
 export function clusterOf({ controlPlane, lastRevision }: Subject): DeclaredCluster | undefined {
@@ -70,11 +61,30 @@ export function planOf(
     observeNode(world, name, subject.controlPlane),
   ),
 ): Plan {
-  const { controlPlane, lastRevision, planner, planEtcd } = subject;
-  const history = controlPlane.etcd === undefined ? noHistory : { lastRevision, backups: world.etcd?.backups ?? [] };
-  return (
-    planner?.(controlPlane, observations, history) ?? planControlPlane(controlPlane, observations, history, planEtcd)
-  );
+  return plannerOf(subject, () => world).plan(observations);
+}
+
+/** Creates the planner that a real `up` uses. Its snapshots are those that the simulated world holds. */
+function plannerOf(subject: Subject, readWorld: () => World, memory?: Memory): Planner {
+  const { controlPlane, onlyNodes, declares, planner, planEtcd, applyEtcd: _a, converge: _c, ...recorded } = subject;
+  return new Planner({
+    controlPlane,
+    onlyNodes,
+    declares,
+    recorded,
+    listSnapshots: () => ({ backups: readWorld().etcd?.backups ?? [] }),
+    parts: { planner, planEtcd },
+    cache: memory && ((known, make) => memory.plan(readWorld(), known, make)),
+  });
+}
+
+/** How a simulated `up` ended. */
+export interface UpResult {
+  /** Undefined if the operator was killed. */
+  readonly result: ConvergeResult | undefined;
+  readonly violations: readonly Violation[];
+  /** What the stack's state holds afterwards. Undefined if the operator was killed: the state is unchanged. */
+  readonly recorded?: RecordedState;
 }
 
 /** Runs one up over a world, to its end or until its operator is killed, without a result then. */
@@ -83,7 +93,7 @@ export async function runUp(
   holder: WorldHolder,
   watcher: UpWatcher = {},
   memory = new Memory(),
-): Promise<{ readonly result: ConvergeResult | undefined; readonly violations: readonly Violation[] }> {
+): Promise<UpResult> {
   const { controlPlane, applyEtcd } = subject;
   const { onEffect, watchNodes = (nodes) => nodes, watchClock = (clock) => clock } = watcher;
   const scripts = { onEffect, applyEtcd };
@@ -97,22 +107,19 @@ export async function runUp(
   };
   const clock = watchClock(simulatedClock(holder, scripts));
   const looks = watchLooks(Object.keys(controlPlane.nodes), watchNodes(nodes), clock);
+  // Another converge may plan over what is old, or not over all that there is.
+  const planner = plannerOf(subject, () => holder.read(), subject.converge === undefined ? memory : undefined);
   try {
     const result = await (subject.converge ?? converge)({
       controlPlane,
       nodes: looks.nodes,
       clock: looks.clock,
-      planner: (_controlPlane, observations) => {
-        const world = holder.read();
-        const make = () => planOf(subject, world, observations);
-        // Another converge may plan over what is old, or not over all that there is.
-        return subject.converge === undefined ? memory.plan(world, make) : make();
-      },
+      planner: (_controlPlane, observations) => planner.plan(observations),
       pollMs: watcher.pollMs ?? (isWhole(holder.read()) ? pollMs.whole : pollMs.bare),
       isCancelled: () => watcher.isCancelled?.() ?? false,
       onEvent: (event) => watcher.onEvent?.(event),
     });
-    return { result, violations: looks.violations };
+    return { result, violations: looks.violations, recorded: planner.settle(result.plan) };
   } catch (error) {
     if (error instanceof OperatorKilled) return { result: undefined, violations: looks.violations };
     throw error;

@@ -3,9 +3,8 @@
 import { expect } from "chai";
 import { converge } from "../../../src/control-plane/converge/round";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../../src/control-plane/declaration";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
 import { losesNothing } from "../../../src/control-plane/plan/nothing-lost";
-import { holdUnproven } from "../../../src/control-plane/plan/unproven";
+import { planOnce } from "../../../src/control-plane/plan/planner";
 import { type NodeObservation, type ObservedNode, seen, unknown, valueIn } from "../../../src/nodes/observation";
 import { advance, type Fault, injectFault, memoryWorld, observeNode, type World } from "../../../src/simulator";
 import { simulatedClock, simulatedNodes } from "../../../src/simulator/simulated-nodes";
@@ -19,10 +18,8 @@ const whole = controlPlaneSchema.parse({ ...etcdDeclaration(), certificates: {} 
 /** What is told of a node in the look of that number, from 1. */
 type Sight = (node: ObservedNode, look: number) => ObservedNode;
 
-const plan = (controlPlane: ControlPlaneDeclaration, observations: readonly NodeObservation[]) => {
-  const made = planControlPlane(controlPlane, observations, { lastRevision: 1000, backups: [] });
-  return holdUnproven(made, controlPlane, observations);
-};
+const plan = (controlPlane: ControlPlaneDeclaration, observations: readonly NodeObservation[]) =>
+  planOnce({ controlPlane, observations, history: { lastRevision: 1000, backups: [] } });
 
 function up(controlPlane: ControlPlaneDeclaration, world: World, sight: Sight) {
   const holder = memoryWorld(world);

@@ -2,7 +2,6 @@
 
 import { expect } from "chai";
 import type { NodeObservation, ObservedNode } from "../../../src/nodes/observation";
-import { obstacleFinder } from "../../../src/provider/plan-causes";
 import { container, controlPlane, file, nowSeconds, observed, pod, seen } from "../../builders";
 import { watchNodes } from "./watched-nodes";
 
@@ -31,9 +30,7 @@ function node(nowMs: number, message: string, listeners: readonly object[]): Nod
 
 const holder = [{ port: 10259, process: "perl", pid: 77 }];
 const waitFor = (messageAt: (nowMs: number) => string) =>
-  watchNodes(declared, (_, nowMs) => node(nowMs, messageAt(nowMs), holder), {
-    obstaclesOn: (nodes) => obstacleFinder(declared, nodes),
-  });
+  watchNodes(declared, (_, nowMs) => node(nowMs, messageAt(nowMs), holder));
 
 const taken = "listen tcp 0.0.0.0:10259: bind: address already in use";
 

@@ -1,6 +1,6 @@
 import { expect } from "chai";
 import type { Plan } from "../../../src/control-plane/control-plane-plan";
-import { type ConvergeEvent, converge, type Planner } from "../../../src/control-plane/converge/round";
+import { type ConvergeEvent, converge, type MakePlan } from "../../../src/control-plane/converge/round";
 import type { NodeAccess } from "../../../src/control-plane/node-access";
 import type { ChangeStep, Step } from "../../../src/control-plane/step";
 import type { Clock } from "../../../src/core/clock";
@@ -71,7 +71,7 @@ async function run(options: {
     deliver: async () => ({ kind: "interrupted", message: "nothing is carried here" }),
     close: async () => {},
   };
-  const planner: Planner = () => options.plan(applied, nowMs);
+  const planner: MakePlan = () => options.plan(applied, nowMs);
   const result = await converge({
     controlPlane: controlPlane(options.nodes ?? ["cp-0", "cp-1"], [scheduler]),
     nodes,

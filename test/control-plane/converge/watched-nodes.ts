@@ -1,6 +1,5 @@
 // Converges over nodes that change with the time alone: no step succeeds there.
 
-import type { FindObstacle } from "../../../src/control-plane/converge/obstacles";
 import { type ConvergeOptions, converge } from "../../../src/control-plane/converge/round";
 import type { ControlPlaneDeclaration } from "../../../src/control-plane/declaration";
 import type { NodeAccess } from "../../../src/control-plane/node-access";
@@ -9,8 +8,6 @@ import type { AppliedStep } from "../../../src/control-plane/step";
 import type { NodeObservation } from "../../../src/nodes/observation";
 
 interface Watching {
-  /** Finds by a look at the same nodes why a pod is not to be waited for. */
-  readonly obstaclesOn?: (nodes: NodeAccess) => FindObstacle;
   /** Gets each step that is tried, and when. */
   readonly onStep?: (step: AppliedStep, atMs: number) => void;
 }
@@ -19,7 +16,7 @@ interface Watching {
 export async function watchNodes(
   controlPlane: ControlPlaneDeclaration,
   observe: (node: string, nowMs: number) => NodeObservation,
-  { obstaclesOn, onStep }: Watching = {},
+  { onStep }: Watching = {},
 ) {
   let nowMs = 0;
   const refuse = async () => ({ kind: "failed", message: "nothing is changed here" }) as const;
@@ -40,7 +37,6 @@ export async function watchNodes(
     },
   };
   const planner: ConvergeOptions["planner"] = (declared, looks) => planControlPlane(declared, looks);
-  const options = { controlPlane, nodes, clock, planner };
-  const result = await converge(obstaclesOn === undefined ? options : { ...options, findObstacle: obstaclesOn(nodes) });
+  const result = await converge({ controlPlane, nodes, clock, planner });
   return { ...result, seconds: nowMs / 1000 };
 }

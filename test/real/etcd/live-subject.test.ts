@@ -34,7 +34,11 @@ for (const minor of ["3.5", "3.6"] as const) {
         const host = seen({ hostName: view.node, kubeletNodeName: view.node, timeSeconds: view.timeSeconds });
         return observed(view.node, [], { host, etcd: seen(view.etcd) });
       });
-      const live = await rehearseLive(controlPlaneOfMembers(input.etcd, input), observations, input.history);
+      const live = await rehearseLive({
+        controlPlane: controlPlaneOfMembers(input.etcd, input),
+        observations,
+        history: input.history,
+      });
       if (live.kind !== "rehearsed") throw new Error(JSON.stringify(live));
       expect(live.rehearsal.failures).to.deep.equal([]);
       expect(live.rehearsal.cases).to.be.above(100);

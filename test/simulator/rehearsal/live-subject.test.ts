@@ -70,7 +70,7 @@ describe("the copy of observed nodes", function () {
         it(`shows what they show, and holds: ${members} by ${runner}, ${JSON.stringify(fault)}`, async () => {
           const sample = { casesMax: 8, seed: `${runner} ${members}` };
           const { controlPlane, observations, history } = lookAt(scene(runner, members, fault));
-          const live = await rehearseLive(controlPlane, observations, history, { sample });
+          const live = await rehearseLive({ controlPlane, observations, history }, { sample });
           if (live.kind !== "rehearsed") throw new Error(JSON.stringify(live));
           const texts = live.rehearsal.failures.flatMap(({ violations }) => violations.map(({ text }) => text));
           expect(texts).to.deep.equal([]);
@@ -84,7 +84,7 @@ describe("the copy of observed nodes", function () {
       const status = { kind: "failed", failure: "denied", message: "permission denied" } as const;
       return { ...one, etcd: seen({ ...one.etcd.value, status }) };
     });
-    const live = await rehearseLive(controlPlane, doubtful, history);
+    const live = await rehearseLive({ controlPlane, observations: doubtful, history });
     expect(live.kind === "not-copied" && live.differences.join("; ")).to.match(
       /the nodes ask for .*; their copy asks for /,
     );
@@ -95,7 +95,10 @@ describe("the copy of observed nodes", function () {
     const world = advance(injectFault(kubeadmWorld(), { kind: "certificates-expired", node: "cp-1" }), 60);
     const observations = Object.keys(controlPlane.nodes).map((node) => observeNode(world, node, controlPlane));
     const sample = { casesMax: 4, seed: "certificates" };
-    const live = await rehearseLive(controlPlane, observations, noHistory, { sample, kinds: ["operator-killed"] });
+    const live = await rehearseLive(
+      { controlPlane, observations, history: noHistory },
+      { sample, kinds: ["operator-killed"] },
+    );
     expect(live.kind === "not-copied" ? live.differences : []).to.deep.equal([]);
   });
 
@@ -111,10 +114,13 @@ describe("the copy of observed nodes", function () {
       observeNode(advance(world, 60), node, controlPlane),
     );
     const sample = { casesMax: 12, seed: "undeclared" };
-    const live = await rehearseLive(controlPlane, observations, noHistory, {
-      sample,
-      kinds: ["disk-lost", "data-lost"],
-    });
+    const live = await rehearseLive(
+      { controlPlane, observations, history: noHistory },
+      {
+        sample,
+        kinds: ["disk-lost", "data-lost"],
+      },
+    );
     const { kind, words, ends } = summariseLive("live", "Live nodes", live);
     expect([kind, ends.stuck !== undefined], words.join("\n")).to.deep.equal(["proved", true]);
     expect(words.join("\n")).to.include("etcd is not declared, so a member that is lost stays lost; declare it");

@@ -1,11 +1,11 @@
 import { expect } from "chai";
-import type { Plan } from "../../src/control-plane/control-plane-plan";
-import { planControlPlane } from "../../src/control-plane/plan/control-plane";
-import { isWait } from "../../src/control-plane/step";
-import { plannedSteps } from "../../src/control-plane/text/findings";
-import { AgreedPlan } from "../../src/provider/agreed-plan";
-import { stepKey } from "../../src/reports/run-record";
-import { controlPlane, observed, pod } from "../builders";
+import type { Plan } from "../../../src/control-plane/control-plane-plan";
+import { AgreedPlan } from "../../../src/control-plane/plan/agreed-plan";
+import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
+import { plannedSteps } from "../../../src/control-plane/plan/planned-steps";
+import { isWait } from "../../../src/control-plane/step";
+import { stepKey } from "../../../src/core/planned-step";
+import { controlPlane, observed, pod } from "../../builders";
 
 const declared = controlPlane(["cp-0", "cp-1"], [pod("kube-scheduler")]);
 const wrong = pod("kube-scheduler", ["kube-schedulerrrr"]);

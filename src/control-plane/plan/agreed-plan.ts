@@ -1,17 +1,27 @@
 // What an `up` does is what its preview has shown, unless the nodes have changed since: that is said, and a person is asked again.
 
-import type { Plan } from "../control-plane/control-plane-plan";
-import { limitPlan } from "../control-plane/plan/limit";
-import { isWait } from "../control-plane/step";
-import { plannedSteps } from "../control-plane/text/findings";
-import { stepKey, stepText } from "../reports/run-record";
-import type { RunOrder } from "./run-recorder";
+import { stepKey, stepText } from "../../core/planned-step";
+import type { Plan } from "../control-plane-plan";
+import { isWait } from "../step";
+import { limitPlan } from "./limit";
+import { plannedSteps } from "./planned-steps";
+
+/** What the preview before an `up` showed. */
+export interface Agreement {
+  /** The `stepKey` of each step that was shown. Undefined: there was no preview. */
+  readonly shown?: readonly string[] | undefined;
+  /** The nodes that those steps change. */
+  readonly shownNodes?: readonly string[];
+  readonly digestKey?: string;
+  /** The operator approved these steps and no others. */
+  readonly isAgreed?: boolean;
+}
 
 /** Compares the plans of one repair with what was shown before it. */
 export class AgreedPlan {
   private hasBegun = false;
 
-  constructor(private readonly order: Pick<RunOrder, "shown" | "shownNodes" | "digestKey" | "isAgreed"> | undefined) {}
+  constructor(private readonly order: Agreement | undefined) {}
 
   /**
    * `news`: steps that nobody was shown. What a person has agreed to is held back for them where it begins otherwise; later plans

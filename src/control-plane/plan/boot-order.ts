@@ -1,0 +1,38 @@
+// The boot guard over the final order of steps: a step that could boot etcd never runs before the pause of etcd on its node.
+// Otherwise a kubelet that starts over a wiped data directory boots an empty cluster.
+
+import { isEtcdStep } from "../../etcd/steps";
+import type { BootGuard, Plan } from "../control-plane-plan";
+import { isWait, type Step } from "../step";
+import { mayBootMember } from "./boot-condition";
+
+/** Returns whether the step could boot a member that has to be paused first. */
+export function awaitsPause(step: Step, guard: BootGuard | undefined): boolean {
+  return guard?.pauses[step.node] !== undefined && !isEtcdStep(step) && mayBootMember(step, guard.runner);
+}
+
+/** Puts each node's pause right before the first step that needs it. Call this after sorting. */
+export function insertPauses(steps: readonly Step[], guard: BootGuard): readonly Step[] {
+  const paused = new Set<string>();
+  return steps.flatMap((step) => {
+    const pause = guard.pauses[step.node];
+    if (pause === undefined || paused.has(step.node) || !awaitsPause(step, guard)) return [step];
+    paused.add(step.node);
+    return [pause, step];
+  });
+}
+
+/** Drops the steps whose pause was filtered out, and the waits that follow them on the same node. Call this after filtering. */
+export function dropUnpausedStarts(plan: Plan): Plan {
+  const guard = plan.etcd?.boot;
+  const paused = new Set<string>();
+  const dropped = new Set<string>();
+  const steps = plan.steps.filter((step) => {
+    if (step === guard?.pauses[step.node]) paused.add(step.node);
+    if (dropped.has(step.node) && isWait(step) && !isEtcdStep(step)) return false;
+    if (paused.has(step.node) || !awaitsPause(step, guard)) return true;
+    dropped.add(step.node);
+    return false;
+  });
+  return dropped.size === 0 ? plan : { ...plan, steps };
+}

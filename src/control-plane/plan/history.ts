@@ -1,0 +1,11 @@
+// What the planner knows from earlier runs: the stack's state, and the snapshots on the operator's machine.
+
+import type { EtcdHistory } from "../../etcd/assessment";
+
+/** The cluster's snapshots on the operator's machine. */
+export type StoredSnapshots = Pick<EtcdHistory, "backups" | "directory">;
+
+/** What the last `up` recorded in the stack's state. */
+export type RecordedState = Omit<EtcdHistory, keyof StoredSnapshots>;
+
+export type History = RecordedState & StoredSnapshots;

@@ -1,0 +1,126 @@
+// The one planner behind preview, up, rehearse and drill. Every rule that adds, holds back or refuses a step is applied here,
+// so a rehearsal proves the plan that runs.
+
+import { knownFields } from "../../core/known-fields";
+import { adoptableRevision } from "../../etcd/plan/adopt";
+import { viewOf } from "../../etcd/plan/views";
+import type { NodeObservation } from "../../nodes/observation";
+import type { Plan } from "../control-plane-plan";
+import type { ControlPlaneDeclaration } from "../declaration";
+import { AgreedPlan, type Agreement } from "./agreed-plan";
+import { dropUnpausedStarts } from "./boot-order";
+import { planControlPlane } from "./control-plane";
+import type { EtcdPlanner } from "./etcd";
+import type { History, RecordedState, StoredSnapshots } from "./history";
+import { limitPlan } from "./limit";
+import { type DeclaredPart, narrowPlan } from "./partial-plans";
+import { holdUnproven } from "./unproven";
+
+/** Everything that one plan depends on, as plain data. */
+export interface PlannerInput {
+  readonly controlPlane: ControlPlaneDeclaration;
+  readonly observations: readonly NodeObservation[];
+  readonly history: History;
+  /** The nodes that `--node` names. Default: all nodes may be changed. */
+  readonly onlyNodes?: readonly string[] | undefined;
+  /** Default: a whole control plane. */
+  readonly declares?: DeclaredPart | undefined;
+}
+
+/** Replacements for parts of the planner, to test that the checkers catch a wrong one. */
+export interface PlannerParts {
+  readonly planner?:
+    | ((controlPlane: ControlPlaneDeclaration, observations: readonly NodeObservation[], history: History) => Plan)
+    | undefined;
+  readonly planEtcd?: EtcdPlanner | undefined;
+}
+
+export interface PlannerOptions extends Pick<PlannerInput, "controlPlane" | "onlyNodes" | "declares"> {
+  readonly recorded: RecordedState;
+  /** Called for every plan, because a step may have just stored a snapshot. */
+  readonly listSnapshots: () => StoredSnapshots;
+  readonly agreement?: Agreement | undefined;
+  /** Receives the steps that the preview did not show. */
+  readonly onUnshownSteps?: (steps: readonly string[]) => void;
+  readonly parts?: PlannerParts;
+  /** May return the plan that `make` returned for the same world and recorded state. */
+  readonly cache?: ((recorded: RecordedState, make: () => Plan) => Plan) | undefined;
+}
+
+/** Makes the plans of one run, and remembers between them which cluster it found first. */
+export class Planner {
+  private known: RecordedState;
+  private readonly agreed: AgreedPlan;
+
+  constructor(private readonly options: PlannerOptions) {
+    this.known = options.recorded;
+    this.agreed = new AgreedPlan(options.agreement);
+  }
+
+  /** The stack's state, with what this run has adopted so far. */
+  get recorded(): RecordedState {
+    return this.known;
+  }
+
+  /** Returns what the next plan over these observations is made from. */
+  inputFor(observations: readonly NodeObservation[]): PlannerInput {
+    const { controlPlane, onlyNodes, declares, listSnapshots } = this.options;
+    return { controlPlane, observations, history: { ...this.known, ...listSnapshots() }, onlyNodes, declares };
+  }
+
+  plan(observations: readonly NodeObservation[]): Plan {
+    const { controlPlane, onlyNodes = [], declares, onUnshownSteps } = this.options;
+    const whole = this.planAndAdopt(observations);
+    const own = narrowPlan(whole, declares, observations);
+    // An operator who names nodes has chosen where a manifest goes.
+    const scoped = onlyNodes.length === 0 ? holdUnproven(own, controlPlane, observations) : limitPlan(own, onlyNodes);
+    const { plan, news } = this.agreed.judge(scoped);
+    if (news.length > 0) onUnshownSteps?.(news);
+    return dropUnpausedStarts(plan);
+  }
+
+  /** Returns what to record in the stack's state after the run's last plan. */
+  settle(plan: Plan): RecordedState {
+    const { etcd } = this.options.controlPlane;
+    const quorum = plan.etcd?.assessment.quorum;
+    if (etcd === undefined || quorum === undefined) return this.known;
+    const { revision: lastRevision, clusterId: lastClusterId } = quorum;
+    return { lastRevision, lastClusterId, ...knownFields({ acceptedRevision: etcd.acceptRevision }) };
+  }
+
+  /** With no recorded revision, adopts the revision of the quorum, or of a single member whose store is not empty. */
+  private planAndAdopt(observations: readonly NodeObservation[]): Plan {
+    const plan = this.planWhole(observations);
+    if (this.known.lastRevision !== undefined || plan.etcd === undefined) return plan;
+    const { quorum } = plan.etcd.assessment;
+    if (quorum !== undefined) {
+      // From now on the cluster is known, whichever members a repair removes from it.
+      this.known = { ...this.known, lastRevision: quorum.revision, lastClusterId: quorum.clusterId };
+      return plan;
+    }
+    const lastRevision = adoptableRevision(plan.etcd.assessment, observations.map(viewOf));
+    if (lastRevision === undefined) return plan;
+    this.known = { ...this.known, lastRevision };
+    const adopted = this.planWhole(observations);
+    // The first plan has the note that asks the operator to check what is adopted.
+    const notes = plan.notes.filter(({ text }) => !adopted.notes.some((note) => note.text === text));
+    return { ...adopted, notes: [...adopted.notes, ...notes] };
+  }
+
+  private planWhole(observations: readonly NodeObservation[]): Plan {
+    const { parts, cache } = this.options;
+    const make = (): Plan => {
+      const { controlPlane, history } = this.inputFor(observations);
+      if (parts?.planner !== undefined) return parts.planner(controlPlane, observations, history);
+      return planControlPlane(controlPlane, observations, history, parts?.planEtcd);
+    };
+    return cache === undefined ? make() : cache(this.known, make);
+  }
+}
+
+/** Returns the first plan of a run. */
+export function planOnce({ observations, history, ...scope }: PlannerInput): Plan {
+  const { backups, directory, ...recorded } = history;
+  const listSnapshots = (): StoredSnapshots => ({ backups, ...knownFields({ directory }) });
+  return new Planner({ ...scope, recorded, listSnapshots }).plan(observations);
+}

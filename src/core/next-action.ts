@@ -1,0 +1,30 @@
+// The next step of a refusal as data, for scripts and for the simulated operator.
+
+import { z } from "zod";
+
+const node = z.string().describe("The name of the node.");
+
+const editSchema = z.object({
+  path: z.array(z.string()).readonly().describe("A property of the ControlPlane declaration, such as etcd, restore."),
+  value: z.unknown().optional().describe("Its new value. Absent: remove the property."),
+});
+
+export const nextActionSchema = z.discriminatedUnion("kind", [
+  z.object({ kind: z.literal("retry") }).describe("Wait, then run the command again."),
+  z.object({ kind: z.literal("bring-back"), node }).describe("Make the node reachable again."),
+  z
+    .object({
+      kind: z.literal("fix-node"),
+      node,
+      problem: z.enum(["certificates", "disk-space", "network", "performance", "settings", "storage", "tools"]),
+    })
+    .describe("Fix a problem on the node that quorate does not repair."),
+  z
+    .object({ kind: z.literal("edit-declaration"), edits: z.array(editSchema).readonly() })
+    .describe("Change the declaration, then run `quorate up`."),
+  z.object({ kind: z.literal("update-declaration") }).describe("Run `quorate capture --update`."),
+  z.object({ kind: z.literal("retire-node"), node }).describe("Retire the node in the declaration."),
+  z.object({ kind: z.literal("investigate") }).describe("A person has to decide; `nextStep` says what."),
+]);
+
+export type NextAction = Readonly<z.infer<typeof nextActionSchema>>;
