@@ -4,6 +4,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { parseDocument } from "yaml";
+import { fillTemplate, placeholdersIn, placeholderValue } from "../src/nodes/pod-template";
 import type { NodeValues, Pod, PodTemplate } from "../src/resources";
 
 /** The Pods of one folder, or every mistake in it. */
@@ -44,34 +45,13 @@ function readManifest(
   const missing = [
     ...new Set(
       nodes.flatMap((node) =>
-        missingValues(pod, node).map(
-          (key) => `${file}: node ${node.name} has no value {{${key}}}: set it under nodes.${node.name}.values`,
-        ),
+        placeholdersIn(pod)
+          .filter((key) => placeholderValue(node, key) === undefined)
+          .map((key) => `${file}: node ${node.name} has no value {{${key}}}: set it under nodes.${node.name}.values`),
       ),
     ),
   ];
-  return missing.length > 0 ? { mistakes: missing } : { pod: [name, (node) => fill(pod, node) as Pod], mistakes: [] };
-}
-
-const placeholder = /\{\{\s*([A-Za-z_][A-Za-z0-9_-]*)\s*\}\}/g;
-
-function valueFor(node: NodeValues, key: string): string | undefined {
-  return key === "name" ? node.name : node.values[key];
-}
-
-function missingValues(value: unknown, node: NodeValues): readonly string[] {
-  if (typeof value === "string") {
-    return [...value.matchAll(placeholder)].flatMap(([, key]) =>
-      key !== undefined && valueFor(node, key) === undefined ? [key] : [],
-    );
-  }
-  if (typeof value !== "object" || value === null) return [];
-  return Object.values(value).flatMap((inner) => missingValues(inner, node));
-}
-
-function fill(value: unknown, node: NodeValues): unknown {
-  if (typeof value === "string") return value.replace(placeholder, (_text, key: string) => valueFor(node, key) ?? "");
-  if (Array.isArray(value)) return value.map((inner) => fill(inner, node));
-  if (typeof value !== "object" || value === null) return value;
-  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, fill(inner, node)]));
+  return missing.length > 0
+    ? { mistakes: missing }
+    : { pod: [name, (node) => fillTemplate(pod, node) as Pod], mistakes: [] };
 }

@@ -14,8 +14,8 @@ import { quoteWord } from "../core/quote";
 import { hostOfUrl } from "../core/url";
 import { type ObservedNode, observedNode } from "../nodes/observation";
 import { type Written, writeCaptured } from "./captured-files";
-import { commandName, renderResult } from "./context";
-import { lookAtNodes, type NodeOptions, nodesOf, withNodes } from "./node-option";
+import { type CommandContext, commandName, renderResult, requireConsent, runCommand } from "./context";
+import { lookAtNodes, type NodeOptions, namesNodes, nodesOf, withNodes } from "./node-option";
 
 /** What is captured, and where it is written. */
 export interface CaptureOptions extends NodeOptions {
@@ -27,26 +27,54 @@ export interface CaptureOptions extends NodeOptions {
   readonly json?: boolean;
 }
 
-export function register(program: Command): void {
+interface CommandOptions extends Omit<CaptureOptions, "stack"> {
+  readonly stack?: string;
+  readonly update?: boolean;
+  readonly previewOnly?: boolean;
+  readonly yes?: boolean;
+}
+
+export function register(program: Command, context: CommandContext): void {
   const command = program
     .command("capture")
     .description("write the declaration of a healthy control plane: stacks/Pulumi.<stack>.yaml and its manifests")
-    .requiredOption("-s, --stack <name>", "the stack to write");
+    .option("-s, --stack <name>", "the stack to write; with --update, the selected one by default");
   withNodes(command)
     .option("-C, --cwd <folder>", "the project's folder", ".")
     .option("--no-etcd", "declare no etcd: its members are then neither watched nor repaired")
     .option("--force", "replace what an earlier capture wrote; other settings of the stack stay")
+    .option("--update", "show the live changes as a diff and write them into the stack's existing declaration")
+    .option("--preview-only", "with --update: only show the diff")
+    .option("-y, --yes", "with --update: do not ask for confirmation; needed without a terminal")
     .option("--json", "print what was written as JSON")
     .addHelpText(
       "after",
       "\nIt finds out by itself what runs the nodes and their etcd: kubeadm, kubespray, or the jobs of a PKS master." +
         "\nOne node may be broken: it is declared as the others are, and marked in the file." +
-        "\n\nExample:\n  quorate capture -s prod -n cp-0=root@10.0.0.10 -n cp-1=root@10.0.0.11 -n cp-2=root@10.0.0.12",
+        "\nWith --update, a pod that is broken (exit code 2) or on an unreachable node (4) keeps its declaration." +
+        "\n\nExamples:\n  quorate capture -s prod -n cp-0=root@10.0.0.10 -n cp-1=root@10.0.0.11 -n cp-2=root@10.0.0.12" +
+        "\n  quorate capture --update -s prod",
     )
-    .action(async (options: CaptureOptions) => {
-      const { written, text } = (await lookToCapture(options))();
+    .action(async (options: CommandOptions) => {
+      if (options.update === true) return runCommand(context, () => update(context, options));
+      const { stack } = options;
+      if (stack === undefined) return command.error("error: required option '-s, --stack <name>' not specified");
+      if (options.previewOnly === true || options.yes === true)
+        throw inputError("--preview-only and --yes need --update", { hint: "add --update, or leave them out" });
+      const { written, text } = (await lookToCapture({ ...options, stack }))();
       process.stdout.write(options.json === true ? renderResult(written) : text);
     });
+}
+
+function update(context: CommandContext, options: CommandOptions): Promise<number> {
+  const { service, sshConfig, masters, etcd, force } = options;
+  if (namesNodes(options) || service.length > 0 || (sshConfig ?? masters ?? force) !== undefined || !etcd)
+    throw inputError("--update takes the nodes and settings from the stack", {
+      hint: "give only --stack, --cwd, --preview-only, --yes and --json with it",
+    });
+  if (options.previewOnly !== true) requireConsent(context, options, "capture --update");
+  const { captureUpdate } = require("./capture-update/run") as typeof import("./capture-update/run");
+  return captureUpdate(context, options);
 }
 
 /** Looks at the nodes; what is returned writes their declaration. @throws RecoveryError "input" when they cannot be declared. */

@@ -4,7 +4,9 @@ import { isAbsolute, join } from "node:path";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../control-plane/declaration";
 import { declaredOnly } from "../control-plane/plan/declared-inputs";
 import { type JsonObject, mapValues } from "../core/json";
+import type { Project } from "../engine/project";
 import { renderWireValue } from "../engine/property-value";
+import type { ResourceState } from "../engine/resource-state";
 import type { OpenStack } from "../engine/stack";
 import { parseUrn } from "../engine/urn";
 import type { AccessDeclaration } from "../nodes/declaration";
@@ -24,12 +26,17 @@ export function recordedControlPlane(
   { checkpoint, project }: Pick<OpenStack, "checkpoint" | "project">,
   resource: string,
 ): RecordedControlPlane | undefined {
-  const [type] = resource.split(" ", 1);
   const state = checkpoint.resources.find(({ urn, delete: isLeaving }) => {
     const { type: full, name } = parseUrn(urn);
     return !isLeaving && `${full.replace(/^quorate:index:/, "")} ${name}` === resource;
   });
-  if (state === undefined || (type !== "ControlPlane" && type !== "StaticPod")) return undefined;
+  return state && controlPlaneOfResource(state, project);
+}
+
+/** Returns undefined for a resource that declares no manifests. */
+export function controlPlaneOfResource(state: ResourceState, project: Project): RecordedControlPlane | undefined {
+  const type = state.type.replace(/^quorate:index:/, "");
+  if (type !== "ControlPlane" && type !== "StaticPod") return undefined;
   const inputs = unwrapProperties(renderWireValue(state.inputs, { keepSecrets: true }) as JsonObject);
   const isOne = type === "StaticPod";
   const declared = controlPlaneSchema.parse(declaredOnly(isOne ? podControlPlane(inputs.value) : inputs.value));

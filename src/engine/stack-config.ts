@@ -115,7 +115,9 @@ export class StackConfig {
     }
     if (path.length === 0 || root === undefined)
       setConfigValue(this.document, name, typeof path[0] === "number" ? [] : {});
-    this.edit(key, () => this.document.setIn(["config", name, ...path], this.document.createNode(node)));
+    // A plain value is put into the existing scalar, which keeps its comment.
+    const stored = typeof node === "object" ? this.document.createNode(node) : node;
+    this.edit(key, () => this.document.setIn(["config", name, ...path], stored));
     this.checkHolder(key, path);
   }
 

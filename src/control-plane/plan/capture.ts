@@ -98,11 +98,13 @@ function withoutMembership(pod: JsonObject): JsonObject {
 }
 
 function templateOf(pod: JsonObject, name: string, values: Readonly<Record<string, string>>): JsonObject {
-  return mapTexts(pod, (text) => {
-    const { address } = values;
-    const withAddress = address === undefined ? text : text.replace(addressPattern(address), "{{address}}");
-    // The name only where it is a whole value: `cp-0` may well be a part of something else.
-    if (withAddress === name) return "{{name}}";
-    return withAddress.endsWith(`=${name}`) ? `${withAddress.slice(0, -name.length)}{{name}}` : withAddress;
-  }) as JsonObject;
+  return mapTexts(pod, (text) => templateText(text, name, values)) as JsonObject;
+}
+
+/** The text with {{name}} and {{address}} in place of the node's name and address. */
+export function templateText(text: string, name: string, { address }: Readonly<Record<string, string>>): string {
+  const withAddress = address === undefined ? text : text.replace(addressPattern(address), "{{address}}");
+  // The name only where it is a whole value: `cp-0` may well be a part of something else.
+  if (withAddress === name) return "{{name}}";
+  return withAddress.endsWith(`=${name}`) ? `${withAddress.slice(0, -name.length)}{{name}}` : withAddress;
 }

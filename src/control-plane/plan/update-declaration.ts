@@ -42,8 +42,8 @@ export interface KeptDeclaration {
   readonly node: string;
   /** Absent: all pods of the node. */
   readonly pod?: string;
-  /** `unobserved` and `unproven` may pass by themselves. `pending`: the declaration has changed, not the node. */
-  readonly kind: "unobserved" | "faulty" | "unproven" | "pending";
+  /** `unobserved` and `unproven` may pass by themselves. */
+  readonly kind: "unobserved" | "faulty" | "unproven";
   readonly reason: string;
 }
 
@@ -55,19 +55,13 @@ export interface DeclarationUpdate {
   readonly etcdVersion?: { readonly from: string; readonly to: string };
 }
 
-export interface UpdateHistory {
-  readonly etcd?: EtcdHistory;
-  /** Is this live Pod the one that the last `up` applied? Default: not known. */
-  readonly isLastApplied?: (node: string, pod: string, live: JsonObject) => boolean;
-}
-
 type Reason = Pick<KeptDeclaration, "kind" | "reason">;
 
 /** Returns the declaration with the live changes in it. Each node is judged alone, so a half-finished upgrade stays as it is. */
 export function updateDeclaration(
   declared: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
-  history: UpdateHistory = {},
+  history: EtcdHistory = noHistory,
 ): DeclarationUpdate {
   const adopted: AdoptedPod[] = [];
   const kept: KeptDeclaration[] = [];
@@ -93,7 +87,6 @@ export function updateDeclaration(
       const changes = podChanges(live, wanted);
       if (changes.length === 0) continue;
       const objection =
-        (history.isLastApplied?.(node, pod, live) === true ? pendingEdit : undefined) ??
         podObjection(observed, pod, file, live, declared.containerStartTimeoutSeconds) ??
         (pod === etcdPod ? memberObjection(declared, observations, history, node, live) : undefined);
       if (objection === undefined) adopted.push({ node, pod, manifest: alignPod(live, wanted), changes });
@@ -110,8 +103,6 @@ export function updateDeclaration(
   const etcd = { ...declared.etcd, version: etcdVersion.to };
   return { declaration: { ...declared, nodes, etcd }, adopted, kept, etcdVersion };
 }
-
-const pendingEdit: Reason = { kind: "pending", reason: "the declaration has changes that `up` has not applied yet" };
 
 function whyUnobserved(observations: readonly NodeObservation[], name: string): string {
   const observation = observations.find(({ node }) => node === name);
@@ -145,18 +136,18 @@ function podObjection(
     return { kind, reason: `the pod is not healthy with its live manifest: ${health.reason}` };
   }
   if (hasProved(node, name, file.fileName)) return undefined;
-  return { kind: "unproven", reason: "its manifest has just changed; run this again in a minute" };
+  return { kind: "unproven", reason: "its manifest has just changed" };
 }
 
 /** An etcd pod can be ready and still be wrong: over an empty data directory, or as a cluster of its own. */
 function memberObjection(
   declared: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
-  history: UpdateHistory,
+  history: EtcdHistory,
   node: string,
   live: JsonObject,
 ): Reason | undefined {
-  const guard = guardEtcd(declared, observations, history.etcd ?? noHistory, () => []);
+  const guard = guardEtcd(declared, observations, history, () => []);
   const member = guard?.plan.assessment.members.find((candidate) => candidate.node === node);
   if (guard === undefined || member === undefined) return undefined;
   const dataDirectory = settleMember(guard.etcd, node)?.dataDirectory ?? "";

@@ -2,7 +2,7 @@ import { expect } from "chai";
 import { observeAll } from "../../../src/control-plane/converge/round";
 import type { ControlPlaneDeclaration } from "../../../src/control-plane/declaration";
 import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
-import { type UpdateHistory, updateDeclaration } from "../../../src/control-plane/plan/update-declaration";
+import { updateDeclaration } from "../../../src/control-plane/plan/update-declaration";
 import { advance, type Fault, injectFault, memoryWorld, simulatedNodes } from "../../../src/simulator";
 import { etcdDeclaration, kubeadmWorld, misspeltScheduler } from "../../simulator/worlds";
 
@@ -21,19 +21,18 @@ interface Setting {
   readonly seconds?: number;
   /** Faults that happen just before the observation. */
   readonly later?: readonly Fault[];
-  readonly history?: UpdateHistory;
 }
 
 async function updateAfter(
   faults: readonly Fault[],
-  { declared = etcdDeclaration(), seconds = 600, later = [], history }: Setting = {},
+  { declared = etcdDeclaration(), seconds = 600, later = [] }: Setting = {},
 ) {
   const world = advance(faults.reduce(injectFault, kubeadmWorld(Object.keys(declared.nodes).length)), seconds);
   const observations = await observeAll(
     declared,
     simulatedNodes(memoryWorld(later.reduce(injectFault, world)), { controlPlane: declared }),
   );
-  const update = updateDeclaration(declared, observations, history);
+  const update = updateDeclaration(declared, observations);
   return {
     ...update,
     adoptedPods: update.adopted.map(({ node, pod }) => `${node} ${pod}`),
@@ -98,11 +97,6 @@ describe("updateDeclaration", () => {
     const later: Fault[] = [{ kind: "etcd-data-lost", node: "cp-0", state: "empty" }];
     const update = await updateAfter([etcdEdit("cp-0")], { later });
     expect(update.keptPods).to.deep.equal(["cp-0 etcd faulty"]);
-  });
-
-  it("keeps an edit of the declaration that has not been applied yet", async () => {
-    const update = await updateAfter([ownerEdit("cp-0")], { history: { isLastApplied: () => true } });
-    expect(update.keptPods).to.deep.equal(["cp-0 kube-apiserver pending"]);
   });
 
   it("updates a declared etcd.version at its own precision, once every member reports one", async () => {

@@ -1,0 +1,134 @@
+// The edits that put an updated declaration into a stack's files, and the writing of them.
+
+import * as fs from "node:fs";
+import * as path from "node:path";
+import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
+import type { DeclarationUpdate } from "../../control-plane/plan/update-declaration";
+import { replaceFile } from "../../core/durable-file";
+import { inputError } from "../../core/errors";
+import { isEqualJson, type JsonObject, objectAt, textAt } from "../../core/json";
+import type { FoundStack } from "../../engine/stack";
+import { StackConfig } from "../../engine/stack-config";
+import type { TemplateNode } from "../../nodes/pod-template";
+import { yieldsPod } from "./manifest-edit";
+import { fileOfPod, type ManifestFiles, updateManifests } from "./manifest-layout";
+import { manifestFolderOf, readManifestFiles, settingsOf, whyShared } from "./stack-files";
+
+interface FileEdit {
+  /** Absolute path. */
+  readonly file: string;
+  readonly action: "create" | "update" | "remove";
+  readonly text: string;
+  readonly mode: number;
+}
+
+interface SettingEdit {
+  readonly key: string;
+  readonly path: readonly string[];
+  readonly value: string;
+}
+
+export interface FileUpdate {
+  /** In an order in which each pod is declared either as before or as adopted after every write. */
+  readonly edits: readonly FileEdit[];
+  /** Written last, into the stack's own file. */
+  readonly settings: readonly SettingEdit[];
+  /** Set if the stack gets its own copy of a shared folder. */
+  readonly copied?: { readonly from: string; readonly to: string; readonly reason: string };
+  /** What the edits were made from. */
+  readonly basis: JsonObject;
+}
+
+type Stack = Pick<FoundStack, "project" | "name">;
+
+function readDeclaration({ project, name }: Stack) {
+  const settings = settingsOf(project, name);
+  const nodes = Object.entries(objectAt(settings, "nodes")).map(
+    ([node, own]): TemplateNode => ({ name: node, values: objectAt(own, "values") as TemplateNode["values"] }),
+  );
+  const folder = manifestFolderOf(project, settings);
+  const names = nodes.map((node) => node.name);
+  const files: ManifestFiles = folder === undefined ? new Map() : readManifestFiles(folder, names);
+  return { settings, nodes, folder, files, basis: { settings, files: Object.fromEntries(files) } };
+}
+
+/** Returns undefined if the stack's files are not the source of this declaration: a program of the user's makes it. */
+export function planFileUpdate(
+  stack: Stack,
+  declared: ControlPlaneDeclaration,
+  { adopted, etcdVersion }: DeclarationUpdate,
+): FileUpdate | undefined {
+  const { settings, nodes, folder, files, basis } = readDeclaration(stack);
+  const isFromFile = ({ node: name, pod }: (typeof adopted)[number]) => {
+    const node = nodes.find((candidate) => candidate.name === name);
+    const text = files.get(fileOfPod(files, pod, name) ?? "");
+    return (
+      node !== undefined && text !== undefined && yieldsPod(text, node, declared.nodes[name]?.staticPods[pod] ?? {})
+    );
+  };
+  if (!adopted.every(isFromFile)) return undefined;
+  if (etcdVersion !== undefined && textAt(settings, "etcd", "version") !== etcdVersion.from) return undefined;
+  const version = etcdVersion === undefined ? [] : [{ key: "quorate:etcd", path: ["version"], value: etcdVersion.to }];
+  if (folder === undefined || adopted.length === 0) return { edits: [], settings: version, basis };
+  const updated = updateManifests(files, nodes, adopted);
+  const modeOf = (file: string) => {
+    const source = files.has(file) ? file : fileOfPod(files, path.parse(file).name);
+    return fs.statSync(path.join(folder, source ?? file)).mode & 0o777;
+  };
+  const reason = whyShared(stack.project, stack.name, folder, files);
+  if (reason === undefined) return { edits: editsOf(folder, files, updated, modeOf), settings: version, basis };
+  const own = freeFolder(stack);
+  const moved = { key: "quorate:manifests", path: [], value: path.relative(stack.project.programDirectory, own) };
+  const copied = { from: folder, to: own, reason };
+  return { edits: editsOf(own, new Map(), updated, modeOf), settings: [moved, ...version], copied, basis };
+}
+
+function editsOf(
+  folder: string,
+  before: ManifestFiles,
+  after: ManifestFiles,
+  modeOf: (file: string) => number,
+): readonly FileEdit[] {
+  const editOf = (file: string, action: FileEdit["action"], text: string) => ({
+    file: path.join(folder, file),
+    action,
+    text,
+    mode: modeOf(file),
+  });
+  const written = [...after]
+    .filter(([file, text]) => before.get(file) !== text)
+    // A node's own file comes before the common one, which would otherwise apply to that node in between.
+    .sort(([a], [b]) => Number(b.includes("/")) - Number(a.includes("/")))
+    .map(([file, text]) => editOf(file, before.has(file) ? "update" : "create", text));
+  const removed = [...before.keys()].filter((file) => !after.has(file)).map((file) => editOf(file, "remove", ""));
+  return [...written, ...removed];
+}
+
+function freeFolder({ project, name }: Stack): string {
+  for (let number = 1; ; number += 1) {
+    const folder = path.join(project.programDirectory, name, number === 1 ? "manifests" : `manifests-${number}`);
+    if (!fs.existsSync(folder)) return folder;
+  }
+}
+
+/** Writes each file atomically. @throws RecoveryError "input", before any write, if the files have changed since the diff. */
+export async function writeFileUpdate(stack: Stack, { edits, settings, basis }: FileUpdate): Promise<void> {
+  await StackConfig.change(stack.project, stack.name, async (config) => {
+    if (!isEqualJson(readDeclaration(stack).basis, basis))
+      throw inputError("the declaration was edited after the diff was made: nothing was written", {
+        hint: "run the command again",
+      });
+    for (const { key, path: inner, value } of settings) config.set(key, value, undefined, inner);
+    for (const { file, action, text, mode } of edits) {
+      const folder = path.dirname(file);
+      if (action === "remove") {
+        fs.rmSync(file);
+        if (fs.readdirSync(folder).length === 0) fs.rmdirSync(folder);
+      } else {
+        fs.mkdirSync(folder, { recursive: true });
+        replaceFile(file, text, { backup: false, mode });
+      }
+    }
+    if (settings.length > 0) config.write();
+  });
+}

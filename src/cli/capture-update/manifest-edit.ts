@@ -1,0 +1,144 @@
+// Edits a manifest file of a stack so that it yields a given Pod on one node. Comments, key order and placeholders stay.
+
+import { type Document, isMap, isNode, isScalar, isSeq, parseDocument, type YAMLMap, type YAMLSeq } from "yaml";
+import { templateText } from "../../control-plane/plan/capture";
+import { inputError } from "../../core/errors";
+import {
+  isEqualJson,
+  isJsonList,
+  isJsonObject,
+  type JsonObject,
+  type JsonValue,
+  mapTexts,
+  ownValue,
+} from "../../core/json";
+import { childPath, type PairElements } from "../../core/property-diff";
+import { observedMembershipFlags, withMembershipFlags } from "../../nodes/etcd-pod";
+import { canonicalPod } from "../../nodes/plan/canonical-pod";
+import { podChanges } from "../../nodes/plan/drift";
+import { pairPodElements } from "../../nodes/plan/pod-diff";
+import { fillTemplate, placeholdersIn, placeholderValue, type TemplateNode } from "../../nodes/pod-template";
+
+/** Does the text of a manifest file yield this Pod on the node? */
+export function yieldsPod(text: string, node: TemplateNode, pod: JsonObject): boolean {
+  const document = parseDocument(text);
+  if (document.errors.length > 0) return false;
+  const template: unknown = document.toJS();
+  if (!isJsonObject(template)) return false;
+  if (placeholdersIn(template).some((key) => placeholderValue(node, key) === undefined)) return false;
+  return podChanges(fillTemplate(template, node) as JsonObject, pod).length === 0;
+}
+
+/** Returns the edited text. @throws RecoveryError "input" if no edit of it yields the Pod. */
+export function editManifest(file: string, text: string, node: TemplateNode, pod: JsonObject): string {
+  // Pairing by name keeps each comment with its flag. Pairing by index is exact for any order of arguments.
+  for (const pairElements of [pairPodElements, () => undefined]) {
+    const edited = new ManifestEditor(parseDocument(text), node, pairElements).edit(pod, text);
+    if (edited !== undefined && yieldsPod(edited, node, pod)) return edited;
+  }
+  throw inputError(`${file} cannot be edited to match the manifest on ${node.name}: nothing was written`, {
+    hint: "edit it by hand; the live manifest contains `{{...}}`, or the change removes a YAML anchor",
+  });
+}
+
+class ManifestEditor {
+  constructor(
+    private readonly document: Document,
+    private readonly node: TemplateNode,
+    private readonly pairElements: PairElements,
+  ) {}
+
+  /** Returns undefined if the edit leaves an alias without its anchor. */
+  edit(pod: JsonObject, original: string): string | undefined {
+    const { document } = this;
+    // Membership flags in the file are never compared, so they stay.
+    const flags = observedMembershipFlags(this.valueOf(document.contents) as JsonObject);
+    const indentSeq = !/^( *)[^\s#-][^\n]*:[^\n\S]*(#.*)?\n\1- /m.test(original);
+    const indent = /^metadata:.*\n(?:\s*#.*\n)*( +)\S/m.exec(original)?.[1]?.length ?? 2;
+    try {
+      this.merge(document.contents, withMembershipFlags(pod, flags), "");
+      return document.toString({ lineWidth: 0, indent, indentSeq, flowCollectionPadding: /[[{] \S/.test(original) });
+    } catch (error) {
+      if (error instanceof Error && error.message.startsWith("Unresolved alias")) return undefined;
+      throw error;
+    }
+  }
+
+  private valueOf(item: unknown): JsonValue {
+    return fillTemplate(isNode(item) ? item.toJS(this.document) : item, this.node) as JsonValue;
+  }
+
+  /** Returns the item, edited in place, or its replacement. */
+  private merge(item: unknown, live: JsonValue, path: string): unknown {
+    if (isMap(item) && isJsonObject(live)) return this.mergeMap(item, live, path);
+    if (isSeq(item) && isJsonList(live)) return this.mergeList(item, live, path);
+    if (isEqualJson(this.valueOf(item), live)) return item;
+    if (!isScalar(item) || typeof live === "object") return this.create(live);
+    const value = typeof live === "string" ? this.withPlaceholders(live, placeholdersIn(item.value)) : live;
+    // A number must not inherit the quotes of a string.
+    if (typeof value !== typeof item.value) item.type = "PLAIN";
+    item.value = value;
+    return item;
+  }
+
+  private mergeMap(map: YAMLMap, live: JsonObject, path: string): YAMLMap {
+    const keyOf = ({ key }: YAMLMap["items"][number]) => String(isScalar(key) ? key.value : key);
+    map.items = map.items.filter((pair) => {
+      const key = keyOf(pair);
+      const value = ownValue(live, key);
+      if (value === undefined) return isIgnored(key, this.valueOf(pair.value));
+      pair.value = this.merge(pair.value, value, childPath(path, key));
+      return true;
+    });
+    const known = new Set(map.items.map(keyOf));
+    for (const [key, value] of Object.entries(live))
+      if (!known.has(key)) map.items.push(this.document.createPair(key, this.create(value)));
+    return map;
+  }
+
+  private mergeList(list: YAMLSeq, live: readonly JsonValue[], path: string): YAMLSeq {
+    const declared = list.items.map((item) => this.valueOf(item));
+    const pairs = this.pairElements(live, declared, path);
+    // Indexes of the live list, in the order of the file.
+    const order: number[] = [];
+    const items = new Map<number, unknown>();
+    for (const [index, item] of list.items.entries()) {
+      const match = pairs === undefined ? index : pairs.find(({ desired }) => desired === index)?.observed;
+      const value = match === undefined ? undefined : live[match];
+      if (match === undefined || value === undefined) continue;
+      order.push(match);
+      items.set(match, this.merge(item, value, `${path}[${index}]`));
+    }
+    for (const [index, value] of live.entries()) {
+      if (items.has(index)) continue;
+      order.splice(order.indexOf(index - 1) + 1, 0, index);
+      items.set(index, this.create(value));
+    }
+    list.items = order.map((index) => items.get(index));
+    return list;
+  }
+
+  private create(live: JsonValue): unknown {
+    return this.document.createNode(mapTexts(live, (text) => this.withPlaceholders(text, [])));
+  }
+
+  /** `keys`: the placeholders of the text that is replaced. They stay where their values still appear. */
+  private withPlaceholders(text: string, keys: readonly string[]): string {
+    const { name, values } = this.node;
+    const template = keys.reduce(
+      (result, key) => {
+        const value = placeholderValue(this.node, key) ?? "";
+        if (value === "" || result.includes(`{{${key}}}`)) return result;
+        const escaped = value.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
+        return result.replace(new RegExp(`(?<![A-Za-z0-9{])${escaped}(?![A-Za-z0-9}])`, "g"), `{{${key}}}`);
+      },
+      templateText(text, name, values),
+    );
+    return fillTemplate(template, this.node) === text ? template : text;
+  }
+}
+
+/** Is it a key that no comparison looks at, such as `creationTimestamp: null`? */
+function isIgnored(key: string, value: JsonValue): boolean {
+  return Object.keys(canonicalPod({ [key]: value })).length === 0;
+}

@@ -1,0 +1,147 @@
+// `quorate capture --update`: shows how the nodes differ from the declaration, and writes the changes that work into it.
+
+import * as path from "node:path";
+import { observeAll } from "../../control-plane/converge/round";
+import { updateDeclaration } from "../../control-plane/plan/update-declaration";
+import { countText } from "../../core/count";
+import { inputError } from "../../core/errors";
+import type { Finding } from "../../core/finding";
+import { isEqualJson, mapTexts } from "../../core/json";
+import { knownFields } from "../../core/known-fields";
+import { withoutPasswords } from "../../core/password";
+import { type FoundStack, findStack } from "../../engine/stack";
+import { recordedFloor, storedSnapshotsOf } from "../../provider/etcd-history";
+import { openNodes, withNodes } from "../../provider/open-nodes";
+import { runResult } from "../../reports/run-result";
+import { exitCodes, sentence } from "../../reports/text/verdict";
+import { type CommandContext, commandName, confirm, type LocationOptions, locate, renderResult } from "../context";
+import { type DeclaredControlPlane, declaredControlPlanes } from "../declared-control-planes";
+import { type FileUpdate, planFileUpdate, writeFileUpdate } from "./file-update";
+import { keptFindings, renderDiff, renderFinding } from "./text";
+
+export interface UpdateOptions extends LocationOptions {
+  readonly previewOnly?: boolean;
+  readonly yes?: boolean;
+  readonly json?: boolean;
+}
+
+/** Returns the exit code. */
+export async function captureUpdate(context: CommandContext, options: UpdateOptions): Promise<number> {
+  const location = locate(context, options);
+  const stack = findStack(location);
+  const declared = await declaredControlPlanes(location);
+  if (declared.length === 0)
+    throw inputError(`stack ${stack.name} declares no control plane and no static pod`, {
+      hint: "name another stack with --stack",
+    });
+  const resources = await Promise.all(declared.map((one) => compare(context, stack, one)));
+  const changed = resources.filter(({ count }) => count > 0);
+  // A stack's files declare one control plane. Everything else comes from the program.
+  const writable = changed.find(({ files }) => files !== undefined);
+  const byHand = changed.filter((one) => one !== writable);
+  const files = writable?.files;
+  const findings = [...resources.flatMap((one) => one.findings), ...byHand.map(({ resource }) => editByHand(resource))];
+  const relative = (file: string) => path.relative(location.cwd, file);
+  const edits = files === undefined ? [] : listEdits(stack, files, relative);
+  const print = (...lines: readonly string[]) => {
+    if (options.json !== true) context.stdout.write(lines.map((line) => `${line}\n`).join(""));
+  };
+  for (const one of changed) print(`Live changes to ${one.resource} (- declared, + live):`, ...renderDiff(one), "");
+  for (const [title, severity] of [
+    ["Not adopted:", "fault"],
+    ["Notes:", "note"],
+  ] as const) {
+    const own = findings.filter((finding) => finding.severity === severity);
+    if (own.length > 0) print(title, ...own.flatMap(renderFinding), "");
+  }
+  if (edits.length > 0) print("Files:", ...edits.map(({ action, file }) => `  ${action} ${file}`), "");
+
+  const isWritten = files !== undefined && options.previewOnly !== true;
+  if (isWritten) {
+    if (options.yes !== true && !(await confirm(context, "Write these changes into the declaration?"))) {
+      context.stderr.write("nothing was written\n");
+      return exitCodes.error;
+    }
+    await writeFileUpdate(stack, files);
+  }
+  const kept = resources.flatMap((one) => one.kept);
+  const verdict = verdictOf(writable?.count ?? 0, isWritten, kept.length + byHand.length > 0);
+  let exitCode: number = kept.length > 0 ? exitCodes.findings : exitCodes.asWanted;
+  if (resources.some(({ hasUnreachable }) => hasUnreachable)) exitCode = exitCodes.unreachable;
+  if (byHand.length > 0) exitCode = exitCodes.blocked;
+  print(verdict, ...(isWritten ? [`next: ${commandName(context.env)} preview --stack ${stack.name}`] : []));
+  if (options.json === true) {
+    const changes = changed.map(({ resource, adopted, etcdVersion }) => ({ resource, pods: adopted, etcdVersion }));
+    const details = { isWritten, changes, kept, files: edits };
+    const about = `${stack.name} of ${stack.project.name}`;
+    context.stdout.write(renderResult(runResult({ command: "capture", about, verdict, exitCode, findings, details })));
+  }
+  return exitCode;
+}
+
+/** Observes the nodes of one resource. Secrets are masked in everything that is returned, except `files`. */
+async function compare(context: CommandContext, stack: FoundStack, declared: DeclaredControlPlane) {
+  const { resource, controlPlane, outputs, secrets, mask } = declared;
+  const log = async (_severity: string, note: string) => void context.stderr.write(`${note}\n`);
+  const observations = await withNodes(openNodes, controlPlane, { log }, ({ nodes }) =>
+    observeAll(controlPlane, nodes),
+  );
+  const update = updateDeclaration(controlPlane, observations, {
+    ...recordedFloor(outputs),
+    ...storedSnapshotsOf(controlPlane),
+  });
+  const count = update.adopted.length + (update.etcdVersion === undefined ? 0 : 1);
+  const files =
+    count > 0 && resource.startsWith("ControlPlane ") ? planFileUpdate(stack, controlPlane, update) : undefined;
+  const drifts = update.adopted.map(
+    ({ node, pod, changes }) => ({ kind: "manifest-differs", node, pod, changes }) as const,
+  );
+  const masked = secrets.mask({ drifts, steps: [], blockers: [], problems: [], notes: [] }).drifts;
+  const adopted = masked
+    .filter((drift) => drift.kind === "manifest-differs")
+    .map(({ node, pod, changes }) => ({ node, pod, changes }));
+  const notes: Finding[] = [];
+  for (const { node, pod, manifest } of files === undefined ? [] : update.adopted) {
+    if (isEqualJson(manifest, withoutPasswords(manifest))) continue;
+    const cause = `the manifest of ${pod} seems to contain a password, which its file holds in plain text`;
+    notes.push({ severity: "note", where: node, about: pod, cause, nextStep: "check the file before you commit it" });
+  }
+  if (files?.copied !== undefined) {
+    const { from, to, reason } = files.copied;
+    const relative = (folder: string) => path.relative(stack.project.root, folder);
+    const cause = `${relative(from)} ${reason}, so it is left unchanged, and this stack gets its own copy in ${relative(to)}`;
+    notes.push({ severity: "note", where: stack.name, cause });
+  }
+  const shown = { adopted, kept: update.kept, findings: [...keptFindings(update), ...notes] };
+  return {
+    ...(mapTexts(shown, (text) => mask(String(withoutPasswords(text)))) as typeof shown),
+    ...knownFields({ etcdVersion: update.etcdVersion }),
+    resource,
+    count,
+    files,
+    hasUnreachable: observations.some(({ kind }) => kind === "unreachable"),
+  };
+}
+
+function editByHand(resource: string): Finding {
+  return {
+    severity: "fault",
+    where: resource,
+    cause: "it is declared by your program, not by a stack file and its manifests",
+    nextStep: "make the changes above in the program, then run `quorate preview`",
+  };
+}
+
+function listEdits({ project, name }: FoundStack, { edits, settings }: FileUpdate, relative: (file: string) => string) {
+  const stackFile = { action: "update", file: path.join(project.stackConfigDirectory, `Pulumi.${name}.yaml`) };
+  return [...edits, ...(settings.length > 0 ? [stackFile] : [])].map(({ action, file }) => ({
+    action,
+    file: relative(file),
+  }));
+}
+
+function verdictOf(count: number, isWritten: boolean, hasRest: boolean): string {
+  if (count === 0) return hasRest ? "Nothing was written." : "The declaration is up to date.";
+  const what = `${countText(count, "live change")} ${isWritten ? (count === 1 ? "was" : "were") : "would be"} adopted`;
+  return sentence(hasRest ? `${what}; some differences remain` : what);
+}

@@ -1,0 +1,70 @@
+// The files that declare a stack: its settings, from Pulumi.<stack>.yaml and fleet.yaml, and its folder of manifests.
+
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { isJsonObject, type JsonObject, type JsonValue, objectAt, textAt } from "../../core/json";
+import { structureOf } from "../../engine/config-value";
+import type { Project } from "../../engine/project";
+import { readConfigDocument } from "../../engine/stack-config";
+import { fleetFileName, overlay, parseFleet } from "../../fleet/declaration";
+import type { ManifestFiles } from "./manifest-layout";
+
+const prefix = "quorate:";
+
+/** The settings under `quorate:` as the stack's program gets them. Secrets stay encrypted. */
+export function settingsOf(project: Project, stack: string): JsonObject {
+  const file = path.join(project.stackConfigDirectory, `Pulumi.${stack}.yaml`);
+  const own = Object.entries(objectAt(readConfigDocument(file).toJS(), "config"))
+    .filter(([key]) => key.startsWith(prefix))
+    .map(([key, value]) => {
+      const structure = structureOf(value);
+      return [key.slice(prefix.length), isJsonObject(structure) ? structure : value] as [string, JsonValue];
+    });
+  return overlay(clustersOf(project).find(({ name }) => name === stack)?.settings ?? {}, Object.fromEntries(own));
+}
+
+function clustersOf({ programDirectory }: Project) {
+  const file = path.join(programDirectory, fleetFileName);
+  return fs.existsSync(file) ? parseFleet(file, fs.readFileSync(file, "utf8")) : [];
+}
+
+/** The absolute path of a stack's manifest folder; undefined if it has none. */
+export function manifestFolderOf(project: Project, settings: JsonObject): string | undefined {
+  const folder = path.resolve(project.programDirectory, textAt(settings, "manifests") ?? "manifests");
+  return settings.nodes !== undefined && fs.existsSync(folder) ? folder : undefined;
+}
+
+/** Reads the common manifests and those of the given nodes. */
+export function readManifestFiles(folder: string, nodes: readonly string[]): ManifestFiles {
+  const files = ["", ...nodes.map((node) => `${node}/`)]
+    .filter((inner) => fs.existsSync(path.join(folder, inner)))
+    .flatMap((inner) => fs.readdirSync(path.join(folder, inner)).map((name) => `${inner}${name}`))
+    .filter((file) => /\.ya?ml$/.test(file));
+  return new Map(files.sort().map((file) => [file, fs.readFileSync(path.join(folder, file), "utf8")]));
+}
+
+/** Why an edit in this folder could change what another cluster declares; undefined if it cannot. */
+export function whyShared(project: Project, stack: string, folder: string, files: ManifestFiles): string | undefined {
+  const real = fs.realpathSync(folder);
+  const isInside = (parent: string, file: string) => `${file}${path.sep}`.startsWith(`${parent}${path.sep}`);
+  const ours = new Set([real, ...[...files.keys()].map((file) => path.join(real, file))]);
+  const users = otherStacks(project, stack).filter((name) => {
+    const settings = settingsOf(project, name);
+    const other = manifestFolderOf(project, settings);
+    if (other === undefined) return false;
+    const theirs = readManifestFiles(other, Object.keys(objectAt(settings, "nodes"))).keys();
+    return ["", ...theirs].some((file) => ours.has(fs.realpathSync(path.join(other, file))));
+  });
+  if (users.length > 0) return `is also used by ${users.length === 1 ? "stack" : "stacks"} ${users.join(", ")}`;
+  if (!isInside(fs.realpathSync(project.root), real)) return "is outside the project";
+  const linked = [...files.keys()].find((file) => fs.realpathSync(path.join(real, file)) !== path.join(real, file));
+  return linked === undefined ? undefined : `reaches ${linked} through a symbolic link`;
+}
+
+function otherStacks(project: Project, stack: string): readonly string[] {
+  const withFile = fs
+    .readdirSync(project.stackConfigDirectory)
+    .flatMap((name) => /^Pulumi\.(.+)\.yaml$/.exec(name)?.[1] ?? []);
+  const all = new Set([...withFile, ...clustersOf(project).map(({ name }) => name)]);
+  return [...all].filter((name) => name !== stack).sort();
+}

@@ -1,0 +1,61 @@
+// What `quorate capture --update` prints.
+
+import type { AdoptedPod, DeclarationUpdate } from "../../control-plane/plan/update-declaration";
+import type { Finding } from "../../core/finding";
+import type { JsonValue } from "../../core/json";
+
+/** The changes as a diff. Nodes with the same changes share one entry. */
+export function renderDiff({
+  adopted,
+  etcdVersion,
+}: Pick<DeclarationUpdate, "etcdVersion"> & {
+  readonly adopted: readonly Omit<AdoptedPod, "manifest">[];
+}): readonly string[] {
+  const nodesByEntry = new Map<string, readonly string[]>();
+  for (const { node, pod, changes } of adopted) {
+    const lines = changes.flatMap(({ path, desired, observed }) => changeLines(path, desired, observed));
+    const entry = [pod, ...lines].join("\n");
+    nodesByEntry.set(entry, [...(nodesByEntry.get(entry) ?? []), node]);
+  }
+  return [
+    ...[...nodesByEntry].map(([entry, nodes]) => `  ${nodes.join(", ")}: ${entry}`),
+    ...(etcdVersion === undefined ? [] : ["  etcd", ...changeLines("version", etcdVersion.from, etcdVersion.to)]),
+  ];
+}
+
+function changeLines(path: string, declared: JsonValue | undefined, live: JsonValue | undefined): readonly string[] {
+  return [
+    ...(declared === undefined ? [] : [`    - ${path}: ${JSON.stringify(declared)}`]),
+    ...(live === undefined ? [] : [`    + ${path}: ${JSON.stringify(live)}`]),
+  ];
+}
+
+const nextSteps = {
+  faulty: "`quorate preview` shows the repair; if the change is intended, fix the pod and run this again",
+  unobserved: "run this again when the node can be observed",
+  unproven: "run this again in a minute",
+} as const;
+
+/** One finding for each pod or node that keeps its declaration. */
+export function keptFindings({ kept, adopted }: DeclarationUpdate): readonly Finding[] {
+  return kept.map(({ node, pod, kind, reason }) => {
+    const isPartly = adopted.some((one) => one.node === node && one.pod === pod);
+    const subject = pod === undefined ? "all pods keep their" : `${pod} keeps ${isPartly ? "the rest of its" : "its"}`;
+    const about = pod === undefined ? {} : { about: pod };
+    return {
+      severity: "fault",
+      where: node,
+      ...about,
+      cause: `${subject} declaration`,
+      evidence: reason,
+      nextStep: nextSteps[kind],
+    };
+  });
+}
+
+export function renderFinding({ where, cause, evidence, nextStep }: Finding): readonly string[] {
+  return [
+    `  ${where}: ${cause}${evidence === undefined ? "" : `: ${evidence}`}`,
+    ...(nextStep === undefined ? [] : [`      next: ${nextStep}`]),
+  ];
+}
