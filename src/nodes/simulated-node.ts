@@ -18,7 +18,14 @@ const pathSchema = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("directory") }),
   z.object({ kind: z.literal("file"), isEmpty: z.boolean() }),
 ]);
-const imageSchema = z.object({ name: z.string(), executables: z.array(z.string()).describe("Absolute paths.") });
+const imageSchema = z.object({
+  name: z.string(),
+  executables: z.array(z.string()).describe("Absolute paths."),
+  failure: z
+    .object({ command: z.array(z.string()), message: z.string() })
+    .optional()
+    .describe("A container of this image with exactly this command exits with this message."),
+});
 const exitSchema = z.object({
   atMs: milliseconds,
   exitCode: z.number(),

@@ -2,6 +2,7 @@
 // images, executables, hostPath volumes, and the files that the flags of kubeadm's four components name. Not modelled:
 // resources, probes of other kinds, unknown flags.
 
+import { isDeepStrictEqual } from "node:util";
 import { isJsonList, isJsonObject, type JsonObject, type JsonValue, objectsAt } from "../core/json";
 import { hostOfUrl } from "../core/url";
 import { containersIn } from "../nodes/pod";
@@ -71,6 +72,8 @@ export function containerFate(node: SimulatedNode, pod: JsonObject, container: J
     const message = `Back-off pulling image "${String(container.image)}": no registry can be reached`;
     return { kind: "stuck", reason: "ImagePullBackOff", message };
   }
+  const failure = images.find((image) => isDeepStrictEqual(image.failure?.command, commandOf(container)))?.failure;
+  if (failure !== undefined) return { kind: "exits", message: failure.message };
   const [command] = commandOf(container);
   if (command === undefined) return { kind: "runs" };
   const isPath = command.includes("/");

@@ -2,6 +2,7 @@
 // look shows, such as the files that a Pod's flags name, is taken to be as the declaration needs it. Whether the copy shows what
 // the nodes show is checked by who rehearses.
 
+import type { Plan } from "../control-plane/control-plane-plan";
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";
 import { checkedMove } from "../control-plane/plan/moved-machine";
 import { type JsonObject, mapValues } from "../core/json";
@@ -13,6 +14,7 @@ import { takeManifest, writeManifest } from "../nodes/world/manifest-files";
 import { pauseService, stopService } from "../nodes/world/services";
 import { advance } from "./advance";
 import { ended } from "./containers";
+import { copyFailedPods, copyRunningPods } from "./copy-pods";
 import { createWorld } from "./create-world";
 import { etcdPodsIn, failure, followMembers } from "./etcd-on-nodes";
 import { injectFault } from "./faults";
@@ -22,11 +24,12 @@ import { nodeNames, nodeOf, nodeTimeMs, type World, withNode } from "./world";
 /** Within this time the kubelet has taken up what lies in its folder, and its containers have come up or failed, seconds. */
 const takenUpAfterSeconds = 240;
 
-/** Copies nodes. `etcd`: the copy of their members; undefined where none is declared. */
+/** Copies nodes. `etcd`: the copy of their members; undefined where none is declared. `plan`: the plan over the live nodes. */
 export function copyNodes(
   controlPlane: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
   etcd: EtcdWorld | undefined,
+  plan: Plan,
 ): World {
   const { manifestDirectory } = controlPlane;
   const nodes = Object.entries(controlPlane.nodes).map(([name, { staticPods, services }]) => {
@@ -38,10 +41,11 @@ export function copyNodes(
       services: mapValues(services, ({ manager }) => ({ manager, needs: [] })),
     };
   });
-  const declared = createWorld({ manifestDirectory, nodes }, "live");
+  const created = createWorld({ manifestDirectory, nodes }, "live");
+  const declared = observations.reduce(copyRunningPods, created);
   // What the kubelets make of the manifests that were found; one that stands still has made of them what it could before.
   const written = observations.reduce(copyManifests, declared);
-  const settled = advance(written, takenUpAfterSeconds);
+  const settled = advance(copyFailedPods(written, controlPlane, plan), takenUpAfterSeconds);
   const served = observations.reduce(copyServices, settled);
   const joined = etcd === undefined ? observations.reduce(copyData, served) : withMembers(served, etcd);
   return observations.reduce(copyMachine, observations.reduce(copyCertificates, joined));

@@ -45,13 +45,17 @@ export function createWorld(topology: Topology, seed: string): World {
   return advance(quietWorld(seed, startMs, Object.fromEntries(nodes), createMembers(topology)), settleSeconds);
 }
 
-function createNode(node: NodeTopology, topology: Topology): SimulatedNode {
-  const { pods } = node;
-  const images = pods.flatMap(containersIn).map((container) => {
+/** Returns the images that these Pods need, each with the program that its container runs. */
+export function imagesOf(pods: readonly JsonObject[]): SimulatedNode["images"] {
+  return pods.flatMap(containersIn).map((container) => {
     const [program] = commandOf(container);
     const executables = program === undefined ? [] : [program.includes("/") ? program : `/usr/local/bin/${program}`];
     return { name: String(container.image), executables };
   });
+}
+
+function createNode(node: NodeTopology, topology: Topology): SimulatedNode {
+  const { pods } = node;
   return {
     ...bareNode,
     address: node.address,
@@ -61,7 +65,7 @@ function createNode(node: NodeTopology, topology: Topology): SimulatedNode {
     ...(pods.some((pod) => podName(pod) === "kube-apiserver")
       ? { certificates: kubeadmCertificates(node.name, node.address, Math.floor(startMs / 1000)) }
       : {}),
-    images,
+    images: imagesOf(pods),
     services: mapValues(node.services, (service) => ({
       ...service,
       state: "running" as const,

@@ -7,19 +7,27 @@ import { isManifestDrift, type NodeDrift } from "../../nodes/drift";
 import { isEtcdPod } from "../../nodes/etcd-pod";
 import { type ObservedNode, unknown, valueIn } from "../../nodes/observation";
 import { canBootEtcdMember, isEtcdService } from "../../nodes/plan/steps";
+import type { NodeStep } from "../../nodes/steps";
 import type { Blocker } from "../control-plane-plan";
+import { mayBootMember } from "./boot-condition";
 
 export interface BootJudgement {
   readonly canBootEtcd: boolean;
   readonly blockers: readonly Blocker[];
 }
 
-/** May etcd be booted on this node? Only beside data that is there. */
-export function judgeBoot(node: ObservedNode, declared: NodeDeclaration, drifts: readonly NodeDrift[]): BootJudgement {
+/** May etcd be booted on this node? Only beside data that is there. `renewals`: they may restart the kubelet. */
+export function judgeBoot(
+  node: ObservedNode,
+  declared: NodeDeclaration,
+  drifts: readonly NodeDrift[],
+  renewals: readonly NodeStep[],
+): BootJudgement {
   if (!hasEtcdDefinition(node, declared)) return { canBootEtcd: true, blockers: [] };
   const data = node.etcdData ?? unknown("the probe did not look at an etcd data directory");
   if (data.kind === "seen" && data.value.state === "present") return { canBootEtcd: true, blockers: [] };
-  if (!wouldBoot(node, declared, drifts)) return { canBootEtcd: false, blockers: [] };
+  const restarts = renewals.some((step) => mayBootMember(step, undefined));
+  if (!restarts && !wouldBoot(node, declared, drifts)) return { canBootEtcd: false, blockers: [] };
   const isEmpty = data.kind === "seen" && (data.value.state === "empty" || data.value.state === "missing");
   const what =
     data.kind === "seen" ? `${data.value.directory} is ${data.value.state} (${data.value.detail})` : data.reason;

@@ -14,7 +14,7 @@ import type { NodeStep } from "../../nodes/steps";
 import type { Blocker, Plan, Problem } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { isWait, type Step } from "../step";
-import { withBootCondition } from "./boot-condition";
+import { mayBootMember, withBootCondition } from "./boot-condition";
 import { judgeBoot } from "./boot-guard";
 import { type CertificatePlan, isRenewalOfEtcd, planCertificates } from "./certificates";
 import { afterRenewal, type EtcdGuard, type EtcdPlanner, guardEtcd, guardSteps, joinEtcd, noHistory } from "./etcd";
@@ -109,7 +109,8 @@ function planOne(
     return { node: name, drifts: [], steps: [], problems: [], notes: [], blockers };
   }
   const isCovered = guard?.covers(name) === true;
-  const pause = isCovered ? { canBootEtcd: true, blockers: [] } : judgeBoot(observation, declared, drifts);
+  const renewals = renewal?.steps ?? [];
+  const pause = isCovered ? { canBootEtcd: true, blockers: [] } : judgeBoot(observation, declared, drifts, renewals);
   const blockers = [
     ...doubts,
     ...unknownBlockers(pause.blockers.length === 0 ? observation : withoutEtcdData(observation), declared),
@@ -123,7 +124,7 @@ function planOne(
     isLocked || doubts.length > 0
       ? []
       : [
-          ...(renewal?.steps ?? []),
+          ...renewals.filter((step) => pause.canBootEtcd || !mayBootMember(step, undefined)),
           ...planNode(controlPlane, declared, observation, drifts, limits),
           ...planRegistration(name, drifts, machine !== undefined, controlPlane.containerStartTimeoutSeconds),
         ];

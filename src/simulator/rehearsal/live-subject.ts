@@ -48,7 +48,7 @@ function copiesOf(given: PlannerInput, real: Plan): readonly RehearsalScene[] {
   const etcd = input === undefined || real.etcd === undefined ? undefined : copyEtcdWorld(input, real.etcd.assessment);
   const hasServices = Object.values(controlPlane.nodes).some(({ services }) => Object.keys(services).length > 0);
   const whole = hasServices
-    ? [{ subject: { ...known, controlPlane }, world: copyNodes(controlPlane, observations, etcd) }]
+    ? [{ subject: { ...known, controlPlane }, world: copyNodes(controlPlane, observations, etcd, real) }]
     : [];
   if (input === undefined || etcd === undefined) return whole;
   const members = { ...known, controlPlane: controlPlaneOfMembers(input.etcd, input, input.pods) };

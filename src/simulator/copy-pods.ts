@@ -1,0 +1,48 @@
+// What the live nodes show about which Pods can start. A copy otherwise assumes that the declared Pods start and no others do.
+
+import type { Plan } from "../control-plane/control-plane-plan";
+import type { ControlPlaneDeclaration } from "../control-plane/declaration";
+import { type NodeObservation, valueIn } from "../nodes/observation";
+import { judgePod } from "../nodes/plan/pod-health";
+import { containersIn } from "../nodes/pod";
+import { commandOf, pathsNeededBy, programOf } from "./container-fate";
+import { endProgram } from "./containers";
+import { imagesOf } from "./create-world";
+import { nodeOf, type World, withNode } from "./world";
+
+/** Gives a node the images and files of the Pods that run on it, declared or not. */
+export function copyRunningPods(world: World, observation: NodeObservation): World {
+  if (observation.kind !== "observed") return world;
+  const running = (valueIn(observation.manifests) ?? []).flatMap((file) => {
+    const { content } = file;
+    return content.kind === "pod" && judgePod(observation, content.pod, file, 0).kind === "running"
+      ? [content.pod]
+      : [];
+  });
+  const { images, files } = nodeOf(world, observation.node);
+  return withNode(world, observation.node, {
+    images: [...images, ...imagesOf(running)],
+    files: Object.assign({}, files, ...running.map(pathsNeededBy)),
+  });
+}
+
+/** Makes a declared Pod fail in the copy where it fails on the live node and is therefore held back from the others. */
+export function copyFailedPods(world: World, { nodes }: ControlPlaneDeclaration, plan: Plan): World {
+  const heldNodes = plan.blockers.filter(({ reason }) => reason === "manifest-unproven").map(({ where }) => where);
+  const isHeld = (pod: string): boolean =>
+    plan.drifts.some(
+      (drift) => drift.kind === "manifest-differs" && drift.pod === pod && heldNodes.includes(drift.node),
+    );
+  return plan.problems
+    .filter(({ subject }) => isHeld(subject))
+    .reduce((next, { node, subject, message }) => {
+      const failing = containersIn(nodes[node]?.staticPods[subject] ?? {}).map((container) => ({
+        name: String(container.image),
+        executables: [],
+        failure: { command: commandOf(container), message },
+      }));
+      const marked = withNode(next, node, { images: [...nodeOf(next, node).images, ...failing] });
+      // The copy has started its containers already.
+      return failing.reduce((now, { failure }) => endProgram(now, node, programOf(failure)), marked);
+    }, world);
+}
