@@ -27,6 +27,7 @@ export const commandGroups: readonly CommandGroup[] = [
   { commands: ["fleet"], load: () => (require("./fleet") as typeof import("./fleet")).register },
   { commands: ["init"], load: () => (require("./init") as typeof import("./init")).register },
   { commands: ["inventory"], load: () => (require("./inventory") as typeof import("./inventory")).register },
+  { commands: ["retire", "add-node"], load: () => (require("./members") as typeof import("./members")).register },
   { commands: ["readdress"], load: () => (require("./readdress") as typeof import("./readdress")).register },
   { commands: ["rehearse"], load: () => (require("./rehearse") as typeof import("./rehearse")).register },
   { commands: ["restore-pki"], load: () => (require("./restore-pki") as typeof import("./restore-pki")).register },

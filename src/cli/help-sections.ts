@@ -10,7 +10,17 @@ export const helpSections: Readonly<Record<string, readonly string[]>> = {
   "By hand, or by Ansible": ["runbook", "inventory", "restore-pki"],
   "What was done": ["history", "show"],
   Practise: ["rehearse", "drill"],
-  "Stacks and settings": ["stack", "config", "readdress", "refresh", "destroy", "completion", "help"],
+  "Stacks and settings": [
+    "stack",
+    "config",
+    "readdress",
+    "add-node",
+    "retire",
+    "refresh",
+    "destroy",
+    "completion",
+    "help",
+  ],
 };
 
 /** Has the program list its commands in these sections. */

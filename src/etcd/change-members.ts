@@ -40,12 +40,18 @@ export function retireMember(etcd: EtcdDeclaration, node: string, retirement: Re
   const { access, listed } = retirement;
   const member = Object.hasOwn(etcd.members, node) ? etcd.members[node] : undefined;
   if (member === undefined) {
+    const known = isRetired(etcd, node) ? etcd.retired?.[node] : undefined;
+    const isSame = listed === undefined || (known?.name === listed.name && known.peerUrl === listed.peerUrl);
+    if (known !== undefined && isSame) return etcd;
     if (listed !== undefined) return { ...etcd, retired: { ...etcd.retired, [node]: listed } };
-    if (isRetired(etcd, node)) return etcd;
     throw inputError(`${node} is not a declared member of etcd`, {
       hint: `the members are ${Object.keys(etcd.members).sort().join(", ")}; for a member that is only in etcd's own list, add --peer-url`,
     });
   }
+  if (listed !== undefined && listed.peerUrl !== member.peerUrl)
+    throw inputError(`${node} is declared at ${member.peerUrl}, not at ${listed.peerUrl}`, {
+      hint: "leave out --peer-url to retire the declared node",
+    });
   const { [node]: _retired, ...members } = etcd.members;
   if (Object.keys(members).length === 0)
     throw inputError(`${node} is the last member of etcd and cannot be retired`, {
@@ -77,7 +83,11 @@ export function addMemberLike(etcd: EtcdDeclaration, added: NewNode): EtcdDeclar
   }
   const { formerPeerUrl: _former, ...settings } = peer;
   const host = isIP(address) === 6 ? `[${address}]` : address;
-  const atAddress = (url: string) => url.replace(/\/\/.*:/, `//${host}:`);
+  const atAddress = (url: string) => {
+    // A URL that contains the peer's node name, such as master-0.etcd.internal, gets the new node's name.
+    const named = adaptToNode(url, added, undefined);
+    return named === url ? url.replace(/\/\/.*:/, `//${host}:`) : named;
+  };
   const member = {
     ...adaptToNode(settings, added, hostOfUrl(peer.peerUrl)),
     name: newMemberName(etcd, added, peer.name),
@@ -92,7 +102,8 @@ export function adaptToNode<T>(value: T, { node, address, like }: NewNode, likeA
   // cp-1 is part of member-cp-1.pem, but not of cp-10.
   const name = new RegExp(`(?<![A-Za-z0-9])${quotePattern(like)}(?![A-Za-z0-9])`, "g");
   return mapTexts(value, (text) => {
-    const parts = likeAddress === undefined ? [text] : text.split(addressPattern(likeAddress));
+    const parts =
+      likeAddress === undefined || isIP(likeAddress) === 0 ? [text] : text.split(addressPattern(likeAddress));
     return parts.map((part) => part.replace(name, node)).join(address);
   }) as T;
 }

@@ -81,6 +81,8 @@ const elsewhere: Readonly<Record<string, string>> = {
   init: "test/real/lab/adopt.test.ts",
   inventory: "test/cli/inventory.test.ts",
   refresh: "test/engine/cli/commands.test.ts",
+  "add-node": "test/cli/members.test.ts",
+  retire: "test/cli/members.test.ts",
   readdress: "test/cli/readdress.test.ts",
   rehearse: "test/cli/rehearse.test.ts",
   "restore-pki": "test/cli/restore-pki.test.ts",

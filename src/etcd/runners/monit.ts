@@ -53,6 +53,8 @@ export const monit: EtcdRunnerKind<z.infer<typeof monitSchema>> = {
   isStartedBy: (service) => /^monit(\.service)?$/.test(service),
   renewal: "rotate them through the director (TKGI: `tkgi rotate-certificates`), or set the node's clock right",
   issuing: "as they were made for the other members",
+  installing:
+    "let BOSH create it with the etcd job: raise the instance count and run `bosh deploy` (TKGI: change the plan and upgrade the cluster)",
   flag: "isMonit",
   variables: ({ monit, process, peersFile }) => {
     // monit 5.2.5 says `Process 'etcd'  not monitored`, 5.33 `etcd  Not monitored  Process`; behind " - " is what is pending.

@@ -79,6 +79,8 @@ export interface EtcdRunnerKind<Runner extends { readonly kind: string }> {
   readonly renewalCommand?: string;
   /** How certificates are made anew by another authority. */
   readonly issuing: string;
+  /** How to prepare a new machine for a member, as an instruction. */
+  readonly installing: string;
 
   /** The name by which the templates of steps ask whether it is this one. */
   readonly flag: string;

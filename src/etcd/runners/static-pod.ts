@@ -49,6 +49,7 @@ export const staticPod: EtcdRunnerKind<z.infer<typeof staticPodSchema>> = {
     "declare them (`quorate config set --path quorate:certificates.renewBeforeDays 30`, with the --stack of these nodes) and run up, or renew them on the node (`for name in server peer healthcheck-client; do kubeadm certs renew etcd-$name; done`), or set its clock right",
   renewalCommand: "for name in server peer healthcheck-client; do kubeadm certs renew etcd-$name; done",
   issuing: "`kubeadm init phase certs etcd-server`, and the same for etcd-peer and etcd-healthcheck-client",
+  installing: "set the host name, install the container runtime, the kubelet and openssl, and do not run kubeadm",
   flag: "isStaticPod",
   variables: (_runner, place) => (place === undefined ? {} : placeVariables(place)),
   membershipVariables: () => ({}),

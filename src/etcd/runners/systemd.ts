@@ -69,6 +69,8 @@ export const systemd: EtcdRunnerKind<z.infer<typeof systemdSchema>> = {
   renewal:
     "sign them anew with the cluster's CA (kubespray: cluster.yml --tags etcd-secrets), or set the node's clock right",
   issuing: "as they were made for the other members",
+  installing:
+    "install etcd, its unit, its environment file and its certificates as on the other members, and enable the unit without starting it (kubespray adds a member itself: cluster.yml --limit=etcd,kube_control_plane -e ignore_assert_errors=yes)",
   flag: "isSystemd",
   variables: ({ unit: declared, environmentFile }) => {
     const unit = declared.includes(".") ? declared : `${declared}.service`;

@@ -32,6 +32,15 @@ export const kubesprayClient = {
   key: "admin-node1-key.pem",
 };
 
+export const pksClient = {
+  folder: "var/vcap/jobs/etcd/config",
+  ca: "etcdctl-ca.crt",
+  cert: "etcdctl.crt",
+  key: "etcdctl.key",
+};
+
+export type EtcdClientFiles = typeof kubeadmClient;
+
 /** Looks until it is stopped. */
 export class EtcdSampler {
   readonly samples: EtcdSample[] = [];
@@ -119,13 +128,19 @@ export class QuorumWatch {
   }
 }
 
-function clientOf([first]: readonly LabHost[], { folder, ca, cert, key } = kubeadmClient): Agent {
+export function clientOf([first]: readonly LabHost[], { folder, ca, cert, key } = kubeadmClient): Agent {
   if (first === undefined) throw new Error("nobody to look at");
   const read = (name: string) => readFileSync(join(first.diskDirectory, folder, name));
   return new Agent({ keepAlive: true, ca: read(ca), cert: read(cert), key: read(key) });
 }
 
-function post(agent: Agent, address: string, path: string, body: string, timeout = 1000): Promise<string | undefined> {
+export function post(
+  agent: Agent,
+  address: string,
+  path: string,
+  body: string,
+  timeout = 1000,
+): Promise<string | undefined> {
   return new Promise((resolve) => {
     const asked = request({ host: address, port: 2379, path, method: "POST", agent, timeout }, (response) => {
       let text = "";

@@ -12,12 +12,14 @@ import { waitUntil } from "./wait-until";
 /** A healthy kubeadm control plane. */
 export interface KubeadmLab extends Site {
   readonly kind: "kubeadm";
+  /** Machines with containerd, its images and the kubelet, on which kubeadm never ran. They are not in `hosts`, and are off. */
+  readonly spares: readonly LabHost[];
   /** Runs kubectl on a host (the first by default) with admin.conf; throws when it fails. */
   kubectl(command: string, host?: LabHost): Promise<string>;
   /** Runs etcdctl on a host against that host's own member; throws when it fails. */
   etcdctl(command: string, host: LabHost, input?: string): Promise<string>;
-  /** Waits until every host that is on calls all of them Ready, and their control-plane pods too. */
-  waitHealthy(): Promise<void>;
+  /** Waits until every host that is on calls all of them Ready, and their control-plane pods too. Default: `hosts`. */
+  waitHealthy(hosts?: readonly LabHost[]): Promise<void>;
   /** Back to the state after opening, in about the time that the control plane needs to start. */
   reset(): Promise<void>;
 }
@@ -31,13 +33,16 @@ const etcdClient =
 const staticPods = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"] as const;
 
 /** The first host's name is `cp-0`. Image `registry.local/app:1` is there for deployments. */
-export async function openKubeadmLab(options: { readonly nodes: 1 | 3 }): Promise<KubeadmLab | LabSkipped> {
+export async function openKubeadmLab(options: {
+  readonly nodes: 1 | 3;
+  readonly spares?: number;
+}): Promise<KubeadmLab | LabSkipped> {
   const unfit = await prepareMachine();
   if (unfit !== undefined) return unfit;
   const built = await programsAndImages();
   if (built.kind === "skipped") return built;
   const site = await openSite({
-    hostNames: Array.from({ length: options.nodes }, (_, index) => `cp-${index}`),
+    hostNames: Array.from({ length: options.nodes + (options.spares ?? 0) }, (_, index) => `cp-${index}`),
     trees: ["kubeadm"],
     programs: [
       ...["kubeadm", "kubelet", "kubectl"].map((name) => ({
@@ -59,10 +64,11 @@ export async function openKubeadmLab(options: { readonly nodes: 1 | 3 }): Promis
     images: built.images.directory,
   });
   try {
-    await formCluster(site);
-    const lab = kubeadmLab(site);
+    const lab = kubeadmLab({ ...site, hosts: site.hosts.slice(0, options.nodes) }, site.hosts.slice(options.nodes));
+    await formCluster(lab);
     await lab.waitHealthy();
     await site.snapshot();
+    await Promise.all(lab.spares.map((host) => host.powerOff()));
     return lab;
   } catch (error) {
     await site.close();
@@ -92,15 +98,15 @@ async function programsAndImages(): Promise<Programs | LabSkipped> {
   return { kind: "built", kubernetes, etcd, crictl, images };
 }
 
-function kubeadmLab(site: Site): KubeadmLab {
+function kubeadmLab(site: Site, spares: readonly LabHost[]): KubeadmLab {
   const [first] = site.hosts;
   if (first === undefined) throw new Error("a lab has at least one host");
   const kubectl = (command: string, host: LabHost = first): Promise<string> =>
     host.run(`KUBECONFIG=/etc/kubernetes/admin.conf kubectl --request-timeout=10s ${command}`);
   const etcdctl = (command: string, host: LabHost, input = ""): Promise<string> =>
     host.run(`${etcdClient} ${command}`, { input });
-  const waitHealthy = async (): Promise<void> => {
-    const running = site.hosts.filter((host) => host.isOn);
+  const waitHealthy = async (hosts = site.hosts): Promise<void> => {
+    const running = hosts.filter((host) => host.isOn);
     for (const host of running) {
       await waitUntil(`${host.name}: the control plane is healthy`, () => isHealthy(running, host, kubectl), {
         deadlineMs: 180_000,
@@ -109,9 +115,10 @@ function kubeadmLab(site: Site): KubeadmLab {
   };
   const reset = async (): Promise<void> => {
     await site.restore();
+    await Promise.all(spares.map((host) => host.powerOff()));
     await waitHealthy();
   };
-  return { ...site, kind: "kubeadm", kubectl, etcdctl, waitHealthy, reset };
+  return { ...site, kind: "kubeadm", spares, kubectl, etcdctl, waitHealthy, reset };
 }
 
 async function isHealthy(hosts: readonly LabHost[], host: LabHost, kubectl: KubeadmLab["kubectl"]): Promise<boolean> {
@@ -130,7 +137,7 @@ async function isHealthy(hosts: readonly LabHost[], host: LabHost, kubectl: Kube
 }
 
 /** kubeadm init on the first host, kubeadm join on the others. */
-async function formCluster(site: Site): Promise<void> {
+async function formCluster(site: KubeadmLab): Promise<void> {
   const certificateKey = "0f".repeat(32);
   const template = (name: string, host: LabHost): string =>
     readFileSync(join(__dirname, "files", `${name}.yaml`), "utf8")
@@ -145,8 +152,12 @@ async function formCluster(site: Site): Promise<void> {
       timeoutMs: 300_000,
     });
   };
-  for (const [index, host] of site.hosts.entries()) {
+  for (const [index, host] of [...site.hosts, ...site.spares].entries()) {
     await host.run("cat > /etc/cni/net.d/10-lab.conflist", { input: network.replace("NODE_INDEX", String(index)) });
+    if (site.spares.includes(host)) {
+      await host.run(`echo ${host.address} api.lab >> /etc/hosts`);
+      continue;
+    }
     await host.run(`echo ${site.subnet}.2 api.lab >> /etc/hosts`);
     if (index === 0) {
       await kubeadm(host, "init", "--upload-certs --skip-phases=addon/coredns,addon/kube-proxy,show-join-command");

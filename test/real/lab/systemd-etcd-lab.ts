@@ -12,6 +12,8 @@ import { type HostToFurnish, openSite } from "./site";
 /** Nodes, `node1` to `node3` unless named otherwise, with members `etcd1` and so on in their order. */
 export interface SystemdEtcdLab extends EtcdLab {
   readonly kind: "systemd-etcd";
+  /** Machines with etcd installed and enabled that were never members. They are not in `hosts`, and are off. */
+  readonly spares: readonly LabHost[];
 }
 
 const usualHostNames = ["node1", "node2", "node3"] as const;
@@ -19,32 +21,44 @@ const certificateFolder = "/etc/ssl/etcd/ssl";
 
 /** Opens healthy members without any key; three, and etcd 3.5, by default. */
 export async function openSystemdEtcdLab(
-  options: { readonly etcdVersion?: Exclude<EtcdVersion, "3.3">; readonly hostNames?: readonly string[] } = {},
+  options: {
+    readonly etcdVersion?: Exclude<EtcdVersion, "3.3">;
+    readonly hostNames?: readonly string[];
+    readonly spareNames?: readonly string[];
+  } = {},
 ): Promise<SystemdEtcdLab | LabSkipped> {
   const unfit = await prepareMachine();
   if (unfit !== undefined) return unfit;
   const programs = await etcdPrograms(options.etcdVersion ?? "3.5", "usr/local/bin");
   if (programs.kind === "skipped") return programs;
   let authority: Authority | undefined;
+  const { hostNames = usualHostNames, spareNames = [] } = options;
   const site = await openSite({
-    hostNames: options.hostNames ?? usualHostNames,
+    hostNames: [...hostNames, ...spareNames],
     trees: ["systemd-etcd"],
     programs: programs.copies,
     furnish: async (host) => {
       authority ??= await Authority.create(join(host.directory, "etcd-ca"));
-      await furnish(host, authority);
+      await furnish(host, authority, hostNames.length);
     },
   });
   try {
     if (authority === undefined) throw new Error("no host was furnished");
-    const lab = etcdLab(site, authority, client);
+    const spares = site.hosts.slice(hostNames.length);
+    const switchOffSpares = () => Promise.all(spares.map((host) => host.powerOff()));
+    const restore = async () => {
+      await site.restore();
+      await switchOffSpares();
+    };
+    const lab = etcdLab({ ...site, hosts: site.hosts.slice(0, hostNames.length), restore }, authority, client);
     await lab.waitHealthy();
     // kubespray writes `existing` on every run after the first.
     for (const host of site.hosts) {
       await host.run("sed -i s/^ETCD_INITIAL_CLUSTER_STATE=.*/ETCD_INITIAL_CLUSTER_STATE=existing/ /etc/etcd.env");
     }
     await site.snapshot();
-    return { ...lab, kind: "systemd-etcd" };
+    await switchOffSpares();
+    return { ...lab, kind: "systemd-etcd", spares };
   } catch (error) {
     await site.close();
     throw error;
@@ -57,7 +71,9 @@ function client(host: LabHost): string {
   return `ETCDCTL_API=3 /usr/local/bin/etcdctl --endpoints=https://127.0.0.1:2379 ${files}`;
 }
 
-async function furnish({ disk, index, name, address, addresses }: HostToFurnish, authority: Authority): Promise<void> {
+async function furnish(host: HostToFurnish, authority: Authority, memberCount: number): Promise<void> {
+  const { disk, index, name, address, addresses } = host;
+  const peers = addresses.map((each, at) => `etcd${at + 1}=https://${each}:2380`);
   const folder = join(disk, certificateFolder);
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, "ca.pem"), authority.own.certificate);
@@ -77,13 +93,13 @@ async function furnish({ disk, index, name, address, addresses }: HostToFurnish,
     ETCD_DATA_DIR: "/var/lib/etcd",
     ETCD_ADVERTISE_CLIENT_URLS: `https://${address}:2379`,
     ETCD_INITIAL_ADVERTISE_PEER_URLS: `https://${address}:2380`,
-    ETCD_INITIAL_CLUSTER_STATE: "new",
+    ETCD_INITIAL_CLUSTER_STATE: index < memberCount ? "new" : "existing",
     ETCD_METRICS: "basic",
     ETCD_LISTEN_CLIENT_URLS: `https://${address}:2379,https://127.0.0.1:2379`,
     ETCD_INITIAL_CLUSTER_TOKEN: "k8s_etcd",
     ETCD_LISTEN_PEER_URLS: `https://${address}:2380`,
     ETCD_NAME: `etcd${index + 1}`,
-    ETCD_INITIAL_CLUSTER: addresses.map((each, at) => `etcd${at + 1}=https://${each}:2380`).join(","),
+    ETCD_INITIAL_CLUSTER: peers.filter((_, at) => at < memberCount || at === index).join(","),
     ETCD_AUTO_COMPACTION_RETENTION: "8",
     ETCD_SNAPSHOT_COUNT: "10000",
     ETCD_TRUSTED_CA_FILE: `${certificateFolder}/ca.pem`,

@@ -1,0 +1,85 @@
+// `quorate add-node NODE=ADDRESS...`: declares new nodes with the access, values, manifests and etcd settings of an existing one.
+
+import * as fs from "node:fs";
+import { isIP } from "node:net";
+import * as path from "node:path";
+import { accessLike } from "../../control-plane/change-members";
+import { inputError } from "../../core/errors";
+import { objectAt, textAt } from "../../core/json";
+import { quoteWord } from "../../core/quote";
+import { hostOfUrl } from "../../core/url";
+import { adaptToNode, addMemberLike, type NewNode } from "../../etcd/change-members";
+import { etcdRunnerKinds } from "../../etcd/runners";
+import { accessSchema, objectName } from "../../nodes/declaration";
+import { isBoshInstance } from "./retire";
+import type { StackEdit } from "./stack-edit";
+
+export interface AddOptions {
+  readonly like?: string;
+}
+
+/** Adds the nodes to the stack's file. Returns the operator's next steps. */
+export function addNodes(edit: StackEdit, words: readonly string[], options: AddOptions): readonly string[] {
+  const { members, runner } = edit.etcd();
+  const like = options.like ?? Object.keys(members).sort()[0] ?? "";
+  const added = words.map((word) => parseNode(word, like));
+  const hosts = added.map((node) => addOne(edit, node));
+  const { isPod, installing } = etcdRunnerKinds[runner.kind];
+  // A new kubeadm node gets its keys and its kubelet's configuration only where certificates are declared.
+  if (isPod && edit.read("certificates") === undefined) edit.add("certificates", [], {});
+  const names = added.map(({ node }) => node).join(", ");
+  return [
+    `prepare ${names}: ${installing}`,
+    ...hosts
+      .filter((host) => host !== undefined)
+      .map((host) => `accept its host key: \`quorate trust ${quoteWord(host)}\``),
+    `add ${names} to the API servers' load balancer and the stack of your backups`,
+  ];
+}
+
+function parseNode(text: string, like: string): NewNode {
+  const [, node = "", address = ""] = /^([^=]+)=(.+)$/.exec(text) ?? [];
+  if (objectName.safeParse(node).success && isIP(address) > 0) return { node, address, like };
+  throw inputError(`${JSON.stringify(text)} is not <node>=<address>`, {
+    hint: "use a lower-case host name and an IP address, for example cp-3=10.0.0.13",
+  });
+}
+
+/** Declares one node. Returns the host that ssh connects to. */
+function addOne(edit: StackEdit, added: NewNode): string | undefined {
+  const { node, address, like } = added;
+  const before = edit.etcd();
+  const { state: _state, ...member } = addMemberLike(before, added).members[node] ?? {};
+  if (edit.read("nodes", node) !== undefined) throw inputError(`${node} is already in quorate:nodes`);
+  const peer = objectAt(edit.read("nodes", like));
+  if (isBoshInstance(peer))
+    throw inputError(`${like} is a BOSH instance, and only the director creates another`, {
+      hint: "raise the instance count of its group and run `bosh deploy` (TKGI: change the plan and upgrade the cluster), then run `quorate capture --force`",
+    });
+  const peerAccess = accessSchema.safeParse(peer.access);
+  if (!peerAccess.success)
+    throw inputError(`quorate:nodes.${like}.access is missing or invalid, so ${node} cannot copy it`, {
+      hint: "for nodes of an inventory or of fleet.yaml, edit that file",
+    });
+  const likeAddress = textAt(peer, "values", "address") ?? hostOfUrl(before.members[like]?.peerUrl ?? "");
+  const family = isIP(likeAddress ?? "");
+  if (family > 0 && family !== isIP(address))
+    throw inputError(`${address} and ${likeAddress} of ${like} are addresses of different families`);
+  const access = accessLike(peerAccess.data, added);
+  edit.add("nodes", [node], { ...adaptToNode(peer, added, likeAddress), access });
+  edit.add("etcd", ["members", node], member);
+  copyManifests(edit, added, likeAddress);
+  return access.kind === "ssh" ? access.host : undefined;
+}
+
+/** Copies the peer's own manifests as text, which keeps their comments and placeholders. Existing files of the new node win. */
+function copyManifests(edit: StackEdit, added: NewNode, likeAddress: string | undefined): void {
+  const directory = path.resolve(edit.programDirectory, textAt(edit.read("manifests")) ?? "manifests");
+  const source = path.join(directory, added.like);
+  if (!fs.existsSync(source)) return;
+  for (const name of fs.readdirSync(source).sort()) {
+    const target = path.join(directory, added.node, name);
+    if (!/\.ya?ml$/.test(name) || fs.existsSync(target)) continue;
+    edit.addFile(target, adaptToNode(fs.readFileSync(path.join(source, name), "utf8"), added, likeAddress));
+  }
+}

@@ -1,0 +1,61 @@
+// `quorate retire` and `quorate add-node`: change the members in a stack's file. Neither contacts a node.
+
+import type { Command } from "commander";
+import { quoteWord } from "../../core/quote";
+import { findStack } from "../../engine/stack";
+import { StackConfig } from "../../engine/stack-config";
+import { type CommandContext, type LocationOptions, locate, runCommand, withLocation } from "../context";
+import { type AddOptions, addNodes } from "./add-node";
+import { type RetireOptions, retireNodes } from "./retire";
+import { StackEdit } from "./stack-edit";
+
+type CommonOptions = LocationOptions & { readonly json?: boolean };
+
+/** Adds `retire` and `add-node` to the program. */
+export function register(program: Command, context: CommandContext): void {
+  withLocation(
+    program
+      .command("retire <node...>")
+      .description("declare that nodes leave the cluster; the next up removes their members"),
+  )
+    .option("--gone", "never contact the machines again: they are destroyed, or their addresses are reused")
+    .option("--peer-url <url>", "retire a member that is not declared: its peer URL, with its etcd name as <node>")
+    .option("-j, --json", "print JSON")
+    .addHelpText("after", "\nExample:\n  quorate retire -s prod cp-2")
+    .action((nodes: readonly string[], options: CommonOptions & RetireOptions) =>
+      editStack(context, options, (edit) => retireNodes(edit, nodes, options)),
+    );
+  withLocation(
+    program
+      .command("add-node <node=address...>")
+      .description("declare new nodes as copies of an existing one; the next up adds their members"),
+  )
+    .option("--like <node>", "the node whose access, values and manifests are copied (default: the first member)")
+    .option("-j, --json", "print JSON")
+    .addHelpText("after", "\nExample:\n  quorate add-node -s prod cp-3=10.0.0.13")
+    .action((nodes: readonly string[], options: CommonOptions & AddOptions) =>
+      editStack(context, options, (edit) => addNodes(edit, nodes, options)),
+    );
+}
+
+/** Runs an edit, which returns the operator's next steps, and saves it only if all of it succeeds. */
+function editStack(context: CommandContext, options: CommonOptions, change: (edit: StackEdit) => readonly string[]) {
+  return runCommand(context, async () => {
+    const { project, name } = findStack(locate(context, options));
+    const text = await StackConfig.change(project, name, async (config) => {
+      const edit = new StackEdit(config, project.programDirectory);
+      const next = change(edit);
+      const changes = edit.save();
+      if (options.json === true) return JSON.stringify({ changes });
+      if (changes.length === 0) return "this is already declared: nothing was changed";
+      const steps = [...next, `run \`quorate preview --stack ${quoteWord(name)}\`, then \`quorate up\``];
+      return [
+        ...changes.map(({ action, place }) => `  ${action} ${place}`),
+        "",
+        "Next:",
+        ...steps.map((step, index) => `  ${index + 1}. ${step}`),
+      ].join("\n");
+    });
+    context.stdout.write(`${text}\n`);
+  });
+}

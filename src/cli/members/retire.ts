@@ -1,0 +1,65 @@
+// `quorate retire NODE...`: moves nodes from `quorate:nodes` and `quorate:etcd.members` to `quorate:etcd.retired`.
+
+import { inputError } from "../../core/errors";
+import { type JsonValue, textAt, valueAt } from "../../core/json";
+import { quoteWord } from "../../core/quote";
+import { retireMember } from "../../etcd/change-members";
+import { isRetired } from "../../etcd/retired";
+import type { AccessDeclaration } from "../../nodes/declaration";
+import type { StackEdit } from "./stack-edit";
+
+export interface RetireOptions {
+  readonly gone?: boolean;
+  readonly peerUrl?: string;
+}
+
+/** Retires the nodes in the stack's file. Returns the operator's next steps. */
+export function retireNodes(edit: StackEdit, nodes: readonly string[], options: RetireOptions): readonly string[] {
+  if (options.peerUrl !== undefined && nodes.length > 1)
+    throw inputError("--peer-url identifies one member, and several nodes are named", {
+      hint: "retire them one by one",
+    });
+  for (const node of nodes) retireOne(edit, node, options);
+  const etcd = edit.etcd();
+  const left = Object.keys(etcd.members).length;
+  const names = nodes.map(quoteWord).join(" ");
+  return [
+    ...(left % 2 === 0
+      ? [`add a node with \`quorate add-node\`: ${left} members tolerate no more failures than ${left - 1}`]
+      : []),
+    `take ${nodes.join(", ")} out of the API servers' load balancer and the stack of your backups`,
+    ...(etcd.runner.kind === "monit"
+      ? []
+      : [`drain what still runs there, and after \`up\` run \`kubectl delete node ${names}\``]),
+  ];
+}
+
+function retireOne(edit: StackEdit, node: string, { gone = false, peerUrl }: RetireOptions): void {
+  const before = edit.etcd();
+  if (peerUrl === undefined && isRetired(before, node)) {
+    if (gone) edit.remove("etcd", ["retired", node, "access"]);
+    return;
+  }
+  const declared = edit.read("nodes", node);
+  const access = gone ? undefined : (valueAt(declared, "access") as AccessDeclaration | undefined);
+  const listed = peerUrl === undefined ? undefined : { name: node, peerUrl };
+  const after = retireMember(before, node, { access, listed });
+  if (after === before) return;
+  if (declared === undefined && Object.hasOwn(before.members, node))
+    throw inputError(`${node} is not in quorate:nodes of the stack's file`, {
+      hint: "for nodes of an inventory or of fleet.yaml, edit that file",
+    });
+  if (!gone && isBoshInstance(declared))
+    throw inputError(`${node} is a BOSH instance, and the director would start its etcd again`, {
+      hint: "lower the instance count of its group and run `bosh deploy` (TKGI: change the plan and upgrade the cluster); once its VM is deleted, run this command with --gone",
+    });
+  edit.add("etcd", ["retired", node], after.retired?.[node] ?? {});
+  edit.remove("etcd", ["members", node]);
+  edit.remove("nodes", [node]);
+  if (after.restore === undefined) edit.remove("etcd", ["restore"]);
+}
+
+/** Returns whether an entry of `quorate:nodes` is reached through a BOSH director. */
+export function isBoshInstance(node: JsonValue | undefined): boolean {
+  return valueAt(node, "instance") !== undefined || textAt(node, "access", "kind") === "bosh";
+}

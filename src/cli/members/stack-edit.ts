@@ -1,0 +1,75 @@
+// A change of a stack's file and manifests that is collected first and written only when all of it is valid.
+
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { inputError } from "../../core/errors";
+import { type JsonValue, parsedJson } from "../../core/json";
+import { describeMistake } from "../../core/mistake";
+import type { StackConfig } from "../../engine/stack-config";
+import { type EtcdDeclaration, etcdDeclarationSchema } from "../../etcd/declaration";
+
+interface Change {
+  readonly action: "added" | "removed";
+  /** A path in the stack's configuration, or a file. */
+  readonly place: string;
+}
+
+export class StackEdit {
+  private readonly changes: Change[] = [];
+  private readonly files = new Map<string, string>();
+
+  constructor(
+    private readonly config: StackConfig,
+    /** The directory that `quorate:manifests` is relative to. */
+    readonly programDirectory: string,
+  ) {}
+
+  /** Returns the value at a path below `quorate:<key>`, including earlier changes of this edit. */
+  read(key: string, ...inner: readonly string[]): JsonValue | undefined {
+    const found = this.config.find(`quorate:${key}`, undefined, inner);
+    return found === undefined ? undefined : ((parsedJson(found.value) ?? found.value) as JsonValue);
+  }
+
+  /** Returns the declared etcd. @throws RecoveryError "input" if there is none or it is invalid. */
+  etcd(): EtcdDeclaration {
+    const declared = this.read("etcd");
+    if (declared === undefined)
+      throw inputError(`${this.config.path} declares no quorate:etcd, so its members cannot be changed`, {
+        hint: "`quorate capture` declares it; for nodes of an inventory or of fleet.yaml, edit that file",
+      });
+    const parsed = etcdDeclarationSchema.safeParse(declared);
+    if (parsed.success) return parsed.data;
+    throw inputError("quorate:etcd would be invalid; nothing was changed", {
+      problems: parsed.error.issues.map(
+        (issue) => `${["quorate:etcd", ...issue.path].join(".")}: ${describeMistake(issue.message)}`,
+      ),
+    });
+  }
+
+  add(key: string, inner: readonly string[], value: object): void {
+    this.config.set(`quorate:${key}`, JSON.stringify(value), undefined, inner);
+    this.changes.push({ action: "added", place: [`quorate:${key}`, ...inner].join(".") });
+  }
+
+  remove(key: string, inner: readonly string[]): void {
+    if (!this.config.remove(`quorate:${key}`, inner)) return;
+    this.changes.push({ action: "removed", place: [`quorate:${key}`, ...inner].join(".") });
+  }
+
+  addFile(file: string, text: string): void {
+    this.files.set(file, text);
+    this.changes.push({ action: "added", place: file });
+  }
+
+  /** Validates and writes everything. The stack's file comes last, so it never names a node whose manifests are missing. */
+  save(): readonly Change[] {
+    if (this.changes.length === 0) return [];
+    this.etcd();
+    for (const [file, text] of this.files) {
+      fs.mkdirSync(path.dirname(file), { recursive: true });
+      fs.writeFileSync(file, text);
+    }
+    this.config.write();
+    return this.changes;
+  }
+}
