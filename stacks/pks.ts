@@ -62,7 +62,17 @@ type PksConfig = z.infer<typeof pksConfig>;
 /** Declares the cluster of the stack's configuration. */
 export function declarePks(): void {
   const config = parseStackConfig(pksConfig);
-  const { deployment, nodes, processes, etcd, archiveDirectory, backups, repairSeveral, rehearse } = config;
+  const {
+    deployment,
+    nodes,
+    processes,
+    etcd,
+    archiveDirectory,
+    backups,
+    probeTimeoutSeconds,
+    repairSeveral,
+    rehearse,
+  } = config;
   const mistakes = mistakesIn(config);
   if (mistakes.length > 0) throw configError(mistakes);
   const instances = deployment === undefined ? undefined : declareDeployment(config, deployment);
@@ -73,7 +83,7 @@ export function declarePks(): void {
       : new ControlPlane(
           "masters",
           {
-            ...withoutUndefined({ etcd, archiveDirectory, backups, repairSeveral, rehearse }),
+            ...withoutUndefined({ etcd, archiveDirectory, backups, probeTimeoutSeconds, repairSeveral, rehearse }),
             nodes: Object.fromEntries(Object.entries(nodes).map(([name, node]) => [name, nodeArgs(node, config)])),
             services: Object.fromEntries(processes.map((name) => [name, { manager: "monit" as const }])),
           },

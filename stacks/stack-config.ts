@@ -4,6 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { z } from "zod";
 import type { JsonObject, JsonValue } from "../src/core/json";
 import { describeMistake } from "../src/core/mistake";
+import { probeTimeoutSchema } from "../src/core/probe-timeout";
 import type { AccessArgs, CertificatesArgs, EtcdArgs } from "../src/resources";
 
 const prefix = "quorate:";
@@ -67,6 +68,7 @@ export const controlPlaneConfig = {
     .describe(
       "The `quorate:directory` of the stack that backs these nodes up. `preview`, `doctor` and `watch` tell the age of the newest backup.",
     ),
+  probeTimeoutSeconds: probeTimeoutSchema.optional(),
   repairSeveral: z
     .boolean()
     .optional()

@@ -3,7 +3,7 @@
 import { randomBytes } from "node:crypto";
 import { hostname, userInfo } from "node:os";
 import type { Readable, Writable } from "node:stream";
-import type { ControlPlaneDeclaration } from "../control-plane/declaration";
+import { type ControlPlaneDeclaration, probeTimeoutOf } from "../control-plane/declaration";
 import type { LookWish, NodeAccess } from "../control-plane/node-access";
 import { parseProbe } from "../control-plane/probe/probe";
 import { probeSecondsMax, renderProbe } from "../control-plane/probe/script";
@@ -50,12 +50,12 @@ const transferSecondsMax = 7200;
 /** Reaches nodes by scripts. `runOn` says how one is run there; with `isRepeatable` it may be run again after a lost connection. */
 export function accessByScripts(
   controlPlane: ControlPlaneDeclaration,
-  runOn: (node: string, isRepeatable: boolean) => RunScript,
+  runOn: (node: string, isRepeatable: boolean, timeoutSeconds?: number) => RunScript,
   close: () => Promise<void>,
 ): NodeAccess {
   return {
     // A probe changes nothing, so one that a dying connection took along is simply repeated; a step never is.
-    observe: async (node, wish) => observeThrough(runOn(node, true), controlPlane, node, wish),
+    observe: async (node, wish) => observeThrough(runOn(node, true, wish?.timeoutSeconds), controlPlane, node, wish),
     apply: async (step) => applyThrough(runOn(step.node, false), step),
     collect: async (step, into) => collectThrough(runOn(step.node, false), step, into),
     deliver: async (step, from) => deliverThrough(runOn(step.node, false), step, from),
@@ -68,11 +68,14 @@ export async function observeThrough(
   run: RunScript,
   controlPlane: ControlPlaneDeclaration,
   node: string,
-  { withClues = false }: LookWish = {},
+  { withClues = false, timeoutSeconds = probeTimeoutOf(controlPlane) }: LookWish = {},
 ): Promise<NodeObservation> {
   const boundary = newBoundary();
-  const result = await run(renderProbe(controlPlane, node, boundary, withClues), probeSecondsMax);
+  const secondsMax = probeSecondsMax(timeoutSeconds);
+  const result = await run(renderProbe(controlPlane, node, boundary, withClues, timeoutSeconds), secondsMax);
   if ("kind" in result) return result;
+  if (result.isTimedOut || result.exitCode === 124)
+    return slowNode(node, `the probe did not finish in ${secondsMax} s`);
   const isBegun = Buffer.from(result.stdout).toString("latin1").includes(`@${boundary} begin `);
   if (!isBegun && isSudoRefused(result)) return unreachableNode(node, "sudo", sudoMessage(node, result));
   if (!isBegun && result.exitCode !== 0) {
@@ -168,6 +171,11 @@ function describeLock(node: string, text: string): string {
 
 export function unreachableNode(node: string, level: UnreachableNode["level"], message: string): UnreachableNode {
   return { schemaVersion: nodeObservationVersion, kind: "unreachable", node, level, message };
+}
+
+/** A node that is up and did not answer in time. */
+export function slowNode(node: string, message: string): UnreachableNode {
+  return { ...unreachableNode(node, "timeout", message), isSlow: true };
 }
 
 /**

@@ -3,7 +3,7 @@
 import { execFileSync } from "node:child_process";
 import { hostname } from "node:os";
 import { resolve } from "node:path";
-import type { ControlPlaneDeclaration } from "../control-plane/declaration";
+import { type ControlPlaneDeclaration, overrideProbeTimeout } from "../control-plane/declaration";
 import { noHistory } from "../control-plane/plan/etcd";
 import { inputError } from "../core/errors";
 import { isJsonObject, type JsonObject, mapValues, objectsAt, parsedJson, textAt } from "../core/json";
@@ -83,9 +83,11 @@ export function nodesOfStack(stack: RecordedStack, services: readonly string[]):
     .filter(({ lastRevision }) => lastRevision !== undefined);
   // The nodes of several control planes are looked at as one, which none of their records is about.
   const history = { ...noHistory, ...(floors.length === 1 && floors[0]) };
+  const timeouts = controlPlanes.flatMap(({ probeTimeoutSeconds }) => probeTimeoutSeconds ?? []);
+  const timeoutSeconds = timeouts.length === 0 ? undefined : Math.max(...timeouts);
   if (accesses.length > 0)
     return {
-      nodes: declareNodes(Object.fromEntries(accesses), services),
+      nodes: overrideProbeTimeout(declareNodes(Object.fromEntries(accesses), services), timeoutSeconds),
       isDeclared,
       isOfStack: true,
       backups,

@@ -7,7 +7,7 @@ import { stringify } from "yaml";
 import { findCauses } from "../causes";
 import { firstCertificateEnd } from "../causes/certificates/ends";
 import { daysUntil } from "../certificates/renewal";
-import type { ControlPlaneDeclaration } from "../control-plane/declaration";
+import { type ControlPlaneDeclaration, overrideProbeTimeout } from "../control-plane/declaration";
 import { findFaults, isBare } from "../control-plane/plan/findings";
 import type { SeenEtcd } from "../control-plane/plan/seen-etcd";
 import { countText } from "../core/count";
@@ -15,6 +15,7 @@ import { inputError } from "../core/errors";
 import type { Finding } from "../core/finding";
 import { knownFields } from "../core/known-fields";
 import { printable } from "../core/printable";
+import { isTimeoutCode } from "../core/probe-timeout";
 import { type NodeObservation, valueIn } from "../nodes/observation";
 import { lookAtBackups } from "../provider/newest-backup";
 import { oldestBackup } from "../reports/run-record";
@@ -26,10 +27,11 @@ import { judgeDeployment, type SeenDeployment } from "./doctor-deployment";
 import { type DoctorNodeOptions, type NodesToExamine, nodesToExamine } from "./doctor-nodes";
 import { checkWritable } from "./file-fault";
 import { lookAtNodes, withNodes } from "./node-option";
+import { type ProbeTimeoutOptions, probeTimeoutOption } from "./probe-timeout-option";
 import { writeControls } from "./screen";
 import { SignOfLife } from "./sign-of-life";
 
-interface DoctorOptions extends DoctorNodeOptions {
+interface DoctorOptions extends DoctorNodeOptions, ProbeTimeoutOptions {
   readonly json?: boolean;
   readonly report?: string;
   readonly bundle?: string;
@@ -53,6 +55,7 @@ export function register(program: Command, context: CommandContext): void {
       "write all that was seen as a .tar.gz, for a vendor or a forum; without keys and passwords",
     )
     .option("--anonymous", "with --bundle: other names and addresses, the same everywhere")
+    .addOption(probeTimeoutOption())
     .option("-j, --json", "print JSON")
     .addHelpText(
       "after",
@@ -69,7 +72,7 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
     if (file !== undefined) checkWritable(resolve(context.cwd, file));
   const examined = await nodesToExamine(context, options);
   const { result, observations, declarable } = await diagnose(
-    examined,
+    { ...examined, nodes: overrideProbeTimeout(examined.nodes, options.probeTimeout) },
     options.deployment,
     new SignOfLife(context.stderr),
   );
@@ -107,7 +110,10 @@ export async function diagnose(
         : undefined,
     history,
   );
-  const causes = findCauses(observations, symptoms, controlPlane.manifestDirectory);
+  // A check that timed out explains no fault of its node.
+  const timeouts = symptoms.filter(({ code }) => code === "observation-timeout");
+  const faults = symptoms.filter((symptom) => !timeouts.includes(symptom));
+  const causes = [...findCauses(observations, faults, controlPlane.manifestDirectory), ...timeouts];
   const { others, findings: ofDirector } = await lookAtDeployment(deployment, nodes, observations, causes);
   const stored = await Promise.all(backups.map((folder) => lookAtBackups(folder, observations, Date.now())));
   const findings = [
@@ -179,15 +185,18 @@ function resultOf(
     })),
     ...others,
   ];
-  const faults = findings.filter(({ severity }) => severity === "fault");
-  const unreachable = observations.flatMap(({ kind, node }) => (kind === "unreachable" ? node : []));
+  const faults = findings.filter(isFault);
+  const unreachable = observations.filter(isAway).map(({ node }) => node);
+  const slow = [...new Set(findings.filter(({ code }) => isTimeoutCode(code)).map(({ where }) => where))];
   const seen = countText(nodes.length, others.length > 0 ? "instance" : "node");
   const words = [
-    faults.length === 0 ? `no fault on ${seen}` : `${countText(faults.length, "fault")} on ${seen}`,
+    faults.length === 0
+      ? `no fault ${slow.length > 0 ? "found " : ""}on ${seen}`
+      : `${countText(faults.length, "fault")} on ${seen}`,
     ...(unreachable.length === 0 ? [] : [`${unreachable.join(", ")} cannot be reached`]),
+    ...(slow.length === 0 ? [] : [`${slow.join(", ")} timed out`]),
   ].join("; ");
-  const exitCode =
-    unreachable.length > 0 ? exitCodes.unreachable : faults.length > 0 ? exitCodes.findings : exitCodes.asWanted;
+  const exitCode = exitCodeOf(unreachable.length, faults.length, slow.length);
   const about = nodes.map(({ name }) => name).join(", ");
   return runResult({
     command: "doctor",
@@ -197,6 +206,21 @@ function resultOf(
     nodes,
     findings,
   });
+}
+
+function exitCodeOf(unreachable: number, faults: number, timeouts: number): number {
+  if (unreachable > 0) return exitCodes.unreachable;
+  if (faults > 0) return exitCodes.findings;
+  return timeouts > 0 ? exitCodes.timedOut : exitCodes.asWanted;
+}
+
+/** A timeout is no fault, unless something does not run because of it. */
+function isFault({ severity, code, explains }: Finding): boolean {
+  return severity === "fault" && (!isTimeoutCode(code) || explains !== undefined);
+}
+
+function isAway(observation: NodeObservation): boolean {
+  return observation.kind === "unreachable" && observation.isSlow !== true;
 }
 
 function certificatesLeft(
@@ -210,16 +234,19 @@ function certificatesLeft(
   return { certificatesEndSeconds, certificatesDaysLeft: daysUntil(certificatesEndSeconds, nowSeconds) };
 }
 
-function partOf({ kind, node }: NodeObservation, findings: readonly Finding[]): ResultPart {
-  if (kind === "unreachable") return { name: node, health: "down", detail: "cannot be reached" };
-  const own = findings.filter(({ severity, where }) => severity === "fault" && where === node).length;
+function partOf(observation: NodeObservation, findings: readonly Finding[]): ResultPart {
+  const { node } = observation;
+  if (isAway(observation)) return { name: node, health: "down", detail: "cannot be reached" };
+  const own = findings.filter((finding) => isFault(finding) && finding.where === node).length;
+  if (own === 0 && findings.some(({ code, where }) => isTimeoutCode(code) && where === node))
+    return { name: node, health: "unknown", detail: "timed out" };
   return own === 0
     ? { name: node, health: "up", detail: "" }
     : { name: node, health: "partial", detail: countText(own, "fault") };
 }
 
 function isEtcdSick(findings: readonly Finding[]): boolean {
-  return findings.some(({ severity, cause }) => severity === "fault" && /^etcd /.test(cause));
+  return findings.some((finding) => isFault(finding) && /^etcd /.test(finding.cause));
 }
 
 /** A member is repaired by a stack that declares it. */

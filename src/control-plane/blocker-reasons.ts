@@ -9,9 +9,16 @@ export const controlPlaneReasons = {
     act: "Try `ssh` by hand, and mend what it says. If the machine was set up anew, run `quorate trust HOST`.",
   },
   "observation-unknown": {
-    meaning: "A part of what the node shows came late, damaged or not at all. Unknown is not healthy, and not broken.",
-    cause: "A disk that hangs or is full, or a service manager that does not answer.",
+    meaning: "A part of the node could not be read. Unknown is not healthy, and not broken.",
+    cause: "A full disk, output that was cut off, or a service manager that does not run.",
     act: "Mend what the message names. Then run `quorate preview` again.",
+  },
+  "observation-timeout": {
+    meaning:
+      "The node is up, and a check on it timed out. That proves neither that it is healthy nor that it is broken.",
+    cause: "The node is short of CPU or memory, a disk is slow, or its service manager or container runtime hangs.",
+    act: "Allow more time with `--probe-timeout` or `quorate:probeTimeoutSeconds`. If that does not help, check the node's load and its disks.",
+    avoid: "Do not restore or replace anything because of a timeout.",
   },
   "node-locked": {
     meaning: "Somebody's step runs on the node.",

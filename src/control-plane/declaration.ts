@@ -3,6 +3,7 @@
 
 import { z } from "zod";
 import { certificatesDeclarationSchema } from "../certificates/declaration";
+import { defaultProbeTimeoutSeconds, probeTimeoutSchema } from "../core/probe-timeout";
 import { etcdDeclarationSchema } from "../etcd/declaration";
 import { type AccessDeclaration, absolutePath, nodeSchema, objectName } from "../nodes/declaration";
 
@@ -32,6 +33,7 @@ export const controlPlaneSchema = z
       .max(3600)
       .default(defaultContainerStartTimeoutSeconds)
       .describe("How long a new container may take to appear before the kubelet is restarted, seconds."),
+    probeTimeoutSeconds: probeTimeoutSchema.optional(),
     repairSeveral: z
       .boolean()
       .default(false)
@@ -90,6 +92,19 @@ export const controlPlaneSchema = z
   });
 
 export type ControlPlaneDeclaration = Readonly<z.infer<typeof controlPlaneSchema>>;
+
+/** Returns the declared probe timeout, or the default. */
+export function probeTimeoutOf({ probeTimeoutSeconds }: Pick<ControlPlaneDeclaration, "probeTimeoutSeconds">): number {
+  return probeTimeoutSeconds ?? defaultProbeTimeoutSeconds;
+}
+
+/** Returns the declaration with another probe timeout, if one is given. */
+export function overrideProbeTimeout(
+  controlPlane: ControlPlaneDeclaration,
+  probeTimeoutSeconds: number | undefined,
+): ControlPlaneDeclaration {
+  return probeTimeoutSeconds === undefined ? controlPlane : { ...controlPlane, probeTimeoutSeconds };
+}
 
 /** Is it a master that `up` can set up on a new machine? That takes declared certificates. */
 export function canBeSetUp({ certificates, nodes }: ControlPlaneDeclaration, name: string): boolean {

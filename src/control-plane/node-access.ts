@@ -7,6 +7,8 @@ import type { AppliedStep, CollectStep, DeliverStep } from "./step";
 export interface LookWish {
   /** Look for causes too: it takes a node about as long again. */
   readonly withClues?: boolean;
+  /** Overrides the declaration's `probeTimeoutSeconds`. */
+  readonly timeoutSeconds?: number;
 }
 
 export interface NodeAccess {

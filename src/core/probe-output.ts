@@ -12,7 +12,10 @@ export type ProbeSection =
   | { readonly kind: "lost"; readonly reason: string };
 
 /** Why a section is lost that was ended at its deadline. */
-export const lateReason = "it did not end before its deadline";
+export const lateReason = "it timed out";
+
+/** Printed to a section's standard error when one of its commands times out: templates/core/parts/timeout.hbs. */
+export const timeoutMarker = "timed out in the probe after";
 
 /** timeout(1) ends a section with SIGKILL, which takes timeout itself along: 128 + 9. */
 const killedExitCode = 137;
@@ -45,6 +48,17 @@ function cutBetween(text: string, from: number, middle: Mark | undefined, last: 
   if (Number(code) === killedExitCode) return lost(lateReason);
   if (stdout.length !== Number(length)) return lost(`it printed ${length} bytes and ${stdout.length} arrived`);
   return { kind: "ended", stdout, stderr, exitCode: Number(code) };
+}
+
+/** Did the section, or a command in it, run out of time? */
+export function hasTimedOut(section: ProbeSection): boolean {
+  return section.kind === "lost" ? section.reason === lateReason : section.stderr.includes(timeoutMarker);
+}
+
+/** Discards the named sections if a command in them timed out, because its missing output would read as "not there". */
+export function requireComplete(sections: ProbeSections, names: readonly string[]): ProbeSections {
+  const incomplete = names.filter((name) => hasTimedOut(endedSection(sections, name)));
+  return new Map([...sections, ...incomplete.map((name) => [name, lost(lateReason)] as const)]);
 }
 
 /** The section of this name, if it ended well. */

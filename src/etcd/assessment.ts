@@ -2,11 +2,18 @@
 
 import type { MemberId } from "./member-id";
 import type { EtcdAlarm, EtcdMember, EtcdObservation } from "./observation";
+import type { EtcdVariant } from "./variant";
 
 /** What one node let us see of its etcd. */
 export type EtcdNodeView =
   /** unseen: the node answered; its etcd sections could not be read. */
-  | { readonly kind: "unreachable" | "unseen"; readonly node: string; readonly reason: string }
+  | {
+      readonly kind: "unreachable" | "unseen";
+      readonly node: string;
+      readonly reason: string;
+      /** The node is up, and its probe timed out. */
+      readonly isTimedOut?: true;
+    }
   | {
       readonly kind: "observed";
       readonly node: string;
@@ -40,6 +47,8 @@ export interface EtcdHistory {
   /** `etcd.acceptRevision` as it was declared then: what it allowed has happened. */
   readonly acceptedRevision?: number;
   readonly backups: readonly EtcdBackup[];
+  /** Copies of data that differed between members. Absent: none. */
+  readonly variants?: readonly EtcdVariant[] | undefined;
   /** Folder on the operator's machine for snapshots that are collected. Default: the working directory. */
   readonly directory?: string;
 }
@@ -67,10 +76,11 @@ export function parseBackupFileName(name: string): Omit<EtcdBackup, "file"> | un
  * - behind: it answers as a member, with a store that is not its peers'. corrupt: its data differs from the majority's.
  * - forked: it serves a cluster of its own. isolated: it runs and sees no leader.
  * - stopped: its data is whole, no process. starting: a process that does not answer yet.
- * - crash-looping: its data is there and it does not stay up. damaged: only some of its files are there.
+ * - crash-looping: it does not stay up because of its data. damaged: only some of its files are there.
+ * - start-failed: it does not stay up, and nothing shows that its data is the cause.
  * - quarantined: its data was found bad, it is to be replaced, and nothing since has shown that its data is its peers'.
  * - empty: no data. stale: data of a membership that ended or of another cluster.
- * - certificates, tool-failure, unreachable, unknown: nothing can be said of the member, for that reason.
+ * - certificates, timed-out, tool-failure, unreachable, unknown: nothing can be said of the member, for that reason.
  */
 export type EtcdMemberState =
   | "voting"
@@ -86,14 +96,23 @@ export type EtcdMemberState =
   | "stopped"
   | "starting"
   | "crash-looping"
+  | "start-failed"
   | "damaged"
   | "quarantined"
   | "empty"
   | "stale"
   | "certificates"
+  | "timed-out"
   | "tool-failure"
   | "unreachable"
   | "unknown";
+
+/** Why a member exited. environment: a setting, a port, a file outside its data, the host. */
+export interface StartFailure {
+  readonly kind: "data" | "environment" | "unknown";
+  /** What etcd or its service manager reported; empty when they reported nothing. */
+  readonly message: string;
+}
 
 /** One declared member and what is known of it. */
 export interface AssessedMember {
@@ -108,6 +127,10 @@ export interface AssessedMember {
   readonly isCounted: boolean;
   /** Sentences that say from what the state follows. */
   readonly evidence: readonly string[];
+  /** The parts of the probe that timed out. Absent: none. */
+  readonly timeouts?: readonly string[];
+  /** Set in the state `start-failed`. */
+  readonly startFailure?: StartFailure;
 }
 
 /** The quorum: voters that share one cluster id, one leader and one member list, and that are enough of that list. */
@@ -149,6 +172,8 @@ export type EtcdClusterState = {
   readonly evidence: readonly EtcdEvidence[];
 } & (
   | { readonly kind: "healthy" | "minority-lost" | "full" | "forked" | "corrupt" | "certificates" | "tool-failure" }
+  /** A probe timed out. With `quorum` undefined, it is not known whether there is one. */
+  | { readonly kind: "timed-out" }
   | {
       readonly kind: "quorum-lost";
       /** No quorum can exist even among nodes that were not reached. */

@@ -23,8 +23,22 @@ export const etcdReasons = {
   },
   "etcd-tool-failure": {
     meaning: "etcd on the node could not be asked, so that nothing of it is changed.",
-    cause: "`etcdctl` is missing there, hangs, or is of a version that does not fit.",
+    cause: "`etcdctl` is missing there, or is of a version that does not fit.",
     act: "Put a working `etcdctl` of the server's version on the node, or name it in `client.command` below `quorate:etcd`.",
+  },
+  "etcd-timeout": {
+    meaning:
+      "etcd on the node did not answer in time. It may be healthy, so it is not replaced and nothing is restored.",
+    cause:
+      "The node is short of CPU, its disk is slow, or the member has not reached its peers since it started. `quorate up` has already retried with four times the timeout.",
+    act: "Allow more time with `--probe-timeout` or `quorate:probeTimeoutSeconds`. If that does not help, check the node's load, its disk and the peer port.",
+    avoid: "Do not restore, and do not remove the member: it may hold the newest data.",
+  },
+  "etcd-start-failed": {
+    meaning: "etcd exits on this node, and nothing shows that its data is the cause. The member keeps its data.",
+    cause: "An invalid setting, a port that is in use, a missing file, wrong permissions, or too little memory.",
+    act: "Fix the error in the message, then run `quorate up`. Only if you find that the data is damaged, list the member's ID in `replaceMemberIds` below `quorate:etcd`.",
+    avoid: "Do not delete its data: a new member on this node would fail in the same way.",
   },
   "etcd-endpoint-misrouted": {
     meaning: "The declared address of this member leads to another member.",
@@ -59,8 +73,8 @@ export const etcdReasons = {
   "etcd-member-unknown": {
     meaning:
       "The state of this member is not known, or only a part of it was seen. It counts as no vote when another is taken away.",
-    cause: "The node is overloaded, a disk hangs, or etcd answers too slowly.",
-    act: "Find out what keeps the node from answering in time, and run `quorate preview` again.",
+    cause: "The output of the probe was cut off, or a file or a service could not be read.",
+    act: "Fix the error in the message, then run `quorate preview` again.",
   },
   "etcd-member-undeclared": {
     meaning: "The cluster lists a member that no declared node accounts for.",
@@ -76,7 +90,7 @@ export const etcdReasons = {
   "etcd-corrupt-no-majority": {
     meaning: "The members' data differ, and no version of it has a majority.",
     cause: "A fault of a disk, or of etcd 3.5.0 to 3.5.2.",
-    act: "Save a snapshot of every member. Find out which is right. Then declare `restore` with it, below `quorate:etcd`.",
+    act: "Run `quorate up`, which keeps a copy of each member's data on this machine. Find out which is right. Stop etcd on every member, then declare `restore` with that file, below `quorate:etcd`.",
     avoid: "Do not replace any member: it may be the one whose data is right.",
   },
   "etcd-quorum-lost": {

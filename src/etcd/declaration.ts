@@ -4,6 +4,7 @@
 import { z } from "zod";
 import { accessSchema, ownerName } from "../nodes/declaration";
 import { absolutePath, certificateSchema, name, url, word, writerSchema } from "./declared-fields";
+import { isSameId, type MemberId, parseHexId } from "./member-id";
 import { etcdRunnerSchema } from "./runners";
 
 const client = z
@@ -145,6 +146,12 @@ export const etcdDeclarationSchema = z
       .describe(
         "Allows to rebuild the cluster once its quorum is lost, from this source and no other. Default: it is refused.",
       ),
+    replaceMemberIds: z
+      .array(z.string().regex(/^[0-9a-f]{1,16}$/, "must be a member ID in hex, as `etcdctl member list` prints it"))
+      .optional()
+      .describe(
+        "Members whose data you know to be damaged. One that fails to start is replaced although its log does not prove that, and one whose data differs is replaced without a copy. A healthy member is not touched, and a replacement gets a new ID. Default: none.",
+      ),
     strayMembers: shown("members that are not declared").describe(
       "Members that are listed and not declared. Always declared empty.",
     ),
@@ -202,3 +209,8 @@ export type EtcdRestore = Readonly<z.infer<typeof etcdRestoreSchema>>;
 export type EtcdDeclaration = Readonly<z.infer<typeof etcdDeclarationSchema>>;
 /** The etcd part of a control plane as a program writes it: what has a default may be left out. */
 export type EtcdDeclarationInput = Readonly<z.input<typeof etcdDeclarationSchema>>;
+
+/** Does the declaration say that this member's data is damaged? */
+export function isListedForReplacement({ replaceMemberIds = [] }: EtcdDeclaration, id: MemberId | undefined): boolean {
+  return replaceMemberIds.some((listed) => isSameId(parseHexId(listed), id));
+}

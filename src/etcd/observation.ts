@@ -9,11 +9,15 @@ const failedSchema = z.object({
   kind: z.literal("failed"),
   failure: z.enum([
     "tool-missing",
+    // The probe's own limit ended the call.
     "tool-hung",
     "garbage",
     "certificate",
     "refused",
+    // etcdctl's limit ended the call.
     "no-answer",
+    // The connection failed or was reset.
+    "no-connection",
     "no-leader",
     "learner",
     "denied",
@@ -112,6 +116,7 @@ const serviceSchema = z.object({
   isPaused: z.boolean().describe("Masked at run time, unmonitored, or its manifest moved away: nothing starts it."),
   restarts: count.optional(),
   hasProcess: z.boolean(),
+  processAgeSeconds: count.optional().describe("How long its process has been running."),
   quotaBytes: count.optional(),
   detail: z.string(),
 });
@@ -185,13 +190,14 @@ export const etcdObservationSchema = z.object({
   writers: z
     .array(z.object({ name: z.string(), isRunning: z.boolean() }))
     .describe("The declared writers of this node."),
-  logTail: z.array(z.string()).describe("Evidence only: nothing is decided by it."),
+  logTail: z.array(z.string()).describe("The last warnings and errors in its log, oldest first."),
   unseen: z
     .array(z.enum(etcdProbeSections))
     .optional()
     .describe(
       "Sections about the member that came late, were cut off or have a hole: nothing that they tell of is known. Absent: none.",
     ),
+  timedOut: z.array(z.enum(etcdProbeSections)).optional().describe("The unseen sections that timed out. Absent: none."),
 });
 
 export type EtcdObservation = Readonly<z.infer<typeof etcdObservationSchema>>;

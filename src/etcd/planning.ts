@@ -18,6 +18,8 @@ export interface EtcdPlanInput {
   readonly history: EtcdHistory;
   /** Opt-in of the declaration: more than one member is down, repair them one after the other. */
   readonly repairSeveral: boolean;
+  /** The timeout with which the views were observed, for the advice after one. Absent: the default. */
+  readonly probeTimeoutSeconds?: number | undefined;
   readonly manifestDirectory: string;
   /** The control plane's archive directory; paused manifests go below it. */
   readonly archiveDirectory: string;

@@ -50,7 +50,7 @@ export function hasNews(shown: RunResult, now: RunResult): boolean {
 }
 
 /** As within one stack: what cannot be reached, is refused, has failed, was found, would change. */
-const gravestFirst = [4, 3, 1, 2, 7];
+const gravestFirst = [4, 3, 1, 2, 5, 7];
 const namesShown = 4;
 
 /** `remarks`: further parts of the verdict. */

@@ -19,6 +19,7 @@ const clusterStates = [
   "full",
   "corrupt",
   "certificates",
+  "timed-out",
   "tool-failure",
   "unknown",
 ] as const satisfies readonly EtcdClusterStateKind[];

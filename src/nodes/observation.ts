@@ -143,6 +143,10 @@ export const observedNodeSchema = z.object({
       "Its Node object. Asked of masters where certificates are declared; unknown while no API server answers.",
     ),
   clues: cluesSchema.optional().describe("Why something does not run; absent when that was not looked for."),
+  timedOut: z
+    .array(z.string())
+    .optional()
+    .describe("The sections that are unknown, wholly or in part, because they timed out. Absent: none."),
 });
 
 export const unreachableNodeSchema = z.object({
@@ -151,6 +155,7 @@ export const unreachableNodeSchema = z.object({
   node: z.string(),
   level: z.enum(["dns", "connect", "host-key", "auth", "timeout", "sudo"]),
   message: z.string(),
+  isSlow: z.boolean().optional().describe("True: the host is up, and the login or the probe timed out."),
 });
 
 export const nodeObservationSchema = z.discriminatedUnion("kind", [observedNodeSchema, unreachableNodeSchema]);

@@ -3,7 +3,7 @@
 
 import type { Plan } from "../control-plane/control-plane-plan";
 import { type ConvergeEvent, converge, observeAll } from "../control-plane/converge/round";
-import { type ControlPlaneDeclaration, controlPlaneSchema } from "../control-plane/declaration";
+import { type ControlPlaneDeclaration, controlPlaneSchema, overrideProbeTimeout } from "../control-plane/declaration";
 import { liveCertificates } from "../control-plane/plan/certificates";
 import { declaredOnly } from "../control-plane/plan/declared-inputs";
 import type { RecordedState } from "../control-plane/plan/history";
@@ -79,7 +79,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
     hasNodes: true,
 
     async look(inputs, context, isToBeShown) {
-      const controlPlane = declarationOf(inputs);
+      const controlPlane = overrideProbeTimeout(declarationOf(inputs), context.probeTimeoutSeconds);
       return withNodes(openNodes, controlPlane, context, async ({ nodes, clock }) => {
         const record = context.openRecord(clock);
         const observations = (isToBeShown && read.take(controlPlane, clock)) || (await observeAll(controlPlane, nodes));
@@ -151,7 +151,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
 
     async converge(inputs, context) {
       read.clear();
-      const controlPlane = declarationOf(inputs);
+      const controlPlane = overrideProbeTimeout(declarationOf(inputs), context.probeTimeoutSeconds);
       return withNodes(openNodes, controlPlane, context, async ({ nodes, clock }) => {
         const record = context.openRecord(clock);
         const secrets = planSecrets(part.podPath, context.isSecret);

@@ -11,6 +11,7 @@ import { renderStep } from "../control-plane/text/step-command";
 import { unreachable } from "../core/errors";
 import { knownFields } from "../core/known-fields";
 import type { EtcdClusterState } from "../etcd/assessment";
+import { isTimedOut } from "../etcd/plan/timeouts";
 import { describeManifestDrift, isManifestDrift } from "../nodes/drift";
 import { type NodeObservation, type ObservedNode, observedNode, valueIn } from "../nodes/observation";
 import { manifestPath } from "../nodes/steps/step-kind";
@@ -23,6 +24,7 @@ import type { NewEntry } from "./run-recorder";
 const clusterHealth: Readonly<Record<EtcdClusterState["kind"], ReportHealth>> = {
   healthy: "up",
   "minority-lost": "partial",
+  "timed-out": "unknown",
   "tool-failure": "unknown",
   unknown: "unknown",
   full: "down",
@@ -126,12 +128,19 @@ function placeOf(observation: NodeObservation, { nodes }: ControlPlaneDeclaratio
   const own =
     member === undefined
       ? []
-      : [item("etcd member", memberHealth(member.state), member.evidence.join("; ") || member.state)];
+      : [
+          item(
+            "etcd member",
+            isTimedOut(member) ? "unknown" : memberHealth(member.state),
+            member.evidence.join("; ") || member.state,
+          ),
+        ];
   const pods = Object.keys(nodes[node]?.staticPods ?? {}).sort();
   const services = Object.keys(nodes[node]?.services ?? {}).sort();
   if (observation.kind !== "observed") {
     const parts = [...pods, ...services].map((name) => item(name, "unknown", "the node does not answer"));
-    return { name: node, items: [item(connectionItem, "down", observation.message), ...parts, ...own] };
+    const connection = observation.isSlow === true ? "unknown" : "down";
+    return { name: node, items: [item(connectionItem, connection, observation.message), ...parts, ...own] };
   }
   return {
     name: node,

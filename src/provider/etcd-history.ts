@@ -1,7 +1,12 @@
 // What is known of etcd from earlier runs: the recorded revision, and the snapshots on this machine. An empty store that answers as
 // healthy is recognised by it.
 
-import { listStoredSnapshots, retireStoredSnapshots, storedSnapshotsFolder } from "../backup/store/stored-snapshots";
+import {
+  listStoredSnapshots,
+  listStoredVariants,
+  retireStoredSnapshots,
+  storedSnapshotsFolder,
+} from "../backup/store/stored-snapshots";
 import type { Plan } from "../control-plane/control-plane-plan";
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";
 import type { RecordedState, StoredSnapshots } from "../control-plane/plan/history";
@@ -33,7 +38,7 @@ export function floorOutputs(floor: RecordedState) {
 export function storedSnapshotsOf({ etcd }: ControlPlaneDeclaration): StoredSnapshots {
   if (etcd === undefined) return { backups: [] };
   const directory = storedSnapshotsFolder(etcd);
-  return { backups: listStoredSnapshots(directory), directory };
+  return { backups: listStoredSnapshots(directory), variants: listStoredVariants(directory), directory };
 }
 
 /** Moves aside the snapshots of the old cluster that are newer than the restored one. */

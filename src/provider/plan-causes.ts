@@ -7,6 +7,7 @@ import type { ControlPlaneDeclaration } from "../control-plane/declaration";
 import type { NodeAccess } from "../control-plane/node-access";
 import { findFaults } from "../control-plane/plan/findings";
 import type { Finding } from "../core/finding";
+import { isTimeoutCode } from "../core/probe-timeout";
 import { type NodeObservation, observedNode } from "../nodes/observation";
 
 /** Looks again, for causes, where a plan has found trouble. What a manifest explains that the plan writes is not told twice. */
@@ -16,8 +17,9 @@ export async function lookForCauses(
   { drifts, problems, blockers }: Plan,
   justSeen: readonly NodeObservation[] = [],
 ): Promise<readonly Finding[]> {
-  // The others do not show why a node cannot be reached.
-  if (drifts.length + problems.length === 0 && blockers.every(({ reason }) => reason === "node-unreachable")) return [];
+  // The others do not show why a node cannot be reached, and a slow node would only time out again.
+  const isSilent = blockers.every(({ reason }) => reason === "node-unreachable" || isTimeoutCode(reason));
+  if (drifts.length + problems.length === 0 && isSilent) return [];
   const observations = await observeAll(controlPlane, nodes, { withClues: true }, justSeen);
   const hasClues = observations.some(({ node }) => observedNode(observations, node)?.clues !== undefined);
   if (!hasClues) return [];
@@ -27,7 +29,7 @@ export async function lookForCauses(
     ),
   );
   const symptoms = findFaults(controlPlane, observations).filter(
-    ({ where, about }) => !written.has(`${where} ${about}`),
+    ({ where, about, code }) => !written.has(`${where} ${about}`) && !isTimeoutCode(code),
   );
   const found = findCauses(observations, symptoms, controlPlane.manifestDirectory);
   // The plan tells of those itself, and signs them anew.

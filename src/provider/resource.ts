@@ -24,6 +24,8 @@ export interface ResourceContext {
   isSecret(path: string): boolean;
   /** True once the operator has asked to stop. */
   isCancelled(): boolean;
+  /** `--probe-timeout`, which overrides the declaration's. */
+  readonly probeTimeoutSeconds?: number | undefined;
   /** Begins the record of this run, by the clock of what is recovered; undefined when no command wants one. */
   openRecord(clock: Pick<Clock, "nowMs">): RunRecorder | undefined;
 }

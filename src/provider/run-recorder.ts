@@ -13,6 +13,7 @@ import { inputError } from "../core/errors";
 import type { Finding } from "../core/finding";
 import { mapTexts } from "../core/json";
 import type { PlannedStep } from "../core/planned-step";
+import { probeTimeoutSchema } from "../core/probe-timeout";
 import type { RunEntry } from "../reports/run-record";
 
 /** The folder of a run; not set: nothing is recorded. */
@@ -25,6 +26,7 @@ const runOrderSchema = z.object({
   rehearse: z.boolean().default(false).describe("Rehearse every plan, also where the declaration does not ask for it."),
   showSecrets: z.boolean().default(false).describe("Write secret values too."),
   nodes: z.array(z.string()).readonly().default([]).describe("Change these nodes alone; empty: all."),
+  probeTimeoutSeconds: probeTimeoutSchema.optional(),
   shown: z.array(z.string()).readonly().optional().describe("Each step that a preview has shown, as `stepKey` has it."),
   shownNodes: z.array(z.string()).readonly().default([]).describe("The nodes that those steps change."),
   digestKey: z.string().default("").describe("Of this command alone: known to its preview and to what it does then."),

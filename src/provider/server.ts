@@ -203,6 +203,7 @@ class Provider {
       status: (message) => engineLog.log(urn, "info", mask(message), true),
       isSecret: (path) => known.some((properties) => hasSecretAt(properties, path)),
       isCancelled: () => this.isCancelled,
+      probeTimeoutSeconds: run?.order.probeTimeoutSeconds,
       openRecord: (clock) => {
         if (run === undefined) return undefined;
         const resource = { urn, type: this.typeOf(urn).name, name: nameOf(urn), phase };

@@ -30,7 +30,7 @@ export const runResultSchema = z.object({
   exitCode: z
     .number()
     .describe(
-      "0: as wanted, 1: an error, 2: findings, 3: refused, 4: unreachable, 7: changes where none were expected.",
+      "0: as wanted, 1: an error, 2: findings, 3: refused, 4: unreachable, 5: timed out, 7: changes where none were expected.",
     ),
   seconds: z.number().describe("How long it took."),
   nodes: z.array(partSchema).readonly().describe("Nodes, or the instances of a deployment, as they were seen last."),

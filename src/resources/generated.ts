@@ -11,6 +11,7 @@ export class ControlPlane extends resourceClass<ControlPlaneArgs, ControlPlaneOu
   "manifestDirectory",
   "archiveDirectory",
   "containerStartTimeoutSeconds",
+  "probeTimeoutSeconds",
   "repairSeveral",
   "rehearse",
   "certificates",
@@ -33,6 +34,8 @@ export interface ControlPlaneArgs {
   readonly archiveDirectory?: pulumi.Input<string>;
   /** How long a new container may take to appear before the kubelet is restarted, seconds. Default: 90. */
   readonly containerStartTimeoutSeconds?: pulumi.Input<number>;
+  /** How long a simple check on a node may take, seconds. The limits of ssh logins, etcdctl calls and longer checks scale with it. `up` retries a node that timed out with twice and four times as much. Default: 10. */
+  readonly probeTimeoutSeconds?: pulumi.Input<number>;
   /** Allow etcd steps while more than one node is down and there is a quorum. Default: false. */
   readonly repairSeveral?: pulumi.Input<boolean>;
   /** Rehearse the plan in the simulator, on a copy of what was just observed, before any of it runs: prefixes of its effects crossed with one more fault. Nothing is changed if a case fails, and nothing of etcd if the simulator cannot show the nodes. Default: false. */
@@ -55,6 +58,8 @@ export interface ControlPlaneOutputs {
   readonly archiveDirectory: pulumi.Output<string>;
   /** How long a new container may take to appear before the kubelet is restarted, seconds. Default: 90. */
   readonly containerStartTimeoutSeconds: pulumi.Output<number>;
+  /** How long a simple check on a node may take, seconds. The limits of ssh logins, etcdctl calls and longer checks scale with it. `up` retries a node that timed out with twice and four times as much. Default: 10. */
+  readonly probeTimeoutSeconds: pulumi.Output<number | undefined>;
   /** Allow etcd steps while more than one node is down and there is a quorum. Default: false. */
   readonly repairSeveral: pulumi.Output<boolean>;
   /** Rehearse the plan in the simulator, on a copy of what was just observed, before any of it runs: prefixes of its effects crossed with one more fault. Nothing is changed if a case fails, and nothing of etcd if the simulator cannot show the nodes. Default: false. */
@@ -612,6 +617,8 @@ export interface EtcdArgs {
   readonly storedSnapshots?: pulumi.Input<string>;
   /** Allows to rebuild the cluster once its quorum is lost, from this source and no other. Default: it is refused. */
   readonly restore?: pulumi.Input<EtcdRestoreArgs>;
+  /** Members whose data you know to be damaged. One that fails to start is replaced although its log does not prove that, and one whose data differs is replaced without a copy. A healthy member is not touched, and a replacement gets a new ID. Default: none. */
+  readonly replaceMemberIds?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** The cluster was restored by hand: revisions above this one that were recorded before no longer count. Used up by the next `up`. */
   readonly acceptRevision?: pulumi.Input<number>;
 }

@@ -1,7 +1,9 @@
 // What a node of the simulator answers about the etcd member on it: its data, and all that its peers say of it.
 
+import { knownFields } from "../core/known-fields";
 import { remembered } from "../core/remembered";
 import type { EtcdObservation } from "../etcd/observation";
+import { withProbeTimeout } from "../etcd/simulated/distort-views";
 import { observeEtcdWorld } from "../etcd/simulated/observe-etcd";
 import { type EtcdDataObservation, type ManifestContent, type Section, seen, unknown } from "../nodes/observation";
 import { isMadeBefore } from "../nodes/plan/pod-health";
@@ -29,9 +31,10 @@ export function observeEtcdData(world: World, name: string): Section<EtcdDataObs
 const viewsOf = remembered(observeEtcdWorld);
 
 /** The member as its own probe tells it. */
-export function observeMember(world: World, name: string): Section<EtcdObservation> {
+export function observeMember(world: World, name: string, timeoutSeconds: number): Section<EtcdObservation> {
   const etcd = etcdNow(world);
-  const view = etcd === undefined ? undefined : viewsOf(etcd).find(({ node }) => node === name);
+  const view =
+    etcd === undefined ? undefined : viewsOf(withProbeTimeout(etcd, timeoutSeconds)).find(({ node }) => node === name);
   if (view?.kind !== "observed") return unknown(view?.reason ?? "no etcd on this node");
   const isHosted = memberOn(world, name)?.isHosted === true;
   return seen(isHosted ? { ...view.etcd, service: hostedService(world, name, view.etcd) } : view.etcd);
@@ -42,8 +45,8 @@ const crashLoopSecondsMax = 600;
 
 /** The service of a static pod is what its kubelet and its containers say. */
 function hostedService(world: World, name: string, etcd: EtcdObservation): EtcdObservation["service"] {
-  const { hasProcess } = etcd.service;
-  const base = { hasProcess, isPaused: false };
+  const { hasProcess, processAgeSeconds } = etcd.service;
+  const base = { hasProcess, isPaused: false, ...knownFields({ processAgeSeconds }) };
   if (hasProcess) return { ...base, state: "running", detail: "its process runs" };
   if (etcd.definition.state !== "in-place")
     return { ...base, state: "stopped", isPaused: true, detail: "its manifest is not in the manifest directory" };

@@ -1,7 +1,7 @@
 // What a probe of a simulated node would see: the same NodeObservation that the real probe's parsers make.
 
 import type { CertificatesObservation } from "../certificates/observation";
-import { type ControlPlaneDeclaration, canBeSetUp } from "../control-plane/declaration";
+import { type ControlPlaneDeclaration, canBeSetUp, probeTimeoutOf } from "../control-plane/declaration";
 import { checkedMove } from "../control-plane/plan/moved-machine";
 import { etcdRunnerKinds, podNameOf } from "../etcd/runners";
 import { isKubelet, type NodeDeclaration } from "../nodes/declaration";
@@ -48,11 +48,19 @@ const startupProbePeriodMs = 10_000;
  * Observes one node; changes nothing. `controlPlane`: what is declared, for a probe asks for the declared services and members only;
  * left out: every service of the node is told.
  */
-export function observeNode(world: World, name: string, controlPlane?: ControlPlaneDeclaration): NodeObservation {
+export function observeNode(
+  world: World,
+  name: string,
+  controlPlane?: ControlPlaneDeclaration,
+  timeoutSeconds = probeTimeoutOf(controlPlane ?? {}),
+): NodeObservation {
   const node = nodeOf(world, name);
   const header = { schemaVersion: nodeObservationVersion, node: name } as const;
   const away = whyAway(node);
   if (away !== undefined) return { ...header, kind: "unreachable", ...away };
+  const slow = memberOn(world, name)?.slow;
+  if (slow?.isEtcdOnly === false && slow.seconds > timeoutSeconds)
+    return { ...header, kind: "unreachable", level: "timeout", message: "the probe did not finish", isSlow: true };
   const section = <T>(key: SectionName, value: () => Section<T>) => {
     const reason = node.unseen[key];
     return reason === undefined ? value() : unknown(reason);
@@ -71,7 +79,7 @@ export function observeNode(world: World, name: string, controlPlane?: ControlPl
     ...(memberOn(world, name) === undefined
       ? {}
       : { etcdData: section("etcdData", () => observeEtcdData(world, name)) }),
-    ...(isMember ? { etcd: observeMember(world, name) } : {}),
+    ...(isMember ? { etcd: observeMember(world, name, timeoutSeconds) } : {}),
     residue: section("residue", () => seen(observeResidue(node))),
     ...(controlPlane?.certificates === undefined || node.certificates === undefined
       ? {}

@@ -62,9 +62,9 @@ export function simulatedNodes(holder: WorldHolder, options: SimulatedNodesOptio
     return outcome.kind === "done" ? { kind: "done", sha256, fileSha256: sha256, bytes: databaseBytes.usual } : outcome;
   };
   return {
-    observe: async (node) => {
+    observe: async (node, wish) => {
       if (isDead) throw new OperatorKilled();
-      return observeNode(holder.read(), node, options.controlPlane);
+      return observeNode(holder.read(), node, options.controlPlane, wish?.timeoutSeconds);
     },
     apply: run,
     collect: (step, into) => carry(step, (files) => collectFrom(holder, step, into, files)),

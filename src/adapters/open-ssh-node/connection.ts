@@ -9,8 +9,8 @@ import { quoteWord } from "../../core/quote";
 import type { UnreachableNode } from "../../nodes/observation";
 import { patientLimit } from "../patient-limit";
 import { runProcess } from "../run-process";
-import { type DataStreams, type ScriptRun, shellCommand, unreachableNode } from "../script-run";
-import { explainHostKey } from "./host-key";
+import { type DataStreams, type ScriptRun, shellCommand, slowNode, unreachableNode } from "../script-run";
+import { explainHostKey, isDirect } from "./host-key";
 import { classifySshError } from "./ssh-error";
 import { type SshAccess, type SshTarget, sshArguments, sshEnvironment } from "./ssh-options";
 
@@ -27,7 +27,7 @@ const limitLogins = patientLimit({ usual: 8, patienceMs: 3000, most: 32 });
 
 /** A shared connection to one node; nothing is connected before the first run. */
 export class SshConnection {
-  private readonly target: SshTarget;
+  private target: SshTarget;
   private readonly socket: string;
   private readonly isSudo: boolean;
   private master: Promise<UnreachableNode | undefined> | undefined;
@@ -38,13 +38,19 @@ export class SshConnection {
     private readonly access: SshAccess,
     private readonly directory: string,
     private readonly index: number,
-    private readonly connectTimeoutSeconds: number,
+    private connectTimeoutSeconds: number,
   ) {
     this.isSudo = access.sudo ?? true;
     this.socket = join(directory, `${index}-%C`);
     const pin = { file: join(directory, `${index}.known_hosts`), alias: `quorate-${node}` };
     if (access.hostKey !== undefined) writeFileSync(pin.file, `${pin.alias} ${access.hostKey}\n`, { mode: 0o600 });
     this.target = { access, connectTimeoutSeconds, pin: access.hostKey === undefined ? undefined : pin };
+  }
+
+  /** Sets how long the next login may take. */
+  setConnectTimeout(seconds: number): void {
+    this.connectTimeoutSeconds = seconds;
+    this.target = { ...this.target, connectTimeoutSeconds: seconds };
   }
 
   /** Runs a script. After a lost connection it is run again, `retries` times at most. */
@@ -63,7 +69,8 @@ export class SshConnection {
     const run = await runProcess("ssh", words, { ...streams, input: script, environment: sshEnvironment, timeoutMs });
     if (isEndedByItself(run)) return run;
     await this.close();
-    if (run.isTimedOut) return this.timedOut(secondsMax);
+    // ssh ends a dead link much earlier, so this host still answers.
+    if (run.isTimedOut) return { ...this.timedOut(secondsMax), isSlow: true };
     return retries > 0 ? this.run(script, secondsMax, retries - 1, streams) : this.explain(run.stderr);
   }
 
@@ -142,6 +149,9 @@ export class SshConnection {
     if (level === "host-key") {
       return unreachableNode(this.node, level, await explainHostKey(this.node, this.access));
     }
+    // The host accepted the connection. Behind a proxy, a dead host gives the same message.
+    if (/timed out during banner exchange/.test(words) && (await isDirect(this.access)))
+      return slowNode(this.node, `${this.access.host} accepted the connection, and the ssh login timed out`);
     return unreachableNode(this.node, level, `${this.node} (${this.access.host}) cannot be reached: ${words}`);
   }
 

@@ -57,6 +57,14 @@ export async function hostKeySource(access: SshAccess): Promise<HostKeySource | 
   };
 }
 
+/** Does ssh connect to the host without a jump host or a proxy command? */
+export async function isDirect(access: SshAccess): Promise<boolean> {
+  const settings = await sshSettings(access);
+  return (
+    settings !== undefined && ["proxyjump", "proxycommand"].every((key) => (settings.get(key) ?? "none") === "none")
+  );
+}
+
 /** The keys that are known for a host, hashed entries included. */
 export async function knownKeys(source: HostKeySource): Promise<readonly KnownKey[]> {
   const found = await Promise.all(

@@ -1,7 +1,7 @@
 // Nodes reached by the system's ssh. Each node has one shared connection; every probe and every step is one session on it.
 
 import pLimit from "p-limit";
-import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
+import { type ControlPlaneDeclaration, probeTimeoutOf } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
 import { inputError } from "../../core/errors";
 import { type PrivateDirectory, privateDirectory } from "../private-directory";
@@ -11,7 +11,7 @@ import { SshConnection } from "./connection";
 export interface SshNodesOptions {
   /** How many nodes are talked to at once. Default 32. */
   readonly parallel?: number;
-  /** How long a connection may take to come up, seconds. Default 10. */
+  /** How long a connection may take to come up, seconds. Default: the probe timeout. */
   readonly connectTimeoutSeconds?: number;
 }
 
@@ -26,13 +26,14 @@ export function openSshNodes(controlPlane: ControlPlaneDeclaration, options: Ssh
     const access = controlPlane.nodes[node]?.access;
     if (access?.kind !== "ssh") throw inputError(`node ${node} is not declared as reached by ssh`);
     directory ??= privateDirectory();
-    const { connectTimeoutSeconds = 10 } = options;
+    const { connectTimeoutSeconds = probeTimeoutOf(controlPlane) } = options;
     const connection = new SshConnection(node, access, directory.path, connections.size, connectTimeoutSeconds);
     connections.set(node, connection);
     return connection;
   };
-  const runOn = (node: string, isRepeatable: boolean): RunScript => {
+  const runOn = (node: string, isRepeatable: boolean, timeoutSeconds?: number): RunScript => {
     const connection = connectionTo(node);
+    if (timeoutSeconds !== undefined) connection.setConnectTimeout(timeoutSeconds);
     return (script, secondsMax, streams) =>
       limit(() => connection.run(script, secondsMax, isRepeatable ? 1 : 0, streams));
   };

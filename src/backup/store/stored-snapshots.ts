@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { stateFolder } from "../../core/state-folder";
 import { type EtcdBackup, parseBackupFileName } from "../../etcd/assessment";
 import type { EtcdDeclaration } from "../../etcd/declaration";
+import { type EtcdVariant, parseVariantFile } from "../../etcd/variant";
 
 /**
  * The folder for a cluster's snapshots: declared, else below `${XDG_STATE_HOME:-~/.local/state}/quorate/snapshots`, by the
@@ -25,6 +26,11 @@ export function listStoredSnapshots(folder: string): readonly EtcdBackup[] {
     return known === undefined ? [] : [{ ...known, file: join(folder, name) }];
   });
   return backups.sort((a, b) => b.takenAtSeconds - a.takenAtSeconds || b.revision - a.revision);
+}
+
+/** Lists the copies of differing data in a folder. */
+export function listStoredVariants(folder: string): readonly EtcdVariant[] {
+  return fileNames(folder).flatMap((name) => parseVariantFile(join(folder, name)) ?? []);
 }
 
 /**

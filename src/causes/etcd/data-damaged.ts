@@ -1,10 +1,8 @@
 // A member that cannot read its own data.
 
+import { dataFaultPattern, isEnvironmentFault } from "../../nodes/etcd-log";
 import type { Cause } from "../cause";
 import { serversThatSay, unitsThatSay } from "../words";
-
-const words =
-  /(failed to find local ID in cluster members|walpb: crc mismatch|wal: (?:crc mismatch|max entry size|slice bounds|file not found)[^"]*|failed to (?:read|recover|open) (?:WAL|v3 backend|snapshot|database)[^"]*|file size too small|invalid database|freepages:[^"]*|snap: [^"]*|page \d+ already freed|unexpected end of (?:file|JSON)[^"]*|tocommit\(\d+\) is out of range[^"]*|checksum mismatch|database snapshot file path[^"]*)/i;
 
 export const etcdDataDamaged: Cause = {
   code: "etcd-data-damaged",
@@ -17,9 +15,9 @@ export const etcdDataDamaged: Cause = {
   },
   find: (node) => {
     const said = [
-      ...serversThatSay(node, words).filter(({ server }) => server.flag("listen-peer-urls") !== undefined),
-      ...unitsThatSay(node, ["etcd"], words),
-    ];
+      ...serversThatSay(node, dataFaultPattern).filter(({ server }) => server.flag("listen-peer-urls") !== undefined),
+      ...unitsThatSay(node, ["etcd"], dataFaultPattern),
+    ].filter(({ line }) => !isEnvironmentFault(line));
     return said.slice(0, 1).map(({ match, line }) => ({
       about: "etcd",
       cause: `the data of this member of etcd is damaged: ${match[1]?.slice(0, 200)}`,

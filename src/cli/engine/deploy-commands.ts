@@ -5,6 +5,7 @@ import type { DeploymentKind } from "../../engine/events";
 import { exitCodes } from "../../reports/text/verdict";
 import { type CommandContext, collect, runCommand, withLocation } from "../context";
 import { parseCount } from "../count-option";
+import { probeTimeoutOption } from "../probe-timeout-option";
 import { type DeployOptions, deploy } from "./deploy";
 
 const defaultParallel = 8;
@@ -44,6 +45,7 @@ function addDeployCommand(program: Command, context: CommandContext, action: Dep
     collect,
     [],
   );
+  if (action !== "destroy") command.addOption(probeTimeoutOption());
   if (action !== "refresh") {
     command.addOption(new Option("-r, --refresh [bool]", "read all live state first, or (false) none of it"));
   }

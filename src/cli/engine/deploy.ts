@@ -2,6 +2,7 @@
 
 import { resolve } from "node:path";
 import { inputError } from "../../core/errors";
+import { knownFields } from "../../core/known-fields";
 import { stepKey } from "../../core/planned-step";
 import { printable } from "../../core/printable";
 import { type DeploymentOptions, type DeploymentResult, runDeployment } from "../../engine/deployment";
@@ -24,6 +25,7 @@ import {
   requireConsent,
   screenOf,
 } from "../context";
+import type { ProbeTimeoutOptions } from "../probe-timeout-option";
 import { writeControls, writeData } from "../screen";
 import { Details } from "./display/details";
 import { Progress } from "./display/progress";
@@ -32,7 +34,7 @@ import { checkWritable, RunLog, writePage } from "./run-log";
 
 const keepEveryMs = 1000;
 
-export interface DeployOptions extends LocationOptions {
+export interface DeployOptions extends LocationOptions, ProbeTimeoutOptions {
   readonly json?: boolean;
   readonly diff?: boolean;
   readonly yes?: boolean;
@@ -147,7 +149,10 @@ export async function preview(
   signal: AbortSignal,
 ): Promise<Shown> {
   const { project, name } = findStack(locate(context, options));
-  const log = new RunLog(`${name} of ${project.name}`, true, { nodes: options.node ?? [] });
+  const log = new RunLog(`${name} of ${project.name}`, true, {
+    nodes: options.node ?? [],
+    probeTimeoutSeconds: options.probeTimeout,
+  });
   try {
     return await runShown(context, options, { kind: "preview", previewOf, signal }, log);
   } finally {
@@ -157,14 +162,14 @@ export async function preview(
 
 /** What binds a run to the preview that was shown before it. */
 export function orderOf(
-  { node = [], yes }: Pick<DeployOptions, "node" | "yes">,
+  { node = [], yes, probeTimeout }: Pick<DeployOptions, "node" | "yes" | "probeTimeout">,
   before?: RunResult,
 ): Partial<RunOrder> {
   const shown = before && {
     shown: before.plan.map(stepKey),
     shownNodes: before.plan.filter(({ changesNode }) => changesNode === true).map(({ where }) => where),
   };
-  return { nodes: node, isAgreed: yes !== true, ...shown };
+  return { nodes: node, isAgreed: yes !== true, ...knownFields({ probeTimeoutSeconds: probeTimeout }), ...shown };
 }
 
 /** Runs what may change something, and keeps the run in the history of the stack, however it ends. */

@@ -2,8 +2,9 @@
 
 import { type Command, Option } from "commander";
 import { type CommandContext, type LocationOptions, runCommand, withLocation } from "../context";
+import { type ProbeTimeoutOptions, probeTimeoutOption } from "../probe-timeout-option";
 
-export interface WatchCommandOptions extends LocationOptions {
+export interface WatchCommandOptions extends LocationOptions, ProbeTimeoutOptions {
   readonly every: string;
   readonly once?: boolean;
   readonly webhook?: string;
@@ -24,11 +25,12 @@ export function register(program: Command, context: CommandContext): void {
       "--backups <folder>",
       "with --metrics: the folder of backups, of which the newest is verified and told (default: quorate:backups, not verified)",
     )
+    .addOption(probeTimeoutOption())
     .option("-j, --json", "print each look as JSON, one a line")
     .addHelpText(
       "after",
       "\nIt changes nothing. --once ends with 0: as declared, 1: an error, 2: findings, 3: a repair would be refused," +
-        "\n4: a node is unreachable, 7: something differs." +
+        "\n4: a node is unreachable, 5: a node timed out, 7: something differs." +
         "\n\nExamples:\n  quorate watch --stack prod --every 15m --webhook https://chat.example.com/hooks/abc" +
         "\n  quorate watch --stack prod --once --metrics /var/lib/node_exporter/textfile_collector/quorate-prod.prom",
     )

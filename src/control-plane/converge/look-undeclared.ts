@@ -1,6 +1,7 @@
 // Looks at nodes of which nothing is known but how they are reached, until what they tell of themselves is their declaration.
 
 import { isEqualJson, type JsonValue, mapValues } from "../../core/json";
+import { clueNames, clueSectionName } from "../../nodes/clues";
 import { type NodeObservation, observedNode } from "../../nodes/observation";
 import type { ControlPlaneDeclaration } from "../declaration";
 import type { LookWish } from "../node-access";
@@ -49,8 +50,11 @@ function withClues(
   first: readonly NodeObservation[],
 ): readonly NodeObservation[] {
   return observations.map((one) => {
-    const clues = observedNode(first, one.node)?.clues;
-    return one.kind === "observed" && clues !== undefined ? { ...one, clues } : one;
+    const { clues, timedOut = [] } = observedNode(first, one.node) ?? {};
+    if (one.kind !== "observed" || clues === undefined) return one;
+    const lateClues = clueNames.map(clueSectionName).filter((section) => timedOut.includes(section));
+    if (lateClues.length === 0) return { ...one, clues };
+    return { ...one, clues, timedOut: [...new Set([...(one.timedOut ?? []), ...lateClues])] };
   });
 }
 

@@ -12,7 +12,8 @@ import type { LookWish, NodeAccess } from "../node-access";
 import { type ChangeStep, isWait, type Step } from "../step";
 import { obstacleFinder } from "./obstacle-finder";
 import { Obstacles } from "./obstacles";
-import { type PassingWait, Run } from "./run";
+import type { PassingWait } from "./passing-waits";
+import { Run } from "./run";
 
 /** Makes a plan from one observation of every node; one that is rehearsed first takes its time. */
 export type MakePlan = (
@@ -84,8 +85,9 @@ export async function converge(options: ConvergeOptions): Promise<ConvergeResult
   const { controlPlane, nodes, clock, planner, onEvent } = options;
   const run = new Run(options);
   const obstacles = new Obstacles(obstacleFinder(controlPlane, nodes), clock);
+  const observe = (node: string) => nodes.observe(node, { timeoutSeconds: run.retries.timeoutFor(node) });
   const { seen: observations, plan } = await repair({
-    look: () => observeAll(controlPlane, nodes),
+    look: () => observeAll(controlPlane, { observe }),
     plan: async (seen: readonly NodeObservation[]) => {
       const made = await planner(controlPlane, seen);
       onEvent?.({ kind: "planned", plan: made, observations: seen });

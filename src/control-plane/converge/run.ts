@@ -6,11 +6,14 @@ import { isEtcdStep } from "../../etcd/steps";
 import type { NodeObservation } from "../../nodes/observation";
 import { restartedWithinSeconds } from "../../nodes/plan/pod-health";
 import { podWait } from "../../nodes/steps/wait-for-pod";
-import type { BlockerReason, Plan } from "../control-plane-plan";
+import type { Plan } from "../control-plane-plan";
+import { probeTimeoutOf } from "../declaration";
 import { awaitsPause } from "../plan/boot-order";
 import { bringsBack, losesNothing } from "../plan/nothing-lost";
 import { type ChangeStep, isAboutServer, isWait, isWaitForServer, type Step, subjectOf, type WaitStep } from "../step";
 import { Joiners } from "./joiners";
+import { type PassingWait, PassingWaits } from "./passing-waits";
+import { ProbeRetries } from "./probe-retries";
 import { Proofs } from "./proofs";
 import type { ConvergeOptions } from "./round";
 import { hasOutlivedCause, LockWaits, lockWaitSeconds, Waits } from "./waits";
@@ -30,19 +33,6 @@ const changesMax = 3;
  */
 const etcdRepetitionsMax = 3;
 
-/** What is in the way on a node and may pass by itself: another's lock, or a part of a look that was not seen. */
-export interface PassingWait {
-  readonly kind: "waiting-for-node";
-  readonly message: string;
-  readonly waitedSeconds: number;
-}
-
-/** What a look did not show, and the next one may. */
-const unseenReasons: ReadonlySet<BlockerReason> = new Set(["observation-unknown", "etcd-unknown", "etcd-tool-failure"]);
-
-/** So long it is looked for after each change, seconds. */
-const unseenWaitSeconds = 30;
-
 /** How a run ends that would take the same step again and again. */
 export const undoneWords = "although that was mended a moment ago; something else on the node changes it back";
 
@@ -61,12 +51,14 @@ export class Run {
   private readonly givenUp = new Set<string>();
   /** Steps that failed and stand in nobody's way, by key. */
   private readonly skipped = new Set<string>();
+  private readonly retried = new Set<string>();
   private readonly proofs: Proofs;
   private readonly locks: LockWaits;
   private readonly joiners = new Joiners();
   private etcdChangedAtMs = Number.NEGATIVE_INFINITY;
   private readonly waits: Waits;
-  private unseenLooks = 0;
+  private readonly passing: PassingWaits;
+  readonly retries: ProbeRetries;
   /** Between two looks while something is waited for, milliseconds. */
   readonly pollMs: number;
   /** How often the link to a node was cut, by its name, and how often a step was planned for what no longer held, by its key. */
@@ -75,6 +67,8 @@ export class Run {
   constructor(private readonly options: ConvergeOptions) {
     this.pollMs = options.pollMs ?? defaultPollMs;
     this.waits = new Waits(options.controlPlane.containerStartTimeoutSeconds);
+    this.passing = new PassingWaits(this.pollMs);
+    this.retries = new ProbeRetries(probeTimeoutOf(options.controlPlane), options.clock);
     this.locks = new LockWaits(options.clock);
     this.proofs = new Proofs(options.controlPlane, options.clock);
   }
@@ -91,6 +85,8 @@ export class Run {
   /** What is done now; undefined: all that can be done is done, or the run was cancelled. */
   choose(plan: Plan, observations: readonly NodeObservation[]): Step | PassingWait | undefined {
     this.waits.end(this.options.clock.nowMs());
+    const retry = this.isCancelled() ? undefined : this.retries.escalate(plan);
+    if (retry !== undefined) return { kind: "waiting-for-node", ...retry };
     for (;;) {
       if (this.isCancelled()) return undefined;
       const step = this.chooseStep(plan, observations);
@@ -130,6 +126,7 @@ export class Run {
       if (awaitsPause(step, plan.etcd?.boot)) continue;
       // A forecast stays one when the node of the step before it was given up.
       if (isEtcdStep(step) && step.isForecast === true) continue;
+      if (isEtcdStep(step) && step.isRetry === true && this.retried.has(step.node)) continue;
       if (this.hasFailedRenewal && isRestart(step) && !bringsBack(controlPlane, step, observations)) continue;
       // One node at a time: no other is changed before what was written last runs and goes on running. No API server runs
       // on without its etcd, so that etcd does not wait for that.
@@ -164,14 +161,10 @@ export class Run {
 
   /** What is under way is not left half done because a busy node once answered nothing, or has yet to show what was started there. */
   private findUnseen(plan: Plan): PassingWait | undefined {
-    const blocker = plan.blockers.find(({ reason, where }) => unseenReasons.has(reason) && !this.givenUp.has(where));
-    const unseen = blocker?.message ?? this.unjoined;
-    const waitedSeconds = (this.unseenLooks * this.pollMs) / 1000;
-    // Before anything was changed it is looked for once more, so that no repair is refused for one answer that came late.
-    const waitSecondsMax = this.applied.length === 0 ? this.pollMs / 1000 : unseenWaitSeconds;
-    if (unseen === undefined || waitedSeconds >= waitSecondsMax) return undefined;
-    this.unseenLooks += 1;
-    return { kind: "waiting-for-node", message: unseen, waitedSeconds };
+    const starting = this.retries.awaitStart(plan);
+    if (starting !== undefined) return { kind: "waiting-for-node", ...starting };
+    const blockers = plan.blockers.filter(({ where }) => !this.givenUp.has(where));
+    return this.passing.next(blockers, this.unjoined, this.applied.length > 0);
   }
 
   private isRepeated(step: ChangeStep): boolean {
@@ -222,10 +215,13 @@ export class Run {
     // A kubelet that was restarted has its whole time again; so has whoever may have been.
     if (outcome.kind === "done" || outcome.kind === "interrupted") this.waits.beginAnew();
     if (outcome.kind !== "locked") this.locks.end(step.node);
+    // A member that fails to start gets one try in each run.
+    if (outcome.kind === "done" && isEtcdStep(step) && step.isRetry === true) this.retried.add(step.node);
     switch (outcome.kind) {
       case "done":
         this.applied.push(step);
-        this.unseenLooks = 0;
+        this.passing.reset();
+        if (step.kind === "etcdStartMember") this.retries.noteMemberStart(step.node);
         if (isEtcdStep(step)) {
           this.joiners.note(step);
           this.etcdChangedAtMs = this.options.clock.nowMs();

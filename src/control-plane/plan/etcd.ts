@@ -92,6 +92,7 @@ export function etcdInputOf(
     }),
     history,
     repairSeveral: controlPlane.repairSeveral,
+    probeTimeoutSeconds: controlPlane.probeTimeoutSeconds,
     manifestDirectory: controlPlane.manifestDirectory,
     archiveDirectory: controlPlane.archiveDirectory,
     pods: ofPod((node, pod) => controlPlane.nodes[node]?.staticPods[pod]),

@@ -3,6 +3,7 @@
 
 import type { Symptom } from "../../core/finding";
 import { type JsonObject, mapValues } from "../../core/json";
+import { isTimeoutCode } from "../../core/probe-timeout";
 import type { EtcdHistory } from "../../etcd/assessment";
 import { timeFaults } from "../../etcd/plan/certificates";
 import { isKubelet, partOfService } from "../../nodes/declaration";
@@ -16,6 +17,7 @@ import type { Drift } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { manifestPods } from "./capture";
 import { planControlPlane } from "./control-plane";
+import { reportTimeouts } from "./timeouts";
 
 const declareFirst =
   "declare this cluster (`quorate init` makes a project for it); `quorate preview` there shows how it is repaired";
@@ -28,7 +30,8 @@ export function findFaults(
   history?: EtcdHistory,
 ): readonly Symptom[] {
   const nodes = mapValues(controlPlane.nodes, (node, name) => ({ ...node, staticPods: podsOn(name, observations) }));
-  const plan = planControlPlane({ ...controlPlane, nodes }, observations, history);
+  const declared = { ...controlPlane, nodes };
+  const plan = reportTimeouts(planControlPlane(declared, observations, history), declared, observations);
   const observed = observations.filter((observation) => observation.kind === "observed");
   const notes = plan.notes.flatMap(({ node, text, command }): readonly Symptom[] =>
     command === undefined ? [] : [{ severity: "note", where: node, about: "host", cause: text, nextStep: command }],
@@ -39,7 +42,7 @@ export function findFaults(
       const nextStep = reason === "node-unreachable" ? "make the node reachable, then look again" : next;
       // What cannot be seen of containers while their runtime does not run follows from that.
       const about = reason.startsWith("etcd") ? "etcd" : section === "containers" ? "kubelet" : "host";
-      return fault(where, about, message, nextStep);
+      return { ...fault(where, about, message, nextStep), ...(isTimeoutCode(reason) ? { code: reason } : {}) };
     }),
     ...observed.flatMap(unreadableFiles),
     ...missingPods(controlPlane, observations),

@@ -3,7 +3,7 @@
 import type { EtcdHistory } from "../../etcd/assessment";
 
 /** The cluster's snapshots on the operator's machine. */
-export type StoredSnapshots = Pick<EtcdHistory, "backups" | "directory">;
+export type StoredSnapshots = Pick<EtcdHistory, "backups" | "variants" | "directory">;
 
 /** What the last `up` recorded in the stack's state. */
 export type RecordedState = Omit<EtcdHistory, keyof StoredSnapshots>;

@@ -14,6 +14,7 @@ import type { EtcdPlanner } from "./etcd";
 import type { History, RecordedState, StoredSnapshots } from "./history";
 import { limitPlan } from "./limit";
 import { type DeclaredPart, narrowPlan } from "./partial-plans";
+import { reportTimeouts } from "./timeouts";
 import { holdUnproven } from "./unproven";
 
 /** Everything that one plan depends on, as plain data. */
@@ -70,7 +71,7 @@ export class Planner {
 
   plan(observations: readonly NodeObservation[]): Plan {
     const { controlPlane, onlyNodes = [], declares, onUnshownSteps } = this.options;
-    const whole = this.planAndAdopt(observations);
+    const whole = reportTimeouts(this.planAndAdopt(observations), controlPlane, observations);
     const own = narrowPlan(whole, declares, observations);
     // An operator who names nodes has chosen where a manifest goes.
     const scoped = onlyNodes.length === 0 ? holdUnproven(own, controlPlane, observations) : limitPlan(own, onlyNodes);
@@ -120,7 +121,7 @@ export class Planner {
 
 /** Returns the first plan of a run. */
 export function planOnce({ observations, history, ...scope }: PlannerInput): Plan {
-  const { backups, directory, ...recorded } = history;
-  const listSnapshots = (): StoredSnapshots => ({ backups, ...knownFields({ directory }) });
+  const { backups, variants, directory, ...recorded } = history;
+  const listSnapshots = (): StoredSnapshots => ({ backups, variants, ...knownFields({ directory }) });
   return new Planner({ ...scope, recorded, listSnapshots }).plan(observations);
 }

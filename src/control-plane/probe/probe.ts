@@ -4,13 +4,27 @@
 import type { z } from "zod";
 import { describeCertificates } from "../../certificates/probe/certificates";
 import { knownFields } from "../../core/known-fields";
-import { cutSections, goodSection, type ProbeSections } from "../../core/probe-output";
+import {
+  cutSections,
+  endedSection,
+  goodSection,
+  hasTimedOut,
+  type ProbeSections,
+  requireComplete,
+} from "../../core/probe-output";
 import { parseEtcdData } from "../../etcd/probe/data";
 import { parseEtcdMember } from "../../etcd/probe/member";
 import { etcdSectionName } from "../../etcd/probe-sections";
 import { clueNames, clueSectionName } from "../../nodes/clues";
 import { manifestFileName } from "../../nodes/declaration";
-import { nodeObservationVersion, type ObservedNode, observedNodeSchema, seen, unknown } from "../../nodes/observation";
+import {
+  nodeObservationVersion,
+  type ObservedNode,
+  observedNodeSchema,
+  seen,
+  unknown,
+  valueIn,
+} from "../../nodes/observation";
 import { containersIn } from "../../nodes/pod";
 import { clueParsers } from "../../nodes/probe/clues";
 import { parseCertificates } from "../../nodes/probe/clues/certificates";
@@ -23,6 +37,13 @@ import { parseServices } from "../../nodes/probe/services";
 import { type ControlPlaneDeclaration, canBeSetUp } from "../declaration";
 
 const cluesShape = observedNodeSchema.shape.clues.unwrap().shape;
+
+/** Sections that cannot report a single command as unknown. */
+const allOrNothing = [
+  "equipment",
+  ...(["service", "definition"] as const).map(etcdSectionName),
+  ...(["units", "kubelet", "servers"] as const).map(clueSectionName),
+];
 
 /** What a declared node's probe saw. `output` is what the script printed, with the boundary that it ran with. */
 export function parseProbe(
@@ -37,8 +58,9 @@ export function parseProbe(
 export function parseSections(
   controlPlane: ControlPlaneDeclaration,
   node: string,
-  sections: ProbeSections,
+  printed: ProbeSections,
 ): ObservedNode {
+  const sections = requireComplete(printed, allOrNothing);
   const declared = controlPlane.nodes[node];
   const pods = declared?.staticPods ?? {};
   const { shape } = observedNodeSchema;
@@ -88,7 +110,29 @@ export function parseSections(
     ? (Object.fromEntries(parts) as ObservedNode["clues"])
     : undefined;
   const etcd = readPart("etcd", shape.etcd, () => parseEtcdMember(controlPlane, withoutEtcd, sections));
-  return { ...withoutEtcd, ...knownFields({ etcd, clues }) };
+  const observed = { ...withoutEtcd, ...knownFields({ etcd, clues }) };
+  const timedOut = unknownSections(observed).filter((name) => hasTimedOut(endedSection(sections, name)));
+  return timedOut.length === 0 ? observed : { ...observed, timedOut };
+}
+
+/** Returns the names of the sections that are unknown. The member of etcd lists its own. */
+function unknownSections(node: ObservedNode): string[] {
+  const { host, manifests, containers, residue, equipment, clues } = node;
+  const sections = {
+    host,
+    manifests,
+    containers,
+    residue,
+    equipment,
+    [etcdSectionName("data")]: node.etcdData,
+    ...Object.fromEntries(clueNames.map((name) => [clueSectionName(name), clues?.[name]])),
+    [clueSectionName("certificates")]: node.certificates ?? clues?.certificates,
+  };
+  const names = Object.entries(sections)
+    .filter(([, section]) => section?.kind === "unknown")
+    .map(([name]) => name);
+  const areServicesKnown = valueIn(node.services)?.every(({ state }) => state !== "unknown") === true;
+  return areServicesKnown ? names : [...names, "services"];
 }
 
 // What a parser made is held to the schema here, part by part: what is not as the schema has it costs that part alone.

@@ -1,6 +1,8 @@
 // The probe: one read-only script for one node. Its sections run side by side, each with a deadline of its own, and are
 // told one after the other between lines that hold a random boundary, so that nothing on the node can forge the end of one.
 
+import { timeoutMarker } from "../../core/probe-output";
+import { defaultProbeTimeoutSeconds, scaleLimit } from "../../core/probe-timeout";
 import { renderTemplate } from "../../core/template";
 import { etcdDataDirectories, etcdSections } from "../../etcd/probe/script";
 import { etcdDeadlines } from "../../etcd/probe-sections";
@@ -8,7 +10,7 @@ import { type ClueName, clueDeadlines, clueNames, clueSectionName } from "../../
 import { stagedFilePrefix } from "../../nodes/declaration";
 import { podIdentity } from "../../nodes/pod";
 import { askManagers } from "../../nodes/probe/services";
-import { type ControlPlaneDeclaration, canBeSetUp } from "../declaration";
+import { type ControlPlaneDeclaration, canBeSetUp, probeTimeoutOf } from "../declaration";
 import { checkedMove } from "../plan/moved-machine";
 
 /** A manifest longer than this is not read, bytes. kubeadm's have 2 to 5 KB. */
@@ -23,8 +25,10 @@ const deadlines = { host: 10, manifests: 10, containers: 25, services: 20, resid
 const machineDeadlines = { equipment: 15, registration: 10 } as const;
 
 /** Seconds after which every probe has ended, connecting apart. */
-export const probeSecondsMax =
-  Math.max(...[deadlines, machineDeadlines, etcdDeadlines, clueDeadlines].flatMap((all) => Object.values(all))) + 5;
+export function probeSecondsMax(timeoutSeconds: number): number {
+  const limits = [deadlines, machineDeadlines, etcdDeadlines, clueDeadlines].flatMap((all) => Object.values(all));
+  return scaleLimit(Math.max(...limits) + 5, timeoutSeconds);
+}
 
 /** The probe of one declared node. `boundary` is random for every run. `withClues`: it looks for causes too. */
 export function renderProbe(
@@ -32,6 +36,7 @@ export function renderProbe(
   node: string,
   boundary: string,
   withClues = false,
+  timeoutSeconds = probeTimeoutOf(controlPlane),
 ): string {
   const declared = controlPlane.nodes[node];
   const pods = Object.values(declared?.staticPods ?? {});
@@ -41,7 +46,10 @@ export function renderProbe(
     archiveDirectory: controlPlane.archiveDirectory,
     stagedFilePrefix,
     manifestBytesMax,
-    patienceSeconds,
+    patienceSeconds: scaleLimit(patienceSeconds, timeoutSeconds),
+    timeoutMarker,
+    connectTimeout: `${scaleLimit(2, timeoutSeconds)}s`,
+    requestSeconds: scaleLimit(5, timeoutSeconds),
     moves: [checkedMove(controlPlane, node) ?? []].flat(),
     namespaces,
     containerFilter: containerFilter(namespaces),
@@ -55,8 +63,14 @@ export function renderProbe(
     text: renderTemplate(`nodes/probe/${name}`, variables),
   }));
   const asked = withClues ? clueNames : controlPlane.certificates === undefined ? [] : (["certificates"] as const);
+  const all = [...sections, ...etcdSections(controlPlane, node, timeoutSeconds), ...clueSections(variables, asked)];
+  const scaling = renderTemplate("core/parts/timeout", { timeoutSeconds, defaultProbeTimeoutSeconds, timeoutMarker });
   return renderTemplate("control-plane/probe", {
-    sections: [...sections, ...etcdSections(controlPlane, node), ...clueSections(variables, asked)],
+    sections: all.map(({ name, deadlineSeconds, text }) => ({
+      name,
+      deadlineSeconds: scaleLimit(deadlineSeconds, timeoutSeconds),
+      text: /\btimeout [0-9]/.test(text) ? `${scaling}\n${text}` : text,
+    })),
     boundary,
     sectionBytesMax,
   });

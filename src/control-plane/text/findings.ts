@@ -41,6 +41,8 @@ const stateWords: Readonly<Record<EtcdMemberState, string>> = {
   stopped: "is stopped",
   starting: "does not answer yet",
   "crash-looping": "does not stay up",
+  "start-failed": "fails to start",
+  "timed-out": "timed out",
   damaged: "has lost some of its files",
   quarantined: "is to be replaced, as its data was found bad",
   empty: "has no data",

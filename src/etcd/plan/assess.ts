@@ -11,7 +11,7 @@ import {
   type EtcdQuorum,
   observedViews,
 } from "../assessment";
-import type { EtcdDeclaration } from "../declaration";
+import { type EtcdDeclaration, isListedForReplacement } from "../declaration";
 import { isSameId } from "../member-id";
 import type { EtcdPlanInput } from "../planning";
 import { settleMembers } from "../settings";
@@ -21,6 +21,7 @@ import { entryOf } from "./listing";
 import { judgeMember } from "./member-state";
 import { findQuorum, floorOf, type QuorumFinding } from "./quorum";
 import { routeAnswers } from "./routes";
+import { allowForTimeouts, isTimedOut } from "./timeouts";
 
 /**
  * The state of the cluster and of every declared member. Pure: the same views give the same answer. `definitionDrifts`: node -> what of that
@@ -41,21 +42,30 @@ export function assessEtcd(
   const peers = observedViews(views).filter(({ node }) => quorum?.nodes.includes(node));
   const members = settings.map((member) => {
     const judged = judgeMember(member, { settings, views, quorum, corrupt, sound: hashes?.sound ?? [], peers });
-    return blameDefinition(judged, views, definitionDrifts[member.node]);
+    return blameDefinition(applyConsent(etcd, judged, views), views, definitionDrifts[member.node]);
   });
   const own = quorum === undefined ? [] : settings.map((member) => entryOf(member, settings, quorum.members));
   const strays = (quorum?.members ?? []).filter((entry) => !own.some((known) => isSameId(known?.id, entry.id)));
-  const clusterState =
-    quorum === undefined || hashes === undefined
-      ? judgeWithoutQuorum(etcd, views, members, finding, floorOf(etcd, history))
-      : judgeQuorum(quorum, members, strays.length, hashes);
-  return { clusterState, quorum, members, strays };
+  if (quorum !== undefined && hashes !== undefined)
+    return { clusterState: judgeQuorum(quorum, members, strays.length, hashes), quorum, members, strays };
+  const clusterState = judgeWithoutQuorum(etcd, views, members, finding, floorOf(etcd, history));
+  return { ...allowForTimeouts(etcd, views, { clusterState, members }), quorum, strays };
+}
+
+/** Treats a member that fails to start as one with damaged data, if the declaration says so. */
+function applyConsent(etcd: EtcdDeclaration, member: AssessedMember, views: readonly EtcdNodeView[]): AssessedMember {
+  const id = observedViews(views).find(({ node }) => node === member.node)?.etcd.data.identity?.memberId;
+  if (member.state !== "start-failed" || !isListedForReplacement(etcd, id)) return member;
+  const { startFailure: _overruled, ...rest } = member;
+  return { ...rest, state: "crash-looping", evidence: ["it is listed in etcd.replaceMemberIds", ...member.evidence] };
 }
 
 /** What starts a member is mended before its data is blamed: one that ends again and again has only to be started as it is declared. */
 function blameDefinition(member: AssessedMember, views: readonly EtcdNodeView[], drift?: string): AssessedMember {
   const service = observedViews(views).find(({ node }) => node === member.node)?.etcd.service;
-  const isLooping = member.state === "crash-looping" || (member.state === "starting" && (service?.restarts ?? 0) > 0);
+  const isLooping =
+    ["crash-looping", "start-failed"].includes(member.state) ||
+    (member.state === "starting" && (service?.restarts ?? 0) > 0);
   if (drift === undefined || !isLooping) return member;
   return { ...member, state: "stopped", evidence: [`it does not stay up, and ${drift}`, ...member.evidence] };
 }
@@ -81,6 +91,7 @@ function judgeQuorum(
   const [forked, corrupt, refused] = [nodesIn("forked"), nodesIn("corrupt"), nodesIn("certificates")];
   const [failed, misrouted, halfSeen] = [nodesIn("tool-failure"), nodesIn("misrouted"), nodesIn("half-seen")];
   const broken = nodesWhere((state) => state !== "voting");
+  const slow = list(members.filter(isTimedOut).map(({ node }) => node));
   // The first that holds decides.
   const troubles = [
     ["forked", forked !== "", `${forked} serves a cluster of its own`],
@@ -91,6 +102,7 @@ function judgeQuorum(
     ["certificates", refused !== "", `${refused}: certificates keep it out`],
     ["tool-failure", failed !== "", `etcd on ${failed} could not be asked`],
     ["tool-failure", misrouted !== "", `the address of etcd on ${misrouted} leads elsewhere`],
+    ["timed-out", slow !== "", `etcd on ${slow} timed out`],
     ["tool-failure", halfSeen !== "", `not all of etcd on ${halfSeen} could be seen`],
     ["minority-lost", broken !== "", `no healthy voter on ${broken}`],
     ["minority-lost", strays > 0, `the member list holds ${strays} undeclared member(s)`],

@@ -7,19 +7,23 @@ import { canBumpRevision, fileToolFor } from "../version";
 import { endingCertificates, lapsedCertificates } from "./certificates";
 import { compareHashes } from "./corruption";
 import { firstNode } from "./plan-part";
+import { isTimedOut } from "./timeouts";
 
 /** What is not as declared, by node. */
 export function driftsOf(planning: Planning): readonly EtcdDrift[] {
   const { members, strays, quorum, clusterState } = planning.assessment;
   // It is adopted, or refused for a stated reason: neither is a difference.
   const isUnrecorded = clusterState.kind === "unknown" && clusterState.reason === "no-recorded-revision";
+  const isQuorumHidden = quorum === undefined && clusterState.kind === "timed-out";
   const first = firstNode(planning);
   return [
     ...members.flatMap((member): readonly EtcdDrift[] => {
       const drifts: EtcdDrift[] = [];
       const { node, name, state, entry } = member;
       const detail = member.evidence.join("; ");
-      if (state !== "voting" && !isUnrecorded)
+      // A timeout is reported as a blocker. While it hides the quorum, the members that answer cannot be judged either.
+      const isOpen = isTimedOut(member) || (isQuorumHidden && ["unknown", "isolated", "starting"].includes(state));
+      if (state !== "voting" && !isUnrecorded && !isOpen)
         drifts.push({ kind: "etcd-member", node, member: name, observed: state, detail });
       const desired = settingsOf(planning, node).peerUrl;
       if (entry !== undefined && !entry.peerUrls.includes(desired))

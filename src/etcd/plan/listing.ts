@@ -24,7 +24,14 @@ export function entryOf(
 }
 
 /** States of a member that was not seen, or not as a whole. */
-export const unseen: readonly EtcdMemberState[] = ["half-seen", "misrouted", "tool-failure", "unreachable", "unknown"];
+export const unseen: readonly EtcdMemberState[] = [
+  "half-seen",
+  "misrouted",
+  "timed-out",
+  "tool-failure",
+  "unreachable",
+  "unknown",
+];
 
 /** States of which it is not known whether the member votes: nothing is done to it, for a reason that says more. */
 export const unjudged: readonly EtcdMemberState[] = ["certificates", ...unseen];

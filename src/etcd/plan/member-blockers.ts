@@ -1,11 +1,14 @@
 // Why a member is left as it is: one blocker for each state in which nothing can be decided or mended from here.
 
+import type { NextAction } from "../../core/next-action";
+import { timeoutAdvice } from "../../core/probe-timeout";
 import { type AssessedMember, type EtcdMemberState, observedViews } from "../assessment";
 import type { EtcdBlocker, EtcdBlockerReason } from "../etcd-plan";
 import { isSameId } from "../member-id";
 import { etcdOf, type Planning, runnerOf, settingsOf } from "../planning";
 import { foreignAuthorities } from "./authorities";
 import { blocker } from "./plan-part";
+import { isTimedOut } from "./timeouts";
 
 interface Refusal {
   readonly reason: EtcdBlockerReason;
@@ -63,7 +66,7 @@ const refusals: Readonly<Partial<Record<EtcdMemberState, Refusal>>> = {
 
 /** Is this a state in which the member is left as it is? */
 export function isRefused(state: EtcdMemberState): boolean {
-  return refusals[state] !== undefined;
+  return state === "timed-out" || state === "start-failed" || refusals[state] !== undefined;
 }
 
 /** The blockers of the members in these states; all states when none are named. */
@@ -76,10 +79,50 @@ export function memberBlockers(planning: Planning, conditions?: readonly EtcdMem
 /** undefined: its state does not say why. */
 function memberBlocker(planning: Planning, member: AssessedMember): EtcdBlocker | undefined {
   const { node, state, evidence } = member;
+  if (isTimedOut(member)) return timeoutBlocker(planning, member);
+  if (state === "start-failed") return startFailedBlocker(planning, member);
   const refusal = refusals[state];
   if (refusal === undefined) return undefined;
   const because = evidence.length === 0 ? "" : ` (${evidence.slice(0, 3).join("; ")})`;
   return blocker(refusal.reason, node, `${refusal.what(node)}${because}`, refusal.next(node, planning));
+}
+
+/** Reports what timed out on a member. */
+export function timeoutBlocker(planning: Planning, { node, timeouts = [] }: AssessedMember): EtcdBlocker {
+  const consequence =
+    planning.assessment.quorum === undefined
+      ? "it may be healthy, so no member is replaced and nothing is restored"
+      : "it may be healthy, so it is not changed and not counted toward the quorum";
+  return {
+    reason: "etcd-timeout",
+    where: node,
+    message: `etcd on ${node} timed out (${timeouts.slice(0, 4).join(", ")}${timeouts.length > 4 ? ", ..." : ""}); ${consequence}`,
+    ...timeoutAdvice(node, planning.input.probeTimeoutSeconds),
+  };
+}
+
+/** Returns the edit by which the owner states that a member's data is damaged, as text and for programs. */
+export function replacementConsent({ input }: Planning, memberId: string): { text: string; action: NextAction } {
+  const value = [...(input.etcd.replaceMemberIds ?? []), memberId];
+  return {
+    text: `declare etcd.replaceMemberIds: ${JSON.stringify(value)}`,
+    action: { kind: "edit-declaration", edits: [{ path: ["etcd", "replaceMemberIds"], value }] },
+  };
+}
+
+function startFailedBlocker(planning: Planning, { node, startFailure }: AssessedMember): EtcdBlocker {
+  const isKnown = startFailure?.kind === "environment";
+  const problem = startFailure?.message || "its log gives no reason";
+  const consent = replacementConsent(planning, etcdOf(planning, node)?.data.identity?.memberId ?? "");
+  const what = isKnown ? "for a reason outside its data" : "and nothing shows that its data is the cause";
+  const fix = isKnown ? `fix that on ${node}` : `find the cause in etcd's log on ${node} and fix it`;
+  return {
+    reason: "etcd-start-failed",
+    where: node,
+    message: `etcd on ${node} exits ${what}, so the member is not replaced: ${problem}`,
+    nextStep: `${fix}, then run \`quorate up\`; only if the data is damaged, ${consent.text}`,
+    nextActions: [{ kind: "fix-node", node, problem: "settings" }, consent.action],
+  };
 }
 
 /** Why a member is not replaced beside other voters that do not answer; undefined when there are none. */

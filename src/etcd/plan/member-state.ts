@@ -1,7 +1,14 @@
 // The state of one declared member, from its own view and the quorum (if there is one). The order of the questions is the
 // order of trust: what could not be asked first, then what the endpoint says, then what lies on the disk.
 
-import type { AssessedMember, EtcdMemberState, EtcdNodeView, EtcdQuorum, ObservedView } from "../assessment";
+import type {
+  AssessedMember,
+  EtcdMemberState,
+  EtcdNodeView,
+  EtcdQuorum,
+  ObservedView,
+  StartFailure,
+} from "../assessment";
 import { isSameId } from "../member-id";
 import { answered, type EtcdMember, type EtcdObservation, type EtcdStatus, type FailedAnswer } from "../observation";
 import type { EtcdMemberSettings } from "../settings";
@@ -9,6 +16,8 @@ import { foreignAuthorities } from "./authorities";
 import { certificateFaults } from "./certificates";
 import { entryOf, findElsewhere, unseen } from "./listing";
 import { isUnseen, unseenParts } from "./sight";
+import { findStartFailure } from "./start-failure";
+import { isLongRunning, withTimeouts } from "./timeouts";
 
 /** This many restarts without an answer are a loop, not a start. kubelet and systemd are at minutes of back-off by then. */
 const restartsMax = 3;
@@ -19,6 +28,7 @@ const lagRevisionsMax = 5000;
 interface Finding {
   readonly state: EtcdMemberState;
   readonly evidence: readonly string[];
+  readonly startFailure?: StartFailure;
 }
 
 /** What a member is judged by beside its own view. */
@@ -47,7 +57,8 @@ export function judgeMember(member: EtcdMemberSettings, by: Judged): AssessedMem
   const elsewhere = findElsewhere(held.state, member, entry, views, quorum);
   const finding: Finding = elsewhere === undefined ? held : { state: "moved", evidence: [elsewhere, ...held.evidence] };
   const isLeader = isSameId(entry?.id, quorum?.leaderId);
-  return { node, name, ...finding, entry, isLeader, isCounted: quorum?.nodes.includes(node) ?? false };
+  const isCounted = quorum?.nodes.includes(node) ?? false;
+  return withTimeouts({ node, name, ...finding, entry, isLeader, isCounted }, view);
 }
 
 /**
@@ -64,13 +75,14 @@ function keepQuarantined(found: Finding, view: EtcdNodeView | undefined): Findin
 const hearsay: ReadonlySet<EtcdMemberState> = new Set(["behind", "corrupt", "forked", "stale"]);
 
 /** Nobody is healthy of whom a part was not seen, and nobody is replaced whose data was not looked at. */
-function holdToSight({ state, evidence }: Finding, view: EtcdNodeView | undefined): Finding {
-  if (view?.kind !== "observed") return { state, evidence };
+function holdToSight(finding: Finding, view: EtcdNodeView | undefined): Finding {
+  if (view?.kind !== "observed") return finding;
+  const { state, evidence } = finding;
   const missing = unseenParts(view.etcd);
   if (state === "voting" && missing.length > 0) return { state: "half-seen", evidence: [...missing, ...evidence] };
   if (hearsay.has(state) && view.etcd.data.state === "unknown")
     return { state: "unknown", evidence: [...missing, ...evidence] };
-  return { state, evidence };
+  return finding;
 }
 
 /** States in which its certificates are not in question: it is in the quorum, or nothing is known of it. */
@@ -158,7 +170,9 @@ function judgeAnswering(
   const isEmptied = keys === 0 && quorum.revision > 1 && status.revision < quorum.revision;
   // A member reads through the quorum only when it has caught up: one that did and shows an older log too was asked earlier.
   const wasAskedEarlier = etcd.read.kind === "seen" && quorum.raftIndex - status.raftIndex > lagRevisionsMax;
-  if (isEmptied || (quorum.revision - status.revision > lagRevisionsMax && !wasAskedEarlier))
+  // A slow member lags too, and catches up by itself.
+  const isSlow = etcd.read.kind === "failed" && ["no-answer", "tool-hung"].includes(etcd.read.failure);
+  if (isEmptied || (quorum.revision - status.revision > lagRevisionsMax && !wasAskedEarlier && !isSlow))
     return {
       state: "behind",
       evidence: [says, `${keys ?? "unknown"} keys; the cluster is at ${quorum.revision}`],
@@ -212,12 +226,13 @@ function judgeSilent(
 }
 
 function judgePresent(
-  { data, service }: EtcdObservation,
+  etcd: EtcdObservation,
   quorum: EtcdQuorum | undefined,
   entry: EtcdMember | undefined,
   seen: readonly string[],
   otherPeerUrls: readonly string[],
 ): Finding {
+  const { data, service } = etcd;
   const { identity, logPeerUrls, offline } = data;
   if (identity === undefined) return { state: "unknown", evidence: [...seen, "whose data it is could not be read"] };
   const { clusterId, memberId } = identity;
@@ -233,9 +248,20 @@ function judgePresent(
     return { state: "quarantined", evidence: [...evidence, "it is marked as not to be started again"] };
   // Whoever is asked to start what may well run, or be on its way, has no answer either.
   if (service.state === "unknown") return { state: "unknown", evidence };
-  if (!service.isPaused && ((service.restarts ?? 0) >= restartsMax || service.state === "failed"))
-    return { state: "crash-looping", evidence };
+  const failed = judgeFailedStart(etcd, evidence);
+  if (failed !== undefined) return failed;
   // What was asked to start it takes a moment: monit its cycle, the kubelet up to 20 s.
   const isStarting = service.hasProcess || service.state === "starting";
   return { state: isStarting ? "starting" : "stopped", evidence };
+}
+
+/** Judges a member that does not stay up over its own data; undefined when it may be starting or was stopped. */
+function judgeFailedStart(etcd: EtcdObservation, evidence: readonly string[]): Finding | undefined {
+  const { isPaused, restarts = 0, state } = etcd.service;
+  // The count of restarts stays high long after a crash loop has ended.
+  if (isPaused || isLongRunning(etcd) || (restarts < restartsMax && state !== "failed")) return undefined;
+  const startFailure = findStartFailure(etcd);
+  return startFailure.kind === "data"
+    ? { state: "crash-looping", evidence }
+    : { state: "start-failed", evidence, startFailure };
 }

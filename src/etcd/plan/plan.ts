@@ -1,13 +1,16 @@
 // The etcd plan over one observation of every node. Pure. Its steps are a chain: the first may run, then everything is
 // observed and planned anew.
 
-import type { EtcdPlan } from "../etcd-plan";
+import type { EtcdBlocker, EtcdPlan } from "../etcd-plan";
 import { mayRun } from "../observation";
 import { type EtcdPlanInput, etcdOf, type Planning, planningOf } from "../planning";
 import { assessEtcd } from "./assess";
+import { withFailedStarts } from "./failed-starts";
 import { driftsOf, notesOf } from "./findings";
 import { lapsedBlocker } from "./ground";
+import { memberBlockers, timeoutBlocker } from "./member-blockers";
 import { pauseBlocker, planPauses } from "./pause-before-start";
+import { type PlanPart, refuse } from "./plan-part";
 import { routeAnswers } from "./routes";
 import { asChain } from "./step-condition";
 import { planWithQuorum } from "./with-quorum";
@@ -19,8 +22,10 @@ export function planEtcd(given: EtcdPlanInput): EtcdPlan {
   const assessment = assessEtcd(input.etcd, input.views, input.history, input.definitionDrifts);
   const planning = planningOf(input, assessment);
   const { clusterState, quorum } = assessment;
-  const part = quorum === undefined ? planWithoutQuorum(planning) : planWithQuorum({ ...planning, quorum });
-  const isRebuilding = quorum === undefined && part.steps.length > 0 && input.etcd.restore !== undefined;
+  const part = withTimeoutBlockers(planning, withFailedStarts(planning, planMembers(planning)));
+  // A timeout in the middle of a restore must not let the writers start.
+  const isUnderWay = part.steps.length > 0 || clusterState.kind === "timed-out";
+  const isRebuilding = quorum === undefined && isUnderWay && input.etcd.restore !== undefined;
   const isMerelyStarting = clusterState.kind === "quorum-lost" && clusterState.canBeStarted;
   const pauses = planPauses(planning);
   return {
@@ -33,6 +38,22 @@ export function planEtcd(given: EtcdPlanInput): EtcdPlan {
     mustRunOn: irreplaceable(planning, pauses),
     mustHoldWriters: isRebuilding && !isMerelyStarting,
   };
+}
+
+function planMembers(planning: Planning): PlanPart {
+  const { clusterState, quorum } = planning.assessment;
+  if (quorum !== undefined) return planWithQuorum({ ...planning, quorum });
+  if (clusterState.kind !== "timed-out") return planWithoutQuorum(planning);
+  return refuse(...memberBlockers(planning, ["unreachable", "moved", "certificates", "tool-failure", "misrouted"]));
+}
+
+/** Reports every timeout once, ahead of the blockers that may follow from it. */
+function withTimeoutBlockers(planning: Planning, { steps, blockers }: PlanPart): PlanPart {
+  const slow = planning.assessment.members.filter(({ timeouts }) => timeouts !== undefined);
+  const isExplained = ({ reason, where }: EtcdBlocker) =>
+    reason === "etcd-timeout" || (reason === "etcd-member-unknown" && slow.some(({ node }) => node === where));
+  const others = blockers.filter((blocker) => !isExplained(blocker));
+  return { steps, blockers: [...slow.map((member) => timeoutBlocker(planning, member)), ...others] };
 }
 
 /** Members that run and must not be ended by the way, because they would not come back or the quorum may rest on them. */

@@ -11,6 +11,7 @@ import { saveSnapshot } from "../steps/save-snapshot";
 import { act, nothing, type PlanPart, refuse } from "./plan-part";
 import { restoreGoal } from "./restore-goal";
 import { snapshotSource } from "./room";
+import { copyVariants } from "./variants";
 
 /** The file name of a snapshot before surgery. The cluster id in it tells whose it is: no tool can say so afterwards. */
 export function snapshotFileName(quorum: EtcdQuorum): string {
@@ -31,7 +32,11 @@ export function preserveFirst(
   const kept = isKept(planning, target, counts) ? nothing : save(planning, target);
   // What is half done is brought to its end: a member that was taken out already comes back without one more snapshot.
   if (kept.blockers.length > 0 && takesAway) return kept;
-  return act([...kept.steps, ...steps]);
+  const firstLoss = steps.findIndex((step) => etcdStepKind(step).takesAway);
+  if (firstLoss < 0) return act([...kept.steps, ...steps]);
+  const copies = copyVariants(planning, target);
+  if (copies.blockers.length > 0) return refuse(...copies.blockers);
+  return act([...copies.steps, ...kept.steps, ...steps.toSpliced(firstLoss, 0, ...copies.afterStop)]);
 }
 
 /** Does a fresh snapshot that counts lie on a node other than the target? */

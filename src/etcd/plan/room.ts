@@ -76,7 +76,7 @@ export function snapshotSource(planning: Planning, sources: readonly AssessedMem
 }
 
 /** Why no snapshot is put on a node; undefined when it can take one. */
-function snapshotObstacle(planning: Planning, node: string): string | undefined {
+export function snapshotObstacle(planning: Planning, node: string): string | undefined {
   const snapshots = etcdOf(planning, node)?.snapshots;
   const { snapshotDirectory } = settingsOf(planning, node);
   // Where it is not known what lies there, each look would ask for one more.

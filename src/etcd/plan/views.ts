@@ -11,10 +11,15 @@ import { routeAnswers } from "./routes";
 /** What a node let us see of its etcd. */
 export function viewOf(observation: NodeObservation): EtcdNodeView {
   const { node } = observation;
+  if (observation.kind === "unreachable" && observation.isSlow === true)
+    return { kind: "unseen", node, reason: observation.message, isTimedOut: true };
   if (observation.kind === "unreachable") return { kind: "unreachable", node, reason: observation.message };
   const { host, etcd } = observation;
   if (etcd?.kind !== "seen") return { kind: "unseen", node, reason: etcd?.reason ?? "the probe did not look at etcd" };
-  if (host.kind === "unknown") return { kind: "unseen", node, reason: host.reason };
+  if (host.kind === "unknown") {
+    const timeout = observation.timedOut?.includes("host") === true ? ({ isTimedOut: true } as const) : {};
+    return { kind: "unseen", node, reason: host.reason, ...timeout };
+  }
   return { kind: "observed", node, timeSeconds: host.value.timeSeconds, etcd: etcd.value };
 }
 

@@ -16,7 +16,7 @@ import { startInQuorum, startMember } from "../steps/start-member";
 import { waitForMember } from "../steps/wait-for-member";
 import { compareHashes } from "./corruption";
 import { lapsedBlocker, startBlocker } from "./ground";
-import { isRefused, memberBlockers } from "./member-blockers";
+import { isRefused, memberBlockers, timeoutBlocker } from "./member-blockers";
 import { act, blocker, firstNode, nothing, type PlanPart, refuse } from "./plan-part";
 import { project } from "./projection";
 import {
@@ -32,6 +32,8 @@ import { roomBlocker } from "./room";
 import { isDown } from "./sight";
 import { freeSpace } from "./space";
 import { correctPeerUrls, nameStrays } from "./tidy-membership";
+import { isTimedOut } from "./timeouts";
+import { copyAllVariants } from "./variants";
 
 /** Plans a cluster that has a quorum. */
 export function planWithQuorum(planning: QuorumPlanning): PlanPart {
@@ -41,7 +43,8 @@ export function planWithQuorum(planning: QuorumPlanning): PlanPart {
   const refusals = memberBlockers(planning);
   const hashes = compareHashes(planning.input.views, quorum);
   const held = severalDown(planning) ?? (hashes.isUndecided ? noMajority(planning) : undefined);
-  if (held !== undefined) return { steps: resumed, blockers: [held, ...refusals] };
+  const copies = hashes.isUndecided ? copyAllVariants(planning) : [];
+  if (held !== undefined) return { steps: [...resumed, ...copies], blockers: [held, ...refusals] };
   const targets = members.filter((member) => !isRefused(member.state)).sort(byUrgency);
   const parts = [
     freeSpace(planning),
@@ -91,7 +94,7 @@ function exactMemberships(planning: QuorumPlanning, chain: readonly EtcdStep[]):
 
 /** In its first seconds a member that joins may have no process yet that could be asked. */
 function isJoiningUnseen({ state, entry }: AssessedMember): boolean {
-  return entry?.isLearner === true && (state === "tool-failure" || state === "unknown");
+  return entry?.isLearner === true && ["timed-out", "tool-failure", "unknown"].includes(state);
 }
 
 /** etcd takes one learner at a time: nobody else is announced before this one votes. */
@@ -136,6 +139,8 @@ function mend(planning: QuorumPlanning, member: AssessedMember): PlanPart {
     case "moved":
     case "isolated":
     case "certificates":
+    case "start-failed":
+    case "timed-out":
     case "tool-failure":
     case "unreachable":
     case "unknown":
@@ -188,6 +193,9 @@ function severalDown(planning: QuorumPlanning): EtcdBlocker | undefined {
   // A declared restore is a word given for all of its nodes.
   if (first === undefined || down.length < 2 || planning.input.repairSeveral || planning.quorum.isRestored)
     return undefined;
+  // A slow member holds up the repair of another one, but it is not a second member that is down.
+  const slow = down.filter(isTimedOut);
+  if (slow[0] !== undefined && down.length - slow.length < 2) return timeoutBlocker(planning, slow[0]);
   const nodes = down.map((member) => `${member.node} (${member.state})`).join(", ");
   const unreachable = down.filter((member) => member.state === "unreachable");
   return blocker(
@@ -205,7 +213,7 @@ function noMajority(planning: Planning): EtcdBlocker {
     "etcd-corrupt-no-majority",
     firstNode(planning),
     `${planning.assessment.clusterState.summary}: replacing any member could destroy the one whose data is right`,
-    "save a snapshot from every member, find out which is right, then declare etcd.restore with it",
+    `\`quorate up\` keeps a copy of each member's data as ${planning.input.history.directory ?? "."}/variant-*.db; find out which is right, stop etcd on every member, then declare etcd.restore with that file`,
   );
 }
 

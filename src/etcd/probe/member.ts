@@ -30,10 +30,11 @@ export function parseEtcdMember(
   const sections: MemberSections = Object.fromEntries(
     etcdProbeSections.map((section) => [section, toolOutput(printed, section)]),
   );
-  // Nothing is decided by the log: one that is slow keeps nobody from being seen whole, one that was cut off does.
+  // A slow log does not make a member unhealthy. A log that was cut off means that the probe's output is incomplete.
   const unseen = etcdProbeSections.filter(
     (section) => sections[section] === undefined || (sections[section].timedOut && section !== "log"),
   );
+  const timedOut = unseen.filter((section) => sections[section]?.timedOut);
   const whole = (output: ToolOutput | undefined) => (output?.exitCode === 0 ? output.stdout : undefined);
   const [service = "", started] = [whole(sections.service), whole(sections.definition)];
   const records = started === undefined ? undefined : recordsOf(started);
@@ -45,13 +46,14 @@ export function parseEtcdMember(
     definition,
     writers: readWriters(etcd, node, service),
     ...(unseen.length === 0 ? {} : { unseen }),
+    ...(timedOut.length === 0 ? {} : { timedOut }),
   };
 }
 
 /** What is read alike however etcd is run. What is missing or strange is a failed answer or unknown, never an error. */
 export function parseMemberSections(
   sections: MemberSections,
-): Omit<EtcdObservation, "service" | "definition" | "writers" | "unseen"> {
+): Omit<EtcdObservation, "service" | "definition" | "writers" | "unseen" | "timedOut"> {
   const { status, members, alarms, read, keys, hash } = sections;
   const shared = answers.findSharedAddress([status, members, alarms, read, keys, hash]);
   return {
@@ -96,6 +98,7 @@ function readService(look: MemberLook, definition: EtcdDefinition, output: ToolO
     return { state: "unknown", isPaused: false, hasProcess: false, detail: whyUnknown(output) };
   const { state, isPaused, detail, restarts } = runnerLookOf(look.settings.runner).readService(look, definition);
   const [[quota = "0"] = []] = valuesOf(recordsOf(look.service), "quota");
+  const [[age = ""] = []] = valuesOf(recordsOf(look.service), "age");
   return {
     state,
     isPaused,
@@ -104,6 +107,7 @@ function readService(look: MemberLook, definition: EtcdDefinition, output: ToolO
     detail: detail.replace(/[\r\n]+/g, " ").trim(),
     ...knownFields({
       restarts,
+      processAgeSeconds: /^[0-9]{1,12}$/.test(age) ? Number(age) : undefined,
       quotaBytes: /^[0-9]{1,15}$/.test(quota) && Number(quota) > 0 ? Number(quota) : undefined,
     }),
   };

@@ -18,8 +18,8 @@ interface EtcdControlPlane {
 }
 
 /** The sections about etcd for one node: all of them where a member is declared. */
-export function etcdSections(controlPlane: EtcdControlPlane, node: string) {
-  const member = memberVariables(controlPlane, node);
+export function etcdSections(controlPlane: EtcdControlPlane, node: string, timeoutSeconds?: number) {
+  const member = memberVariables(controlPlane, node, timeoutSeconds);
   const variables = {
     manifestDirectory: controlPlane.manifestDirectory,
     directories: etcdDataDirectories(controlPlane, node),
@@ -35,7 +35,7 @@ export function etcdSections(controlPlane: EtcdControlPlane, node: string) {
 }
 
 /** What the sections about a declared member are rendered with; undefined when the node has none. */
-function memberVariables(controlPlane: EtcdControlPlane, node: string) {
+function memberVariables(controlPlane: EtcdControlPlane, node: string, timeoutSeconds: number | undefined) {
   const settled = controlPlane.etcd === undefined ? undefined : settleMember(controlPlane.etcd, node);
   if (controlPlane.etcd === undefined || settled === undefined) return undefined;
   const settings = withPodManifests(settled, controlPlane);
@@ -43,7 +43,7 @@ function memberVariables(controlPlane: EtcdControlPlane, node: string) {
   const ca = certificates.find((certificate) => certificate.role === "ca")?.path ?? "";
   const [, pausedManifest = ""] = settings.podManifests ?? [];
   return {
-    ...etcdClientVariables(settings),
+    ...etcdClientVariables(settings, timeoutSeconds),
     ...etcdRunnerVariables(settings),
     writerUnits: writersOf(controlPlane.etcd).flatMap((writer) =>
       writer.kind === "service" && writer.manager === "systemd" ? [writer.name] : [],

@@ -9,8 +9,7 @@ import { readCall, type ToolOutput } from "./tool-output";
  * there; at the end `free <bytes>`. A section that does not come to its end tells nothing, not even of what it names.
  */
 export function parseSnapshots(output: ToolOutput | undefined): EtcdAnswer<EtcdSnapshots> {
-  if (output?.timedOut === true)
-    return { kind: "failed", failure: "tool-hung", message: "the look at them ran past its deadline" };
+  if (output?.timedOut === true) return { kind: "failed", failure: "tool-hung", message: "listing them timed out" };
   return readCall(output, "the kept snapshots and the free space beside them", (stdout) => {
     const free = /^free ([0-9]{1,15})$/m.exec(stdout)?.[1];
     if (free === undefined) return undefined;

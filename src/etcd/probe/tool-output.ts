@@ -17,27 +17,36 @@ export interface ToolOutput {
 /** Why a section tells no state, in words; undefined: it was lost, or never asked for. */
 export function whyUnknown(output: ToolOutput | undefined): string {
   if (output === undefined) return "the probe did not look";
-  if (output.timedOut) return "the probe ran past its deadline";
+  if (output.timedOut) return "the probe timed out";
   return output.stderr.trim().slice(0, 200) || "the probe could not tell";
 }
 
 // In this order: a refused connection also says "context deadline exceeded", a bad certificate also "connection error".
 const texts: readonly (readonly [EtcdCallFailure, RegExp])[] = [
-  ["certificate", /x509:|tls: |certificate|private key|authentication handshake failed/i],
+  // A handshake also fails when the server is slow or crashes: only Go's own TLS and X.509 errors prove a certificate fault.
+  ["certificate", /x509:|tls: (?!use of closed connection|DialWithDialer timed out)/],
   // The store answered, after a quorum let it, that it does not trust its data.
   ["corrupt", /corrupt cluster/],
   ["learner", /rpc not supported for learner/],
   ["refused", /connection refused/],
   ["denied", /permission denied|authentication is not enabled|invalid auth token|user name is empty/],
-  ["no-leader", /no leader|request timed out/],
-  ["no-answer", /deadline exceeded|no route to host|network is unreachable|i\/o timeout|no such host|closing/],
+  ["no-leader", /no leader/],
+  [
+    "no-connection",
+    /no route to host|network is unreachable|no such host|connection reset|broken pipe|\bEOF\b|closing/,
+  ],
+  ["no-answer", /deadline exceeded|i\/o timeout|timed out/],
 ];
+
+/** The exit code of timeout(1), and of templates/etcd/parts/tools.hbs when the container runtime is too slow. */
+const timedOutExitCode = 124;
 
 /** Says why a call failed, or undefined when it did not. */
 export function explainFailure(output: ToolOutput): FailedAnswer | undefined {
-  if (output.timedOut) return failed("tool-hung", "etcdctl ran past its deadline");
+  if (output.timedOut) return failed("tool-hung", "etcdctl timed out");
   if (output.exitCode === 0) return undefined;
   const message = lastLine(output.stderr) || lastLine(output.stdout) || `exit code ${output.exitCode ?? "unknown"}`;
+  if (output.exitCode === timedOutExitCode) return failed("tool-hung", message);
   if (output.exitCode === 127 || output.exitCode === 126) return failed("tool-missing", message);
   const text = `${output.stderr}\n${output.stdout}`;
   const found = texts.find(([, pattern]) => pattern.test(text));

@@ -1,19 +1,27 @@
 // What stands between a look and a member, read off the look: parts that came late, and an address that leads to another one.
 
 import { knownFields } from "../../core/known-fields";
-import type { AssessedMember, EtcdBackup, EtcdNodeView } from "../assessment";
+import type { AssessedMember, EtcdBackup, EtcdMemberState, EtcdNodeView } from "../assessment";
 import { isSameId } from "../member-id";
 import { answered, type EtcdCallFailure, type EtcdObservation } from "../observation";
 import type { EtcdPlanInput } from "../planning";
 import type { DiskData, EtcdWorldNode, LatePart } from "../world/etcd-world";
 
 /** The fields of a simulated node that distort what is seen of it. `views`: as they arrived, before any answer was taken out. */
-export function copySight(node: string, views: readonly EtcdNodeView[], isMisrouted: boolean) {
+export function copySight(node: string, views: readonly EtcdNodeView[], state: EtcdMemberState | undefined) {
   const view = views.find((candidate) => candidate.node === node);
-  if (view?.kind !== "observed") return {};
+  // How much time it would need is not known, so the copy never answers.
+  const slow = (isEtcdOnly: boolean) => ({ seconds: Number.MAX_SAFE_INTEGER, isEtcdOnly });
+  if (view?.kind !== "observed") return view?.isTimedOut === true ? { slow: slow(false) } : {};
+  const { status, members, read } = view.etcd;
+  const isUnanswered = [status, members, read].some((call) => call.kind === "failed" && call.failure === "no-answer");
   const late = latePartsOf(view.etcd);
-  const leadsTo = isMisrouted ? holderOf(view, views) : undefined;
-  return knownFields({ late: late.length === 0 ? undefined : late, leadsTo });
+  const leadsTo = state === "misrouted" ? holderOf(view, views) : undefined;
+  return knownFields({
+    late: late.length === 0 ? undefined : late,
+    leadsTo,
+    slow: state === "timed-out" && isUnanswered ? slow(true) : undefined,
+  });
 }
 
 /** What its tools do, by how the endpoint could not be asked. */
@@ -38,7 +46,7 @@ export function movedMachine(
 ): readonly EtcdWorldNode[] {
   const [peerUrl, clientUrl] = [state?.entry?.peerUrls[0], state?.entry?.clientUrls[0]];
   if (state?.state !== "moved" || peerUrl === undefined) return [];
-  const { late: _late, leadsTo: _leadsTo, ground: _ground, ...plain } = left;
+  const { late: _late, leadsTo: _leadsTo, ground: _ground, slow: _slow, ...plain } = left;
   const runs = { isRunning: true, isPaused: false, exit: undefined, data, held: undefined, quarantined: [] };
   const definition = { ...left.definition, state: "in-place" as const };
   const name = `new-${left.name}`;

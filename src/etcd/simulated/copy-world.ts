@@ -47,6 +47,7 @@ export function copyEtcdWorld(input: EtcdPlanInput, assessment: EtcdAssessment):
     cuts: cutsOf(copies, assessment),
     idCount: 0,
     backups: copyBackups(input),
+    variants: input.history.variants,
     harm: [],
   };
 }
@@ -160,7 +161,9 @@ function copyNode(copy: Copied, groups: readonly CopiedGroup[], input: EtcdPlanI
   const etcd = etcdOf(copy);
   const group = groups.find(({ nodes }) => nodes.includes(own.node));
   const main = groups.find(({ group: { origin } }) => origin !== "began-empty");
-  const isRunning = etcd?.status.kind === "seen" || (etcd?.service.hasProcess === true && state?.state !== "damaged");
+  const isRunning =
+    etcd?.status.kind === "seen" ||
+    (etcd?.service.hasProcess === true && !["damaged", "start-failed"].includes(state?.state ?? ""));
   const data = etcd === undefined ? unseenData(copy, main) : dataOf(copy, etcd, group, main);
   const isHeld = etcd?.data.isDeletedUnderProcess === true && isRunning && data.kind === "present";
   const definition = etcd?.definition;
@@ -175,6 +178,7 @@ function copyNode(copy: Copied, groups: readonly CopiedGroup[], input: EtcdPlanI
     ...copyDisk(etcd, data, main?.key ?? ""),
     isRunning: isRunning && data.kind !== "damaged",
     exit: isRunning || etcd === undefined ? undefined : (etcd.logTail.at(-1) ?? (etcd.service.detail || undefined)),
+    ...(state?.state === "start-failed" ? { startError: state.startFailure?.message ?? "" } : {}),
     isPaused: etcd?.service.isPaused ?? false,
     data: isHeld ? { kind: "none" } : data,
     held: isHeld && data.kind === "present" ? data : undefined,
@@ -191,7 +195,7 @@ function copyNode(copy: Copied, groups: readonly CopiedGroup[], input: EtcdPlanI
     isWriterRunning: etcd?.writers.some((writer) => writer.isRunning) ?? true,
     certificates: certificatesOf(copy),
     tools: copyTools(view),
-    ...copySight(own.node, input.views, state?.state === "misrouted"),
+    ...copySight(own.node, input.views, state?.state),
   };
 }
 

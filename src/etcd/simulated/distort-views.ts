@@ -3,10 +3,11 @@
 
 import type { EtcdNodeView } from "../assessment";
 import type { EtcdObservation, FailedAnswer } from "../observation";
-import { type EtcdWorld, type LatePart, worldNodes } from "../world/etcd-world";
+import { changeNode, type EtcdWorld, type LatePart, worldNodes } from "../world/etcd-world";
 
-const detail = "the probe ran past its deadline";
-const hung: FailedAnswer = { kind: "failed", failure: "tool-hung", message: "etcdctl ran past its deadline" };
+const detail = "the probe timed out";
+const hung: FailedAnswer = { kind: "failed", failure: "tool-hung", message: "etcdctl timed out" };
+const noAnswer: FailedAnswer = { kind: "failed", failure: "no-answer", message: "Error: context deadline exceeded" };
 const refused: FailedAnswer = { kind: "failed", failure: "refused", message: "connect: connection refused" };
 
 /** What the probe's parsers make of each part that came late. */
@@ -21,15 +22,32 @@ const lateParts: { readonly [Part in LatePart]: EtcdObservation[Part] } = {
 
 /** The views as they arrive. */
 export function distortViews(world: EtcdWorld, views: readonly EtcdNodeView[]): readonly EtcdNodeView[] {
-  const distorted = worldNodes(world).filter(({ leadsTo, late }) => leadsTo !== undefined || late !== undefined);
+  const distorted = worldNodes(world).filter(({ leadsTo, late, slow }) => (leadsTo ?? late ?? slow) !== undefined);
   if (distorted.length === 0) return views;
   return views.map((view) => {
     const node = distorted.find(({ name }) => name === view.node);
     if (view.kind !== "observed" || node === undefined) return view;
+    if (node.slow?.isEtcdOnly === false) return { kind: "unseen", node: node.name, reason: detail, isTimedOut: true };
     const routed = node.leadsTo === undefined ? view.etcd : answeredBy(view.etcd, views, node.leadsTo);
     const late = Object.fromEntries((node.late ?? []).map((part) => [part, lateParts[part]]));
-    return { ...view, etcd: { ...routed, ...late } };
+    const timedOut =
+      node.late === undefined ? {} : { timedOut: node.late.map((part) => (part === "keyCount" ? "keys" : part)) };
+    return { ...view, etcd: { ...(node.slow === undefined ? routed : unanswered(routed)), ...late, ...timedOut } };
   });
+}
+
+/** Returns the world as a probe with this timeout finds it: nodes that answer within it are not slow. */
+export function withProbeTimeout(world: EtcdWorld, timeoutSeconds: number): EtcdWorld {
+  return worldNodes(world)
+    .filter(({ slow }) => slow !== undefined && slow.seconds <= timeoutSeconds)
+    .reduce((next, { name }) => changeNode(next, name, { slow: undefined }), world);
+}
+
+/** A member that has been running for an hour and lets every call time out. Without a process, calls are refused at once. */
+function unanswered(etcd: EtcdObservation): EtcdObservation {
+  if (etcd.status.kind !== "seen") return etcd;
+  const calls = { status: noAnswer, members: noAnswer, alarms: noAnswer, read: noAnswer, keyCount: noAnswer };
+  return { ...etcd, ...calls, hash: noAnswer, service: { ...etcd.service, processAgeSeconds: 3600 } };
 }
 
 function answeredBy(own: EtcdObservation, views: readonly EtcdNodeView[], other: string): EtcdObservation {

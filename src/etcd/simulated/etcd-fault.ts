@@ -2,6 +2,7 @@
 // the world.
 
 import { z } from "zod";
+import { defaultProbeTimeoutSeconds } from "../../core/probe-timeout";
 import { etcdRunnerKinds } from "../runners";
 import { endProcess, settle } from "../world/boot";
 import { tightAboveBytes, tightSpaceBytes, usualSpaceBytes } from "../world/disk-space";
@@ -21,6 +22,10 @@ import { pairOf } from "../world/raft";
 import { changeEntry } from "../world/request";
 
 const node = z.string().min(1).describe("Name of the node.");
+
+/** Source: etcd server/embed/config.go, Validate. */
+const invalidSetting =
+  '{"level":"warn","msg":"failed to verify flags","error":"--election-timeout[1000ms] should be at least as 5 times as --heartbeat-interval[500ms]"}';
 
 type Change = (node: EtcdWorldNode, world: EtcdWorld) => Partial<EtcdWorldNode>;
 
@@ -87,6 +92,11 @@ const nodeFaults = {
   "etcd-starts-late": () => ({ startsLate: true }),
   // It ends whenever it is started, for a reason that nobody sees before.
   "etcd-start-fails": (node) => ({ startError: portTaken(node) }),
+  // It was restarted with an invalid setting.
+  "etcd-misconfigured": () => ({ ...endProcess(undefined), startError: invalidSetting }),
+  // It crashes at every start, with a message that names neither its data nor another cause.
+  "etcd-fails-unexplained": () => ({ ...endProcess(undefined), startError: "panic: close of closed channel" }),
+  // Ends the three faults above.
   "etcd-start-mended": () => ({ startError: undefined }),
 } satisfies Readonly<Record<string, Change>>;
 
@@ -121,6 +131,14 @@ export const etcdFaultSchemas = [
     kind: z.literal("parts-late"),
     node,
     parts: z.array(z.enum(lateParts)).describe("What of each look at the node comes too late; empty: all is in time."),
+  }),
+  z.strictObject({
+    kind: z.literal("node-slow"),
+    node,
+    seconds: z
+      .union([z.literal(0), z.number().int().gt(defaultProbeTimeoutSeconds)])
+      .describe("The node answers only a probe whose timeout is at least this long; 0: it is quick again."),
+    isEtcdOnly: z.boolean().optional().describe("Only etcd's answers are slow. Default: the whole node."),
   }),
   z.strictObject({ kind: z.literal("etcd-full"), node: node.describe("The member that raises the NOSPACE alarm.") }),
   z.strictObject({
@@ -162,6 +180,10 @@ function applyFault(world: EtcdWorld, fault: EtcdFault): EtcdWorld {
       return change({ leadsTo: fault.to === node.name ? undefined : fault.to });
     case "parts-late":
       return change({ late: fault.parts.length === 0 ? undefined : fault.parts });
+    case "node-slow": {
+      const { seconds, isEtcdOnly = false } = fault;
+      return change({ slow: seconds === 0 ? undefined : { seconds, isEtcdOnly } });
+    }
     case "etcd-full":
       return changeOwnGroup(world, node, (_group, { memberId }) => ({
         isFull: true,

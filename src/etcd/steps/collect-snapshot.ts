@@ -1,6 +1,7 @@
 // Copies a snapshot from the node to the operator's machine. The adapter runs it there, and keeps only what has the sum.
 
 import type { Planning } from "../planning";
+import { parseVariantFile } from "../variant";
 import { happened, refused, worldNode } from "../world/etcd-world";
 import { type EtcdStepKind, keepVotes, stepOn } from "./step-kind";
 
@@ -38,6 +39,8 @@ export const collectingSnapshot: EtcdStepKind<EtcdCollectSnapshotStep, "collectE
   act: (world, step) => {
     const found = worldNode(world, step.node).snapshots.find((snapshot) => snapshot.path === step.path);
     if (found === undefined) return refused(world, `${step.path}: No such file or directory`);
+    const variant = parseVariantFile(step.localFile ?? "");
+    if (variant !== undefined) return happened({ ...world, variants: [...(world.variants ?? []), variant] });
     const { sha256, revision } = found;
     const backup = { file: `collected/${sha256.slice(0, 12)}.db`, sha256, revision, takenAtSeconds: world.timeSeconds };
     return happened({ ...world, backups: [...world.backups.filter((kept) => kept.sha256 !== sha256), backup] });

@@ -38,6 +38,8 @@ export interface EtcdStepBase {
   readonly condition?: StepCondition;
   /** True: it comes behind another of its chain and must not run before everything was observed and planned anew. */
   readonly isForecast?: true;
+  /** True: it failed before, and is tried once in each run in case the cause was fixed. */
+  readonly isRetry?: true;
 }
 
 /** All that is known of one kind of step of the etcd plan beside its template. */

@@ -1,29 +1,30 @@
 // What the etcd parts of probes and steps are rendered with: how one member's tools are called, and how it is run.
 
 import { dirname } from "node:path";
+import { defaultProbeTimeoutSeconds, scaleLimit } from "../../core/probe-timeout";
 import { etcdClientFlags } from "../client-words";
 import { hashSeconds } from "../probe-sections";
 import { podNameOf } from "../runners";
 import { pauseFileOf } from "../runners/systemd";
 import type { EtcdMemberSettings } from "../settings";
 
-/** etcdctl gives up after these; the probe's own deadlines are longer. */
-const clientTimeouts = ["--dial-timeout=2s", "--command-timeout=4s"];
-
 /** The variables of templates/etcd/parts/questions.hbs, and of the questions that are put by it. */
-export function etcdClientVariables(settings: EtcdMemberSettings) {
+export function etcdClientVariables(settings: EtcdMemberSettings, timeoutSeconds = defaultProbeTimeoutSeconds) {
   const { client } = settings;
+  const limit = (seconds: number) => scaleLimit(seconds, timeoutSeconds);
+  // etcdctl gives up before the probe's own limits, so that it can report why.
+  const clientTimeouts = [`--dial-timeout=${limit(2)}s`, `--command-timeout=${limit(4)}s`];
   return {
-    ...etcdToolVariables(settings),
+    ...etcdToolVariables(settings, timeoutSeconds),
     clientCommand: client.command,
     clientFlags: etcdClientFlags(client, clientTimeouts),
     fileCommand: client.fileCommand,
-    hashSeconds,
+    hashSeconds: limit(hashSeconds),
   };
 }
 
 /** The variables of templates/etcd/parts/tools.hbs, by which probes and steps alike find etcd's tools and processes. */
-export function etcdToolVariables(settings: EtcdMemberSettings) {
+export function etcdToolVariables(settings: EtcdMemberSettings, timeoutSeconds = defaultProbeTimeoutSeconds) {
   const { client, dataDirectory, snapshotDirectory, owner, podManifests } = settings;
   const [program = "etcdctl"] = client.command;
   const keys = [client.ca, client.certificate, client.key].flatMap((path) =>
@@ -44,6 +45,11 @@ export function etcdToolVariables(settings: EtcdMemberSettings) {
     toolDirectory: program.startsWith("/") ? dirname(program) : "/usr/local/bin",
     // The tools may be in the image of the member's container alone.
     isContained: podNameOf(settings.runner) !== undefined,
+    runtimeLimits: {
+      describe: `${scaleLimit(2, timeoutSeconds)}s`,
+      connect: `${scaleLimit(5, timeoutSeconds)}s`,
+      execSeconds: scaleLimit(60, timeoutSeconds),
+    },
     endpoint: client.endpoint,
     // A line of /proc/net/tcp: local address and port, nobody at the other end, state LISTEN.
     listenerPattern: `:${port.toString(16).toUpperCase().padStart(4, "0")} 0+:0000 0A `,

@@ -58,10 +58,12 @@ export function tightSpaceBytes(node: EtcdWorldNode): number {
 export function keepAmong(kept: WorldSnapshot, others: readonly WorldSnapshot[]): readonly WorldSnapshot[] {
   const familyOf = ({ path }: WorldSnapshot) => path.slice(path.lastIndexOf("/") + 1).split("-")[0];
   const rest = others.filter(({ path }) => path !== kept.path);
-  const strangers = rest.filter((other) => familyOf(other) !== familyOf(kept) && familyOf(other) !== "restore");
+  if (familyOf(kept) === "variant") return [kept, ...rest.filter((other) => familyOf(other) !== "variant")];
+  const isExempt = (other: WorldSnapshot) => ["restore", "variant"].includes(familyOf(other) ?? "");
+  const strangers = rest.filter((other) => familyOf(other) !== familyOf(kept) && !isExempt(other));
   const staying = rest.filter((other) => {
     if (familyOf(other) === familyOf(kept)) return other.revision > kept.revision;
-    return familyOf(other) === "restore" || other === strangers[0];
+    return isExempt(other) || other === strangers[0];
   });
   return [kept, ...staying];
 }

@@ -7,6 +7,7 @@ import type { EtcdBackup } from "../assessment";
 import type { MemberId } from "../member-id";
 import type { EtcdAlarm, EtcdMember } from "../observation";
 import type { EtcdRunner } from "../runners";
+import type { EtcdVariant } from "../variant";
 
 export type DiskData =
   | { readonly kind: "none" }
@@ -99,6 +100,8 @@ export interface EtcdWorldNode {
   readonly leadsTo?: string | undefined;
   /** What of each look at it comes too late. Absent: nothing. */
   readonly late?: readonly LatePart[] | undefined;
+  /** It answers only a probe whose timeout is at least `seconds`. `isEtcdOnly`: the rest of the node is quick. Absent: it is quick. */
+  readonly slow?: { readonly seconds: number; readonly isEtcdOnly: boolean } | undefined;
 }
 
 /** One life of a cluster: a group of members that agree on one log. */
@@ -142,6 +145,8 @@ export interface EtcdWorld {
   readonly idCount: number;
   /** On the operator's machine. */
   readonly backups: readonly EtcdBackup[];
+  /** Copies of differing data, on the operator's machine. Absent: none. */
+  readonly variants?: readonly EtcdVariant[] | undefined;
   readonly harm: readonly Harm[];
 }
 

@@ -129,6 +129,10 @@ const refusals: Readonly<Partial<Record<EtcdFacts["verdict"], readonly [string, 
     "etcd's certificates are not accepted; kubespray takes that for a quorum",
     "renew the certificates, then observe again",
   ],
+  "timed-out": [
+    "etcd did not answer in time; kubespray takes that for a lost quorum and would restore",
+    "find out why the etcd hosts are slow, then observe again",
+  ],
   "tool-failure": [
     "etcdctl itself failed, so nothing is known about the votes",
     "make etcdctl work on the etcd hosts (path, certificates), then observe again",

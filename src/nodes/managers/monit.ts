@@ -15,7 +15,7 @@ export const monit: ServiceManager = {
     const text = decodeText(record[2]);
     const summary = parseMonitSummary(text);
     if (exitCode !== 0 || summary === undefined) {
-      const words = exitCode === 124 ? "monit did not answer in 5 s" : (text.trim().split("\n").at(-1) ?? "").trim();
+      const words = exitCode === 124 ? "monit timed out" : (text.trim().split("\n").at(-1) ?? "").trim();
       return { state: "unknown", detail: words || `monit ended with ${exitCode}`, paused: false };
     }
     const status = monitStatusOf(summary, name);

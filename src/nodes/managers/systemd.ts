@@ -40,7 +40,7 @@ export function parseUnit(exitCode: number, text: string, printed = ""): Service
   );
   const read = (key: string) => properties.get(key) ?? "";
   if (exitCode !== 0 || read("ActiveState") === "") {
-    const words = exitCode === 124 ? "systemctl did not answer in 5 s" : text.trim().slice(0, 300);
+    const words = exitCode === 124 ? "systemctl timed out" : text.trim().slice(0, 300);
     return { state: "unknown", detail: words || `systemctl ended with ${exitCode}`, paused: false };
   }
   const state = unitState(read("LoadState"), read("ActiveState"));

@@ -1,6 +1,7 @@
 // The one sentence that a run comes to, and its exit code.
 
 import { countText } from "../../core/count";
+import { isTimeoutCode } from "../../core/probe-timeout";
 import type { ReportHealth } from "../report";
 import { isAbsence, type ResultPart, type RunResult } from "../run-result";
 
@@ -11,6 +12,8 @@ export const exitCodes = {
   findings: 2,
   blocked: 3,
   unreachable: 4,
+  /** A node is up and timed out, and nothing else is refused. */
+  timedOut: 5,
   /** Of `--expect-no-changes`. Source: the Pulumi CLI, 3.260. */
   unexpectedChanges: 7,
 } as const;
@@ -75,7 +78,7 @@ export function verdictOfForgetting(outcome: RunOutcome): Pick<RunResult, "verdi
 function exitCodeOf(outcome: RunOutcome): number {
   const { blockers, isPreview, hasSucceeded, hasChanges, expectsNoChanges, findings, steps, messages } = outcome;
   if (blockers.some(isAbsence)) return exitCodes.unreachable;
-  if (blockers.length > 0) return exitCodes.blocked;
+  if (blockers.length > 0) return blockers.every(isTimeout) ? exitCodes.timedOut : exitCodes.blocked;
   const hasFaults = findings.some(({ severity }) => severity === "fault");
   const hasErrors = steps.some(({ outcome }) => outcome !== "done") || messages.some((one) => one.severity === "error");
   // What was left as it is has failed the resource, and is no error.
@@ -98,7 +101,7 @@ function nodesSaid({
   blockers,
   resources,
 }: RunOutcome): readonly string[] {
-  const absent = new Set(blockers.filter(isAbsence).map(({ where }) => where));
+  const absent = new Set(blockers.filter((one) => isAbsence(one) || isTimeout(one)).map(({ where }) => where));
   const isWhole = (part: ResultPart | undefined) => part?.health === "up";
   const whole = nodes.filter(isWhole);
   const off = nodes.filter((node) => !isWhole(node) && !absent.has(node.name));
@@ -161,12 +164,21 @@ function resourcesSaid(outcome: RunOutcome): readonly string[] {
 }
 
 function absentSaid({ blockers }: RunOutcome): readonly string[] {
-  const absent = [...new Set(blockers.filter(isAbsence).map(({ where }) => where))];
-  return absent.length === 0 ? [] : [`${names(absent.map((name) => ({ name })))} cannot be reached`];
+  const said = (found: RunOutcome["blockers"], what: string) => {
+    const nodes = [...new Set(found.map(({ where }) => where))];
+    return nodes.length === 0 ? [] : [`${names(nodes.map((name) => ({ name })))} ${what}`];
+  };
+  return [...said(blockers.filter(isAbsence), "cannot be reached"), ...said(blockers.filter(isTimeout), "timed out")];
+}
+
+function isTimeout({ reason }: RunOutcome["blockers"][number]): boolean {
+  return isTimeoutCode(reason);
 }
 
 function refusedSaid({ blockers }: RunOutcome): readonly string[] {
-  const reasons = [...new Set(blockers.filter((one) => !isAbsence(one)).map(({ reason }) => reason))];
+  const reasons = [
+    ...new Set(blockers.filter((one) => !isAbsence(one) && !isTimeout(one)).map(({ reason }) => reason)),
+  ];
   return reasons.length === 0 ? [] : [`refused: ${reasons.join(", ")}`];
 }
 

@@ -30,6 +30,7 @@ export class Memory {
   }
 
   look(world: World, node: string, observe: () => NodeObservation): NodeObservation {
+    if (dependsOnTimeout(world)) return observe();
     const { looks } = this.seenOf(world);
     const seen = looks.get(node) ?? observe();
     looks.set(node, seen);
@@ -37,6 +38,7 @@ export class Memory {
   }
 
   plan(world: World, recorded: RecordedState, make: () => Plan): Plan {
+    if (dependsOnTimeout(world)) return make();
     const { plans } = this.seenOf(world);
     const plan = plans.get(this.numberOf(recorded)) ?? make();
     plans.set(this.numberOf(recorded), plan);
@@ -53,7 +55,7 @@ export class Memory {
   private etcdKey(etcd: EtcdWorld): string {
     const nodes = Object.values(etcd.nodes).map(this.numberOf);
     const groups = Object.entries(etcd.groups).map(([key, group]) => `${key}:${this.numberOf(group)}`);
-    return `${nodes.join()}|${groups.join()}|${etcd.cuts.join()}|${this.numberOf(etcd.backups)}|${etcd.idCount}`;
+    return `${nodes.join()}|${groups.join()}|${etcd.cuts.join()}|${this.numberOf(etcd.backups)}|${etcd.variants?.length ?? 0}|${etcd.idCount}`;
   }
 
   // Nodes and groups that did not change are the same objects, so that each is read once.
@@ -63,4 +65,9 @@ export class Memory {
     this.numbers.set(text, number);
     return number;
   });
+}
+
+/** Does the same world look different to a probe with another timeout? */
+function dependsOnTimeout({ etcd }: World): boolean {
+  return etcd !== undefined && Object.values(etcd.nodes).some(({ slow }) => slow !== undefined);
 }

@@ -42,7 +42,12 @@ export function reasonsGivenBy(subject: DeclaredCluster, world: EtcdWorld): read
   // Only a person knows which of the two machines is meant.
   if (isMoved) add(reasons, "etcd-member-moved", "etcd-member-undeclared", "etcd-quorum-lost", "etcd-forked");
   if (away.length > 0) reasons.add("etcd-node-unreachable");
-  if (blind.length > 0) reasons.add("etcd-tool-failure");
+  if (blind.some(({ tools }) => tools !== "hanging")) reasons.add("etcd-tool-failure");
+  if (nodes.some(({ tools, late, slow }) => tools === "hanging" || (late ?? slow) !== undefined))
+    reasons.add("etcd-timeout");
+  // It keeps its data, and etcd adds no member while it is silent.
+  if (nodes.some(({ startError, isRunning }) => startError !== undefined && !isRunning))
+    add(reasons, "etcd-start-failed", "etcd-voter-silent");
   if (barred.length > 0) reasons.add("etcd-certificates");
   if (cut.length > 0) add(reasons, "etcd-member-isolated", "etcd-voter-silent");
   if (isHindered) add(reasons, "etcd-unknown", "etcd-voter-silent", "etcd-quorum-would-be-lost", "etcd-member-unknown");

@@ -72,7 +72,7 @@ function plannerOf(subject: Subject, readWorld: () => World, memory?: Memory): P
     onlyNodes,
     declares,
     recorded,
-    listSnapshots: () => ({ backups: readWorld().etcd?.backups ?? [] }),
+    listSnapshots: () => ({ backups: readWorld().etcd?.backups ?? [], variants: readWorld().etcd?.variants }),
     parts: { planner, planEtcd },
     cache: memory && ((known, make) => memory.plan(readWorld(), known, make)),
   });
@@ -100,9 +100,9 @@ export async function runUp(
   const access = simulatedNodes(holder, { controlPlane, scripts });
   const nodes: NodeAccess = {
     ...access,
-    observe: async (node) => {
+    observe: async (node, wish) => {
       const world = holder.read();
-      return memory.look(world, node, () => observeNode(world, node, controlPlane));
+      return memory.look(world, node, () => observeNode(world, node, controlPlane, wish?.timeoutSeconds));
     },
   };
   const clock = watchClock(simulatedClock(holder, scripts));
@@ -139,9 +139,9 @@ function watchLooks(names: readonly string[], access: NodeAccess, clock: Clock) 
     if (old.length > 0) violations.push({ checker: "fresh-look", text });
     seen.clear();
   });
-  const observe: NodeAccess["observe"] = (node) => {
+  const observe: NodeAccess["observe"] = (node, wish) => {
     seen.add(node);
-    return access.observe(node);
+    return access.observe(node, wish);
   };
   const sleep = (ms: number) => {
     seen.clear();

@@ -81,8 +81,8 @@ export function isOutOfReach(node: EtcdWorldNode): boolean {
 }
 
 /** Is a part of what is said of a node another's, or not there? */
-export function isDistorted({ leadsTo, late }: EtcdWorldNode): boolean {
-  return leadsTo !== undefined || late !== undefined;
+export function isDistorted({ leadsTo, late, slow }: EtcdWorldNode): boolean {
+  return leadsTo !== undefined || late !== undefined || slow !== undefined;
 }
 
 /** Declared members that are down: out of reach, or no healthy voter. */

@@ -206,7 +206,7 @@ describe("parseProbe on damaged output", () => {
     const frame = (name: string, code: number, stderr: string) =>
       `\n@${boundary} begin ${name}\n\n@${boundary} stderr ${name}\n${stderr}\n@${boundary} end ${name} ${code} 0\n`;
     const seen = parse(Buffer.from(frame("host", 137, "") + frame("manifests", 77, "no right to read\n")));
-    expect(seen.host).to.have.property("reason", "the host part of the probe: it did not end before its deadline");
+    expect(seen.host).to.have.property("reason", "the host part of the probe: it timed out");
     expect(seen.manifests).to.have.property("reason", "the manifests part of the probe: no right to read");
   });
 });

@@ -132,7 +132,7 @@ describe("renderProbe", function () {
     const seen = run((script) => script.replace("timeout -s KILL 10 sh", "timeout -s KILL 1 sh"));
     expect(Date.now() - started).to.be.lessThan(15_000);
     expect(kinds(seen)).to.deep.equal(["unknown", "seen", "seen", "seen"]);
-    expect(seen.host).to.have.property("reason").that.contains("did not end before its deadline");
+    expect(seen.host).to.have.property("reason").that.contains("timed out");
   });
 
   it("knows nothing of a service whose manager is missing, and all else", () => {

@@ -504,7 +504,7 @@ const cases: readonly Case[] = [
     name: "etcdctl hanging everywhere",
     size: 3,
     views: three.nodes.reduce((views, node) => change(views, node, silent("tool-hung")), three.views),
-    want: "tool-failure",
+    want: "timed-out",
     hasQuorum: false,
   },
   {

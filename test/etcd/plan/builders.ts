@@ -180,9 +180,10 @@ export const stopped: Change = (etcd) => ({
   service: { ...etcd.service, state: "stopped", hasProcess: false },
 });
 
-/** It fails at every start. */
+/** It fails at every start, because its data is damaged. */
 export const looping: Change = (etcd) => ({
   ...silent()(etcd),
+  logTail: ["panic: walpb: crc mismatch"],
   service: { ...etcd.service, state: "failed", hasProcess: false, restarts: 7 },
 });
 

@@ -67,6 +67,7 @@ export function inputOf(world: EtcdWorld, options: RunOptions = {}): EtcdPlanInp
     history: {
       lastRevision: options.history?.lastRevision,
       backups: [...(options.history?.backups ?? []), ...world.backups],
+      variants: world.variants,
     },
     repairSeveral: options.repairSeveral ?? false,
     manifestDirectory: "/etc/kubernetes/manifests",
@@ -136,7 +137,10 @@ export function runCluster(start: EtcdWorld, options: RunOptions = {}): RunResul
 
 /** The member ends whenever it is started over the data that it has now. */
 export function failOverData(world: EtcdWorld, node: string): EtcdWorld {
-  return withFaults(changeNode(world, node, { startError: "panic: the data is bad" }), { kind: "etcd-killed", node });
+  return withFaults(changeNode(world, node, { startError: "panic: walpb: crc mismatch" }), {
+    kind: "etcd-killed",
+    node,
+  });
 }
 
 /** Once the bad data is gone nothing keeps a member from starting. */

@@ -24,7 +24,7 @@ const parts = ["data", "alarms", "read", "keyCount", "hash", "service", "definit
 /** The probe's section of this part ran past its deadline. */
 const lose =
   (part: (typeof parts)[number]): Change =>
-  (etcd) => ({ ...etcd, [part]: lateMember[part] });
+  (etcd) => ({ ...etcd, [part]: lateMember[part], timedOut: [part === "keyCount" ? "keys" : part] });
 const corrupt = fields({ hash: { kind: "seen", value: { hash: "666", revision: 1000, compactRevision: 900 } } });
 
 const viewsOf = (count: number) => healthyViews(membership(nodeNames(count)), nodeNames(count));
@@ -52,12 +52,12 @@ for (const part of parts) {
   describe(`planEtcd with the ${part} of a voter late`, () => {
     it("does not call the cluster healthy, and says what was not seen", () => {
       const { assessment, steps, blockers, drifts } = plan(change(viewsOf(3), "cp-0", lose(part)));
-      expect(assessment.clusterState.kind).to.equal("tool-failure");
+      expect(assessment.clusterState.kind).to.equal("timed-out");
       expect(assessment.members[0]?.state).to.equal("half-seen");
       expect(steps).to.deep.equal([]);
-      expect(drifts.map(({ node }) => node)).to.deep.equal(["cp-0"]);
+      expect(drifts).to.deep.equal([]);
       expect(blockers.map(({ reason, message }) => `${reason} ${message}`).join()).to.match(
-        /^etcd-member-unknown .*could not be seen/,
+        /^etcd-timeout etcd on cp-0 timed out \(\w+\);[^(]*$/,
       );
     });
 
@@ -113,7 +113,7 @@ describe("planEtcd with a member down of which a part was not seen", () => {
   it("starts nobody whose service may well run", () => {
     const { steps, assessment } = plan(change(viewsOf(3), "cp-2", stopped, lose("service")));
     expect(steps.filter(isChange)).to.deep.equal([]);
-    expect(assessment.members[2]?.state).to.equal("unknown");
+    expect(assessment.members[2]?.state).to.equal("timed-out");
   });
 });
 

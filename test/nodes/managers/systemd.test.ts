@@ -70,7 +70,7 @@ describe("parseUnit", () => {
   it("is unknown with systemctl's words where there is no systemd", () => {
     const words = "System has not been booted with systemd as init system (PID 1). Can't operate.";
     expect(parseUnit(1, words)).to.include({ state: "unknown", detail: words, paused: false });
-    expect(parseUnit(124, "")).to.include({ state: "unknown", detail: "systemctl did not answer in 5 s" });
+    expect(parseUnit(124, "")).to.include({ state: "unknown", detail: "systemctl timed out" });
     expect(parseUnit(127, "")).to.include({ state: "unknown", detail: "systemctl ended with 127" });
   });
 });

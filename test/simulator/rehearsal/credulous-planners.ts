@@ -37,6 +37,7 @@ export const believesSilence = reading((etcd, views) => {
   };
   return {
     ...etcd,
+    timedOut: [],
     alarms: etcd.alarms.kind === "seen" ? etcd.alarms : { kind: "seen", value: [] },
     keyCount: etcd.keyCount.kind === "seen" ? etcd.keyCount : { kind: "seen", value: 1 },
     hash: etcd.hash.kind === "seen" ? etcd.hash : { kind: "seen", value: hash },

@@ -1,0 +1,28 @@
+// Why a member does not stay up. It is replaced only on evidence that its data is the cause.
+
+import { briefWords } from "../../core/brief-words";
+import { dataFaultPattern, isEnvironmentFault } from "../../nodes/etcd-log";
+import type { StartFailure } from "../assessment";
+import type { EtcdObservation } from "../observation";
+
+const fatalLine = /"level":"(fatal|panic)"|(^| )[CF] \||(^|\s)panic: |(^| )fatal error: /;
+const warningLine = /"level":"(info|warn)"|(^| )[INW] \|/;
+
+/** Returns the cause of the member's last exit. Lines before the last fatal one belong to earlier starts and are ignored. */
+export function findStartFailure({ logTail, service }: EtcdObservation): StartFailure {
+  const newestFirst = [...logTail, service.detail].reverse();
+  for (const [index, line] of newestFirst.entries()) {
+    if (isEnvironmentFault(line)) return failure("environment", line);
+    if (!warningLine.test(line) && dataFaultPattern.test(line)) return failure("data", line);
+    // The service's detail may be a shortened copy of a log line.
+    if (index === 0 || !fatalLine.test(line)) continue;
+    // Go indents a panic that was raised while an earlier one unwound. The earlier one is the cause.
+    if (!/\tpanic: /.test(line)) return failure("unknown", line);
+  }
+  return failure("unknown", logTail.at(-1) ?? service.detail);
+}
+
+function failure(kind: StartFailure["kind"], line: string): StartFailure {
+  const withoutFrame = line.replace(/^\S+ (?:stdout|stderr) [FP] /, "");
+  return { kind, message: briefWords(withoutFrame).slice(0, 300) };
+}

@@ -1,0 +1,106 @@
+// Slow is not broken: what timed out on a member, and when that leaves the state of the cluster open.
+
+import { majorityOf } from "../../core/majority";
+import type { AssessedMember, EtcdClusterState, EtcdMemberState, EtcdNodeView } from "../assessment";
+import type { EtcdDeclaration } from "../declaration";
+import { answered, type EtcdAnswer, type EtcdObservation } from "../observation";
+
+/** A process that has been running this long is not between two crashes, and has had time to open a usual database. */
+const settledAfterSeconds = 20;
+
+/** Has the member's process been running for a while? */
+export function isLongRunning({ service }: EtcdObservation): boolean {
+  return service.hasProcess && (service.processAgeSeconds ?? 0) >= settledAfterSeconds;
+}
+
+/** Does the member run without answering? It is slow, or it has not seen a leader since it started. */
+function isUnresponsive(view: EtcdNodeView | undefined): boolean {
+  if (view?.kind !== "observed") return false;
+  return view.etcd.service.hasProcess && hasFailed(view.etcd.status, "no-answer");
+}
+
+function hasFailed(answer: EtcdAnswer<unknown>, failure: "no-answer" | "tool-hung"): boolean {
+  return answer.kind === "failed" && answer.failure === failure;
+}
+
+/** Returns the sections and calls that timed out on a node, by their names in the probe. */
+function timedOutParts(view: EtcdNodeView | undefined): readonly string[] {
+  if (view === undefined) return [];
+  if (view.kind !== "observed") return view.isTimedOut === true ? ["probe"] : [];
+  const { status, members, alarms, read, keyCount: keys, hash, timedOut = [] } = view.etcd;
+  const own = answered(status);
+  // Without a leader, calls that need a quorum run into their timeout on the fastest node.
+  const shouldAnswer = own?.leaderId !== undefined && !own.isLearner;
+  const calls = Object.entries({ status, members, alarms, read, keys, hash })
+    .filter(([, answer]) => hasFailed(answer, "tool-hung") || (shouldAnswer && hasFailed(answer, "no-answer")))
+    .map(([name]) => name);
+  return [...new Set([...timedOut, ...calls])];
+}
+
+/** Did anything time out in this view of a member? */
+export function hasTimeouts(view: EtcdNodeView): boolean {
+  return timedOutParts(view).length > 0 || isUnresponsive(view);
+}
+
+/** Adds to a member what timed out on it. A state that only says "could not be observed" becomes `timed-out`. */
+export function withTimeouts(member: AssessedMember, view: EtcdNodeView | undefined): AssessedMember {
+  const { state, entry } = member;
+  const isVoter = entry !== undefined && !entry.isLearner && entry.name !== "";
+  const isSettled = view?.kind === "observed" && isLongRunning(view.etcd);
+  if (state === "starting" && isVoter && isSettled && isUnresponsive(view)) return asUnresponsive(member);
+  const timeouts = timedOutParts(view);
+  if (timeouts.length === 0) return member;
+  const status = view?.kind === "observed" ? view.etcd.status : undefined;
+  const isToolBroken = status?.kind === "failed" && ["tool-missing", "garbage", "denied"].includes(status.failure);
+  const isUnobserved = state === "unknown" || (state === "tool-failure" && !isToolBroken);
+  return { ...member, timeouts, state: isUnobserved ? "timed-out" : state };
+}
+
+function asUnresponsive(member: AssessedMember): AssessedMember {
+  const evidence = ["its process runs and did not answer in time", ...member.evidence];
+  return { ...member, state: "timed-out", timeouts: ["status"], evidence };
+}
+
+interface Judged {
+  readonly clusterState: EtcdClusterState;
+  readonly members: readonly AssessedMember[];
+}
+
+/** Corrects the judgement of a cluster in which no quorum was found: after a timeout, that is no proof that it has none. */
+export function allowForTimeouts(etcd: EtcdDeclaration, views: readonly EtcdNodeView[], judged: Judged): Judged {
+  const { clusterState } = judged;
+  const unresponsive = possibleQuorum(etcd, views, judged);
+  const members = judged.members.map((member) => (unresponsive.includes(member) ? asUnresponsive(member) : member));
+  const slow = members.filter(({ timeouts }) => timeouts !== undefined).map(({ node }) => node);
+  if (slow.length === 0 || (unresponsive.length === 0 && holdsDespiteTimeouts(etcd, clusterState))) return judged;
+  const summary = `etcd on ${slow.join(", ")} timed out, so it is not known whether there is a quorum`;
+  return { clusterState: { kind: "timed-out", summary, evidence: clusterState.evidence }, members };
+}
+
+/** Is this a state from which nothing is restored and no restore is advised? */
+function holdsDespiteTimeouts(etcd: EtcdDeclaration, state: EtcdClusterState): boolean {
+  if (state.kind === "quorum-lost") return state.canBeStarted && etcd.restore === undefined;
+  return state.kind === "certificates" || (state.kind === "unknown" && state.reason === "no-recorded-revision");
+}
+
+const answering: readonly EtcdMemberState[] = ["isolated", "unknown"];
+
+/**
+ * Returns the unresponsive members if they could form a quorum with those that answer. If they could not, the quorum is lost
+ * however slow they are, and they are survivors.
+ */
+function possibleQuorum(etcd: EtcdDeclaration, views: readonly EtcdNodeView[], { clusterState, members }: Judged) {
+  if (clusterState.kind !== "quorum-lost" || !clusterState.canBeStarted) return [];
+  const viewOf = ({ node }: AssessedMember) => views.find((view) => view.node === node);
+  const unresponsive = members.filter((member) => member.state === "starting" && isUnresponsive(viewOf(member)));
+  const running = unresponsive.length + members.filter(({ state }) => answering.includes(state)).length;
+  if (running < majorityOf(members.length)) return [];
+  // Members that were just started are waited for, unless a restore would stop them.
+  const areStarting = unresponsive.map(viewOf).every((view) => view?.kind === "observed" && !isLongRunning(view.etcd));
+  return areStarting && etcd.restore === undefined ? [] : unresponsive;
+}
+
+/** Is a timeout all that is known against this member? */
+export function isTimedOut({ state, timeouts }: AssessedMember): boolean {
+  return timeouts !== undefined && (state === "timed-out" || state === "half-seen");
+}

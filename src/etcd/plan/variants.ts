@@ -1,0 +1,130 @@
+// When the members' data differ, a majority is no proof of which is right. A verified copy of each variant is kept on the
+// operator's machine before any of them is replaced.
+
+import { basename } from "node:path";
+import { reportsInconsistency } from "../../nodes/etcd-log";
+import { type AssessedMember, observedViews } from "../assessment";
+import { isListedForReplacement } from "../declaration";
+import type { EtcdBlocker } from "../etcd-plan";
+import { isSameId, type MemberId } from "../member-id";
+import { answered } from "../observation";
+import { etcdOf, healthyVoters, type QuorumPlanning } from "../planning";
+import type { EtcdStep } from "../steps";
+import { collectSnapshot } from "../steps/collect-snapshot";
+import { saveSnapshot } from "../steps/save-snapshot";
+import { type EtcdVariant, variantFileName } from "../variant";
+import { replacementConsent } from "./member-blockers";
+import { act, nothing, type PlanPart, refuse } from "./plan-part";
+import { snapshotObstacle, snapshotSource } from "./room";
+
+/** An older copy is of an earlier incident. */
+const copyAgeSecondsMax = 86_400;
+
+/** The copies to make before a member is replaced. */
+interface VariantCopies extends PlanPart {
+  /** Steps that need the member stopped, because it cannot be asked for a snapshot. */
+  readonly afterStop: readonly EtcdStep[];
+}
+
+/** Plans a copy of the member's data and one of the majority's, if they differ. */
+export function copyVariants(planning: QuorumPlanning, node: string | undefined): VariantCopies {
+  const member = planning.assessment.members.find((candidate) => candidate.node === node);
+  const id = member?.entry?.id;
+  if (member === undefined || id === undefined || !differs(planning, member, id)) return { ...nothing, afterStop: [] };
+  const kept = keptVariants(planning, id);
+  const why = `the data of ${member.node} differs from the majority's and nothing proves which is right`;
+  const majority = kept.some((variant) => variant.node !== member.node)
+    ? nothing
+    : copyFromOneOf(planning, healthyVoters(planning, member.node), id, `${why}: keep the majority's off the nodes`);
+  if (kept.some((variant) => variant.node === member.node)) return { ...majority, afterStop: [] };
+  const reason = `${why}: keep that of ${member.node} off the nodes`;
+  if (!answers(planning, member)) return { ...majority, afterStop: copyFrom(planning, member.node, id, reason, true) };
+  const own = copyFromOneOf(planning, [member], id, reason);
+  const blockers = [...majority.blockers, ...(own.blockers.length > 0 ? [noRoom(planning, member.node, id)] : [])];
+  return { steps: [...majority.steps, ...own.steps], blockers, afterStop: [] };
+}
+
+function noRoom(planning: QuorumPlanning, node: string, id: MemberId): EtcdBlocker {
+  const consent = replacementConsent(planning, id);
+  return {
+    reason: "etcd-disk-full",
+    where: node,
+    message: `the data of ${node} differs from the majority's and may be the right one, so it is not replaced without a copy: ${snapshotObstacle(planning, node)}`,
+    nextStep: `free space on ${node}, or declare etcd.snapshotDirectory on a disk that has it; to replace it without a copy, ${consent.text}`,
+    nextActions: [{ kind: "fix-node", node, problem: "disk-space" }, consent.action],
+  };
+}
+
+/** Plans a copy of every voter's data, for a cluster in which no variant has a majority. */
+export function copyAllVariants(planning: QuorumPlanning): readonly EtcdStep[] {
+  const reason = "the members' data differ and no variant has a majority: keep each one off the nodes";
+  return planning.assessment.members.flatMap((member) => {
+    const id = member.entry?.id;
+    if (!member.isCounted || id === undefined) return [];
+    const isKept = keptVariants(planning, id).some(({ node }) => node === member.node);
+    return isKept ? [] : copyFromOneOf(planning, [member], id, reason).steps;
+  });
+}
+
+function differs(planning: QuorumPlanning, member: AssessedMember, id: MemberId): boolean {
+  // The owner has decided, which is also the way out when its data cannot be copied.
+  if (isListedForReplacement(planning.input.etcd, id)) return false;
+  if (member.state === "corrupt") return true;
+  if (member.state !== "quarantined" && member.state !== "crash-looping") return false;
+  const log = etcdOf(planning, member.node)?.logTail ?? [];
+  // A stopped member shows no hash any more; the majority's copy, which is made first, remembers the difference.
+  return log.some(reportsInconsistency) || keptVariants(planning, id).length > 0;
+}
+
+function answers(planning: QuorumPlanning, { node }: AssessedMember): boolean {
+  return etcdOf(planning, node)?.status.kind === "seen";
+}
+
+/** Returns the copies on the operator's machine that were made because this member differs. */
+function keptVariants(planning: QuorumPlanning, id: MemberId): readonly EtcdVariant[] {
+  return (planning.input.history.variants ?? []).filter(
+    (variant) => isSameId(variant.memberId, id) && isRecent(planning, variant.node, variant.takenAtSeconds),
+  );
+}
+
+function isRecent(planning: QuorumPlanning, node: string, takenAtSeconds: number): boolean {
+  const view = observedViews(planning.input.views).find((candidate) => candidate.node === node);
+  return view === undefined || view.timeSeconds - takenAtSeconds <= copyAgeSecondsMax;
+}
+
+function copyFromOneOf(
+  planning: QuorumPlanning,
+  sources: readonly AssessedMember[],
+  id: MemberId,
+  reason: string,
+): PlanPart {
+  const saved = sources.find(({ node }) => savedOn(planning, node, id) !== undefined);
+  if (saved !== undefined) return act(copyFrom(planning, saved.node, id, reason));
+  const source = snapshotSource(planning, sources);
+  return source.kind === "found" ? act(copyFrom(planning, source.node, id, reason)) : refuse(source.blocker);
+}
+
+function nodeFileName(id: MemberId): string {
+  return `variant-${id}.db`;
+}
+
+function savedOn(planning: QuorumPlanning, node: string, id: MemberId) {
+  return answered(etcdOf(planning, node)?.snapshots)?.files.find(
+    ({ path, isVerified, takenAtSeconds }) =>
+      basename(path) === nodeFileName(id) && isVerified && isRecent(planning, node, takenAtSeconds),
+  );
+}
+
+function copyFrom(planning: QuorumPlanning, node: string, id: MemberId, reason: string, isOfFiles = false) {
+  const directory = planning.input.history.directory ?? ".";
+  const saved = savedOn(planning, node, id);
+  if (saved === undefined) {
+    const save = saveSnapshot(planning, node, nodeFileName(id), reason, isOfFiles);
+    // A forecast: the sum and the revision are known once the snapshot is saved.
+    const forecast = { path: save.path, sha256: "", localFile: `${directory}/variant-${id}-${node}-*.db` };
+    return [save, collectSnapshot(planning, node, forecast, reason)];
+  }
+  const { path, sha256, revision = 0, takenAtSeconds } = saved;
+  const localFile = `${directory}/${variantFileName({ memberId: id, node, sha256, revision, takenAtSeconds })}`;
+  return [collectSnapshot(planning, node, { path, sha256, localFile }, reason)];
+}

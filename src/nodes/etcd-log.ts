@@ -1,0 +1,44 @@
+// What a line of etcd's log says about why etcd exited. The messages are those of etcd 3.3 to 3.6, bbolt and systemd.
+
+/** Causes outside the data. A new member on the same node would fail in the same way. */
+const environmentFaults = [
+  // Settings. Source: etcd server/etcdmain/config.go, server/embed/config.go (Validate).
+  /(?:error verifying|failed to verify) flags|flag provided but not defined|invalid value|conflicting environment variable/,
+  /expected IP in URL|couldn't find local name|error setting up initial cluster/,
+  /invalid downgrade|cannot be downgraded|illegal v2store content/,
+  // The host.
+  /address already in use|cannot assign requested address|file already locked|(?:open database|open backend).*timeout/,
+  /permission denied|operation not permitted|read-only file system|no space left on device|input\/output error/,
+  /too many open files|cannot allocate memory|out of memory|oom.?kill/,
+  // A missing file, unless it belongs to the data.
+  /^(?!.*member\/(?:wal|snap)).*no such file or directory/,
+  // The service manager or the container runtime could not run it.
+  /Failed at step|Failed to load environment|executable file not found|ErrImage|ImagePullBackOff/,
+].map((pattern) => new RegExp(pattern, "i"));
+
+/** Printed by etcd's initial corruption check. It proves that the members differ, not which one is wrong. */
+const inconsistency = /found data inconsistency with peers/;
+
+const dataFaults = [
+  /failed to find local ID in cluster members|tocommit\(\d+\) is out of range[^"]*/,
+  /walpb: crc mismatch|wal: (?:crc mismatch|max entry size|slice bounds|file not found)[^"]*|read wal error[^"]*/,
+  /failed to (?:read|recover|open|list) (?:WAL|v3 backend|snapshot|database)[^"]*|recovering backend from snapshot[^"]*/,
+  /snap: [^"]*|database snapshot file path[^"]*|database file \S+ (?:of the backend )?is missing|unexpected end of (?:file|JSON)[^"]*/,
+  /file size too small|invalid database|checksum (?:mismatch|error)|freepages:[^"]*|page \d+ already freed/,
+  /Page expected to be[^"]*|invalid (?:freelist )?page[^"]*|unexpected type\/flags[^"]*|crashed in bbolt[^"]*/,
+  /failed to unmarshal[^"]*|cannot unmarshal event[^"]*/,
+  inconsistency,
+].map((pattern) => pattern.source);
+
+/** Matches a message about damaged data; group 1 is the message. Check {@link isEnvironmentFault} first. */
+export const dataFaultPattern = new RegExp(`(${dataFaults.join("|")})`, "i");
+
+/** Does the line name a cause outside etcd's data? */
+export function isEnvironmentFault(line: string): boolean {
+  return environmentFaults.some((pattern) => pattern.test(line));
+}
+
+/** Does the line say that the member's data differs from its peers'? */
+export function reportsInconsistency(line: string): boolean {
+  return inconsistency.test(line);
+}
