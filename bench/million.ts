@@ -1,6 +1,7 @@
 // `npm run bench:million [cases] [seed]`: so many simulated prefixes of plans with one more fault, of random clusters. Prints
 // what it went through and how long that took; ends with 1 if a rule was broken.
 
+import { Coverage } from "../src/simulator/rehearsal/coverage";
 import { describeExploration, type Exploration, explore } from "../src/simulator/rehearsal/explore";
 
 const [wantedText = "1000000", seed = "million"] = process.argv.slice(2);
@@ -10,12 +11,6 @@ const batchRuns = 200;
 // A plan of a large cluster has thousands of cases; so many of it leave room for other plans.
 const casesMax = 400;
 
-function add(sum: ReadonlyMap<string, number>, more: ReadonlyMap<string, number>): ReadonlyMap<string, number> {
-  const all = new Map(sum);
-  for (const [mark, count] of more) all.set(mark, (all.get(mark) ?? 0) + count);
-  return all;
-}
-
 async function main(): Promise<void> {
   const begunMs = Date.now();
   let all: Exploration = {
@@ -24,9 +19,7 @@ async function main(): Promise<void> {
     cases: 0,
     plans: 0,
     failures: [],
-    verdicts: new Map(),
-    steps: new Map(),
-    reasons: new Map(),
+    coverage: new Coverage(),
   };
   for (let batch = 0; all.cases < wanted; batch += 1) {
     const more = await explore({ seed: `${seed}-${batch}`, runs: batchRuns, casesMax });
@@ -36,9 +29,7 @@ async function main(): Promise<void> {
       cases: all.cases + more.cases,
       plans: all.plans + more.plans,
       failures: [...all.failures, ...more.failures],
-      verdicts: add(all.verdicts, more.verdicts),
-      steps: add(all.steps, more.steps),
-      reasons: add(all.reasons, more.reasons),
+      coverage: all.coverage.plus(more.coverage),
     };
     const minutes = (Date.now() - begunMs) / 60_000;
     process.stderr.write(
@@ -47,7 +38,7 @@ async function main(): Promise<void> {
   }
   const seconds = (Date.now() - begunMs) / 1000;
   process.stdout.write(
-    `${describeExploration(all).join("\n")}\n${all.cases} prefixes of plans with one more fault in ${seconds.toFixed(0)} s, ${((seconds * 1e6) / all.cases / 1000).toFixed(2)} ms each: ${all.failures.length} broke a rule\n`,
+    `${[...describeExploration(all), ...all.coverage.describe()].join("\n")}\n${all.cases} prefixes of plans with one more fault in ${seconds.toFixed(0)} s, ${((seconds * 1e6) / all.cases / 1000).toFixed(2)} ms each: ${all.failures.length} broke a rule\n`,
   );
   process.exitCode = all.failures.length === 0 ? 0 : 1;
 }

@@ -9,6 +9,7 @@ import { guideStep } from "../control-plane/step";
 import { renderStep } from "../control-plane/text/step-command";
 import { inputError } from "../core/errors";
 import { printable } from "../core/printable";
+import { quoteWord } from "../core/quote";
 import { fittedLines } from "../core/wrapped-text";
 import { withTeam } from "../provider/rehearsal-team";
 import type { RehearsalSummary } from "../reports/rehearsal";
@@ -17,7 +18,10 @@ import { reportOfRehearsal } from "../reports/text/rehearsal-report";
 import { renderReport } from "../reports/text/report";
 import { exitCodes } from "../reports/text/verdict";
 import { findDrills } from "../simulator/drill";
-import { describeExploration, type Exploration, explore } from "../simulator/rehearsal/explore";
+import { exploreEpisodes } from "../simulator/episode/explore";
+import type { Episode } from "../simulator/episode/script";
+import { describeEpisode, describeEpisodes } from "../simulator/episode/summary";
+import { describeExploration, explore } from "../simulator/rehearsal/explore";
 import type { NodeRehearsal } from "../simulator/rehearsal/node-rehearsal";
 import { rehearseDrill, type ShowSteps } from "../simulator/rehearsal/rehearse-drill";
 import { summariseFailure } from "../simulator/rehearsal/summary";
@@ -92,29 +96,52 @@ function show(context: CommandContext, summaries: readonly RehearsalSummary[], o
   return tell(context, options, lines, { about, isProved, details: { rehearsals: summaries } });
 }
 
-/** Explores random clusters and faults; the exit code. */
+/** Explores random clusters and faults: rehearsals and episodes, or episodes alone. Returns the exit code. */
 export async function exploreRuns(context: CommandContext, options: RehearseOptions): Promise<number> {
-  const exploration = await explore({
-    seed: options.seed ?? "quorate",
-    runs: options.runs ?? 1,
-    onRun: (run) => {
-      if (process.stderr.isTTY && options.json !== true) writeControls(process.stderr, `\rrun ${run + 1}`);
-    },
-  });
-  if (options.save !== undefined) saveFailures(exploration, options.save);
-  const isProved = exploration.failures.length === 0;
-  const details = {
-    seed: exploration.seed,
-    runs: exploration.runs,
-    cases: exploration.cases,
-    plans: exploration.plans,
-    verdicts: Object.fromEntries(exploration.verdicts),
-    steps: Object.fromEntries(exploration.steps),
-    refusals: Object.fromEntries(exploration.reasons),
-    failures: exploration.failures.map(({ scenario, rehearsal }) => ({ scenario, ...figuresOf(rehearsal) })),
+  const { seed = "quorate", runs = 0, episodes: episodeCount = runs } = options;
+  const progress = (what: string) => (run: number) => {
+    if (process.stderr.isTTY && options.json !== true) writeControls(process.stderr, `\r${what} ${run + 1}\u001b[K`);
   };
-  const about = `${exploration.runs} random runs`;
-  return tell(context, options, describeExploration(exploration), { about, isProved, details });
+  const rehearsals = await explore({ seed, runs, onRun: progress("run") });
+  const episodes = await exploreEpisodes({ seed, runs: episodeCount, onRun: progress("episode") });
+  const failed = [
+    ...rehearsals.failures.map(({ scenario }) => scenario),
+    ...episodes.failures.map(({ episode }) => episode),
+  ];
+  if (options.save !== undefined) saveFailures(failed, options.save);
+  const coverage = rehearsals.coverage.plus(episodes.coverage);
+  const details = {
+    seed,
+    runs,
+    cases: rehearsals.cases,
+    plans: rehearsals.plans,
+    verdicts: Object.fromEntries(coverage.verdicts),
+    steps: Object.fromEntries(coverage.steps),
+    refusals: Object.fromEntries(coverage.reasons),
+    neverReached: coverage.neverReached(),
+    failures: rehearsals.failures.map(({ scenario, rehearsal }) => ({ scenario, ...figuresOf(rehearsal) })),
+    episodes: {
+      runs: episodes.runs,
+      healthy: episodes.healthy,
+      withoutData: episodes.withoutData,
+      failures: episodes.failures.map(({ episode, played }) => ({ episode, sequence: describeEpisode(played) })),
+    },
+  };
+  const counts = [
+    ...(runs > 0 ? [`--runs ${runs}`] : []),
+    ...(episodeCount === runs ? [] : [`--episodes ${episodeCount}`]),
+  ];
+  const again = `quorate rehearse ${counts.join(" ")} --seed ${quoteWord(seed)}`;
+  const lines = [
+    ...(runs > 0 ? describeExploration(rehearsals) : [`seed ${seed}`]),
+    ...describeEpisodes(episodes),
+    ...coverage.describe(),
+    failed.length === 0
+      ? "no rule was broken"
+      : `${failed.length} runs broke a rule; next: \`${again}\` plays them again`,
+  ];
+  const about = runs > 0 ? `${runs} random runs` : `${episodeCount} random episodes`;
+  return tell(context, options, lines, { about, isProved: failed.length === 0, details });
 }
 
 function figuresOf(rehearsal: NodeRehearsal) {
@@ -128,10 +155,9 @@ function figuresOf(rehearsal: NodeRehearsal) {
   };
 }
 
-function saveFailures(exploration: Exploration, directory: string): void {
+function saveFailures(failed: readonly (Scenario | Episode)[], directory: string): void {
   fs.mkdirSync(directory, { recursive: true });
-  for (const { scenario } of exploration.failures)
-    fs.writeFileSync(path.join(directory, `${scenario.name}.yaml`), stringify(scenario satisfies Scenario));
+  for (const scenario of failed) fs.writeFileSync(path.join(directory, `${scenario.name}.yaml`), stringify(scenario));
 }
 
 /** Tells what came out of it, as text or as JSON; the exit code. */

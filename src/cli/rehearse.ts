@@ -8,6 +8,7 @@ import { checkWritable } from "./file-fault";
 
 export interface RehearseOptions extends LocationOptions {
   readonly runs?: number;
+  readonly episodes?: number;
   readonly cases?: number;
   readonly seed?: string;
   readonly save?: string;
@@ -20,10 +21,18 @@ export function register(program: Command, context: CommandContext): void {
   program
     .command("rehearse")
     .description("prove a plan in the simulator: every prefix of its effects crossed with one more fault")
-    .argument("[scenario]", "a drill by its name, or a YAML file: a drill, or a scenario of an etcd cluster")
+    .argument(
+      "[scenario]",
+      "a drill by its name, or a YAML file: a drill, a scenario of an etcd cluster, or an episode",
+    )
     .option("-s, --stack <name>", "observe the live nodes of this stack, and rehearse its plan on their copy")
     .option("-C, --cwd <dir>", "run as if started in this folder")
     .option("--runs <number>", "explore so many random clusters and faults instead", parseRuns)
+    .option(
+      "--episodes <number>",
+      "play this many random episodes, in which a simulated operator follows each refusal's next step (default: as many as --runs)",
+      parseRuns,
+    )
     .option("--cases <number>", "play so many cases, drawn by the seed (default: all)", parseRuns)
     .option(
       "--seed <text>",
@@ -37,7 +46,7 @@ export function register(program: Command, context: CommandContext): void {
       "\nExamples:\n  quorate rehearse --stack prod\n  quorate rehearse seed-000\n  quorate rehearse lost-member.yaml\n  quorate rehearse --runs 500 --seed tonight",
     )
     .action(async (file: string | undefined, options: RehearseOptions) => {
-      const given = [file, options.stack, options.runs].filter((one) => one !== undefined);
+      const given = [file, options.stack, options.runs ?? options.episodes].filter((one) => one !== undefined);
       if (given.length !== 1)
         throw inputError("rehearse takes either a drill or a scenario file, --stack or --runs", {
           hint: "see `quorate rehearse --help`",

@@ -93,8 +93,9 @@ export const scenarioSchema = z.strictObject({
 export type Scenario = Readonly<z.infer<typeof scenarioSchema>>;
 
 interface TimedScenario {
+  readonly name?: string;
   readonly startsAt?: string | undefined;
-  readonly faults: readonly { readonly at?: string | undefined }[];
+  readonly faults?: readonly { readonly at?: string | undefined }[];
 }
 
 /** Reads a scenario from YAML. @throws RecoveryError "input" with every problem and its path. */
@@ -113,8 +114,8 @@ export function parseScenario(
         (issue) => `${issue.path.join(".") || "the file"}: ${describeMistake(issue.message)}`,
       ),
     });
-  const late = parsed.data.faults.filter(({ at }) => at?.includes(":") === true).length;
-  if (late > 0 && parsed.data.startsAt === undefined)
+  const hasTimesOfDay = parsed.data.faults?.some(({ at }) => at?.includes(":")) === true;
+  if (hasTimesOfDay && parsed.data.startsAt === undefined)
     throw inputError(`${source} is no scenario`, {
       problems: ["startsAt: must say when it begins, because its faults have times of day"],
     });

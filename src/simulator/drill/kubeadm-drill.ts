@@ -18,7 +18,7 @@ const node = z.string().min(1);
 const onFile = { node, fileName: z.string().min(1).describe("In the manifest directory.") };
 const onService = { node, service: z.string().min(1) };
 
-const faultSchema = z.discriminatedUnion("kind", [
+export const kubeadmFaultSchema = z.discriminatedUnion("kind", [
   z.strictObject({
     kind: z.literal("manifest-set"),
     ...onFile,
@@ -50,7 +50,7 @@ const actionSchema = z.discriminatedUnion("kind", [
 ]);
 
 /** A drill of a kubeadm control plane. An act `after` an event without `plus` comes after the parameter `reaction`. */
-export const kubeadmDrillSchema = drillSchemaOf(kubeadmTopologySchema, faultSchema, actionSchema, [
+export const kubeadmDrillSchema = drillSchemaOf(kubeadmTopologySchema, kubeadmFaultSchema, actionSchema, [
   "api",
   "scheduling",
   "controllers",

@@ -8,7 +8,7 @@ import { type LatePart, lateParts } from "../../etcd/world/etcd-world";
 import { type Scenario, scenarioSchema } from "../scenario";
 
 /** Kinds of faults that a run begins with, as switches. */
-const beginningKinds = [
+export const beginningKinds = [
   "power-lost",
   "unreachable",
   "disk-lost",
@@ -29,7 +29,7 @@ const beginningKinds = [
 type BeginningKind = (typeof beginningKinds)[number];
 
 /** Faults after which a member has to be replaced. */
-const lostKinds = ["etcd-data-corrupt", "etcd-data-damaged", "etcd-data-wiped", "disk-lost"] as const;
+export const lostKinds = ["etcd-data-corrupt", "etcd-data-damaged", "etcd-data-wiped", "disk-lost"] as const;
 /** Faults of a member that answers, each with the part of a look that shows it. */
 const shownBy: readonly [Shown, ...Shown[]] = [
   ["etcd-data-corrupt", "hash"],
@@ -60,7 +60,7 @@ export const situations = [
 ] as const;
 type Situation = (typeof situations)[number];
 
-const versions = ["3.3.27", "3.4.23", "3.4.35", "3.5.9", "3.5.21", "3.6.5"] as const;
+export const versions = ["3.3.27", "3.4.23", "3.4.35", "3.5.9", "3.5.21", "3.6.5"] as const;
 
 /** Draws a scenario. Runs that follow each other take turns with the situations, so that a few of them have shown each. */
 export function drawScenario(prng: Prng, name: string, seed: string, turn: number): Scenario {
@@ -139,7 +139,7 @@ function drawSituation(prng: Prng, situation: Situation, nodes: readonly string[
   }
 }
 
-function drawFault(prng: Prng, kind: BeginningKind, nodes: readonly string[]): EtcdFault {
+export function drawFault(prng: Prng, kind: BeginningKind, nodes: readonly string[]): EtcdFault {
   const [first = "cp-0", ...rest] = nodes;
   const node = prng.pick([first, ...rest]);
   switch (kind) {
@@ -156,4 +156,10 @@ function drawFault(prng: Prng, kind: BeginningKind, nodes: readonly string[]): E
     default:
       return { kind, node };
   }
+}
+
+/** Returns the name of a random run, which is also a valid file name. */
+export function runName(kind: string, run: number, seed: string): string {
+  const words = seed.toLowerCase().replace(/[^a-z0-9]+/g, "-");
+  return `${kind}-${run}-of-${words.replace(/^-|-$/g, "").slice(0, 40) || "seed"}`;
 }

@@ -2,9 +2,9 @@
 // of each. A failing run is made smaller until nothing can be left out, and becomes a scenario.
 
 import { createPrng } from "../../core/prng";
-import { quoteWord } from "../../core/quote";
 import type { Scenario } from "../scenario";
-import { drawScenario, situations } from "./draw-scenario";
+import { Coverage } from "./coverage";
+import { drawScenario, runName, situations } from "./draw-scenario";
 import { type ExtraKind, extraKinds } from "./extras";
 import { type NodeRehearsal, rehearse } from "./node-rehearsal";
 import { sceneOf } from "./scenario-subject";
@@ -25,9 +25,7 @@ export interface Exploration {
   readonly plans: number;
   /** The smallest scenario of each failing run, with what its rehearsal found. */
   readonly failures: readonly ExploredRun[];
-  readonly verdicts: ReadonlyMap<string, number>;
-  readonly steps: ReadonlyMap<string, number>;
-  readonly reasons: ReadonlyMap<string, number>;
+  readonly coverage: Coverage;
 }
 
 export interface ExploreOptions {
@@ -45,29 +43,27 @@ export interface ExploreOptions {
 /** Explores. The same seed gives the same runs. */
 export async function explore(options: ExploreOptions): Promise<Exploration> {
   const failures: ExploredRun[] = [];
-  const [verdicts, steps, reasons] = [new Map<string, number>(), new Map<string, number>(), new Map<string, number>()];
+  const coverage = new Coverage();
   let [cases, plans] = [0, 0];
   const firstTurn = createPrng(options.seed)
     .fork("first turn")
     .integer(0, situations.length - 1);
   for (let run = 0; run < options.runs; run += 1) {
     const prng = createPrng(options.seed).fork(`run ${run}`);
-    const name = `run-${run}-of-${seedName(options.seed)}`;
+    const name = runName("run", run, options.seed);
     const scenario = drawScenario(prng.fork("scenario"), name, options.seed, firstTurn + run);
     const kinds = extraKinds.filter((kind) => prng.fork(`switch ${kind}`).chance(1, 2));
     const limits = { casesMax: options.casesMax ?? 40, parts: options.parts ?? {} };
     const rehearsal = await rehearseScenario(scenario, kinds, limits);
     cases += rehearsal.cases;
     plans += rehearsal.plans;
-    count(verdicts, rehearsal.verdicts);
-    count(steps, rehearsal.steps);
-    count(reasons, rehearsal.reasons);
+    coverage.add(rehearsal);
     const found = { scenario, rehearsal, kinds };
     if (rehearsal.failures.length > 0) failures.push(options.until === undefined ? await shrink(found, limits) : found);
     options.onRun?.(run);
     if (options.until?.(rehearsal) === true) break;
   }
-  return { seed: options.seed, runs: options.runs, cases, plans, failures, verdicts, steps, reasons };
+  return { seed: options.seed, runs: options.runs, cases, plans, failures, coverage };
 }
 
 interface Limits {
@@ -124,40 +120,14 @@ function smallerThan(scenario: Scenario): readonly Scenario[] {
   return [...withoutFault, ...fewer, ...plainer];
 }
 
-function count(marks: Map<string, number>, seen: ReadonlySet<string>): void {
-  for (const mark of seen) marks.set(mark, (marks.get(mark) ?? 0) + 1);
-}
-
-function seedName(seed: string): string {
-  return (
-    seed
-      .toLowerCase()
-      .replace(/[^a-z0-9]+/g, "-")
-      .replace(/^-|-$/g, "")
-      .slice(0, 40) || "seed"
-  );
-}
-
-export function describeExploration(exploration: Exploration): readonly string[] {
-  const marks = (name: string, counted: ReadonlyMap<string, number>) =>
-    `${name}: ${
-      [...counted]
-        .sort(([a], [b]) => (a < b ? -1 : 1))
-        .map(([mark, count]) => `${mark} ${count}`)
-        .join(", ") || "none"
-    }`;
+/** Returns the counts of the rehearsals, and the story of each that failed. */
+export function describeExploration({ seed, runs, cases, plans, failures }: Exploration): readonly string[] {
   return [
-    `seed ${exploration.seed}: ${exploration.runs} runs, ${exploration.cases} cases, ${exploration.plans} plans made`,
-    marks("verdicts", exploration.verdicts),
-    marks("steps", exploration.steps),
-    marks("refusals", exploration.reasons),
-    ...exploration.failures.flatMap(({ scenario, rehearsal }) => [
+    `seed ${seed}: ${runs} runs, ${cases} cases, ${plans} plans made`,
+    ...failures.flatMap(({ scenario, rehearsal }) => [
       `FAILED: ${scenario.name}: ${describeScene(scenario)}`,
       ...rehearsal.failures.slice(0, 1).flatMap((one) => tellPlayed(one).map((line) => `  ${line}`)),
     ]),
-    exploration.failures.length === 0
-      ? "no rule was broken"
-      : `${exploration.failures.length} runs broke a rule; next: \`quorate rehearse --runs ${exploration.runs} --seed ${quoteWord(exploration.seed)}\` plays them again`,
   ];
 }
 

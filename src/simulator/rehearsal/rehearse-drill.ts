@@ -15,6 +15,9 @@ import { foundationSite } from "../drill/foundation-site";
 import { kubeadmDrillSchema, wellNodes } from "../drill/kubeadm-drill";
 import { chooseParameters, type DrillScenario } from "../drill/parts";
 import { pksDrillSchema, pksSite } from "../drill/pks-drill";
+import { playEpisode } from "../episode/play";
+import { episodeSchema } from "../episode/script";
+import { summariseEpisode } from "../episode/summary";
 import { injectFault } from "../faults";
 import { parseScenario, type Scenario, scenarioSchema, secondsUntil } from "../scenario";
 import { rehearseDirector } from "./director-rehearsal";
@@ -29,7 +32,7 @@ export interface ShowSteps {
   readonly bosh: ShowStep<BoshStep>;
 }
 
-/** Rehearses a drill, or a scenario of an etcd cluster. @throws RecoveryError "input" for a file that is neither. */
+/** Rehearses a drill or a scenario of an etcd cluster, or plays an episode. @throws RecoveryError "input" for any other file. */
 export async function rehearseDrill(
   file: DrillFile,
   show: ShowSteps,
@@ -39,6 +42,10 @@ export async function rehearseDrill(
     summariseRehearsal(name, title, await rehearse(subject, world, options), show.node);
   const atDirector = async ({ name, title }: Scened, subject: DirectorSubject) =>
     summariseRehearsal(name, title, await rehearseDirector(subject, options), show.bosh);
+  if (/^events:/m.test(file.text)) {
+    const episode = parseScenario(file.text, file.path, episodeSchema);
+    return summariseEpisode(episode, await playEpisode(episode));
+  }
   switch (file.kind) {
     case "kubeadm": {
       const scenario = parseScenario(file.text, file.path, kubeadmDrillSchema);

@@ -95,7 +95,8 @@ describe("random exploration", function () {
 
   it("marks what it has seen: verdicts, steps and reasons for refusing", async () => {
     const all = await Promise.all(seeds.map(explored));
-    const marks = (of: (one: Exploration) => ReadonlyMap<string, number>) => all.flatMap((one) => [...of(one).keys()]);
+    const marks = (of: (one: Exploration["coverage"]) => ReadonlyMap<string, number>) =>
+      all.flatMap((one) => [...of(one.coverage).keys()]);
     expect(marks(({ verdicts }) => verdicts)).to.include.members(["healthy", "minority-lost", "quorum-lost"]);
     expect(marks(({ steps }) => steps)).to.include.members(["etcdStartMember", "etcdSaveSnapshot"]);
     expect(marks(({ reasons }) => reasons)).to.include("node-unreachable");

@@ -1,0 +1,61 @@
+// The machine-readable next step of refusals whose next step follows from their code and node alone. The other refusals
+// name their own.
+
+import type { NextAction } from "../../core/next-action";
+import type { Blocker, BlockerReason, Plan } from "../control-plane-plan";
+import type { ControlPlaneDeclaration } from "../declaration";
+
+type Advice = (node: string, controlPlane: ControlPlaneDeclaration) => readonly NextAction[];
+type NodeProblem = Extract<NextAction, { kind: "fix-node" }>["problem"];
+
+const retry: Advice = () => [{ kind: "retry" }];
+
+function fix(...problems: readonly NodeProblem[]): Advice {
+  return (node) => problems.map((problem) => ({ kind: "fix-node", node, problem }));
+}
+
+const bringBack: Advice = (node, { etcd }) => {
+  const members = Object.keys(etcd?.members ?? {});
+  const back: NextAction = { kind: "bring-back", node };
+  return members.length > 1 && members.includes(node) ? [back, { kind: "retire-node", node }] : [back];
+};
+
+const advice: Readonly<Partial<Record<BlockerReason, Advice>>> = {
+  "node-unreachable": bringBack,
+  "etcd-node-unreachable": bringBack,
+  "node-locked": retry,
+  "plan-changed": retry,
+  "observation-unknown": retry,
+  "etcd-member-unknown": retry,
+  // These follow from the refusal of another member, which has the action.
+  "etcd-unknown": retry,
+  "etcd-voter-silent": retry,
+  "etcd-quorum-would-be-lost": retry,
+  "certificates-clock": fix("settings"),
+  "certificates-not-signable": fix("certificates"),
+  "certificates-lost": fix("certificates"),
+  "certificates-disputed": fix("certificates"),
+  "machine-not-prepared": fix("tools", "settings"),
+  "etcd-data-empty": fix("storage"),
+  "etcd-data-unknown": fix("storage"),
+  "etcd-certificates": fix("certificates"),
+  "etcd-tool-failure": fix("tools"),
+  "etcd-restore-tool": fix("tools"),
+  "etcd-endpoint-misrouted": fix("network"),
+  "etcd-member-isolated": fix("network"),
+  "etcd-disk-full": fix("disk-space"),
+  "etcd-no-snapshot": fix("disk-space"),
+  "etcd-node-unready": fix("settings", "storage"),
+  "etcd-pod-undeclared": () => [{ kind: "update-declaration" }],
+  "several-nodes-down": () => [{ kind: "edit-declaration", edits: [{ path: ["repairSeveral"], value: true }] }],
+};
+
+/** Returns the plan with `nextActions` on every refusal. */
+export function withNextActions(plan: Plan, controlPlane: ControlPlaneDeclaration): Plan {
+  const complete = (blocker: Blocker): Blocker => ({
+    ...blocker,
+    nextActions: blocker.nextActions ??
+      advice[blocker.reason]?.(blocker.where, controlPlane) ?? [{ kind: "investigate" }],
+  });
+  return plan.blockers.length === 0 ? plan : { ...plan, blockers: plan.blockers.map(complete) };
+}

@@ -1,0 +1,210 @@
+// Draws the episodes of an etcd cluster. Each situation draws together what rarely meets by chance.
+
+import { majorityOf } from "../../core/majority";
+import type { Prng } from "../../core/prng";
+import type { EtcdFault } from "../../etcd/simulated/etcd-fault";
+import { beginningKinds, drawFault, lostKinds } from "../rehearsal/draw-scenario";
+import type { EpisodeEvent } from "./script";
+
+/** The machines of an episode. `nodes` are the members, in random order. */
+export interface Cast {
+  readonly nodes: readonly string[];
+  readonly spares: readonly string[];
+}
+
+export interface EtcdSituation {
+  /** The sizes of the cluster to draw from. Default: 3, 3, 5. */
+  readonly sizes?: readonly [number, ...number[]];
+  /** Default: any. */
+  readonly versions?: readonly [string, ...string[]];
+  draw(prng: Prng, cast: Cast): readonly EpisodeEvent[];
+}
+
+const fault = (etcdFault: EtcdFault): EpisodeEvent => ({ kind: "etcd-fault", fault: etcdFault });
+const recover: EpisodeEvent = { kind: "recover" };
+const write = (revisions: number): EpisodeEvent => ({ kind: "clients-write", revisions });
+const maybe = (prng: Prng, ...events: readonly EpisodeEvent[]): readonly EpisodeEvent[] =>
+  prng.chance(1, 2) ? events : [];
+
+type NodeEventKind = "machine-dies" | "machine-returns" | "retire-node" | "declare-node" | "delete-node";
+const each = (kind: NodeEventKind, nodes: readonly string[]): readonly EpisodeEvent[] =>
+  nodes.map((node) => ({ kind, node }));
+
+/** Splits the members into a majority and the rest. */
+function split(nodes: readonly string[]): { readonly most: readonly string[]; readonly rest: readonly string[] } {
+  const count = majorityOf(nodes.length);
+  return { most: nodes.slice(0, count), rest: nodes.slice(count) };
+}
+
+/** What the owner does about dead machines in the declaration: nothing, retire them, or delete their lines. */
+function giveUp(prng: Prng, nodes: readonly string[]): readonly EpisodeEvent[] {
+  return prng.pick([[], each("retire-node", nodes), each("delete-node", nodes), each("delete-node", nodes)]);
+}
+
+function loseData(prng: Prng, node: string): EpisodeEvent {
+  return fault({ kind: prng.pick(lostKinds), node });
+}
+
+function wipe(node: string): EpisodeEvent {
+  return fault({ kind: "disk-lost", node });
+}
+
+function drawAnyEvent(prng: Prng, { nodes, spares }: Cast): EpisodeEvent {
+  const [node = "cp-0"] = prng.shuffle(nodes);
+  const [spare = node] = prng.shuffle(spares);
+  const anyFault = fault(drawFault(prng, prng.pick(beginningKinds), nodes));
+  return prng.pick<EpisodeEvent>([
+    anyFault,
+    anyFault,
+    anyFault,
+    { kind: "machine-dies", node },
+    { kind: "retire-node", node },
+    { kind: "declare-node", node: spare },
+    write(prng.integer(1, 50)),
+    { kind: "up", until: prng.pick(["etcdStopMember", "etcdRemoveMember", "etcdAddMember", "etcdStartMember"]) },
+    recover,
+  ]);
+}
+
+/** What keeps a lost member from being replaced until the operator has fixed it. */
+function drawObstacle(prng: Prng, node: string, others: readonly string[]): readonly EpisodeEvent[] {
+  const [other = node] = others;
+  const faults = prng.pick<readonly EtcdFault[]>([
+    others.map((name) => ({ kind: "disk-tight", node: name })),
+    [{ kind: "disk-full", node }],
+    [{ kind: "etcd-data-stays", node }],
+    [{ kind: "etcd-flag-wins", node }],
+    [{ kind: "certificates", node, state: prng.pick(["expired", "foreign"]) }],
+    [{ kind: "tools", node: other, state: prng.pick(["missing", "garbage"]) }],
+    [{ kind: "links-cut", node: other, peers: [node, ...others.slice(1)] }],
+    [{ kind: "address-misrouted", node: other, to: node }],
+    [{ kind: "power-lost", node: other }],
+  ]);
+  return faults.map(fault);
+}
+
+export const etcdSituations: Readonly<Record<string, EtcdSituation>> = {
+  anything: {
+    sizes: [1, 3, 3, 3, 4, 5, 5],
+    draw: (prng, cast) => Array.from({ length: prng.integer(2, 5) }, () => drawAnyEvent(prng, cast)),
+  },
+  "majority-dies": {
+    draw: (prng, { nodes, spares }) => {
+      const { most, rest } = split(nodes);
+      const [survivor = "cp-0"] = rest;
+      return [
+        ...each("machine-dies", most),
+        ...giveUp(prng, most),
+        ...maybe(prng, { kind: "declare-restore", node: survivor, name: "by-hand" }),
+        recover,
+        ...maybe(prng, { kind: "delete-restore" }),
+        ...maybe(prng, write(10), ...each("declare-node", spares.slice(0, 2))),
+      ];
+    },
+  },
+  "dead-majority-returns": {
+    // Before 3.5.10 a restore does not raise the revision, so the old cluster can pass the restored one.
+    versions: ["3.4.23", "3.4.35", "3.5.9", "3.5.21"],
+    draw: (prng, { nodes }) => {
+      const { most } = split(nodes);
+      return [
+        ...each("machine-dies", most),
+        ...giveUp(prng, most),
+        recover,
+        { kind: "delete-restore" },
+        write(5),
+        ...maybe(prng, { kind: "up" }),
+        ...each("machine-returns", most),
+        { kind: "clients-write", revisions: 500, node: most[0] },
+        ...each("declare-node", most),
+      ];
+    },
+  },
+  "all-data-lost": {
+    sizes: [1, 3, 3],
+    draw: (prng, { nodes }) => {
+      const { most } = split(nodes);
+      // The first recovery leaves a snapshot on the operator's machine.
+      return [...most.map(wipe), recover, ...maybe(prng, { kind: "delete-restore" }), write(3), ...nodes.map(wipe)];
+    },
+  },
+  "restore-source-dies": {
+    draw: (prng, { nodes }) => {
+      const [survivor = "cp-0", ...others] = nodes;
+      return [
+        ...others.map((node) => fault({ kind: "etcd-data-damaged", node })),
+        { kind: "declare-restore", node: survivor, name: "by-hand" },
+        { kind: "up", until: prng.pick(["etcdCollectSnapshot", "etcdRestoreSnapshot", "etcdStartMember"]) },
+        { kind: "machine-dies", node: survivor },
+        ...giveUp(prng, [survivor]),
+      ];
+    },
+  },
+  "voter-dies-beside-learner": {
+    sizes: [3],
+    versions: ["3.4.23", "3.4.23", "3.5.21", "3.6.5"],
+    draw: (prng, { nodes: [joiner = "cp-0", voter = "cp-1"] }) => [
+      fault({ kind: "etcd-data-damaged", node: joiner }),
+      { kind: "up", until: "etcdStartMember" },
+      { kind: "machine-dies", node: voter },
+      ...giveUp(prng, [voter]),
+    ],
+  },
+  "member-replaced": {
+    draw: (prng, { nodes: [node = "cp-0"], spares }) => [
+      ...maybe(prng, { kind: "machine-dies", node }),
+      { kind: prng.pick(["retire-node", "retire-node", "delete-node"]), node },
+      ...each("declare-node", spares.slice(0, 1)),
+      ...maybe(prng, recover, { kind: "machine-returns", node }),
+    ],
+  },
+  grows: {
+    sizes: [1, 3],
+    versions: ["3.4.23", "3.5.21", "3.6.5"],
+    draw: (prng, { spares }) => [
+      ...each("declare-node", spares.slice(0, 2)),
+      ...maybe(prng, { kind: "up", until: prng.pick(["etcdAddMember", "etcdStartMember", "etcdPromoteMember"]) }),
+      ...maybe(prng, recover, ...each("declare-node", spares.slice(2))),
+    ],
+  },
+  shrinks: {
+    sizes: [3, 5, 5],
+    draw: (prng, { nodes }) => [
+      ...maybe(prng, fault({ kind: "power-lost", node: nodes[prng.integer(0, 2)] ?? "cp-0" })),
+      ...each("retire-node", nodes.slice(0, 2)),
+      ...maybe(prng, { kind: "up", until: prng.pick(["etcdRemoveMember", "etcdStopMember"]) }),
+    ],
+  },
+  "replacement-hindered": {
+    draw: (prng, { nodes: [node = "cp-0", ...others] }) => [...drawObstacle(prng, node, others), loseData(prng, node)],
+  },
+  "restore-hindered": {
+    draw: (prng, { nodes }) => {
+      const { most, rest } = split(nodes);
+      const [survivor = "cp-0"] = rest;
+      const [named = survivor] = prng.shuffle(nodes);
+      return [
+        ...most.map((node) => fault({ kind: "etcd-data-damaged", node })),
+        ...drawObstacle(prng, survivor, most),
+        ...maybe(prng, { kind: "declare-restore", node: named, name: "by-hand" }),
+      ];
+    },
+  },
+  "database-full": {
+    sizes: [1, 3, 5],
+    draw: (prng, { nodes: [node = "cp-0", other] }) => [
+      fault({ kind: "etcd-full", node }),
+      ...(other === undefined ? [] : maybe(prng, fault({ kind: "etcd-stopped", node: other }))),
+    ],
+  },
+  "data-differs": {
+    draw: (prng, { nodes }) =>
+      nodes.slice(0, prng.integer(1, 2)).map((node) => fault({ kind: "etcd-data-corrupt", node })),
+  },
+  "peer-url-wrong": {
+    draw: (prng, { nodes: [node = "cp-0", other = "cp-1"] }) => [
+      fault({ kind: "peer-url-wrong", node, url: `https://old-${node}.lab:2380` }),
+      ...maybe(prng, fault({ kind: "etcd-stopped", node: other })),
+    ],
+  },
+};

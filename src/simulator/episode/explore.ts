@@ -1,0 +1,114 @@
+// Random episodes: the situations take turns, so that none is rare. A failing episode is shrunk to the events that it needs.
+
+import { createPrng, type Prng } from "../../core/prng";
+import { etcdRunnerNames } from "../../etcd/runners";
+import { Coverage } from "../rehearsal/coverage";
+import { runName, versions } from "../rehearsal/draw-scenario";
+import type { PartsUnderTest } from "../rehearsal/subject";
+import { etcdSituations } from "./draw-etcd";
+import { kubeadmSituations } from "./draw-kubeadm";
+import { type PlayedEpisode, playEpisode } from "./play";
+import { type Episode, episodeSchema } from "./script";
+
+export interface FailedEpisode {
+  readonly episode: Episode;
+  readonly played: PlayedEpisode;
+}
+
+export interface EpisodeExploration {
+  readonly runs: number;
+  /** Episodes that ended with a healthy cluster. */
+  readonly healthy: number;
+  /** Episodes that ended without one, because no sound copy of the data was left. */
+  readonly withoutData: number;
+  readonly coverage: Coverage;
+  readonly failures: readonly FailedEpisode[];
+}
+
+export interface EpisodeOptions {
+  readonly seed: string;
+  readonly runs: number;
+  readonly onRun?: (run: number) => void;
+  readonly parts?: PartsUnderTest;
+  /** Stops after the first episode for which this holds, and shrinks none. */
+  readonly until?: (played: PlayedEpisode) => boolean;
+}
+
+const situations = [...Object.keys(etcdSituations), ...Object.keys(kubeadmSituations)];
+const sparesCount = 4;
+
+/** Plays random episodes. The same seed gives the same episodes. */
+export async function exploreEpisodes({
+  seed,
+  runs,
+  onRun,
+  parts,
+  until,
+}: EpisodeOptions): Promise<EpisodeExploration> {
+  const coverage = new Coverage();
+  const failures: FailedEpisode[] = [];
+  let healthy = 0;
+  let withoutData = 0;
+  for (let run = 0; run < runs; run += 1) {
+    const episode = drawEpisode(seed, run);
+    const played = await playEpisode(episode, parts);
+    coverage.add(played);
+    if (played.violations.length > 0)
+      failures.push(until === undefined ? await shrink({ episode, played }, parts) : { episode, played });
+    else if (played.isHealthy) healthy += 1;
+    else withoutData += 1;
+    onRun?.(run);
+    if (until?.(played) === true) break;
+  }
+  return { runs, healthy, withoutData, coverage, failures };
+}
+
+export function drawEpisode(seed: string, run: number): Episode {
+  const prng = createPrng(seed).fork(`episode ${run}`);
+  const firstTurn = createPrng(seed)
+    .fork("first episode")
+    .integer(0, situations.length - 1);
+  const situation = situations[(firstTurn + run) % situations.length] ?? "";
+  return episodeSchema.parse({
+    version: 1,
+    name: runName("episode", run, seed),
+    title: `A random episode: ${situation.replaceAll("-", " ")}.`,
+    source: `exploration with seed ${seed}`,
+    seed,
+    ...drawSituation(prng, situation),
+  });
+}
+
+function drawSituation(prng: Prng, name: string): object {
+  const namesFrom = (first: number, count: number) =>
+    Array.from({ length: count }, (_, index) => `cp-${first + index}`);
+  const ofEtcd = etcdSituations[name];
+  if (ofEtcd === undefined) {
+    const nodes = prng.pick([1, 3]);
+    const events = kubeadmSituations[name]?.(prng, prng.shuffle(namesFrom(0, nodes)));
+    return { topology: { kind: "kubeadm", nodes, declaresEtcd: true }, events };
+  }
+  const members = prng.pick(ofEtcd.sizes ?? [3, 3, 5]);
+  const topology = {
+    kind: "etcd",
+    runner: prng.pick(etcdRunnerNames),
+    members,
+    version: prng.pick(ofEtcd.versions ?? versions),
+  };
+  const cast = { nodes: prng.shuffle(namesFrom(0, members)), spares: namesFrom(members, sparesCount) };
+  const events = ofEtcd.draw(prng, cast);
+  const usesSpares = events.some((event) => "node" in event && cast.spares.includes(event.node ?? ""));
+  return { topology, spares: usesSpares ? sparesCount : 0, events };
+}
+
+/** Leaves out one event after another while the same checker still fails. */
+async function shrink(failed: FailedEpisode, parts: PartsUnderTest | undefined): Promise<FailedEpisode> {
+  const checker = failed.played.violations[0]?.checker;
+  let smallest = failed;
+  for (let index = failed.episode.events.length - 1; index >= 0; index -= 1) {
+    const episode = { ...smallest.episode, events: smallest.episode.events.filter((_, other) => other !== index) };
+    const played = await playEpisode(episode, parts);
+    if (played.violations[0]?.checker === checker) smallest = { episode, played };
+  }
+  return smallest;
+}

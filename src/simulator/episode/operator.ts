@@ -1,0 +1,151 @@
+// The simulated operator. It knows nothing about recovery: it does what the refusals name as their next step, if that can be done.
+
+import { retireNode, withRetiredNodes } from "../../control-plane/change-members";
+import type { Blocker } from "../../control-plane/control-plane-plan";
+import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../control-plane/declaration";
+import { updateDeclaration } from "../../control-plane/plan/update-declaration";
+import { isRecoveryError, unreachable } from "../../core/errors";
+import { isJsonObject } from "../../core/json";
+import type { NextAction } from "../../core/next-action";
+import type { EtcdFault } from "../../etcd/simulated/etcd-fault";
+import { changeNode } from "../../etcd/world/etcd-world";
+import { memberOn, withEtcd } from "../etcd-on-nodes";
+import { observeNode } from "../observe-node";
+import { whyAway } from "../power";
+import { type World, without } from "../world";
+import { type Site, withEtcdFault } from "./site";
+
+/** What the operator did between two runs of `up`. */
+export interface Move {
+  readonly site: Site;
+  /** One line for each action. */
+  readonly done: readonly string[];
+}
+
+type Problem = Extract<NextAction, { kind: "fix-node" }>["problem"];
+
+/**
+ * Takes the first possible action of each refusal. Work on machines comes first, because it gives nothing up; otherwise the
+ * declaration gets one edit. Undefined: no refusal has an action that changes anything.
+ */
+export function followNextSteps(site: Site, blockers: readonly Blocker[]): Move | undefined {
+  const moves = blockers.flatMap(({ reason, nextActions = [] }) => {
+    const action = nextActions.find((candidate) => take(site, candidate) !== undefined);
+    return action === undefined ? [] : [{ reason, action }];
+  });
+  const onMachines = moves.filter(({ action }) => action.kind === "bring-back" || action.kind === "fix-node");
+  const chosen = onMachines.length > 0 ? onMachines : moves.slice(0, 1);
+  if (chosen.length === 0) return reprovision(site);
+  return {
+    site: chosen.reduce((next, { action }) => take(next, action) ?? next, site),
+    done: chosen.map(({ reason, action }) => `${JSON.stringify(action)}, for ${reason}`),
+  };
+}
+
+/** When every declared machine is dead, there is nothing left to retire them from: they are replaced under their old names. */
+function reprovision(site: Site): Move | undefined {
+  const declared = Object.keys(site.controlPlane.nodes);
+  if (!declared.every((node) => site.dead.includes(node))) return undefined;
+  const faults = declared.flatMap((node): readonly EtcdFault[] => [
+    { kind: "disk-lost", node },
+    { kind: "power-back", node },
+  ]);
+  const dead = site.dead.filter((node) => !declared.includes(node));
+  const world = faults.reduce(withEtcdFault, site.world);
+  return { site: { ...site, world, dead }, done: [`provisions ${declared.join(", ")} again`] };
+}
+
+/** Returns the site after the action; undefined if the action is impossible or would change nothing. */
+function take(site: Site, action: NextAction): Site | undefined {
+  const { world, controlPlane } = site;
+  switch (action.kind) {
+    case "retry":
+    case "investigate":
+      return undefined;
+    case "bring-back":
+    case "fix-node": {
+      if (site.dead.includes(action.node) || world.nodes[action.node] === undefined) return undefined;
+      const next = action.kind === "fix-node" ? fix(world, action.node, action.problem) : bringBack(world, action.node);
+      return next && { ...site, world: next };
+    }
+    case "edit-declaration": {
+      const edited = action.edits.reduce<unknown>((next, { path, value }) => setAt(next, path, value), controlPlane);
+      return declare(site, controlPlaneSchema.parse(edited));
+    }
+    case "update-declaration": {
+      const reached = withRetiredNodes(controlPlane);
+      const observations = Object.keys(controlPlane.nodes).map((node) => observeNode(world, node, reached));
+      const history = { ...site.recorded, backups: world.etcd?.backups ?? [] };
+      return declare(site, updateDeclaration(controlPlane, observations, history).declaration);
+    }
+    case "retire-node":
+      return retire(site, action);
+    default:
+      return unreachable(action);
+  }
+}
+
+function declare(site: Site, controlPlane: ControlPlaneDeclaration): Site | undefined {
+  const textOf = (declaration: ControlPlaneDeclaration) => JSON.stringify(controlPlaneSchema.parse(declaration));
+  return textOf(controlPlane) === textOf(site.controlPlane) ? undefined : { ...site, controlPlane };
+}
+
+function retire(site: Site, action: Extract<NextAction, { kind: "retire-node" }>): Site | undefined {
+  try {
+    return declare(site, retireNode(site.controlPlane, action.node));
+  } catch (error) {
+    if (isRecoveryError(error)) return undefined;
+    throw error;
+  }
+}
+
+function setAt(parent: unknown, [key, ...rest]: readonly string[], value: unknown): unknown {
+  if (key === undefined) return value;
+  if (Array.isArray(parent))
+    return parent.map((item, index) => (String(index) === key ? setAt(item, rest, value) : item));
+  const object = isJsonObject(parent) ? parent : {};
+  if (rest.length === 0 && value === undefined) return without(object, key);
+  return { ...object, [key]: setAt(object[key], rest, value) };
+}
+
+function bringBack(world: World, node: string): World | undefined {
+  const machine = world.nodes[node];
+  if (machine === undefined || whyAway(machine) === undefined) return undefined;
+  return withEtcdFault(withEtcdFault(world, { kind: "power-back", node }), { kind: "reachable", node });
+}
+
+/** Fixes the problem if the node really has it. Wrong advice changes nothing. */
+function fix(world: World, node: string, problem: Problem): World | undefined {
+  const member = memberOn(world, node);
+  if (world.etcd === undefined || member === undefined) return undefined;
+  const isGroundFixed =
+    member.ground === (problem === "storage" ? "data-stays" : problem === "settings" && "flag-wins");
+  const prepared = isGroundFixed ? withEtcd(world, changeNode(world.etcd, node, { ground: undefined })) : world;
+  const fixed = curesOf(node, problem).reduce(withEtcdFault, prepared);
+  const conditionOf = (now: World) => JSON.stringify([memberOn(now, node), now.etcd?.cuts]);
+  return conditionOf(fixed) === conditionOf(world) ? undefined : fixed;
+}
+
+function curesOf(node: string, problem: Problem): readonly EtcdFault[] {
+  switch (problem) {
+    case "certificates":
+      return [{ kind: "certificates", node, state: "good" }];
+    case "disk-space":
+      return [{ kind: "disk-freed", node }];
+    case "network":
+      return [
+        { kind: "links-mended", node },
+        { kind: "address-misrouted", node, to: node },
+      ];
+    case "performance":
+      return [{ kind: "parts-late", node, parts: [] }];
+    case "settings":
+      return [{ kind: "etcd-start-mended", node }];
+    case "storage":
+      return [];
+    case "tools":
+      return [{ kind: "tools", node, state: "good" }];
+    default:
+      return unreachable(problem);
+  }
+}

@@ -1,0 +1,157 @@
+// Plays an episode: its events in order, then an operator who follows the next steps of every refusal until all is well.
+
+import { isSettled, type Plan } from "../../control-plane/control-plane-plan";
+import type { ConvergeEvent, ConvergeResult } from "../../control-plane/converge/round";
+import { withNextActions } from "../../control-plane/plan/next-actions";
+import { inputError } from "../../core/errors";
+import { advance } from "../advance";
+import type { Violation } from "../checkers";
+import { type PartsUnderTest, runUp } from "../rehearsal/subject";
+import { memoryWorld } from "../world";
+import { Judge } from "./judge";
+import { followNextSteps } from "./operator";
+import { describeEvent, type Episode, type EpisodeEvent } from "./script";
+import { applyDeclarationEvent, applyMachineEvent, createSite, type Site } from "./site";
+
+/** Enough to retire six of seven machines one by one, fix each node and restore. More runs than this are a loop. */
+const runsMax = 20;
+/** How often the operator runs `up` again when no next step changes anything. */
+const retriesMax = 3;
+/** How long the operator takes between two runs: longer than the kubelet's back-off. */
+const pauseSeconds = 330;
+
+export interface PlayedEpisode {
+  /** What happened, a line each. */
+  readonly story: readonly string[];
+  readonly violations: readonly Violation[];
+  /** False: the episode ended without a healthy cluster, which is a violation unless no sound copy of the data was left. */
+  readonly isHealthy: boolean;
+  readonly plans: number;
+  /** The kinds of steps, the cluster states and the refusal codes that were reached. */
+  readonly steps: ReadonlySet<string>;
+  readonly verdicts: ReadonlySet<string>;
+  readonly reasons: ReadonlySet<string>;
+}
+
+/** Plays an episode up to its first violation. @throws RecoveryError "input" for an event on a node that does not exist. */
+export async function playEpisode(episode: Episode, parts: PartsUnderTest = {}): Promise<PlayedEpisode> {
+  const player = new Player(createSite(episode), parts);
+  const events: readonly EpisodeEvent[] = [{ kind: "up" }, ...episode.events, { kind: "recover" }];
+  for (const event of events) {
+    await player.play(event);
+    if (player.judge.violations.length > 0) break;
+  }
+  const { story, isHealthy, plans, steps, verdicts, reasons } = player;
+  return { story, violations: player.judge.violations, isHealthy, plans, steps, verdicts, reasons };
+}
+
+class Player {
+  readonly story: string[] = [];
+  readonly steps = new Set<string>();
+  readonly verdicts = new Set<string>();
+  readonly reasons = new Set<string>();
+  readonly judge: Judge;
+  plans = 0;
+  isHealthy = false;
+
+  constructor(
+    private site: Site,
+    private readonly parts: PartsUnderTest,
+  ) {
+    this.judge = new Judge(site.world);
+  }
+
+  async play(event: EpisodeEvent): Promise<void> {
+    const { site } = this;
+    const { node } = "fault" in event ? event.fault : { node: undefined, ...event };
+    if (node !== undefined && site.world.nodes[node] === undefined)
+      throw inputError(`the event ${event.kind} names ${node}, and there is no such node`, {
+        hint: `the nodes are ${Object.keys(site.world.nodes).join(", ")}`,
+      });
+    this.story.push(`* ${describeEvent(event)}`);
+    switch (event.kind) {
+      case "up":
+        await this.up(event.until);
+        return;
+      case "recover":
+        return this.recover();
+      case "state-lost":
+        this.site = { ...site, recorded: { lastRevision: undefined } };
+        break;
+      case "retire-node":
+      case "declare-node":
+      case "delete-node":
+      case "declare-restore":
+      case "delete-restore":
+      case "edit-manifests":
+        this.site = { ...site, controlPlane: applyDeclarationEvent(site, event) };
+        break;
+      default:
+        this.site = applyMachineEvent(site, event);
+    }
+    this.judge.forgetCopies();
+  }
+
+  private async recover(): Promise<void> {
+    let plan: Plan | undefined;
+    let retries = 0;
+    for (let run = 0; run < runsMax; run += 1) {
+      plan = (await this.up())?.plan;
+      if (this.isHealthy || this.judge.violations.length > 0) return;
+      const move = followNextSteps(
+        this.site,
+        plan === undefined ? [] : withNextActions(plan, this.site.controlPlane).blockers,
+      );
+      retries = move === undefined ? retries + 1 : 0;
+      if (retries > retriesMax) return this.judge.checkDeadEnd(this.site, plan, "no next step can be followed");
+      this.story.push(...(move?.done ?? ["waits"]).map((line) => `operator: ${line}`));
+      const site = move?.site ?? this.site;
+      this.site = { ...site, world: advance(site.world, pauseSeconds) };
+    }
+    this.judge.checkDeadEnd(this.site, plan, `the next steps go in circles for ${runsMax} runs`);
+  }
+
+  /** Runs one `up`. `until`: the kind of step after which it is cancelled. */
+  private async up(until?: string): Promise<ConvergeResult | undefined> {
+    const { site, judge } = this;
+    const holder = memoryWorld(site.world);
+    let isCancelled = false;
+    judge.beforeUp(site);
+    const subject = { ...site.recorded, ...this.parts, controlPlane: site.controlPlane };
+    const { result, violations, recorded } = await runUp(subject, holder, {
+      isCancelled: () => isCancelled,
+      onEffect: (effect) => judge.onEffect(site, effect),
+      onEvent: (event) => {
+        this.note(event);
+        isCancelled ||= event.kind === "step-ended" && event.step.kind === until;
+      },
+    });
+    this.site = { ...site, world: holder.read(), recorded: recorded ?? site.recorded };
+    judge.violations.push(...violations);
+    judge.afterUp(site.world, this.site.world);
+    this.isHealthy = result !== undefined && isSettled(result.plan) && result.failures.length === 0;
+    if (this.isHealthy) judge.checkHealthy(this.site);
+    this.story.push(...this.describeEnd(result));
+    return result;
+  }
+
+  private describeEnd(result: ConvergeResult | undefined): readonly string[] {
+    if (result === undefined || this.isHealthy) return [`  up: ${this.isHealthy ? "healthy" : "killed"}`];
+    const refusals = result.plan.blockers.map(({ reason, message }) => `  up refuses (${reason}): ${message}`);
+    const failures = result.failures.map((failure) => `  up fails: ${failure}`);
+    return refusals.length + failures.length > 0 ? [...refusals, ...failures] : ["  up: not finished"];
+  }
+
+  private note(event: ConvergeEvent): void {
+    if (event.kind === "planned") {
+      const { etcd, blockers } = event.plan;
+      this.plans += 1;
+      if (etcd !== undefined) this.verdicts.add(etcd.assessment.clusterState.kind);
+      for (const { reason } of blockers) this.reasons.add(reason);
+    }
+    if (event.kind === "step-started" || event.kind === "waiting") this.steps.add(event.step.kind);
+    if (event.kind !== "step-ended") return;
+    const { step, outcome } = event;
+    this.story.push(`  ${step.kind} on ${step.node}${outcome.kind === "done" ? "" : `: ${outcome.message}`}`);
+  }
+}

@@ -1,0 +1,157 @@
+// The state of an episode: the machines, the declaration and the stack's state, and how events change them.
+
+import { retireNode } from "../../control-plane/change-members";
+import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../control-plane/declaration";
+import type { RecordedState } from "../../control-plane/plan/history";
+import { inputError, unreachable } from "../../core/errors";
+import { type JsonObject, mapTexts, mapValues } from "../../core/json";
+import type { EtcdFault } from "../../etcd/simulated/etcd-fault";
+import { changeGroup, memberData, worldNode } from "../../etcd/world/etcd-world";
+import { agree, hasQuorum } from "../../etcd/world/raft";
+import { advance } from "../advance";
+import { createWorld, kubeadmTopology } from "../create-world";
+import { declarationOf } from "../drill/kubeadm-drill";
+import { withEtcd } from "../etcd-on-nodes";
+import { injectFault } from "../faults";
+import { kubeadmNodes } from "../pod-folder";
+import { sceneOf } from "../rehearsal/scenario-subject";
+import { scenarioSchema } from "../scenario";
+import { type World, without } from "../world";
+import type { DeclarationEvent, Episode, MachineEvent } from "./script";
+
+export interface Site {
+  readonly world: World;
+  readonly controlPlane: ControlPlaneDeclaration;
+  readonly recorded: RecordedState;
+  /** Machines that the operator cannot bring back. */
+  readonly dead: readonly string[];
+  /** A declaration of every machine, spares included. */
+  readonly inventory: ControlPlaneDeclaration;
+}
+
+/** Returns the healthy site before its first `up`. */
+export function createSite({ name, title, seed, topology, spares }: Episode): Site {
+  const blank = { recorded: { lastRevision: undefined }, dead: [] };
+  if (topology.kind === "kubeadm") {
+    const { world, controlPlane } = kubeadmSite(topology.nodes, topology.declaresEtcd);
+    return { ...blank, world: { ...world, seed }, controlPlane, inventory: controlPlane };
+  }
+  const all = { ...topology, joining: topology.joining + spares };
+  const { subject, world } = sceneOf(scenarioSchema.parse({ version: 1, name, title, seed, topology: all }));
+  const inventory = subject.controlPlane;
+  const undeclared = Object.keys(inventory.nodes).slice(topology.members + topology.joining);
+  return { ...blank, world, inventory, controlPlane: undeclared.reduce(deleteNode, inventory) };
+}
+
+// Booting a kubeadm world takes longer than most episodes, and worlds are immutable.
+const kubeadmSites = new Map<string, Pick<Site, "world" | "controlPlane">>();
+
+function kubeadmSite(count: number, declaresEtcd: boolean): Pick<Site, "world" | "controlPlane"> {
+  const key = `${count} ${declaresEtcd}`;
+  const site = kubeadmSites.get(key) ?? {
+    world: createWorld(kubeadmTopology(kubeadmNodes(count)), "episode"),
+    controlPlane: declarationOf(kubeadmNodes(count), { declaresEtcd }),
+  };
+  kubeadmSites.set(key, site);
+  return site;
+}
+
+export function withEtcdFault(world: World, fault: EtcdFault): World {
+  return injectFault(world, { kind: "member-fault", node: fault.node, fault });
+}
+
+export function applyMachineEvent(site: Site, event: MachineEvent): Site {
+  const { world, dead } = site;
+  switch (event.kind) {
+    case "etcd-fault":
+    case "node-fault": {
+      if (dead.includes(event.fault.node)) return site;
+      const next = event.kind === "etcd-fault" ? withEtcdFault(world, event.fault) : injectFault(world, event.fault);
+      return { ...site, world: next };
+    }
+    case "machine-dies":
+      return {
+        ...site,
+        world: withEtcdFault(world, { kind: "power-lost", node: event.node }),
+        dead: [...dead, event.node],
+      };
+    case "machine-returns":
+      return {
+        ...site,
+        world: withEtcdFault(world, { kind: "power-back", node: event.node }),
+        dead: dead.filter((node) => node !== event.node),
+      };
+    case "clients-write":
+      return { ...site, world: write(world, event.revisions, event.node) };
+    case "time-passes":
+      return { ...site, world: advance(world, event.seconds) };
+    default:
+      return unreachable(event);
+  }
+}
+
+function write(world: World, revisions: number, node: string | undefined): World {
+  const { etcd } = world;
+  if (etcd === undefined) return world;
+  const written = Object.entries(etcd.groups)
+    .filter(([key]) => node === undefined || memberData(worldNode(etcd, node))?.group === key)
+    .filter(([key, group]) => hasQuorum(etcd, key) && group.alarms.length === 0)
+    .reduce((next, [key, { revision }]) => changeGroup(next, key, { revision: revision + revisions }), etcd);
+  return withEtcd(world, agree(written));
+}
+
+/** Returns the edited declaration. An edit that does not apply, such as retiring the last node, changes nothing. */
+export function applyDeclarationEvent(site: Site, event: DeclarationEvent): ControlPlaneDeclaration {
+  const { controlPlane } = site;
+  const { etcd, nodes } = controlPlane;
+  if (event.kind === "edit-manifests") {
+    const edit = (pod: JsonObject) => mapTexts(pod, (text) => text.replaceAll(event.from, event.to)) as JsonObject;
+    return {
+      ...controlPlane,
+      nodes: mapValues(nodes, (node) => ({ ...node, staticPods: mapValues(node.staticPods, edit) })),
+    };
+  }
+  if (etcd === undefined) throw inputError(`the event ${event.kind} needs a declared etcd`);
+  const isDeclared = "node" in event && Object.hasOwn(etcd.members, event.node);
+  const isRemovable = isDeclared && Object.keys(etcd.members).length > 1;
+  switch (event.kind) {
+    case "retire-node":
+      return isRemovable ? retireNode(controlPlane, event.node) : controlPlane;
+    case "delete-node":
+      return isRemovable ? deleteNode(controlPlane, event.node) : controlPlane;
+    case "declare-node":
+      return isDeclared ? controlPlane : declareNode(site, event.node);
+    case "declare-restore": {
+      const restore = { name: event.name, source: { kind: "survivor", node: event.node } };
+      return isDeclared ? controlPlaneSchema.parse({ ...controlPlane, etcd: { ...etcd, restore } }) : controlPlane;
+    }
+    case "delete-restore":
+      return { ...controlPlane, etcd: { ...etcd, restore: undefined } };
+    default:
+      return unreachable(event);
+  }
+}
+
+function deleteNode(controlPlane: ControlPlaneDeclaration, node: string): ControlPlaneDeclaration {
+  const { etcd, nodes } = controlPlane;
+  if (etcd === undefined) return controlPlane;
+  const restore = etcd.restore?.source.node === node ? undefined : etcd.restore;
+  return {
+    ...controlPlane,
+    nodes: without(nodes, node),
+    etcd: { ...etcd, restore, members: without(etcd.members, node) },
+  };
+}
+
+/** Returns the declaration with a machine of the inventory as a member. */
+export function declareNode({ controlPlane, inventory }: Site, name: string): ControlPlaneDeclaration {
+  const { etcd, nodes } = controlPlane;
+  const node = inventory.nodes[name];
+  const member = inventory.etcd?.members[name];
+  if (etcd === undefined || node === undefined || member === undefined) return controlPlane;
+  return {
+    ...controlPlane,
+    nodes: { ...nodes, [name]: node },
+    etcd: { ...etcd, members: { ...etcd.members, [name]: member }, retired: without(etcd.retired ?? {}, name) },
+  };
+}

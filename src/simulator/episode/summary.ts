@@ -1,0 +1,47 @@
+// Episodes as text, and in the form of a rehearsal's result.
+
+import type { RehearsalSummary } from "../../reports/rehearsal";
+import type { EpisodeExploration, FailedEpisode } from "./explore";
+import type { PlayedEpisode } from "./play";
+import type { Episode } from "./script";
+
+/** Returns what happened in an episode, then the rules that it broke. */
+export function describeEpisode({ story, violations }: PlayedEpisode): readonly string[] {
+  return [...story, ...violations.map(({ checker, text }) => `=> ${checker}: ${text}`)];
+}
+
+export function summariseEpisode({ name, title }: Episode, played: PlayedEpisode): RehearsalSummary {
+  const sequence = describeEpisode(played);
+  const rules = [...new Set(played.violations.map(({ checker }) => checker))].sort();
+  const isFailed = rules.length > 0;
+  const outcome = played.isHealthy
+    ? "The next steps lead to a healthy cluster that holds the newest sound copy of the data."
+    : "No sound copy of the data is left, so the cluster cannot be recovered.";
+  return {
+    name,
+    title,
+    kind: isFailed ? "failed" : "proved",
+    words: [...sequence, isFailed ? `FAILED: ${rules.join(", ")}` : outcome],
+    effects: [],
+    steps: [],
+    cases: 1,
+    ends: { [played.isHealthy ? "restored" : "stuck"]: 1 },
+    failures: isFailed ? [{ sequence, rules }] : [],
+    members: [],
+  };
+}
+
+export function describeEpisodes({ runs, healthy, withoutData, failures }: EpisodeExploration): readonly string[] {
+  return [
+    `episodes: ${runs} played, ${healthy} ended healthy, ${withoutData} had no sound copy of the data left, ${failures.length} failed`,
+    ...failures.flatMap(describeFailure),
+  ];
+}
+
+function describeFailure({ episode: { name, title, topology }, played }: FailedEpisode): readonly string[] {
+  const size =
+    topology.kind === "etcd"
+      ? `${topology.members} ${topology.runner} ${topology.version}`
+      : `${topology.nodes} kubeadm`;
+  return [`FAILED: ${name} (${size}): ${title}`, ...describeEpisode(played).map((line) => `  ${line}`)];
+}
