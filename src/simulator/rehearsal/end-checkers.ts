@@ -3,7 +3,9 @@
 import type { BlockerReason, Plan } from "../../control-plane/control-plane-plan";
 import { undoneWords } from "../../control-plane/converge/run";
 import { type EtcdWorld, memberData, worldNodes } from "../../etcd/world/etcd-world";
+import { containersIn } from "../../nodes/pod";
 import type { Violation } from "../checkers";
+import { containerFate } from "../container-fate";
 import { memberOn } from "../etcd-on-nodes";
 import { whyAway } from "../power";
 import { isWhole, nodeOf, type World } from "../world";
@@ -49,6 +51,12 @@ export const nodeReasons: Readonly<Partial<Record<BlockerReason, IsGiven>>> = {
   "node-unreachable": (world, node) => whyAway(nodeOf(world, node)) !== undefined,
   "node-locked": (world, node) => nodeOf(world, node).script !== undefined,
   "observation-unknown": (world, node) => Object.keys(nodeOf(world, node).unseen).length > 0,
+  "manifest-unproven": (world, _node, { controlPlane }) =>
+    Object.entries(controlPlane.nodes).some(([name, { staticPods }]) =>
+      Object.values(staticPods).some((pod) =>
+        containersIn(pod).some((container) => containerFate(nodeOf(world, name), pod, container).kind !== "runs"),
+      ),
+    ),
   "etcd-data-empty": (world, node, { controlPlane }) =>
     controlPlane.etcd === undefined && memberOn(world, node)?.data.kind === "none",
   "etcd-data-unknown": (world, node, { controlPlane }) =>

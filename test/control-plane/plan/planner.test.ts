@@ -1,0 +1,49 @@
+// One planner: a rehearsal and a simulated up hold back, limit and record what a real up does.
+
+import { expect } from "chai";
+import { controlPlaneSchema } from "../../../src/control-plane/declaration";
+import { planOnce } from "../../../src/control-plane/plan/planner";
+import { advance, injectFault, memoryWorld, observeNode, type World } from "../../../src/simulator";
+import { rehearseLive } from "../../../src/simulator/rehearsal/live-subject";
+import { runUp } from "../../../src/simulator/rehearsal/subject";
+import { trueCluster } from "../../../src/simulator/rehearsal/truth";
+import { etcdDeclaration, kubeadmWorld, misspeltScheduler } from "../../simulator/worlds";
+
+const sound = etcdDeclaration();
+const withTypo = controlPlaneSchema.parse(
+  JSON.parse(JSON.stringify(sound).replaceAll('"command":["kube-scheduler"', '"command":["kube-schedulerrrr"')),
+);
+const history = { lastRevision: 1000, backups: [] };
+const sample = { casesMax: 3, seed: "planner" };
+const observe = (world: World) => Object.keys(sound.nodes).map((node) => observeNode(world, node, sound));
+
+describe("the planner", () => {
+  it("rehearses the refusal of a declared typo that has failed on one node, and no write to the others", async () => {
+    const world = advance(injectFault(kubeadmWorld(), misspeltScheduler("cp-0")), 300);
+    const input = { controlPlane: withTypo, observations: observe(world), history };
+    const refusals = planOnce(input).blockers.map(({ reason, where }) => `${reason} ${where}`);
+    expect(refusals).to.deep.equal(["manifest-unproven cp-1", "manifest-unproven cp-2"]);
+    const live = await rehearseLive(input, { sample, kinds: ["operator-killed"] });
+    if (live.kind !== "rehearsed") expect.fail(live.differences.join("; "));
+    expect([...live.rehearsal.steps]).to.deep.equal([]);
+    expect([...live.rehearsal.reasons]).to.include("manifest-unproven");
+    expect(live.rehearsal.failures.flatMap(({ violations }) => violations)).to.deep.equal([]);
+  });
+
+  it("rehearses only the nodes that are named", async () => {
+    const world = advance(["cp-0", "cp-1"].map(misspeltScheduler).reduce(injectFault, kubeadmWorld()), 60);
+    const input = { controlPlane: sound, observations: observe(world), history, onlyNodes: ["cp-1"] };
+    const live = await rehearseLive(input, { sample, kinds: ["operator-killed"] });
+    if (live.kind !== "rehearsed") expect.fail(live.differences.join("; "));
+    expect(live.rehearsal.walked.map(({ node }) => node)).to.deep.equal(["cp-1"]);
+  });
+
+  for (const count of [1, 3])
+    it(`records the cluster that a first simulated up finds (${count} nodes)`, async () => {
+      const world = kubeadmWorld(count);
+      const subject = { controlPlane: etcdDeclaration({}, count), lastRevision: undefined };
+      const { recorded } = await runUp(subject, memoryWorld(world));
+      const cluster = world.etcd && trueCluster(world.etcd);
+      expect(recorded).to.include({ lastRevision: cluster?.revision, lastClusterId: cluster?.clusterId });
+    });
+});
