@@ -3,6 +3,7 @@
 import { majorityOf } from "../../core/majority";
 import type { Prng } from "../../core/prng";
 import type { EtcdFault } from "../../etcd/simulated/etcd-fault";
+import { lateParts } from "../../etcd/world/etcd-world";
 import { beginningKinds, drawFault, lostKinds } from "../rehearsal/draw-scenario";
 import type { EpisodeEvent } from "./script";
 
@@ -79,6 +80,7 @@ function drawObstacle(prng: Prng, node: string, others: readonly string[]): read
     [{ kind: "links-cut", node: other, peers: [node, ...others.slice(1)] }],
     [{ kind: "address-misrouted", node: other, to: node }],
     [{ kind: "power-lost", node: other }],
+    [{ kind: "parts-late", node: other, parts: [prng.pick(lateParts)] }],
   ]);
   return faults.map(fault);
 }
@@ -187,6 +189,22 @@ export const etcdSituations: Readonly<Record<string, EtcdSituation>> = {
         ...most.map((node) => fault({ kind: "etcd-data-damaged", node })),
         ...drawObstacle(prng, survivor, most),
         ...maybe(prng, { kind: "declare-restore", node: named, name: "by-hand" }),
+      ];
+    },
+  },
+  "member-cannot-start": {
+    draw: (prng, { nodes }) =>
+      nodes
+        .slice(0, prng.pick([1, 1, 2]))
+        .map((node) => fault({ kind: prng.pick(["etcd-misconfigured", "etcd-fails-unexplained"] as const), node })),
+  },
+  "members-are-slow": {
+    draw: (prng, { nodes }) => {
+      const { most, rest } = split(nodes);
+      const slow = { seconds: prng.pick([20, 40, 120, 3600]), isEtcdOnly: prng.chance(1, 2) };
+      return [
+        ...most.slice(0, prng.integer(1, most.length)).map((node) => fault({ kind: "node-slow", node, ...slow })),
+        ...maybe(prng, loseData(prng, rest[0] ?? "cp-0")),
       ];
     },
   },

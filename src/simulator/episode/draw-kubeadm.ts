@@ -44,6 +44,16 @@ export const kubeadmSituations: Readonly<Record<string, KubeadmSituation>> = {
       ? [fault({ kind: "certificates-expired", node }), settles]
       : [fault({ kind, node }), settles];
   },
+  "declared-typo": (prng) => [
+    {
+      kind: "edit-manifests",
+      from: "--kubeconfig=/etc/kubernetes/scheduler.conf",
+      to: "--kubeconfig=/etc/kubernetes/scheduler.cnf",
+    },
+    { kind: "up" },
+    ...(prng.chance(1, 2) ? [settles, { kind: "up" } as const] : []),
+    { kind: "edit-manifests", from: "scheduler.cnf", to: "scheduler.conf" },
+  ],
   "kubelet-stuck": (prng, [node = "cp-0"]) => [
     fault({ kind: "manifest-removed", node, fileName: "kube-scheduler.yaml" }),
     settles,

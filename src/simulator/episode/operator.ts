@@ -8,7 +8,7 @@ import { isRecoveryError, unreachable } from "../../core/errors";
 import { isJsonObject } from "../../core/json";
 import type { NextAction } from "../../core/next-action";
 import type { EtcdFault } from "../../etcd/simulated/etcd-fault";
-import { changeNode } from "../../etcd/world/etcd-world";
+import { changeNode, type EtcdWorldNode } from "../../etcd/world/etcd-world";
 import { memberOn, withEtcd } from "../etcd-on-nodes";
 import { observeNode } from "../observe-node";
 import { whyAway } from "../power";
@@ -121,12 +121,13 @@ function fix(world: World, node: string, problem: Problem): World | undefined {
   const isGroundFixed =
     member.ground === (problem === "storage" ? "data-stays" : problem === "settings" && "flag-wins");
   const prepared = isGroundFixed ? withEtcd(world, changeNode(world.etcd, node, { ground: undefined })) : world;
-  const fixed = curesOf(node, problem).reduce(withEtcdFault, prepared);
+  const fixed = curesOf(member, problem).reduce(withEtcdFault, prepared);
   const conditionOf = (now: World) => JSON.stringify([memberOn(now, node), now.etcd?.cuts]);
   return conditionOf(fixed) === conditionOf(world) ? undefined : fixed;
 }
 
-function curesOf(node: string, problem: Problem): readonly EtcdFault[] {
+function curesOf(member: EtcdWorldNode, problem: Problem): readonly EtcdFault[] {
+  const node = member.name;
   switch (problem) {
     case "certificates":
       return [{ kind: "certificates", node, state: "good" }];
@@ -138,7 +139,11 @@ function curesOf(node: string, problem: Problem): readonly EtcdFault[] {
         { kind: "address-misrouted", node, to: node },
       ];
     case "performance":
-      return [{ kind: "parts-late", node, parts: [] }];
+      return [
+        { kind: "parts-late", node, parts: [] },
+        { kind: "node-slow", node, seconds: 0 },
+        ...(member.tools === "hanging" ? curesOf(member, "tools") : []),
+      ];
     case "settings":
       return [{ kind: "etcd-start-mended", node }];
     case "storage":
