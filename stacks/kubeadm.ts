@@ -2,6 +2,7 @@
 
 import * as path from "node:path";
 import { z } from "zod";
+import { allowRollbackSchema } from "../src/nodes/live-change";
 import { ControlPlane, type ControlPlaneNodeArgs, type NodeValues } from "../src/resources";
 import { readManifests } from "./manifests";
 import {
@@ -55,6 +56,7 @@ export const kubeadmConfig = z.strictObject({
     .optional()
     .describe("How long a new container may take to appear before the kubelet is restarted. Default: 90."),
   certificates: certificatesConfig.optional(),
+  allowRollback: allowRollbackSchema,
   ...controlPlaneConfig,
 });
 

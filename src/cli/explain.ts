@@ -10,12 +10,14 @@ import { tableLines } from "../core/table";
 import { fittedLines } from "../core/wrapped-text";
 import { etcdReasons } from "../etcd/blocker-reasons";
 import { violationCodes } from "../kubespray/violation-codes";
+import { changeReasons } from "../nodes/change-reasons";
 import { type CommandContext, runCommand, screenOf } from "./context";
 import { guidesOn, pathOf } from "./guides";
 
 /** What the codes are about -> code -> what it means. */
 export const explanations: Readonly<Record<string, Readonly<Record<string, Explanation>>>> = {
   Nodes: controlPlaneReasons,
+  "Upgrades and planned changes": changeReasons,
   etcd: etcdReasons,
   BOSH: boshReasons,
   "causes (`quorate doctor`)": Object.fromEntries(causes.map(({ code, explanation }) => [code, explanation])),

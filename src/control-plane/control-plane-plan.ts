@@ -7,6 +7,7 @@ import type { EtcdBlockerReason, EtcdDrift } from "../etcd/etcd-plan";
 import type { EtcdRunner } from "../etcd/runners";
 import type { EtcdStep } from "../etcd/steps";
 import type { NodeDrift, Note } from "../nodes/drift";
+import type { LiveChange } from "../nodes/live-change";
 import type { controlPlaneReasons } from "./blocker-reasons";
 import type { Step } from "./step";
 
@@ -34,6 +35,8 @@ export interface Problem {
 export interface Plan extends RepairPlan<Drift, Step, BlockerReason, Note> {
   readonly blockers: readonly Blocker[];
   readonly problems: readonly Problem[];
+  /** Live changes that are not reverted and that the declaration lacks. Absent: the declaration is current. */
+  readonly outdated?: readonly LiveChange[];
   /** What is known and planned of etcd; undefined where none is declared. */
   readonly etcd?: {
     readonly assessment: EtcdAssessment;

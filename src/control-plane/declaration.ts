@@ -6,6 +6,7 @@ import { certificatesDeclarationSchema } from "../certificates/declaration";
 import { defaultProbeTimeoutSeconds, probeTimeoutSchema } from "../core/probe-timeout";
 import { etcdDeclarationSchema } from "../etcd/declaration";
 import { type AccessDeclaration, absolutePath, nodeSchema, objectName } from "../nodes/declaration";
+import { allowRollbackSchema } from "../nodes/live-change";
 
 /** Where the kubelet of a kubeadm node looks for static pods. Source: kubeadm cmd/kubeadm/app/constants (ManifestsSubDirName). */
 export const defaultManifestDirectory = "/etc/kubernetes/manifests";
@@ -38,6 +39,7 @@ export const controlPlaneSchema = z
       .boolean()
       .default(false)
       .describe("Allow etcd steps while more than one node is down and there is a quorum."),
+    allowRollback: allowRollbackSchema,
     rehearse: z
       .boolean()
       .default(false)

@@ -1,6 +1,7 @@
 // What decides whether a machine can become a node, and whether it has become one: what is installed on it, and its Node object.
 
 import { z } from "zod";
+import { minorsAhead, type Version } from "../core/version";
 
 export const equipmentSchema = z.object({
   kubeletVersion: z.string().optional().describe("Such as v1.33.2. Absent: no kubelet on root's PATH has told it."),
@@ -19,3 +20,13 @@ export const registrationSchema = z.discriminatedUnion("kind", [
 
 export type Equipment = z.infer<typeof equipmentSchema>;
 export type Registration = z.infer<typeof registrationSchema>;
+
+/**
+ * Returns how a kubelet is outside the supported skew, or undefined if it is within. A kubelet is never newer than the API server,
+ * and up to three minor versions older (two before 1.25). Source: Kubernetes, "Version Skew Policy".
+ */
+export function kubeletSkew(kubelet: Version, apiServer: Version): "new" | "old" | undefined {
+  const behind = minorsAhead(apiServer, kubelet);
+  if (behind < 0) return "new";
+  return behind > (minorsAhead(kubelet, [1, 25, 0]) < 0 ? 2 : 3) ? "old" : undefined;
+}

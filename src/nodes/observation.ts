@@ -26,6 +26,10 @@ const hostSchema = z.object({
   kubeletNodeName: z.string().describe("The name that the kubelet registers and appends to static pod names."),
   timeSeconds: seconds,
   bootId: z.string().optional(),
+  kubeletVersion: z
+    .string()
+    .optional()
+    .describe("Such as v1.33.2. Read only while the API server's manifest lacks the declared image."),
   move: z
     .object({
       hasAddress: z.boolean().describe("Does the machine have the new one?"),

@@ -7,6 +7,7 @@ import type { DeclaredPodNames } from "../control-plane/plan/live-inputs";
 import { renderDrift } from "../control-plane/text/plan-text";
 import { blockerSentence } from "../core/blocker";
 import { type JsonObject, mapValues, objectAt } from "../core/json";
+import { knownFields } from "../core/known-fields";
 import { containersOf, type NodeObservation, type ObservedNode, valueIn } from "../nodes/observation";
 import { manifestOf } from "../nodes/plan/drift";
 import { podEvidence } from "../nodes/plan/pod-health";
@@ -36,6 +37,7 @@ export function controlPlaneOutputs(inputs: JsonObject, seen: SeenControlPlane):
   return {
     ...inputs,
     status: Object.fromEntries(status),
+    ...knownFields({ lastApplied: seen.floor.lastApplied }),
     ...(etcd === undefined ? {} : { etcdVerdict: etcd.clusterState.kind, ...floorOutputs(seen.floor) }),
   };
 }

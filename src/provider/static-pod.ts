@@ -18,6 +18,7 @@ export const staticPodSchema = z
     node: objectName.describe("The node's name: the kubelet's node name."),
     access: accessSchema.describe("How the node is reached."),
     pod: podSchema.describe("The Pod; its name is the manifest's file name. A Pod that runs etcd is refused."),
+    allowRollback: controlPlaneSchema.shape.allowRollback,
     manifestOwner: nodeSchema.shape.manifestOwner,
     manifestDirectory: controlPlaneSchema.shape.manifestDirectory,
     archiveDirectory: controlPlaneSchema.shape.archiveDirectory,

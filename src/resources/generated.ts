@@ -13,6 +13,7 @@ export class ControlPlane extends resourceClass<ControlPlaneArgs, ControlPlaneOu
   "containerStartTimeoutSeconds",
   "probeTimeoutSeconds",
   "repairSeveral",
+  "allowRollback",
   "rehearse",
   "certificates",
   "backups",
@@ -38,6 +39,8 @@ export interface ControlPlaneArgs {
   readonly probeTimeoutSeconds?: pulumi.Input<number>;
   /** Allow etcd steps while more than one node is down and there is a quorum. Default: false. */
   readonly repairSeveral?: pulumi.Input<boolean>;
+  /** Live settings that `up` may revert although that is not safe, such as a newer version or encryption at rest. Default: none. */
+  readonly allowRollback?: pulumi.Input<readonly pulumi.Input<RollbackArgs>[]>;
   /** Rehearse the plan in the simulator, on a copy of what was just observed, before any of it runs: prefixes of its effects crossed with one more fault. Nothing is changed if a case fails, and nothing of etcd if the simulator cannot show the nodes. Default: false. */
   readonly rehearse?: pulumi.Input<boolean>;
   /** Keep the certificates and kubeconfigs of these nodes valid: what ends soon, has ended or was signed by another authority is signed anew by the cluster's own. Default: they are left alone. */
@@ -62,6 +65,8 @@ export interface ControlPlaneOutputs {
   readonly probeTimeoutSeconds: pulumi.Output<number | undefined>;
   /** Allow etcd steps while more than one node is down and there is a quorum. Default: false. */
   readonly repairSeveral: pulumi.Output<boolean>;
+  /** Live settings that `up` may revert although that is not safe, such as a newer version or encryption at rest. Default: none. */
+  readonly allowRollback: pulumi.Output<readonly pulumi.Unwrap<RollbackArgs>[] | undefined>;
   /** Rehearse the plan in the simulator, on a copy of what was just observed, before any of it runs: prefixes of its effects crossed with one more fault. Nothing is changed if a case fails, and nothing of etcd if the simulator cannot show the nodes. Default: false. */
   readonly rehearse: pulumi.Output<boolean>;
   /** Keep the certificates and kubeconfigs of these nodes valid: what ends soon, has ended or was signed by another authority is signed anew by the cluster's own. Default: they are left alone. */
@@ -87,6 +92,7 @@ export class StaticPod extends resourceClass<StaticPodArgs, StaticPodOutputs>("S
   "node",
   "access",
   "pod",
+  "allowRollback",
   "manifestOwner",
   "manifestDirectory",
   "archiveDirectory",
@@ -102,6 +108,8 @@ export interface StaticPodArgs {
   readonly access: pulumi.Input<AccessArgs>;
   /** The Pod; its name is the manifest's file name. A Pod that runs etcd is refused. */
   readonly pod: pulumi.Input<Pod>;
+  /** Live settings that `up` may revert although that is not safe, such as a newer version or encryption at rest. Default: none. */
+  readonly allowRollback?: pulumi.Input<readonly pulumi.Input<RollbackArgs>[]>;
   /** user:group of the manifests. Default: "root:root". */
   readonly manifestOwner?: pulumi.Input<string>;
   /** Where the kubelet looks for static pods. Default: "/etc/kubernetes/manifests". */
@@ -120,6 +128,8 @@ export interface StaticPodOutputs {
   readonly access: pulumi.Output<pulumi.Unwrap<AccessArgs>>;
   /** The Pod; its name is the manifest's file name. A Pod that runs etcd is refused. */
   readonly pod: pulumi.Output<pulumi.Unwrap<Pod>>;
+  /** Live settings that `up` may revert although that is not safe, such as a newer version or encryption at rest. Default: none. */
+  readonly allowRollback: pulumi.Output<readonly pulumi.Unwrap<RollbackArgs>[] | undefined>;
   /** user:group of the manifests. Default: "root:root". */
   readonly manifestOwner: pulumi.Output<string>;
   /** Where the kubelet looks for static pods. Default: "/etc/kubernetes/manifests". */
@@ -573,6 +583,14 @@ export type AccessArgs = SshAccessArgs | LocalAccessArgs | SimulatedAccessArgs |
 export interface ServiceArgs {
   /** What starts and watches the service. Default: "systemd". */
   readonly manager?: pulumi.Input<"systemd" | "monit">;
+}
+
+/** Consent to revert one live setting of a static pod. */
+export interface RollbackArgs {
+  /** The static pod. */
+  readonly pod: pulumi.Input<string>;
+  /** The live value to give up: an image tag such as v1.34.3, or --flag=value. */
+  readonly from: pulumi.Input<string>;
 }
 
 /** Certificates and kubeconfigs that are kept valid. */

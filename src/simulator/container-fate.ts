@@ -121,6 +121,7 @@ const neededFiles: Readonly<Record<string, readonly NeededFile[]>> = {
   ],
   "kube-apiserver": [
     ...["--service-account-key-file", "--service-account-signing-key-file", "--tls-cert-file"].map(plain),
+    plain("--encryption-provider-config"),
     clientCa,
     ...["--tls-private-key-file", "--etcd-cafile", "--etcd-certfile", "--etcd-keyfile"].map(plain),
     ...["--requestheader-client-ca-file", "--proxy-client-cert-file", "--proxy-client-key-file"].map(plain),

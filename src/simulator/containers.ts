@@ -3,6 +3,7 @@
 import { containersIn, podIdentity } from "../nodes/pod";
 import { commandOf, containerFate, hostPathsOf, mountVolumes, programOf, runsProgram } from "./container-fate";
 import { failure, hasQuorum, startEtcd } from "./etcd-on-nodes";
+import { checkEncryption } from "./owner-changes";
 import {
   nodeOf,
   nodeTimeMs,
@@ -50,7 +51,9 @@ export function startContainer(world: World, name: string, uid: string, containe
     return withWorker(mounted, name, { ...worker, stuck, retryAtMs: world.timeMs + stuckRetryMs });
   }
   const booted =
-    fate.kind === "runs" && programOf(declared) === "etcd" ? startEtcd(mounted, name, declared) : { world: mounted };
+    fate.kind === "runs" && programOf(declared) === "etcd"
+      ? startEtcd(mounted, name, declared)
+      : { world: checkEncryption(mounted, name, declared) };
   const node = nodeOf(booted.world, name);
   const older = latestContainer(node, uid, containerName);
   const identity = podIdentity(worker.pod);

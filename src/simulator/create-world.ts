@@ -5,9 +5,11 @@ import { inputError } from "../core/errors";
 import { type JsonObject, mapValues } from "../core/json";
 import { etcdDeclarationSchema } from "../etcd/declaration";
 import { createEtcdWorld } from "../etcd/simulated/create-etcd-world";
+import { lowerVersion } from "../etcd/version";
 import { endProcess } from "../etcd/world/boot";
 import { changeNode, type EtcdWorld } from "../etcd/world/etcd-world";
 import { isEtcdPod, withMembershipFlags } from "../nodes/etcd-pod";
+import { versionedImage } from "../nodes/image";
 import type { ManagerName } from "../nodes/managers";
 import { containersIn, podName } from "../nodes/pod";
 import { advance } from "./advance";
@@ -95,7 +97,9 @@ function createMembers({ nodes }: Topology): EtcdWorld | undefined {
     runner: { kind: "static-pod" },
     members: Object.fromEntries(members.map(({ node, member }) => [node, member])),
   });
-  const version = /:v?(3\.[3-6]\.[0-9]+)/.exec(String(first.container.image))?.[1] ?? usualVersion;
+  const version = members
+    .map(({ container }) => versionedImage(container.image)?.version.join(".") ?? usualVersion)
+    .reduce(lowerVersion);
   return members.reduce(
     (world, { node, container }) =>
       changeNode(world, node, {

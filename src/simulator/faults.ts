@@ -7,6 +7,7 @@ import type { UnreachableNode } from "../nodes/observation";
 import { setManifestAttributes, takeManifest, writeManifest } from "../nodes/world/manifest-files";
 import { pauseService, stopService, withService } from "../nodes/world/services";
 import { followMembers, memberOn, withEtcd } from "./etcd-on-nodes";
+import { applyOwnerChange, type OwnerChange } from "./owner-changes";
 import { withDirectory, withEmptyFile, withoutPath } from "./paths";
 import { powerOff, powerOn } from "./power";
 import { moveNode } from "./readdress";
@@ -38,6 +39,7 @@ interface OnService extends OnNode {
 
 /** One thing that goes wrong, or ends being wrong, on one node. */
 export type Fault =
+  | OwnerChange
   | (OnNode & { readonly kind: "power-lost" | "power-back" })
   | (OnNode & { readonly kind: "unreachable"; readonly level: UnreachableNode["level"]; readonly message: string })
   | (OnNode & { readonly kind: "reachable" })
@@ -191,6 +193,10 @@ function applyFault(world: World, fault: Fault): World {
       return makeNode(world, node);
     case "certificates-expired":
       return endCertificates(world, node);
+    case "owner-upgraded":
+    case "owner-enabled-encryption":
+    case "images-pulled":
+      return applyOwnerChange(world, fault);
     case "member-fault":
       return injectMemberFault(withMachineFault(world, fault.fault), fault.fault);
     default:

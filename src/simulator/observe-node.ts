@@ -27,6 +27,7 @@ import { podFile } from "./bare-nodes";
 import { programOf, runsProgram } from "./container-fate";
 import { latestContainer } from "./containers";
 import { hasQuorum, memberOn } from "./etcd-on-nodes";
+import { kubeletVersionOf, observeKubelet } from "./kubelet-version";
 import { observeEtcdData, observeMember } from "./observe-member";
 import { emptyDirectoriesIn } from "./paths";
 import { whyAway } from "./power";
@@ -71,7 +72,11 @@ export function observeNode(
     ...header,
     kind: "observed",
     host: section("host", () =>
-      seen({ ...observeHost(node, name, nodeTimeMs(world, name)), ...observeMove(world, name, controlPlane) }),
+      seen({
+        ...observeHost(node, name, nodeTimeMs(world, name)),
+        ...observeMove(world, name, controlPlane),
+        ...observeKubelet(node, controlPlane?.nodes[name]),
+      }),
     ),
     manifests: section("manifests", () => seen([...observeManifests(node), ...bare.manifests])),
     containers: section("containers", () => observeContainers(world, name, bare.containers)),
@@ -95,8 +100,7 @@ function observeMachine(world: World, name: string): Pick<ObservedNode, "equipme
     (peer) => runsProgram(nodeOf(world, peer), "kube-apiserver") && hasQuorum(world, peer),
   );
   const images = hasRuntime(world, name) ? { images: node.images.map((image) => image.name) } : {};
-  // A machine is prepared with the kubelet and the images of one release.
-  const [kubeletVersion] = node.images.flatMap((image) => /kube-apiserver:(v[\d.]+)/.exec(image.name)?.[1] ?? []);
+  const kubeletVersion = kubeletVersionOf(node);
   return {
     ...(node.manifests["kube-apiserver.yaml"] === undefined && { equipment: seen({ ...images, kubeletVersion }) }),
     registration:

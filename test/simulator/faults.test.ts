@@ -303,6 +303,9 @@ describe("injectFault", () => {
       "authorities-made-anew",
       "node-made-anew",
       "address-changed",
+      "owner-upgraded",
+      "owner-enabled-encryption",
+      "images-pulled",
     ];
     const all: Readonly<Record<Fault["kind"], true>> = {
       "power-lost": true,
@@ -334,6 +337,9 @@ describe("injectFault", () => {
       "clock-skewed": true,
       "staged-file-left": true,
       locked: true,
+      "owner-upgraded": true,
+      "owner-enabled-encryption": true,
+      "images-pulled": true,
       interruption: true,
     };
     expect(

@@ -74,6 +74,7 @@ const stacks: Readonly<Record<string, Stack>> = {
       archiveDirectory: "/var/archive",
       containerStartTimeoutSeconds: 77,
       certificates: { renewBeforeDays: 60 },
+      allowRollback: [{ pod: "kube-scheduler", from: "v1.34.3" }],
       etcd,
       probeTimeoutSeconds: 30,
       repairSeveral: true,

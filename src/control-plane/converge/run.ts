@@ -125,7 +125,7 @@ export class Run {
       // The pause may have been skipped here, or dropped by a caller.
       if (awaitsPause(step, plan.etcd?.boot)) continue;
       // A forecast stays one when the node of the step before it was given up.
-      if (isEtcdStep(step) && step.isForecast === true) continue;
+      if ("isForecast" in step && step.isForecast === true) continue;
       if (isEtcdStep(step) && step.isRetry === true && this.retried.has(step.node)) continue;
       if (this.hasFailedRenewal && isRestart(step) && !bringsBack(controlPlane, step, observations)) continue;
       // One node at a time: no other is changed before what was written last runs and goes on running. No API server runs

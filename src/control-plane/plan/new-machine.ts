@@ -1,18 +1,17 @@
 // A machine that is to become a master again. quorate installs nothing, so what the machine lacks is named before it gets any key, and
 // before its old member of etcd is removed.
 
-import { textAt } from "../../core/json";
 import { quoteWord } from "../../core/quote";
+import { parseVersion } from "../../core/version";
 import type { NodeDeclaration } from "../../nodes/declaration";
 import type { Note } from "../../nodes/drift";
+import { versionedImage } from "../../nodes/image";
+import { kubeletSkew } from "../../nodes/machine";
 import { type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
 import { manifestOf } from "../../nodes/plan/drift";
 import { containersIn } from "../../nodes/pod";
 import type { Blocker } from "../control-plane-plan";
 import { type ControlPlaneDeclaration, canBeSetUp } from "../declaration";
-
-/** So many minor versions a kubelet may be behind its API server; it is never ahead. Source: Kubernetes, "Version Skew Policy". */
-const minorsBehindMax = 3;
 
 export interface NewMachine {
   /** While there is one, nothing is done on the machine. */
@@ -103,11 +102,11 @@ function missingPrograms({ services, certificates }: ObservedNode): readonly Lac
 function otherVersion({ staticPods }: NodeDeclaration, { equipment }: ObservedNode): readonly Lack[] {
   const own = valueIn(equipment)?.kubeletVersion;
   const [server] = containersIn(staticPods["kube-apiserver"] ?? {});
-  const wanted = /:(v\d+\.\d+\.\d+)/.exec(textAt(server, "image") ?? "")?.[1];
-  if (own === undefined || wanted === undefined) return [];
-  const behind = Number(wanted.split(".")[1]) - Number(own.split(".")[1]);
-  if (behind >= 0 && behind <= minorsBehindMax) return [];
-  const what = `its kubelet is ${own}, too ${behind < 0 ? "new" : "old"} for an API server ${wanted}`;
+  const [kubelet, image] = [parseVersion(own ?? ""), versionedImage(server?.image)];
+  const skew = kubelet && image && kubeletSkew(kubelet, image.version);
+  if (image === undefined || skew === undefined) return [];
+  const wanted = `v${image.version.join(".")}`;
+  const what = `its kubelet is ${own}, too ${skew} for an API server ${wanted}`;
   return [{ what, nextStep: `install the kubelet ${wanted}` }];
 }
 

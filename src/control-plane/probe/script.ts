@@ -8,7 +8,7 @@ import { etcdDataDirectories, etcdSections } from "../../etcd/probe/script";
 import { etcdDeadlines } from "../../etcd/probe-sections";
 import { type ClueName, clueDeadlines, clueNames, clueSectionName } from "../../nodes/clues";
 import { stagedFilePrefix } from "../../nodes/declaration";
-import { podIdentity } from "../../nodes/pod";
+import { containersIn, podIdentity } from "../../nodes/pod";
 import { askManagers } from "../../nodes/probe/services";
 import { type ControlPlaneDeclaration, canBeSetUp, probeTimeoutOf } from "../declaration";
 import { checkedMove } from "../plan/moved-machine";
@@ -51,6 +51,9 @@ export function renderProbe(
     connectTimeout: `${scaleLimit(2, timeoutSeconds)}s`,
     requestSeconds: scaleLimit(5, timeoutSeconds),
     moves: [checkedMove(controlPlane, node) ?? []].flat(),
+    apiServerImages: containersIn(declared?.staticPods["kube-apiserver"] ?? {})
+      .slice(0, 1)
+      .map(({ image }) => ({ image, manifest: `${controlPlane.manifestDirectory}/kube-apiserver.yaml` })),
     namespaces,
     containerFilter: containerFilter(namespaces),
     managers: askManagers(declared?.services ?? {}),

@@ -26,9 +26,8 @@ export function preserveFirst(
 ): PlanPart {
   if (steps.length === 0) return nothing;
   const takesAway = steps.some((step) => etcdStepKind(step).takesAway);
-  const isOwn = (path: string) => basename(path).startsWith(`${planning.quorum.clusterId}-`);
   // What the cluster was just made from is enough for it to grow. It lacks the raised revision, and so is not enough to take anything away.
-  const counts = (path: string) => isOwn(path) || (!takesAway && isOrigin(planning, path));
+  const counts = (path: string) => isOwn(planning, path) || (!takesAway && isOrigin(planning, path));
   const kept = isKept(planning, target, counts) ? nothing : save(planning, target);
   // What is half done is brought to its end: a member that was taken out already comes back without one more snapshot.
   if (kept.blockers.length > 0 && takesAway) return kept;
@@ -37,6 +36,15 @@ export function preserveFirst(
   const copies = copyVariants(planning, target);
   if (copies.blockers.length > 0) return refuse(...copies.blockers);
   return act([...copies.steps, ...kept.steps, ...steps.toSpliced(firstLoss, 0, ...copies.afterStop)]);
+}
+
+/** Saves a snapshot unless a node has a fresh one of this cluster. */
+export function keepSnapshot(planning: QuorumPlanning, reason: string): PlanPart {
+  return isKept(planning, undefined, (path) => isOwn(planning, path)) ? nothing : save(planning, undefined, reason);
+}
+
+function isOwn({ quorum }: QuorumPlanning, path: string): boolean {
+  return basename(path).startsWith(`${quorum.clusterId}-`);
 }
 
 /** Does a fresh snapshot that counts lie on a node other than the target? */
@@ -56,10 +64,13 @@ function isOrigin(planning: QuorumPlanning, path: string): boolean {
 }
 
 /** The step that saves a snapshot on a node other than the target, or why it cannot. */
-function save(planning: QuorumPlanning, target: string | undefined): PlanPart {
+function save(
+  planning: QuorumPlanning,
+  target: string | undefined,
+  reason = "nothing is taken away before a verified snapshot is kept on a healthy node",
+): PlanPart {
   const source = snapshotSource(planning, healthyVoters(planning, target));
   if (source.kind === "blocked") return refuse(source.blocker);
-  const reason = "nothing is taken away before a verified snapshot is kept on a healthy node";
   return act([saveSnapshot(planning, source.node, snapshotFileName(planning.quorum), reason)]);
 }
 

@@ -4,6 +4,7 @@ import { X509Certificate } from "node:crypto";
 import { knownFields } from "../../core/known-fields";
 import { decodeText, recordsOf, valuesOf } from "../../core/probe-output";
 import type { HostObservation } from "../observation";
+import { parseKubeletVersion } from "./machine";
 
 /** Parses the host section. @throws Error saying what is missing. */
 export function parseHost(stdout: string): HostObservation {
@@ -18,6 +19,7 @@ export function parseHost(stdout: string): HostObservation {
   const timeSeconds = Number(time);
   if (!Number.isSafeInteger(timeSeconds) || timeSeconds <= 0) throw new Error("it does not tell the time");
   const [[bootId] = []] = valuesOf(records, "boot");
+  const kubeletVersion = parseKubeletVersion(records);
   const [move] = valuesOf(records, "move").map(([own, former]) => ({
     hasAddress: own === "yes",
     isFormerAnswering: former !== "no",
@@ -30,7 +32,7 @@ export function parseHost(stdout: string): HostObservation {
       textOf("override") ||
       hostName.toLowerCase(),
     timeSeconds,
-    ...knownFields({ move, bootId: bootId || undefined, lock: parseLock(textOf("lock")) }),
+    ...knownFields({ move, kubeletVersion, bootId: bootId || undefined, lock: parseLock(textOf("lock")) }),
   };
 }
 

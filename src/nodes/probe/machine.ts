@@ -2,7 +2,7 @@
 
 import { isJsonObject, objectAt, objectsAt, parsedJson, textAt } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
-import { decodeText, recordsOf, valuesOf } from "../../core/probe-output";
+import { decodeText, type ProbeRecord, recordsOf, valuesOf } from "../../core/probe-output";
 import type { Equipment, Registration } from "../machine";
 
 /** Undefined where the node is set up already, and was not asked. */
@@ -10,9 +10,13 @@ export function parseEquipment(stdout: string): Equipment | undefined {
   const records = recordsOf(stdout);
   if (valuesOf(records, "set-up").length > 0) return undefined;
   return knownFields({
-    kubeletVersion: /^v\d+\.\d+\.\d+/.exec(valuesOf(records, "kubelet")[0]?.[0] ?? "")?.[0],
+    kubeletVersion: parseKubeletVersion(records),
     images: valuesOf(records, "images")[0]?.slice(),
   });
+}
+
+export function parseKubeletVersion(records: readonly ProbeRecord[]): string | undefined {
+  return /^v\d+\.\d+\.\d+/.exec(valuesOf(records, "kubelet")[0]?.[0] ?? "")?.[0];
 }
 
 /** @throws Error when the answer is not one of an API server about the Node: a load balancer has its own 404. */

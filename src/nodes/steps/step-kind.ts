@@ -13,6 +13,8 @@ export interface NodeStepBase {
 }
 
 export interface ManifestStep<Kind extends string = string> extends NodeStepBase {
+  /** Shown in the plan, but not run before an earlier stage of a version change has finished. */
+  readonly isForecast?: true;
   readonly kind: Kind;
   readonly fileName: string;
   readonly manifestDirectory: string;

@@ -32,8 +32,22 @@ export async function buildComponent(component: Component): Promise<Built | LabS
 /** A containerd root directory holding the images of a kubeadm control plane. */
 export async function buildImages(kubernetes: Built, etcd: Built, pause: Built): Promise<Built | LabSkipped> {
   const parts = [kubernetes, etcd, pause].map((part) => part.directory);
-  const directory = cacheEntry("images", [inputText("images.sh"), ...parts.map((part) => basename(part))]);
+  const directory = cacheEntry("images", [
+    ...["images.sh", "image-archive.sh"].map(inputText),
+    ...parts.map((part) => basename(part)),
+  ]);
   return builtBy(directory, ["images.sh", ...parts, directory]);
+}
+
+/** kubeadm of a newer Kubernetes release from conda-forge, and archives of its control-plane images with etcd 3.6. */
+export async function buildUpgrade(version: string): Promise<Built | LabSkipped> {
+  const etcd = await buildComponent("etcd-3.6");
+  if (etcd.kind === "skipped") return etcd;
+  const scripts = ["upgrade.sh", "image-archive.sh"].map(inputText);
+  const directory = cacheEntry("upgrade", [version, basename(etcd.directory), ...scripts]);
+  const hasMicromamba = (await runProcess("sh", ["-c", "command -v micromamba"])).exitCode === 0;
+  if (!existsSync(directory) && !hasMicromamba) return skipped("no micromamba on PATH");
+  return builtBy(directory, ["upgrade.sh", version, etcd.directory, directory]);
 }
 
 /** Programs of an etcd release as copies for a host's disk: `to` is a folder there, without a leading slash. */
@@ -73,7 +87,7 @@ async function builtBy(
   // A registry that refuses or cannot be reached, or an older compiler, is the site's affair; a program that does not
   // compile is ours.
   if (
-    /disabled by GOPROXY|requires go >= |\b(403|404|410|50[0-9]) |dial tcp|no such host|connection refused|i\/o timeout|x509:/.test(
+    /disabled by GOPROXY|requires go >= |\b(403|404|410|50[0-9]) |dial tcp|no such host|connection refused|i\/o timeout|x509:|Download error/.test(
       build.stderr,
     )
   ) {

@@ -36,22 +36,9 @@ until ask version >/dev/null 2>&1; do
   sleep 0.1
 done
 
-# image NAME ENTRYPOINT PROGRAM...: the programs in /usr/local/bin; PATH has to be in the image's configuration.
+# image NAME ENTRYPOINT PROGRAM...
 image() {
-  local name=$1 entrypoint=$2 program sum config
-  shift 2
-  rm -rf "$scratch/image"
-  mkdir -p "$scratch/image/root/usr/local/bin" "$scratch/image/root/etc"
-  mkdir -m 1777 "$scratch/image/root/tmp"
-  for program in "$@"; do ln "$program" "$scratch/image/root/usr/local/bin/" 2>/dev/null || cp "$program" "$scratch/image/root/usr/local/bin/"; done
-  tar -C "$scratch/image/root" --sort=name --owner=0 --group=0 --numeric-owner -cf "$scratch/image/layer.tar" .
-  sum=$(sha256sum "$scratch/image/layer.tar" | cut -d' ' -f1)
-  jq -n --arg sum "sha256:$sum" --argjson entrypoint "$entrypoint" --arg architecture "$(go env GOARCH)" '{
-    architecture: $architecture, os: "linux",
-    config: {Env: ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"], Entrypoint: $entrypoint},
-    rootfs: {type: "layers", diff_ids: [$sum]}}' >"$scratch/image/config.json"
-  jq -n --arg name "$name" '[{Config: "config.json", RepoTags: [$name], Layers: ["layer.tar"]}]' >"$scratch/image/manifest.json"
-  tar -C "$scratch/image" -cf "$scratch/image.tar" config.json manifest.json layer.tar
+  bash "$(dirname "$0")/image-archive.sh" "$scratch/image.tar" "$@"
   ask images import "$scratch/image.tar" >/dev/null
 }
 for program in kube-apiserver kube-controller-manager kube-scheduler; do image "$(named $program)" null "$kubernetes/$program"; done

@@ -1,0 +1,31 @@
+// The parts of a container image reference.
+
+import { parseVersion, type Version } from "../core/version";
+
+/** An image whose tag is a version. */
+export interface VersionedImage {
+  readonly image: string;
+  /** The reference without its tag and digest. */
+  readonly repository: string;
+  readonly tag: string;
+  readonly version: Version;
+}
+
+/** Returns undefined if the tag is missing or is not a version, such as `latest`. */
+export function versionedImage(image: unknown): VersionedImage | undefined {
+  if (typeof image !== "string") return undefined;
+  const [, repository, tag] = /^([^@]+):(v?[0-9]+(?:\.[0-9]+){1,2}(?:[-_+][\w.+-]*)?)(?:@.*)?$/.exec(image) ?? [];
+  const version = parseVersion(tag ?? "");
+  if (repository === undefined || tag === undefined || version === undefined) return undefined;
+  return { image, repository, tag, version };
+}
+
+/** Returns the image of the same repository with another tag. */
+export function withTag({ repository }: VersionedImage, tag: string): VersionedImage | undefined {
+  return versionedImage(`${repository}:${tag}`);
+}
+
+/** Checks whether two images hold the same program, whichever registry they come from. */
+export function isSameProgram(left: VersionedImage, right: VersionedImage): boolean {
+  return left.repository.split("/").at(-1) === right.repository.split("/").at(-1);
+}

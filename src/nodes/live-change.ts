@@ -1,0 +1,49 @@
+// Settings of a static pod that cannot be reverted safely, the consent to revert one anyway, and what was last applied of them.
+
+import { z } from "zod";
+import { objectName } from "./declaration";
+
+/** A setting that a node has and the declaration lacks, and that `up` does not revert. */
+export interface LiveChange {
+  readonly node: string;
+  readonly pod: string;
+  readonly container: string;
+  /** `image`, or the name of a flag with its dashes. */
+  readonly setting: string;
+  /** The image, or the values of the flag. */
+  readonly live: readonly string[];
+  readonly declared: readonly string[];
+  /** The node that shows the setting. It differs from `node` if the manifest there is missing or broken. */
+  readonly seenOn: string;
+  /** What reverting it would break. */
+  readonly risk: string;
+}
+
+export const imageSetting = "image";
+
+const rollbackSchema = z
+  .strictObject({
+    pod: objectName.describe("The static pod."),
+    from: z
+      .string()
+      .regex(/^(v?[0-9]+\.[0-9]+\S*|--[a-z][a-z-]*(=.*)?)$/, "must be an image tag such as v1.34.3, or --flag=value")
+      .describe("The live value to give up: an image tag such as v1.34.3, or --flag=value."),
+  })
+  .meta({ id: "Rollback", description: "Consent to revert one live setting of a static pod." });
+
+export const allowRollbackSchema = z
+  .array(rollbackSchema)
+  .optional()
+  .describe(
+    "Live settings that `up` may revert although that is not safe, such as a newer version or encryption at rest. Default: none.",
+  );
+
+export type Rollback = Readonly<z.infer<typeof rollbackSchema>>;
+
+/**
+ * Node -> pod -> setting -> value. The key `image <container>` has a version number. A flag has a digest of its values, so that
+ * the state holds nothing of a secret. A flag that was not set has no key.
+ */
+export const lastAppliedSchema = z.record(z.string(), z.record(z.string(), z.record(z.string(), z.string())));
+
+export type LastApplied = z.infer<typeof lastAppliedSchema>;

@@ -1,0 +1,25 @@
+// The version of a simulated kubelet.
+
+import type { JsonObject } from "../core/json";
+import { knownFields } from "../core/known-fields";
+import type { NodeDeclaration } from "../nodes/declaration";
+import type { HostObservation } from "../nodes/observation";
+import { containersIn } from "../nodes/pod";
+import type { SimulatedNode } from "./world";
+
+/** A machine is prepared with the kubelet and the images of one release. Later images do not change its kubelet. */
+export function kubeletVersionOf({ images }: SimulatedNode): string | undefined {
+  return images.flatMap((image) => /kube-apiserver:(v[\d.]+)/.exec(image.name)?.[1] ?? [])[0];
+}
+
+/** Reports the version when the real probe does: while the API server's manifest lacks the declared image. */
+export function observeKubelet(
+  node: SimulatedNode,
+  declared: NodeDeclaration | undefined,
+): Pick<HostObservation, "kubeletVersion"> {
+  const imageOf = (pod: JsonObject | undefined): unknown => containersIn(pod ?? {})[0]?.image;
+  const content = node.manifests["kube-apiserver.yaml"]?.content;
+  const wanted = imageOf(declared?.staticPods["kube-apiserver"]);
+  if (wanted === undefined || (content?.kind === "pod" && imageOf(content.pod as JsonObject) === wanted)) return {};
+  return knownFields({ kubeletVersion: kubeletVersionOf(node) });
+}

@@ -1,0 +1,97 @@
+// What the owner of a cluster changes on purpose, on one node and without telling the declaration.
+
+import { type JsonObject, objectAt, objectsAt } from "../core/json";
+import { manifestFileName } from "../nodes/declaration";
+import { versionedImage } from "../nodes/image";
+import { containersIn, masterPods } from "../nodes/pod";
+import { writeManifest } from "../nodes/world/manifest-files";
+import { commandOf, flagOf, programOf } from "./container-fate";
+import { hasPath } from "./paths";
+import { nodeOf, recordIncident, type World, withNode } from "./world";
+
+export type OwnerChange = { readonly node: string } & (
+  | /** As `kubeadm upgrade` does it. The values are image tags, such as v1.34.3 and 3.6.5-0. */
+  { readonly kind: "owner-upgraded"; readonly kubernetes?: string; readonly etcd?: string }
+  | { readonly kind: "owner-enabled-encryption" }
+  /** Other versions of images that the node has, for a declared upgrade. */
+  | { readonly kind: "images-pulled"; readonly images: readonly string[] }
+);
+
+const encryptionFlag = "--encryption-provider-config";
+const encryptionDirectory = "/etc/kubernetes/enc";
+const encryptionFile = `${encryptionDirectory}/enc.yaml`;
+/** Stands for the encrypted data. No Pod names it, so a copy of live nodes never has it. */
+const inUseMark = `${encryptionDirectory}/in-use`;
+
+export function applyOwnerChange(world: World, change: OwnerChange): World {
+  const { node } = change;
+  if (change.kind === "images-pulled") return pullImages(world, node, change.images);
+  if (change.kind === "owner-enabled-encryption") return enableEncryption(world, node);
+  const withEtcd = upgradePod(world, node, "etcd", change.etcd);
+  return masterPods.reduce((next, pod) => upgradePod(next, node, pod, change.kubernetes), withEtcd);
+}
+
+/** Records the harm of an API server that starts without the encryption that its node has used. */
+export function checkEncryption(world: World, node: string, container: JsonObject): World {
+  if (programOf(container) !== "kube-apiserver" || flagOf(container, encryptionFlag) !== undefined) return world;
+  if (!hasPath(nodeOf(world, node).files, inUseMark)) return world;
+  return recordIncident(
+    world,
+    node,
+    `kube-apiserver on ${node} started without ${encryptionFlag}: Secrets are unreadable`,
+  );
+}
+
+function pullImages(world: World, node: string, names: readonly string[]): World {
+  const { images } = nodeOf(world, node);
+  const pulled = names
+    .filter((name) => !images.some((image) => image.name === name))
+    .flatMap((name) => {
+      const other = images.find((image) => versionedImage(image.name)?.repository === versionedImage(name)?.repository);
+      return other === undefined ? [] : [{ ...other, name }];
+    });
+  return withNode(world, node, { images: [...images, ...pulled] });
+}
+
+function upgradePod(world: World, node: string, name: string, tag: string | undefined): World {
+  const pod = podOn(world, node, name);
+  const repository = versionedImage(containersIn(pod ?? {})[0]?.image)?.repository;
+  if (pod === undefined || repository === undefined || tag === undefined) return world;
+  const image = `${repository}:${tag}`;
+  return writePod(pullImages(world, node, [image]), node, name, withFirstContainer(pod, { image }));
+}
+
+/** Source: Kubernetes, "Encrypting Confidential Data at Rest": a flag, a mount and a volume. */
+function enableEncryption(world: World, node: string): World {
+  const pod = podOn(world, node, "kube-apiserver");
+  const [container] = containersIn(pod ?? {});
+  if (pod === undefined || container === undefined || flagOf(container, encryptionFlag) !== undefined) return world;
+  const edited = withFirstContainer(pod, {
+    command: [...commandOf({ command: container.command ?? [] }), `${encryptionFlag}=${encryptionFile}`],
+    volumeMounts: [
+      ...objectsAt(container, "volumeMounts"),
+      { name: "enc", mountPath: encryptionDirectory, readOnly: true },
+    ],
+  });
+  const volume = { name: "enc", hostPath: { path: encryptionDirectory, type: "DirectoryOrCreate" } };
+  const spec = { ...objectAt(edited, "spec"), volumes: [...objectsAt(pod, "spec", "volumes"), volume] };
+  const file = { kind: "file", isEmpty: false } as const;
+  const files = { ...nodeOf(world, node).files, [encryptionFile]: file, [inUseMark]: file };
+  return writePod(withNode(world, node, { files }), node, "kube-apiserver", { ...edited, spec });
+}
+
+function podOn(world: World, node: string, name: string): JsonObject | undefined {
+  const content = nodeOf(world, node).manifests[manifestFileName(name)]?.content;
+  return content?.kind === "pod" ? (content.pod as JsonObject) : undefined;
+}
+
+function writePod(world: World, node: string, name: string, pod: JsonObject): World {
+  return writeManifest(world, node, manifestFileName(name), { kind: "pod", pod });
+}
+
+function withFirstContainer(pod: JsonObject, fields: JsonObject): JsonObject {
+  const containers = containersIn(pod).map((container, index) =>
+    index === 0 ? { ...container, ...fields } : container,
+  );
+  return { ...pod, spec: { ...objectAt(pod, "spec"), containers } };
+}
