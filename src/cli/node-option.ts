@@ -10,7 +10,6 @@ import type { LookWish } from "../control-plane/node-access";
 import { inputError } from "../core/errors";
 import { mapValues } from "../core/json";
 import { knownFields } from "../core/known-fields";
-import { quoteWord } from "../core/quote";
 import type { AccessDeclaration } from "../nodes/declaration";
 import { renderIssue } from "../provider/check-inputs";
 import { collect } from "./context";
@@ -168,23 +167,6 @@ export function declareNodes(
   const parsed = controlPlaneSchema.safeParse({ nodes: mapValues(accesses, (access) => ({ access, services })) });
   if (parsed.success) return parsed.data;
   throw inputError("the nodes cannot be used as they are given", { problems: parsed.error.issues.map(renderIssue) });
-}
-
-/** The options by which these nodes are named; undefined where there is none for how one is reached. */
-export function renderNodeOptions({ nodes }: Pick<ControlPlaneDeclaration, "nodes">): string | undefined {
-  const configFiles = new Set<string | undefined>();
-  const words: string[] = [];
-  for (const [name, { access }] of Object.entries(nodes)) {
-    if (access.kind !== "ssh") return undefined;
-    const { kind: _ssh, host, port, user, configFile, ...others } = access;
-    if (Object.keys(others).length > 0) return undefined;
-    configFiles.add(configFile);
-    const place = `${host.includes(":") ? `[${host}]` : host}${port === undefined ? "" : `:${port}`}`;
-    words.push(`--node ${quoteWord(`${name}=${user === undefined ? "" : `${user}@`}${place}`)}`);
-  }
-  const [configFile] = configFiles;
-  if (configFiles.size > 1) return undefined;
-  return [...words, ...(configFile === undefined ? [] : [`--ssh-config ${quoteWord(configFile)}`])].join(" ");
 }
 
 function parseNode(

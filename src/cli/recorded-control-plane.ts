@@ -3,6 +3,7 @@
 import { isAbsolute, join } from "node:path";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../control-plane/declaration";
 import { declaredOnly } from "../control-plane/plan/declared-inputs";
+import type { History } from "../control-plane/plan/history";
 import { type JsonObject, mapValues } from "../core/json";
 import type { Project } from "../engine/project";
 import { renderWireValue } from "../engine/property-value";
@@ -10,6 +11,7 @@ import type { ResourceState } from "../engine/resource-state";
 import type { OpenStack } from "../engine/stack";
 import { parseUrn } from "../engine/urn";
 import type { AccessDeclaration } from "../nodes/declaration";
+import { recordedFloor, storedSnapshotsOf } from "../provider/etcd-history";
 import { controlPlanePodPath, type PlanSecrets, planSecrets } from "../provider/plan-secrets";
 import { hasSecretAt, maskSecrets, unwrapProperties } from "../provider/property-value";
 import { podControlPlane } from "../provider/static-pod";
@@ -19,6 +21,8 @@ export interface RecordedControlPlane {
   readonly secrets: PlanSecrets;
   /** Takes the secrets of the declaration out of a text. */
   mask(text: string): string;
+  /** Returns what the state has recorded, with the snapshots that are stored now. */
+  history(): History;
 }
 
 /** `resource`: type and name, such as "ControlPlane prod". Undefined: the stack has none of these, or it declares no manifests. */
@@ -50,6 +54,10 @@ export function controlPlaneOfResource(state: ResourceState, project: Project): 
     // An earlier manifest may hold secrets in its environment of which today's declaration knows nothing.
     secrets: planSecrets(podPath, (path) => hasSecretAt(inputs, path) || /\.env\[\d+\]/.test(path)),
     mask: (text) => maskSecrets(text, inputs),
+    history: () => ({
+      ...recordedFloor(renderWireValue(state.outputs, { keepSecrets: false }) as JsonObject),
+      ...storedSnapshotsOf(declared),
+    }),
   };
 }
 

@@ -94,8 +94,9 @@ export const controlPlaneReasons = {
     act: "Find out by whom. If it was a later run, undo that one first.",
   },
   "undo-etcd": {
-    meaning: "`quorate undo` puts no manifest of etcd back.",
-    cause: "With old settings a member may leave its cluster, or begin a new one.",
+    meaning: "`quorate undo` does not put back this manifest of etcd.",
+    cause:
+      "It has another data directory, name or peer URL, or could start a new cluster. Or etcd needs more than a restart, or is not declared.",
     act: "Declare what etcd has to run with. Then run `quorate up`.",
   },
   "undo-unusable": {

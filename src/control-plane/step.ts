@@ -71,6 +71,12 @@ export function subjectOf(step: Step): string {
   return isEtcdStep(step) ? step.subject : nodeStepKind(step).subject(step);
 }
 
+/** The manifest file whose content a step changes. New membership flags alone are no such change. */
+export function writtenFile(step: Step): { readonly manifestDirectory: string; readonly fileName: string } | undefined {
+  if (step.kind === "writeManifest") return step;
+  return step.kind === "etcdStartMember" && step.rewrite !== undefined ? step.place : undefined;
+}
+
 /** A step whose standard output is data for the operator's machine. It changes nothing on the node. */
 export type CollectStep = EtcdCollectSnapshotStep | CollectPkiStep | CollectArchivedManifestStep;
 

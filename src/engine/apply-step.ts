@@ -50,6 +50,7 @@ async function create(context: RunContext, state: ResourceState): Promise<Provid
     await context.registry.configure({ urn, id, inputs });
     return { id, outputs: inputs };
   }
+  if (context.isInputsOnly) return { id: "", outputs: inputs };
   const provider = await context.registry.find(state.provider);
   const timeoutSeconds = state.customTimeouts?.create ?? 0;
   const outcome = await provider.create({ urn, inputs, timeoutSeconds, preview });
@@ -63,6 +64,7 @@ async function update(context: RunContext, old: ResourceState, state: ResourceSt
     await context.registry.configure({ ...state, id: old.id });
     return { id: old.id, outputs: state.inputs };
   }
+  if (context.isInputsOnly) return { id: old.id, outputs: { ...old.outputs, ...state.inputs } };
   const provider = await context.registry.find(state.provider);
   const timeoutSeconds = state.customTimeouts?.update ?? 0;
   return provider.update({ ...diffCallOf(old, state), timeoutSeconds, preview: context.preview });

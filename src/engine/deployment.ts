@@ -36,6 +36,8 @@ export interface DeploymentOptions extends StackLocation {
   readonly targets?: readonly string[];
   /** With kind "preview": show what this would do instead of an up. */
   readonly previewOf?: "up" | "refresh" | "destroy";
+  /** With kind "preview": only check the declared inputs, and let no provider preview a change. Default: false. */
+  readonly isInputsOnly?: boolean;
   /** What the preview before this up has read. Default: all is read anew. */
   readonly previewReads?: PreviewReads | undefined;
   /** Ends the run early: what runs is finished, nothing new is started. */
@@ -93,6 +95,7 @@ class Deployment {
       stack: stack.name,
       config: stack.config.decrypt(stack.configCrypter),
       preview,
+      isInputsOnly: preview && options.isInputsOnly === true,
       parallel,
       registry: new ProviderRegistry((packageName) => this.loadProvider(packageName)),
       snapshot: new SnapshotStore(stack.checkpoint, persist),

@@ -18,6 +18,8 @@ export interface RunContext {
   readonly config: PlainConfig;
   /** True when nothing may be changed. */
   readonly preview: boolean;
+  /** True in a preview that only collects the declared inputs: no provider is asked to preview a change. */
+  readonly isInputsOnly: boolean;
   /** How many resources are worked on at the same time. */
   readonly parallel: number;
   readonly registry: ProviderRegistry;

@@ -27,6 +27,8 @@ export interface EtcdPlanInput {
   readonly pods: Readonly<Record<string, JsonObject>>;
   /** Node -> what differs between the declared definition and the one in place; only nodes where something does. */
   readonly definitionDrifts: Readonly<Record<string, string>>;
+  /** Node -> what writing the declared Pod changes, in a few words; only nodes whose manifest holds another Pod. */
+  readonly manifestChanges?: Readonly<Record<string, string>>;
 }
 
 /** The input and what was found in it. */

@@ -2,10 +2,10 @@
 // every step, and the runbook of its plan.
 
 import { daysUntil } from "../certificates/renewal";
-import type { Plan } from "../control-plane/control-plane-plan";
+import type { Drift, Plan } from "../control-plane/control-plane-plan";
 import type { ConvergeEvent } from "../control-plane/converge/round";
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";
-import { guideStep, subjectOf } from "../control-plane/step";
+import { guideStep, subjectOf, writtenFile } from "../control-plane/step";
 import { hiddenCommands, renderRunbook } from "../control-plane/text/runbook";
 import { renderStep } from "../control-plane/text/step-command";
 import { unreachable } from "../core/errors";
@@ -13,7 +13,7 @@ import { knownFields } from "../core/known-fields";
 import type { EtcdClusterState } from "../etcd/assessment";
 import { isTimedOut } from "../etcd/plan/timeouts";
 import { describeManifestDrift, isManifestDrift } from "../nodes/drift";
-import { type NodeObservation, type ObservedNode, observedNode, valueIn } from "../nodes/observation";
+import { containersOf, type NodeObservation, type ObservedNode, observedNode, valueIn } from "../nodes/observation";
 import { manifestPath } from "../nodes/steps/step-kind";
 import { memberHealth, type ReportHealth } from "../reports/report";
 import { connectionItem, type RunPlace } from "../reports/run-record";
@@ -92,8 +92,8 @@ export function eventEntry(
     case "step-ended": {
       const { outcome, step } = event;
       if (outcome.kind === "done") {
-        const isReplaced = step.kind === "writeManifest" && outcome.replaced !== undefined;
-        const replaced = isReplaced ? { node: step.node, path: manifestPath(step), ...outcome.replaced } : undefined;
+        const file = writtenFile(step);
+        const replaced = file && outcome.replaced && { node: step.node, path: manifestPath(file), ...outcome.replaced };
         return { kind: "step-ended", outcome: "done", message: "", ...knownFields({ replaced }) };
       }
       const word = outcome.kind === "locked" ? "refused" : "failed";
@@ -165,7 +165,20 @@ function podItem(observation: ObservedNode, pod: string, plan: Plan): RunPlace["
   );
   if (drift === undefined) return item(pod, "up", "running");
   const why = isManifestDrift(drift) ? describeManifestDrift(drift) : "reason" in drift ? drift.reason : otherOwner;
-  return item(pod, "partial", `runs, but ${why}`);
+  const summary = isUnready(observation, pod) ? undefined : driftSummaries[drift.kind];
+  return { ...item(pod, "partial", `runs, but ${why}`), ...knownFields({ summary }) };
+}
+
+/** Drift that says nothing against the running pod. */
+const driftSummaries: Partial<Record<Drift["kind"], string>> = {
+  "manifest-differs": "differs from the declaration",
+  "manifest-missing": "has no manifest",
+  "manifest-unreadable": "has an unusable manifest",
+  "manifest-owner": "has a manifest with the wrong owner",
+};
+
+function isUnready(observation: ObservedNode, pod: string): boolean {
+  return containersOf(observation, pod)?.some(({ state, ready }) => state === "running" && ready === false) === true;
 }
 
 const otherOwner = "its manifest belongs to another user";

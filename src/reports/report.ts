@@ -40,7 +40,16 @@ export function memberHealth(condition: EtcdMemberState): ReportHealth {
 
 export const placeSchema = z.object({
   name: z.string(),
-  items: z.array(z.object({ name: z.string(), health: healthSchema, detail: z.string() })).readonly(),
+  items: z
+    .array(
+      z.object({
+        name: z.string(),
+        health: healthSchema,
+        detail: z.string(),
+        summary: z.string().optional().describe("A few words to follow its name, in place of its health."),
+      }),
+    )
+    .readonly(),
 });
 
 /** A zone, a cluster, a kind of thing, with what is in it. */

@@ -1,6 +1,6 @@
 // The script that runs a step on a node and holds its lock: whole, cut in the middle, or going on after its operator left.
 
-import { type ChangeStep, effectsOf, subjectOf } from "../control-plane/step";
+import { type ChangeStep, effectsOf, subjectOf, writtenFile } from "../control-plane/step";
 import type { JsonObject } from "../core/json";
 import { knownFields } from "../core/known-fields";
 import type { ReplacedFile, StepOutcome } from "../core/step";
@@ -71,10 +71,11 @@ export function runStep(world: World, step: ChangeStep, operator: Operator, scri
 
 /** What a step has left of the manifest that it replaced. `before`: the node as it was. */
 function replacedBy(step: ChangeStep, before: SimulatedNode, world: World): ReplacedFile | undefined {
-  if (step.kind !== "writeManifest") return undefined;
+  const fileName = writtenFile(step)?.fileName;
+  if (fileName === undefined) return undefined;
   const { archive, manifests } = nodeOf(world, step.node);
   const archived = Object.keys(archive).find((path) => !Object.hasOwn(before.archive, path));
-  const written = manifests[step.fileName];
+  const written = manifests[fileName];
   if (archived === undefined || written === undefined) return undefined;
   return { archived, writtenAtSeconds: Math.floor(written.modifiedAtMs / 1000) };
 }

@@ -10,7 +10,6 @@ import { isEqualJson, mapTexts } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
 import { withoutPasswords } from "../../core/password";
 import { type FoundStack, findStack } from "../../engine/stack";
-import { recordedFloor, storedSnapshotsOf } from "../../provider/etcd-history";
 import { openNodes, withNodes } from "../../provider/open-nodes";
 import { runResult } from "../../reports/run-result";
 import { exitCodes, sentence } from "../../reports/text/verdict";
@@ -81,15 +80,12 @@ export async function captureUpdate(context: CommandContext, options: UpdateOpti
 
 /** Observes the nodes of one resource. Secrets are masked in everything that is returned, except `files`. */
 async function compare(context: CommandContext, stack: FoundStack, declared: DeclaredControlPlane) {
-  const { resource, controlPlane, outputs, secrets, mask } = declared;
+  const { resource, controlPlane, history, secrets, mask } = declared;
   const log = async (_severity: string, note: string) => void context.stderr.write(`${note}\n`);
   const observations = await withNodes(openNodes, controlPlane, { log }, ({ nodes }) =>
     observeAll(controlPlane, nodes),
   );
-  const update = updateDeclaration(controlPlane, observations, {
-    ...recordedFloor(outputs),
-    ...storedSnapshotsOf(controlPlane),
-  });
+  const update = updateDeclaration(controlPlane, observations, history());
   const count = update.adopted.length + (update.etcdVersion === undefined ? 0 : 1);
   const files =
     count > 0 && resource.startsWith("ControlPlane ") ? planFileUpdate(stack, controlPlane, update) : undefined;

@@ -12,7 +12,7 @@ import type { RecordedManifest } from "./replaced-manifests";
 /** Reads one from its node, by way of a file in `folder`. What cannot or must not be put back is a refusal. */
 export async function readEarlier(
   nodes: NodeAccess,
-  { nodes: declared }: ControlPlaneDeclaration,
+  controlPlane: ControlPlaneDeclaration,
   replaced: RecordedManifest,
   folder: string,
 ): Promise<EarlierManifest | Blocker> {
@@ -31,7 +31,7 @@ export async function readEarlier(
           : "of each manifest the newest twenty versions are kept; correct the declaration by hand, then run up",
     };
   const bytes = readFileSync(path);
-  return judgeEarlier(replaced, parseManifest(bytes), textOf(bytes), declared[node]?.staticPods[pod]);
+  return judgeEarlier(replaced, parseManifest(bytes), textOf(bytes), controlPlane);
 }
 
 /** The text as a script carries it: whole lines of UTF-8. */

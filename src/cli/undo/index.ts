@@ -22,7 +22,7 @@ export function register(program: Command, context: CommandContext): void {
     .option("-j, --json", "print JSON; needs --yes or --preview-only")
     .addHelpText(
       "after",
-      "\nManifests of etcd are never put back, nor is one that has changed since that run. Ends with 3 then, and changes nothing." +
+      "\nAn etcd manifest is put back one member at a time, over its own data and with the current membership.\nAn unsafe manifest, or one that has changed since that run, is refused with exit code 3." +
         "\n\nExample:\n  quorate history --stack prod\n  quorate undo 20261223T175501Z --stack prod --file kube-scheduler.yaml",
     )
     .action((run: string, options: UndoOptions) =>

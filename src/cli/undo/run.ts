@@ -10,6 +10,7 @@ import { countText } from "../../core/count";
 import { quoteWord } from "../../core/quote";
 import { takeLock } from "../../engine/lock";
 import { type OpenStack, openStack } from "../../engine/stack";
+import { isManifestDrift } from "../../nodes/drift";
 import { reasonsOf } from "../../provider/control-plane-outputs";
 import { eventEntry } from "../../provider/control-plane-record";
 import { repairReasons } from "../../provider/resource";
@@ -19,7 +20,6 @@ import { exitCodes } from "../../reports/text/verdict";
 import { type CommandContext, commandName, confirm, listenForInterrupts, locate, renderResult } from "../context";
 import { findRun, keepRun } from "../engine/run-history";
 import { RunLog } from "../engine/run-log";
-import { renderNodeOptions } from "../node-option";
 import type { UndoOptions } from ".";
 import { chooseManifests } from "./replaced-manifests";
 import { findWayBack, goBack, type WayBack } from "./way-back";
@@ -47,7 +47,7 @@ export async function undo(context: CommandContext, id: string, options: UndoOpt
     }),
   );
   const blockers = ways.flatMap(({ plan }) => plan.blockers);
-  const isNeeded = ways.some(({ plan }) => plan.steps.some(({ kind }) => kind === "writeManifest"));
+  const isNeeded = ways.some(({ plan }) => plan.drifts.some((drift) => "pod" in drift && isManifestDrift(drift)));
   const changes = ways.flatMap(({ plan, secrets }) => secrets.mask(plan).drifts);
   const answer = (exitCode: number, verdict: string, end?: End): number => {
     const plan = ways.flatMap((way) => plannedSteps(way.plan));
@@ -170,16 +170,12 @@ function describeFailure({ id, failures }: End, stack: string, place: string): r
 
 /** What the stack declares has to be settled by a person: the old content or the new one. */
 function describeNext({ id }: End, ways: readonly WayBack[], place: string, stack: string): readonly string[] {
-  const [way, other] = ways;
-  const nodes = way === undefined || other !== undefined ? undefined : renderNodeOptions(way.controlPlane);
   const count = ways.flatMap(({ manifests }) => manifests).length;
   return [
     `${countText(count, "manifest is", "manifests are")} back`,
     `next: ${commandName()} preview --stack ${stack}`,
     "Where that shows a difference, the stack declares other content, and the next up would write it again. Decide then:",
-    nodes === undefined
-      ? "  the old content is right: correct the manifest that the stack declares"
-      : `  the old content is right: ${commandName()} capture ${place} --force ${nodes}`,
+    `  the old content is right: ${commandName()} capture --update ${place}`,
     `  it is not:                ${commandName()} undo ${id} ${place}`,
   ];
 }

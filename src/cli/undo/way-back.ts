@@ -43,7 +43,10 @@ export async function findWayBack(
       const blockers = read.flatMap((one) => ("reason" in one ? [one] : []));
       const refused = { drifts: [], steps: [], problems: [], notes: [], blockers };
       const earlier = declareEarlier(declared, manifests);
-      const plan = blockers.length > 0 ? refused : planUndo(earlier, await observeAll(earlier, nodes), manifests);
+      const plan =
+        blockers.length > 0
+          ? refused
+          : planUndo(earlier, await observeAll(earlier, nodes), manifests, recorded.history());
       return { ...recorded, resource, manifests, plan };
     });
   } finally {
@@ -53,7 +56,7 @@ export async function findWayBack(
 
 /** Goes it: from another look, one file at a time, each awaited until its pod runs. */
 export async function goBack(
-  { controlPlane: declared, manifests }: WayBack,
+  { controlPlane: declared, manifests, history }: WayBack,
   tell: Tell,
   isCancelled: () => boolean,
   onEvent: (event: ConvergeEvent) => void,
@@ -62,7 +65,7 @@ export async function goBack(
   return withNodes(openNodes, controlPlane, logTo(tell), ({ nodes, clock }) =>
     converge({
       ...{ controlPlane, nodes, clock, isCancelled, onEvent },
-      planner: (earlier, observations) => planUndo(earlier, observations, manifests),
+      planner: (earlier, observations) => planUndo(earlier, observations, manifests, history()),
     }),
   );
 }

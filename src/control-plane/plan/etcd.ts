@@ -17,6 +17,7 @@ import { isKubelet } from "../../nodes/declaration";
 import { describeManifestDrift, isManifestDrift, type NodeDrift } from "../../nodes/drift";
 import { isEtcdPod } from "../../nodes/etcd-pod";
 import { type NodeObservation, type ObservedNode, observedNode } from "../../nodes/observation";
+import { summarizeChanges } from "../../nodes/plan/pod-diff";
 import { type NodeStep, nodeStepKind } from "../../nodes/steps";
 import type { Blocker, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
@@ -101,6 +102,10 @@ export function etcdInputOf(
         .filter(isManifestDrift)
         .find((one) => one.pod === pod);
       return drift && describeManifestDrift(drift);
+    }),
+    manifestChanges: ofPod((node, pod) => {
+      const drift = driftsOn(node).find((one) => one.kind === "manifest-differs" && one.pod === pod);
+      return drift?.kind === "manifest-differs" ? summarizeChanges(drift.changes) : undefined;
     }),
   };
 }

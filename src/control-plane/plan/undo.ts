@@ -1,8 +1,11 @@
 // The way back: manifests that a run replaced, as they lie in the archives of the nodes, planned like any others. What would do harm
 // is refused as a whole.
 
-import type { JsonObject } from "../../core/json";
+import { type JsonObject, mapValues } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
+import { podNameOf } from "../../etcd/runners";
+import { isEtcdStep } from "../../etcd/steps";
+import { isManifestDrift } from "../../nodes/drift";
 import { isEtcdPod } from "../../nodes/etcd-pod";
 import { type ManifestContent, type NodeObservation, observedNode } from "../../nodes/observation";
 import { describeUnreadable, manifestOf } from "../../nodes/plan/drift";
@@ -10,7 +13,10 @@ import { podName } from "../../nodes/pod";
 import type { Blocker, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import type { Step } from "../step";
-import { planControlPlane } from "./control-plane";
+import { noHistory } from "./etcd";
+import type { History } from "./history";
+import { planOnce } from "./planner";
+import { limitToRestarts, whyOtherMember } from "./undo-etcd";
 
 /** The file of a declared pod that a run replaced. */
 export interface ReplacedManifest {
@@ -28,49 +34,62 @@ export interface EarlierManifest extends ReplacedManifest {
   readonly text: string | undefined;
 }
 
-/**
- * What the archive holds of a manifest, or why that is never put back. `text`: as in {@link EarlierManifest}. `declared`: the pod as it
- * is declared now.
- */
+/** What the archive holds of a manifest, or why that is never put back. `text`: as in {@link EarlierManifest}. */
 export function judgeEarlier(
   { node, pod, writtenAtSeconds }: ReplacedManifest,
   content: ManifestContent,
   text: string | undefined,
-  declared: JsonObject | undefined,
+  controlPlane: ControlPlaneDeclaration,
 ): EarlierManifest | Blocker {
-  const refuse = (reason: Blocker["reason"], message: string, nextStep: string) => ({
+  const refuse = (reason: Blocker["reason"], message: string, nextStep: string): Blocker => ({
     reason,
     where: node,
     message: `node ${node}: the earlier manifest of ${pod} is not put back: ${message}`,
     nextStep,
+    nextActions: [{ kind: "investigate" }],
   });
-  const earlier = "pod" in content ? content.pod : undefined;
-  if ([earlier, declared].some((one) => one !== undefined && isEtcdPod(one)))
+  if (content.kind !== "pod" || podName(content.pod) !== pod)
+    return refuse(
+      "undo-unusable",
+      content.kind === "pod" ? `it defines the Pod ${podName(content.pod)}` : describeUnreadable(content),
+      "read it on the node, and put what is right in it into the declaration; `--node` and `--file` select other manifests",
+    );
+  const { etcd, nodes } = controlPlane;
+  if (etcd !== undefined && pod === etcdPodOf(controlPlane)) {
+    const why = whyOtherMember(content.pod, etcd, node);
+    if (why !== undefined)
+      return refuse(
+        "undo-etcd",
+        why,
+        "put the settings that you need into the declared manifest, then run `quorate up`",
+      );
+  } else if ([content.pod, nodes[node]?.staticPods[pod]].some((one) => one !== undefined && isEtcdPod(one)))
     return refuse(
       "undo-etcd",
-      "it starts etcd, and with old settings a member may leave its cluster or begin a new one",
-      "declare what etcd is to run with, then run up: it changes one member at a time, and only while the others vote",
+      "it starts an etcd that is not declared, so the quorum cannot be checked",
+      "declare `quorate:etcd` and the settings that you need, then run `quorate up`",
     );
-  if (content.kind === "pod" && podName(content.pod) === pod)
-    return { node, pod, writtenAtSeconds, manifest: content.pod, text };
-  return refuse(
-    "undo-unusable",
-    content.kind === "pod" ? `it defines the Pod ${podName(content.pod)}` : describeUnreadable(content),
-    "look at it on the node; what is right in it belongs into the declaration. `--node` puts back what the others had",
-  );
+  return { node, pod, writtenAtSeconds, manifest: content.pod, text };
 }
 
-/** A declaration of nothing but these manifests, on the nodes where they were. */
+function etcdPodOf({ etcd }: ControlPlaneDeclaration): string | undefined {
+  return etcd && podNameOf(etcd.runner);
+}
+
+/** A declaration of only these manifests, on the nodes where they were. An etcd manifest brings in all members. */
 export function declareEarlier(
   controlPlane: ControlPlaneDeclaration,
   manifests: readonly EarlierManifest[],
 ): ControlPlaneDeclaration {
-  const { etcd: _members, ...settings } = controlPlane;
+  const { etcd, ...settings } = controlPlane;
+  const etcdPod = manifests.find(({ pod }) => pod === etcdPodOf(controlPlane))?.pod;
   const nodes = Object.entries(controlPlane.nodes).flatMap(([name, node]) => {
+    const member = Object.entries(node.staticPods).filter(([pod]) => pod === etcdPod);
     const own = manifests.filter((one) => one.node === name).map(({ pod, manifest }) => [pod, manifest]);
-    return own.length === 0 ? [] : [[name, { ...node, staticPods: Object.fromEntries(own), services: {} }]];
+    const pods = [...member, ...own];
+    return pods.length === 0 ? [] : [[name, { ...node, staticPods: Object.fromEntries(pods), services: {} }]];
   });
-  return { ...settings, nodes: Object.fromEntries(nodes) };
+  return { ...settings, ...(etcdPod === undefined ? {} : { etcd }), nodes: Object.fromEntries(nodes) };
 }
 
 /** What is to be done so that the nodes run them again. `earlier`: as {@link declareEarlier} answers. */
@@ -78,27 +97,51 @@ export function planUndo(
   earlier: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
   manifests: readonly EarlierManifest[],
+  history: History = noHistory,
 ): Plan {
-  const { drifts, steps, ...plan } = planControlPlane(earlier, observations);
-  const find = (step: Step) =>
-    manifests.find(({ node, pod }) => step.kind === "writeManifest" && step.node === node && step.pod === pod);
-  const changed = steps.flatMap((step) => {
-    const manifest = find(step);
-    return manifest === undefined ? [] : refuseChanged(manifest, observations);
-  });
-  const own = steps.flatMap((step): readonly Step[] => {
+  const controlPlane = withOtherPodsAsLive(earlier, observations, manifests);
+  const plan = planOnce({ controlPlane, observations, history });
+  const pending = manifests.filter(({ node, pod }) =>
+    plan.drifts.some((drift) => "pod" in drift && isManifestDrift(drift) && drift.node === node && drift.pod === pod),
+  );
+  const changed = pending.flatMap((manifest) => refuseChanged(manifest, observations));
+  const etcdNodes = pending.filter(({ pod }) => pod === etcdPodOf(earlier)).map(({ node }) => node);
+  const { chain, blockers } = limitToRestarts(plan, etcdNodes);
+  const steps = plan.steps.flatMap((step): readonly Step[] => {
+    if (isEtcdStep(step)) return chain.includes(step) ? [step] : [];
     if (step.kind === "waitForPod") return [step];
     if (step.kind !== "writeManifest") return [];
-    return [{ ...step, ...knownFields({ text: find(step)?.text }), reason: `${step.pod} goes back to what it was` }];
+    const text = manifests.find(({ node, pod }) => step.node === node && step.pod === pod)?.text;
+    return [{ ...step, ...knownFields({ text }), reason: `${step.pod} goes back to what it was` }];
   });
+  const refusals = [...blockers, ...changed];
   return {
     ...plan,
+    ...(plan.etcd && { etcd: { ...plan.etcd, chain: refusals.length === 0 ? chain : [] } }),
     // Other files and owners are the declaration's business.
-    drifts: drifts.filter(({ kind }) => kind !== "manifest-stray" && kind !== "manifest-owner"),
-    steps: changed.length === 0 ? own : [],
-    blockers: [...plan.blockers, ...changed],
+    drifts: plan.drifts.filter(({ kind }) => kind !== "manifest-stray" && kind !== "manifest-owner"),
+    steps: refusals.length === 0 ? steps : [],
+    blockers: [...plan.blockers, ...refusals],
     notes: [],
   };
+}
+
+/** The members whose manifest is not put back stay as they run, even where that differs from the declaration. */
+function withOtherPodsAsLive(
+  earlier: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+  manifests: readonly EarlierManifest[],
+): ControlPlaneDeclaration {
+  const nodes = mapValues(earlier.nodes, (declared, node) => {
+    const observed = observedNode(observations, node);
+    const staticPods = mapValues(declared.staticPods, (pod, name) => {
+      const content = observed && manifestOf(observed, name)?.content;
+      const isPutBack = manifests.some((one) => one.node === node && one.pod === name);
+      return isPutBack || content?.kind !== "pod" ? pod : content.pod;
+    });
+    return { ...declared, staticPods };
+  });
+  return { ...earlier, nodes };
 }
 
 function refuseChanged(
@@ -118,6 +161,7 @@ function refuseChanged(
       where: node,
       message: `node ${node}: the manifest of ${pod} has changed since that run: ${what}`,
       nextStep: "find out who changed it: `quorate history` lists the runs, and a later one can be undone first",
+      nextActions: [{ kind: "investigate" }],
     },
   ];
 }

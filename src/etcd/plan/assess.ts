@@ -63,9 +63,11 @@ function applyConsent(etcd: EtcdDeclaration, member: AssessedMember, views: read
 /** What starts a member is mended before its data is blamed: one that ends again and again has only to be started as it is declared. */
 function blameDefinition(member: AssessedMember, views: readonly EtcdNodeView[], drift?: string): AssessedMember {
   const service = observedViews(views).find(({ node }) => node === member.node)?.etcd.service;
+  // A container that never starts, as with a mistyped image, has no restarts.
+  const hasNoProcess = service?.hasProcess === false;
   const isLooping =
     ["crash-looping", "start-failed"].includes(member.state) ||
-    (member.state === "starting" && (service?.restarts ?? 0) > 0);
+    (member.state === "starting" && ((service?.restarts ?? 0) > 0 || hasNoProcess));
   if (drift === undefined || !isLooping) return member;
   return { ...member, state: "stopped", evidence: [`it does not stay up, and ${drift}`, ...member.evidence] };
 }

@@ -24,6 +24,9 @@ export function startMember(
   const pod = pods[node];
   const definition = etcdOf(planning, node)?.definition;
   const membershipPlace = definition && etcdRunnerKinds[etcd.runner.kind].membershipPlace?.(definition);
+  const changes = planning.input.manifestChanges?.[node];
+  const isRestart = etcdOf(planning, node)?.service.hasProcess === true;
+  const rewrite = changes === undefined ? undefined : { changes, isRestart };
   return {
     ...stepOn("etcdStartMember", planning, node, settingsOf(planning, node).name, reason),
     initialCluster: members,
@@ -33,6 +36,8 @@ export function startMember(
     /** The declared Pod with its membership flags; undefined when etcd is no static pod. */
     manifest: podName === undefined || pod === undefined ? undefined : podWithMembership(pod, podName, members, token),
     place: placeOf(planning.input),
+    // What the declared Pod changes in the node's manifest, and whether that ends a running etcd.
+    ...knownFields({ rewrite }),
   };
 }
 
@@ -49,7 +54,12 @@ export const startingMember: EtcdStepKind<
 > = {
   kind: "etcdStartMember",
   effects: ["writeEtcdMembership", "startEtcdService"],
-  describe: (step) => `start etcd as one of ${step.initialCluster.map((member) => member.name).join(", ")}`,
+  describe: ({ initialCluster: members, place, manifest, rewrite }) => {
+    const start = `start etcd as one of ${members.map((member) => member.name).join(", ")}`;
+    if (place === undefined || manifest === undefined) return start;
+    if (rewrite === undefined) return `write ${place.fileName} and ${start}`;
+    return `write ${place.fileName} and ${rewrite.isRestart ? "restart" : "start"} etcd (${rewrite.changes})`;
+  },
   variables: (step) => ({
     initialCluster: initialClusterText(step.initialCluster),
     ...etcdRunnerKinds[step.at.runner.kind].membershipVariables(step),

@@ -12,8 +12,29 @@ const typoEditsMax = 3;
 /** The differences between two aligned Pods, or between two values that contain Pods. */
 export function diffPods(observed: JsonObject, desired: JsonObject): readonly PropertyChange[] {
   const changes = diffProperties(observed, desired, pairPodElements);
-  const isImage = ({ path }: PropertyChange) => /ontainers\[\d+\]\.image$/.test(path);
   return [...changes.filter(isImage), ...changes.filter((change) => !isImage(change))];
+}
+
+function isImage({ path }: PropertyChange): boolean {
+  return /ontainers\[\d+\]\.image$/.test(path);
+}
+
+const summaryItemsMax = 3;
+
+/** Names the changed settings, for the title of a step. Only an image is shown with its values: others may be secret. */
+export function summarizeChanges(changes: readonly PropertyChange[]): string {
+  const items = [
+    ...new Set(changes.map((change) => (isImage(change) ? describeImage(change) : (change.flag ?? change.path)))),
+  ];
+  const more = items.length - summaryItemsMax;
+  return `${items.slice(0, summaryItemsMax).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+}
+
+function describeImage({ observed, desired }: PropertyChange): string {
+  const [from, to] = [String(observed), String(desired)];
+  const repository = /^[^@]*:(?=[^/]*$)/.exec(from)?.[0] ?? "";
+  const start = to.startsWith(repository) ? repository.length : 0;
+  return `image ${from.slice(start)} -> ${to.slice(start)}`;
 }
 
 /** Do two changes against the same declared Pod concern the same setting? */

@@ -62,7 +62,9 @@ export function partsOf(
     const isUnseen = placeHealth(place) === "up" && place.items.some((item) => item.health === "unknown");
     const health = isUnseen ? "unknown" : placeHealth(place);
     const isAway = place.items.some((item) => item.name === connectionItem && item.health === "down");
-    const bad = place.items.flatMap((item) => (item.health === "up" ? [] : `${item.name} ${words[item.health]}`));
+    const bad = place.items.flatMap((item) =>
+      item.health === "up" ? [] : `${item.name} ${item.summary ?? words[item.health]}`,
+    );
     const detail = isAway ? "cannot be reached" : bad.join(", ");
     return {
       name: place.name,

@@ -78,11 +78,11 @@ describe("quorate undo, on simulated nodes", function () {
   it("puts the old manifest back, keeps the other one, and can itself be undone", async () => {
     const { code, out } = await undoRun(run, { yes: true });
     expect(code, out).to.equal(0);
-    expect(out).to.contain('"--authentication-kubeconfig=/etc/kubernetes/scheduler.conf" => "--v=4"');
+    expect(out).to.contain('(not there) => "--v=4"').and.contain('scheduler.conf" => (not declared)');
     expect(out).to.contain("1 manifest is back");
     expect(scheduler()).to.contain("--v=4");
     const { output } = await site.project.preview("--expect-no-changes");
-    expect(output).to.contain('"--v=4" => "--authentication-kubeconfig');
+    expect(output).to.contain('"--v=4" => (not declared)');
     const own = newestRun();
     expect(out).to.contain(`undo ${own} --stack prod`);
     const { output: listed } = await site.project.run("history", "--stack", "prod");

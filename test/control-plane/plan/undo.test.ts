@@ -8,12 +8,14 @@ const newer = pod("kube-scheduler", ["kube-scheduler", "--v=2"]);
 const older = pod("kube-scheduler", ["kube-scheduler", "--v=4"]);
 const writtenAtSeconds = nowSeconds - 3600;
 const replaced = { node: "cp-0", pod: "kube-scheduler", writtenAtSeconds };
+const asScheduler = { ...etcdPod(), metadata: { name: "kube-scheduler" } };
+const declaring = (one?: JsonObject) => controlPlane(["cp-0"], one === undefined ? [] : [one]);
 const text = "# by hand\n";
 
 describe("judgeEarlier", () => {
   const refusals: readonly (readonly [string, ManifestContent, JsonObject, string, RegExp])[] = [
-    ["of etcd", { kind: "pod", pod: etcdPod() }, etcdPod(), "undo-etcd", /may leave its cluster/],
-    ["in whose place etcd is declared", { kind: "pod", pod: older }, etcdPod(), "undo-etcd", /starts etcd/],
+    ["of an undeclared etcd", { kind: "pod", pod: asScheduler }, newer, "undo-etcd", /quorum cannot be checked/],
+    ["in whose place etcd is declared", { kind: "pod", pod: older }, asScheduler, "undo-etcd", /starts an etcd/],
     ["of another Pod", { kind: "pod", pod: pod("kube-proxy") }, newer, "undo-unusable", /defines the Pod kube-proxy/],
     ["that is no YAML", { kind: "not-yaml", reason: "a tab" }, newer, "undo-unusable", /not YAML: a tab/],
     ["that the kubelet rejects", { kind: "not-a-pod", reason: "no", pod: older }, newer, "undo-unusable", /rejects/],
@@ -21,7 +23,7 @@ describe("judgeEarlier", () => {
   ];
   for (const [what, content, declared, reason, words] of refusals) {
     it(`never puts back a manifest ${what}`, () => {
-      const judged = judgeEarlier(replaced, content, text, declared);
+      const judged = judgeEarlier(replaced, content, text, declaring(declared));
       expect(judged).to.include({ reason, where: "cp-0" });
       expect(judged).to.have.property("message").that.matches(words);
     });
@@ -29,7 +31,7 @@ describe("judgeEarlier", () => {
 
   it("puts back a Pod of the same name, also where none is declared any more", () => {
     for (const declared of [newer, undefined])
-      expect(judgeEarlier(replaced, { kind: "pod", pod: older }, text, declared)).to.deep.equal({
+      expect(judgeEarlier(replaced, { kind: "pod", pod: older }, text, declaring(declared))).to.deep.equal({
         ...replaced,
         manifest: older,
         text,

@@ -1,0 +1,43 @@
+// `quorate undo` of an etcd manifest through the real command line, on simulated nodes.
+
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { expect } from "chai";
+import { openWorldFile } from "../../../src/simulator";
+import { expectExit } from "../../real/lab/project";
+import { createSimulatedControlPlane, type SimulatedControlPlane } from "../../scenarios/simulated-control-plane";
+import { etcdDeclaration } from "../../simulator/worlds";
+
+describe("quorate undo of an etcd manifest, on simulated nodes", function () {
+  this.timeout(180_000);
+  let site: SimulatedControlPlane;
+  beforeEach(async () => {
+    site = createSimulatedControlPlane("prod");
+    await site.project.succeed("stack", "init", "prod");
+    await site.project.succeed("config", "set", "-s", "prod", "quorate:etcd", JSON.stringify(etcdDeclaration().etcd));
+  });
+  afterEach(() => site.project.remove());
+
+  const newestRun = () => {
+    const runs = fs.readdirSync(path.join(site.project.folder, "state/.quorate/runs/quorate/prod"));
+    return path.basename(runs.sort().at(-1) ?? "", ".json");
+  };
+  const undo = () => site.project.run("undo", newestRun(), "-s", "prod", "--yes");
+  const manifest = () => JSON.stringify(openWorldFile(site.world).read().nodes["cp-1"]?.manifests["etcd.yaml"]);
+  const edit = (from: string, to: string) =>
+    site.inject({ kind: "manifest-edited", node: "cp-1", fileName: "etcd.yaml", from, to });
+
+  it("names the rewrite in the preview, puts the old manifest back, and can be undone itself", async () => {
+    await edit("--snapshot-count=10000", "--snapshot-count=5000");
+    const preview = expectExit(await site.project.preview(), 0);
+    expect(preview).to.include("cp-1: write etcd.yaml and restart etcd (--snapshot-count)");
+    expect(preview).to.include("etcd differs from the declaration").and.not.include("impaired");
+    expectExit(await site.project.up(), 0);
+    expect(expectExit(await undo(), 0))
+      .to.include("1 manifest is back")
+      .and.include("capture --update");
+    expect(manifest()).to.include("--snapshot-count=5000");
+    expectExit(await undo(), 0);
+    expectExit(await site.project.preview("--expect-no-changes"), 0);
+  });
+});
