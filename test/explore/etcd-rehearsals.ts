@@ -36,6 +36,7 @@ export function etcdRehearsals(planner?: EtcdPlanner): Exploration {
     },
     replay: async (file) => {
       if (file.kind === "scenario") return searchWhole(file.scenario, planner);
+      if (file.kind === "episode") return "the file holds no scenario";
       return (await runSeed(file.found.seed, planner)).failures[0]?.words;
     },
   };

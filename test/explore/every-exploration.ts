@@ -3,6 +3,7 @@
 import { boshPlans } from "./bosh-plans";
 import { director } from "./director";
 import { drills } from "./drills";
+import { episodes } from "./episodes";
 import { etcdPlans } from "./etcd-plans";
 import { etcdRehearsals } from "./etcd-rehearsals";
 import type { Exploration } from "./exploration";
@@ -13,6 +14,7 @@ import { values } from "./values";
 
 export const everyExploration: readonly Exploration[] = [
   etcdRehearsals(),
+  episodes,
   nodes(),
   etcdPlans(),
   director(),

@@ -1,9 +1,10 @@
-// The file of a failing seed, in one of two forms: a scenario of an etcd cluster, as those in test/scenarios/rehearse are, or
+// The file of a failing seed, in one of three forms: a scenario of an etcd cluster, as in test/scenarios/rehearse; an episode; or
 // the input of a property; where that is no plain data, the seed and the path by which fast-check draws it again.
 
 import { parse, stringify } from "yaml";
 import { z } from "zod";
 import { inputError } from "../../src/core/errors";
+import { type Episode, episodeSchema } from "../../src/simulator/episode/script";
 import { parseScenario, type Scenario } from "../../src/simulator/scenario";
 
 const seedSchema = z.strictObject({
@@ -22,11 +23,14 @@ export type FoundSeed = Readonly<z.infer<typeof seedSchema>>;
 /** A failing seed, as read from its file. */
 export type FoundFile =
   | { readonly kind: "scenario"; readonly scenario: Scenario }
+  | { readonly kind: "episode"; readonly episode: Episode }
   | { readonly kind: "seed"; readonly found: FoundSeed };
 
 /** Reads the file of a failing seed. @throws RecoveryError "input" for what is none. */
 export function parseFound(text: string, source: string): FoundFile {
   const data = readYaml(text, source);
+  if (typeof data === "object" && data !== null && "events" in data)
+    return { kind: "episode", episode: parseScenario(text, source, episodeSchema) };
   if (typeof data === "object" && data !== null && "topology" in data)
     return { kind: "scenario", scenario: parseScenario(text, source) };
   const parsed = seedSchema.safeParse(data);
@@ -38,6 +42,7 @@ export function parseFound(text: string, source: string): FoundFile {
 
 /** The kind of exploration that it is of. */
 export function explorationOf(file: FoundFile): string {
+  if (file.kind === "episode") return "episodes";
   return file.kind === "scenario" ? "etcd-rehearsals" : file.found.exploration;
 }
 
@@ -47,7 +52,7 @@ export function renderFound(found: Omit<FoundSeed, "version">): string {
 }
 
 /** The text of a scenario's file; what is wrong stands above it. */
-export function renderScenario(scenario: Scenario, words: string): string {
+export function renderScenario(scenario: Scenario | Episode, words: string): string {
   const comment = words.split("\n").map((line) => `# ${line}`.trimEnd());
   return `${comment.join("\n")}\n${stringify(scenario)}`;
 }
