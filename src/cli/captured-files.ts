@@ -59,7 +59,7 @@ export function writeCaptured(
   const earlier = manifestsIn(folder);
   if ((isCaptured || earlier.length > 0) && !force)
     throw inputError(`${isCaptured ? stackFile : earlier[0]} is there already: nothing was written`, {
-      hint: "give --force to replace what an earlier capture wrote, or another --stack",
+      hint: "give --force to replace what an earlier capture wrote, or another --stack; `quorate capture --update` adopts only the live changes",
     });
   const etcd = (document.toJS() as { config?: Record<string, unknown> } | null)?.config?.["quorate:etcd"];
   for (const key of capturedKeys) if (isCaptured) document.deleteIn(["config", key]);

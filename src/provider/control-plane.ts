@@ -3,7 +3,7 @@
 
 import { controlPlaneSchema } from "../control-plane/declaration";
 import { alignInputs } from "../control-plane/plan/live-inputs";
-import { diffProperties } from "../core/property-diff";
+import { diffPods } from "../nodes/plan/pod-diff";
 import { controlPlanePart } from "./control-plane-part";
 import type { OpenNodes } from "./open-nodes";
 import { controlPlanePodPath } from "./plan-secrets";
@@ -16,7 +16,7 @@ export function controlPlaneResource(openNodes: OpenNodes): ResourceType {
       schema: controlPlaneSchema,
       diff(recorded, news) {
         const { observed, desired } = alignInputs(recorded, news);
-        return diffProperties(observed, desired);
+        return diffPods(observed, desired);
       },
       toControlPlane: (inputs) => inputs,
       fromControlPlane: (_inputs, controlPlane) => controlPlane,

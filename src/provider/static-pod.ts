@@ -5,9 +5,9 @@ import { controlPlaneSchema } from "../control-plane/declaration";
 import { alignInputs } from "../control-plane/plan/live-inputs";
 import { isJsonObject, type JsonObject, type JsonValue, objectAt } from "../core/json";
 import { knownFields } from "../core/known-fields";
-import { diffProperties } from "../core/property-diff";
 import { accessSchema, nodeSchema, objectName, podSchema } from "../nodes/declaration";
 import { isEtcdPod } from "../nodes/etcd-pod";
+import { diffPods } from "../nodes/plan/pod-diff";
 import { podName } from "../nodes/pod";
 import { controlPlanePart } from "./control-plane-part";
 import type { OpenNodes } from "./open-nodes";
@@ -44,7 +44,7 @@ export function staticPodResource(openNodes: OpenNodes): ResourceType {
           ...inputs,
           pod: podOf(nodeOf(inputs, controlPlane)) ?? inputs.pod ?? null,
         });
-        return diffProperties(aligned(recorded, observed), aligned(news, desired));
+        return diffPods(aligned(recorded, observed), aligned(news, desired));
       },
       toControlPlane: podControlPlane,
       fromControlPlane(inputs, controlPlane) {

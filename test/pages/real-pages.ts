@@ -119,6 +119,8 @@ export const realPages: Readonly<Record<string, readonly TypedRow<Reader>[]>> = 
     { types: "quorate preview -s prod", shows: isRepaired },
     { types: "quorate up -s prod", shows: /nothing was touched/ },
     { types: "quorate preview -s prod --expect-no-changes", shows: isRepaired },
+    { types: "quorate capture --update -s prod --preview-only", shows: /The declaration is up to date/ },
+    { types: "quorate capture --update -s prod", shows: /The declaration is up to date/ },
   ],
   "docs/README.md": [{ types: "quorate doctor -n" }],
   "docs/how-to/find-the-cause.md": [{ types: "quorate doctor -n" }],

@@ -119,7 +119,7 @@ describeEtcd("stacked etcd of three real kubeadm nodes", function () {
         .rehearsals;
       expect(rehearsal?.kind).to.equal("proved");
       const repaired = await expectRepair(before);
-      const isStep = / control-plane: cp-[012]: (put|start|save|take|add|make) /;
+      const isStep = / control-plane: cp-[012]: (put|start|write etcd\.yaml|save|take|add|make) /;
       const done = repaired.split("\n").filter((line) => isStep.test(line));
       expect(done, repaired).to.have.length(rehearsal?.steps.length ?? 0);
       for (const [index, { reason }] of (rehearsal?.steps ?? []).entries())
