@@ -11,6 +11,9 @@ mkdir -p "$scratch/root/usr/local/bin" "$scratch/root/etc"
 mkdir -m 1777 "$scratch/root/tmp"
 for program in "$@"; do
   ln "$program" "$scratch/root/usr/local/bin/" 2>/dev/null || cp "$program" "$scratch/root/usr/local/bin/"
+  # The programs from conda-forge link no library, but they name the system's loader.
+  loader=$(head -c 4096 "$program" | grep -aoE '/lib(64)?/ld-linux[-a-z0-9]*[.]so[.][0-9]' | head -n 1) || true
+  if [ -n "$loader" ]; then install -D "$loader" "$scratch/root$loader"; fi
 done
 tar -C "$scratch/root" --sort=name --owner=0 --group=0 --numeric-owner -cf "$scratch/layer.tar" .
 sum=$(sha256sum "$scratch/layer.tar" | cut -d' ' -f1)
