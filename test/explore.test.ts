@@ -110,7 +110,7 @@ describe("npm run explore", function () {
 
       const found = parseFound(fs.readFileSync(file, "utf8"), file);
       const { kind } = found;
-      const own = kind === "scenario" ? kind : "input" in found.found ? "input" : found.found.path ? "path" : "seed";
+      const own = found.kind !== "seed" ? kind : "input" in found.found ? "input" : found.found.path ? "path" : "seed";
       expect(own).to.equal(form);
 
       expect(await run([wrong], ["--replay", file])).to.include({ code: 1, err: "" });

@@ -1,6 +1,7 @@
 // Draws the episodes of a kubeadm control plane, whose nodes are modelled with their kubelets and manifests.
 
 import type { Prng } from "../../core/prng";
+import { masterPods } from "../../nodes/pod";
 import type { EpisodeEvent } from "./script";
 
 type NodeFault = Extract<EpisodeEvent, { kind: "node-fault" }>["fault"];
@@ -25,6 +26,35 @@ function drawOrdinaryFault(prng: Prng, nodes: readonly string[]): EpisodeEvent {
   );
 }
 
+/** The image tags of stacks/demo/manifests. */
+const declared = { kubernetes: "v1.33.0", etcd: "3.5.21-0" };
+
+/** The owner changes one node after the other, and may have stopped half way. Then something may break, or the state be lost. */
+function drawOwnerChange(
+  prng: Prng,
+  nodes: readonly string[],
+  change: (node: string) => NodeFault,
+): readonly EpisodeEvent[] {
+  const changed = prng.chance(1, 4) ? nodes.slice(0, 1) : nodes;
+  return [
+    ...changed.flatMap((node) => [fault(change(node)), settles]),
+    ...(prng.chance(1, 4) ? [{ kind: "state-lost" } as const] : []),
+    ...(prng.chance(2, 3) ? [drawOrdinaryFault(prng, nodes), settles] : []),
+  ];
+}
+
+/** Pulls the images of these versions on every node, and declares them. */
+function declareVersions(nodes: readonly string[], { kubernetes, etcd }: typeof declared): readonly EpisodeEvent[] {
+  const images = [...masterPods.map((pod) => `${pod}:${kubernetes}`), `etcd:${etcd}`].map(
+    (name) => `registry.k8s.io/${name}`,
+  );
+  return [
+    ...nodes.map((node) => fault({ kind: "images-pulled", node, images })),
+    { kind: "edit-manifests", from: declared.kubernetes, to: kubernetes },
+    { kind: "edit-manifests", from: declared.etcd, to: etcd },
+  ];
+}
+
 export const kubeadmSituations: Readonly<Record<string, KubeadmSituation>> = {
   "ordinary-faults": (prng, nodes) => [drawOrdinaryFault(prng, nodes), drawOrdinaryFault(prng, nodes), settles],
   "kubelet-stopped-over-wiped-data": (prng, nodes) => {
@@ -43,6 +73,37 @@ export const kubeadmSituations: Readonly<Record<string, KubeadmSituation>> = {
     return others.length === 0
       ? [fault({ kind: "certificates-expired", node }), settles]
       : [fault({ kind, node }), settles];
+  },
+  "owner-upgrades": (prng, nodes) => {
+    const versions = prng.pick([
+      { kubernetes: "v1.34.3", etcd: "3.6.5-0" },
+      { kubernetes: "v1.34.3", etcd: "3.6.5-0" },
+      { kubernetes: "v1.33.13", etcd: "3.5.24-0" },
+    ]);
+    return drawOwnerChange(prng, nodes, (node) => ({ kind: "owner-upgraded", node, ...versions }));
+  },
+  "owner-encrypts": (prng, nodes) =>
+    drawOwnerChange(prng, nodes, (node) => ({ kind: "owner-enabled-encryption", node })),
+  "declared-upgrade": (prng, nodes) => [
+    ...declareVersions(nodes, {
+      kubernetes: prng.pick(["v1.33.13", "v1.34.3", "v1.34.3", "v1.35.0"]),
+      etcd: prng.pick([declared.etcd, "3.5.24-0", "3.6.5-0"]),
+    }),
+    ...prng.pick<readonly EpisodeEvent[]>([
+      [],
+      [{ kind: "up", until: prng.pick(["etcdStartMember", "writeManifest"]) }],
+      [{ kind: "etcd-fault", fault: { kind: "power-lost", node: nodes[0] ?? "cp-0" } }],
+      [drawOrdinaryFault(prng, nodes), settles],
+    ]),
+  ],
+  "declared-rollback": (prng, nodes) => {
+    const newer = { kubernetes: "v1.34.3", etcd: prng.pick(["3.5.24-0", "3.6.5-0"]) };
+    const part = prng.pick(["kubernetes", "etcd"] as const);
+    return [
+      ...declareVersions(nodes, newer),
+      { kind: "recover" },
+      { kind: "edit-manifests", from: newer[part], to: declared[part] },
+    ];
   },
   "declared-typo": (prng) => [
     {

@@ -10,6 +10,14 @@ const node = z.string().min(1).describe("Name of the node.");
 
 const nodeFaultSchema = z.discriminatedUnion("kind", [
   ...kubeadmFaultSchema.options,
+  z.strictObject({
+    kind: z.literal("owner-upgraded"),
+    node,
+    kubernetes: z.string().min(1).exactOptional().describe("An image tag, such as v1.34.3."),
+    etcd: z.string().min(1).exactOptional().describe("An image tag, such as 3.6.5-0."),
+  }),
+  z.strictObject({ kind: z.literal("owner-enabled-encryption"), node }),
+  z.strictObject({ kind: z.literal("images-pulled"), node, images: z.array(z.string().min(1)).min(1) }),
   z.strictObject({ kind: z.literal("authorities-made-anew"), node }),
   z.strictObject({ kind: z.literal("manifest-owned"), node, fileName: z.string().min(1), owner: z.string().min(1) }),
   z.strictObject({ kind: z.literal("manifest-copied"), node, fileName: z.string().min(1), to: z.string().min(1) }),
