@@ -23,7 +23,16 @@ export const nextActionSchema = z.discriminatedUnion("kind", [
     .object({ kind: z.literal("edit-declaration"), edits: z.array(editSchema).readonly() })
     .describe("Change the declaration, then run `quorate up`."),
   z.object({ kind: z.literal("update-declaration") }).describe("Run `quorate capture --update`."),
-  z.object({ kind: z.literal("retire-node"), node }).describe("Retire the node in the declaration."),
+  z
+    .object({
+      kind: z.literal("retire-node"),
+      node,
+      member: z
+        .object({ name: z.string(), peerUrl: z.string() })
+        .optional()
+        .describe("Identifies a member that is not declared."),
+    })
+    .describe("Retire the node in the declaration."),
   z.object({ kind: z.literal("investigate") }).describe("A person has to decide; `nextStep` says what."),
 ]);
 

@@ -1,14 +1,17 @@
 // What every part of the etcd planner and the makers of its steps are given, and small questions asked of it.
 
+import type { Blocker } from "../core/blocker";
 import { invariantError } from "../core/errors";
 import type { JsonObject } from "../core/json";
 import type { AssessedMember, EtcdAssessment, EtcdHistory, EtcdNodeView, EtcdQuorum } from "./assessment";
+import type { etcdReasons } from "./blocker-reasons";
 import type { EtcdDeclaration } from "./declaration";
 import { isSameId } from "./member-id";
 import { answered, type EtcdObservation, isStartable } from "./observation";
+import { isRetired, withRetiredMembers } from "./retired";
 import { type EtcdRunner, etcdRunnerKinds } from "./runners";
 import type { EtcdRunnerKind } from "./runners/runner-kind";
-import { type EtcdMemberSettings, settleMembers, withPodManifests } from "./settings";
+import { type EtcdMemberSettings, settleMember, settleMembers, withPodManifests } from "./settings";
 import { type EtcdFileTool, fileToolFor } from "./version";
 
 export interface EtcdPlanInput {
@@ -29,6 +32,18 @@ export interface EtcdPlanInput {
   readonly definitionDrifts: Readonly<Record<string, string>>;
   /** Node -> what writing the declared Pod changes, in a few words; only nodes whose manifest holds another Pod. */
   readonly manifestChanges?: Readonly<Record<string, string>>;
+  /** Absent if no node is retired. */
+  readonly retirement?: Retirement | undefined;
+}
+
+/** What was observed of the nodes in `etcd.retired`. */
+interface Retirement {
+  /** One view for every retired node that has `access`. */
+  readonly views: readonly EtcdNodeView[];
+  /** Retired nodes whose kubelet could still start an API server. */
+  readonly withWriterManifest: readonly string[];
+  /** Retired node -> why it is still needed. */
+  readonly inUse: Readonly<Record<string, Blocker<keyof typeof etcdReasons>>>;
 }
 
 /** The input and what was found in it. */
@@ -50,8 +65,15 @@ export function planningOf(input: EtcdPlanInput, assessment: EtcdAssessment): Pl
 
 export function settingsOf(planning: Planning, node: string): EtcdMemberSettings {
   const found = planning.settings.find((member) => member.node === node);
-  if (found === undefined) throw invariantError(`no etcd member is declared on ${node}`);
-  return found;
+  if (found !== undefined) return found;
+  const retired = settleMember(withRetiredMembers(planning.input.etcd), node);
+  if (retired === undefined) throw invariantError(`no etcd member is declared on ${node}`);
+  return withPodManifests(retired, planning.input);
+}
+
+/** Returns the assessed members without the retired ones that are still part of the cluster. */
+export function keptMembers({ input, assessment }: Planning): readonly AssessedMember[] {
+  return assessment.members.filter(({ node }) => !isRetired(input.etcd, node));
 }
 
 /** All that differs by how the members are run. */
@@ -61,15 +83,18 @@ export function runnerOf({ input }: Planning): EtcdRunnerKind<EtcdRunner> {
 
 /** What a node's probe saw of its etcd; undefined when it saw nothing. */
 export function etcdOf(planning: Planning, node: string): EtcdObservation | undefined {
-  const view = planning.input.views.find((candidate) => candidate.node === node);
+  const isOfNode = (candidate: EtcdNodeView) => candidate.node === node;
+  const view = planning.input.views.find(isOfNode) ?? planning.input.retirement?.views.find(isOfNode);
   return view?.kind === "observed" ? view.etcd : undefined;
 }
 
-/** Healthy voters, followers first, then by name: the cheapest to ask something of comes first. */
+/** Returns the healthy voters, the best to send a request to first: followers, then the leader, then retired members. */
 export function healthyVoters(planning: Planning, except?: string): readonly AssessedMember[] {
+  const rank = ({ node, isLeader }: AssessedMember) =>
+    2 * Number(isRetired(planning.input.etcd, node)) + Number(isLeader);
   return planning.assessment.members
     .filter((member) => member.state === "voting" && member.node !== except)
-    .sort((a, b) => Number(a.isLeader) - Number(b.isLeader) || (a.node < b.node ? -1 : 1));
+    .sort((a, b) => rank(a) - rank(b) || (a.node < b.node ? -1 : 1));
 }
 
 /** Is anything running or about to run the member on this node? */

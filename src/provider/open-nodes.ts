@@ -2,6 +2,7 @@
 
 import { localFiles } from "../adapters/local-files";
 import { systemClock } from "../adapters/system-clock";
+import { withRetiredNodes } from "../control-plane/change-members";
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";
 import type { NodeAccess } from "../control-plane/node-access";
 import type { Clock } from "../core/clock";
@@ -19,7 +20,8 @@ interface OpenedNodes {
 export type OpenNodes = (controlPlane: ControlPlaneDeclaration, tell: (note: string) => void) => Promise<OpenedNodes>;
 
 /** Opens the nodes of a declaration: over ssh, locally, by BOSH, or simulated. */
-export const openNodes: OpenNodes = async (controlPlane, tell) => {
+export const openNodes: OpenNodes = async (declared, tell) => {
+  const controlPlane = withRetiredNodes(declared);
   // The schema has made sure that nodes share one world or have none.
   const access = Object.values(controlPlane.nodes)[0]?.access;
   if (access?.kind !== "simulated") {

@@ -21,14 +21,15 @@ const kubeletConf = "/etc/kubernetes/kubelet.conf";
 /** kubeadm makes it on the first node alone. */
 const ofFirstNode = "/etc/kubernetes/super-admin.conf";
 
-/** `own`: with the authorities that it is going to have. */
+/** `own`: with the authorities that it is going to have. `isNew`: the machine is still being set up. */
 export function findMissingCertificates(
   own: CertificatesObservation,
   self: NodeIdentity,
   peers: readonly NamedPeer[],
+  isNew = false,
 ): readonly FaultyCertificate[] {
-  // What one other has may belong there, unless the node has nothing.
-  if (peers.length < 2 && own.certificates.length > 0) return [];
+  // A certificate of a single peer may be specific to that peer, so only a new machine copies it.
+  if (peers.length < 2 && own.certificates.length > 0 && !isNew) return [];
   const [first, ...others] = peers.map((peer) => expectedBy(peer, self));
   const hasKubelets = own.certificates.some(
     ({ holder, kubeconfig }) => holder === "bundle" && kubeconfig !== undefined,

@@ -6,10 +6,13 @@ import { invariantError } from "../../core/errors";
 import { repair } from "../../core/repair-loop";
 import type { StepOutcome } from "../../core/step";
 import type { NodeObservation } from "../../nodes/observation";
+import { withRetiredNodes } from "../change-members";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import type { LookWish, NodeAccess } from "../node-access";
+import { withoutRetired } from "../plan/retirement";
 import { type ChangeStep, isWait, type Step } from "../step";
+import { skippingAbsentRetired } from "./observe-retired";
 import { obstacleFinder } from "./obstacle-finder";
 import { Obstacles } from "./obstacles";
 import type { PassingWait } from "./passing-waits";
@@ -85,12 +88,14 @@ export async function converge(options: ConvergeOptions): Promise<ConvergeResult
   const { controlPlane, nodes, clock, planner, onEvent } = options;
   const run = new Run(options);
   const obstacles = new Obstacles(obstacleFinder(controlPlane, nodes), clock);
-  const observe = (node: string) => nodes.observe(node, { timeoutSeconds: run.retries.timeoutFor(node) });
-  const { seen: observations, plan } = await repair({
-    look: () => observeAll(controlPlane, { observe }),
+  const observe = skippingAbsentRetired(controlPlane, clock, (node) =>
+    nodes.observe(node, { timeoutSeconds: run.retries.timeoutFor(node) }),
+  );
+  const { seen: last, plan } = await repair({
+    look: () => observeAll(withRetiredNodes(controlPlane), { observe }),
     plan: async (seen: readonly NodeObservation[]) => {
       const made = await planner(controlPlane, seen);
-      onEvent?.({ kind: "planned", plan: made, observations: seen });
+      onEvent?.({ kind: "planned", plan: made, observations: withoutRetired(controlPlane, seen) });
       return made;
     },
     choose: (made: Plan, seen) => run.choose(made, seen),
@@ -113,5 +118,6 @@ export async function converge(options: ConvergeOptions): Promise<ConvergeResult
       if (outcome.kind === "locked" || outcome.kind === "changed") await clock.sleep(run.pollMs);
     },
   });
+  const observations = withoutRetired(controlPlane, last);
   return { observations, plan, applied: run.applied, failures: run.failures, isCancelled: run.isCancelled() };
 }

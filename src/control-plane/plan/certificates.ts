@@ -23,6 +23,7 @@ import type { ControlPlaneDeclaration } from "../declaration";
 import type { Step } from "../step";
 import { certificateBlockers, disputedAuthorities, lostAuthority } from "./certificate-blockers";
 import { identityOf, isIdleMaster, moveOf, peersOf, serviceNamesOf } from "./certificate-names";
+import { judgeNewMachine } from "./new-machine";
 import { describeForeign, planTakeOver } from "./take-over";
 
 /** Looks at nodes are seconds apart, and nobody's certificates hang on minutes. */
@@ -57,6 +58,10 @@ export function planCertificates(
   const moves = Object.keys(controlPlane.etcd?.members ?? {}).flatMap((node) => moveOf(controlPlane, node) ?? []);
   const serviceNames = serviceNamesOf(controlPlane, name);
   const ownNames = declared.nodeNames[name] ?? [];
+  const isNew = (other: string) => judgeNewMachine(controlPlane, other, observations) !== undefined;
+  // Another new machine has only some of its certificates yet.
+  const established = peers.filter((peer) => !isNew(peer.node));
+  const models = established.length > 0 ? established : peers;
   const faultyAt = (seconds: number) => [
     ...findFaultyCertificates(
       { ...declared, address: self?.address, ownNames, serviceNames, moves },
@@ -64,7 +69,7 @@ export function planCertificates(
       seconds,
       (path) => readAt(node, path),
     ),
-    ...(self === undefined ? [] : findMissingCertificates(judged, self, peers)),
+    ...(self === undefined ? [] : findMissingCertificates(judged, self, models, isNew(name))),
     ...findEndingAuthorities(declared, judged, seconds),
   ];
   const faulty = faultyAt(nowSeconds);

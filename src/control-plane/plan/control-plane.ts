@@ -21,6 +21,7 @@ import { afterRenewal, type EtcdGuard, type EtcdPlanner, guardEtcd, guardSteps, 
 import { moveBlockers } from "./moved-machine";
 import { judgeNewMachine, type NewMachine, nameBlockers } from "./new-machine";
 import { bringsBack } from "./nothing-lost";
+import { retiredClientNotes, withoutRetired } from "./retirement";
 import { undeclaredEtcdNotes } from "./undeclared-etcd";
 
 type NodePlan = Omit<Plan, "etcd"> & { readonly node: string };
@@ -32,10 +33,11 @@ type NodePlan = Omit<Plan, "etcd"> & { readonly node: string };
  */
 export function planControlPlane(
   controlPlane: ControlPlaneDeclaration,
-  observations: readonly NodeObservation[],
+  observed: readonly NodeObservation[],
   history: EtcdHistory = noHistory,
   makeEtcdPlan?: EtcdPlanner,
 ): Plan {
+  const observations = withoutRetired(controlPlane, observed);
   const byName = new Map(observations.map((observation) => [observation.node, observation]));
   const drifts = mapValues(controlPlane.nodes, (declared, name) => {
     const node = observedNode(observations, name);
@@ -47,7 +49,7 @@ export function planControlPlane(
   const machines = mapValues(controlPlane.nodes, (_declared, name) =>
     judgeNewMachine(controlPlane, name, observations),
   );
-  const whole = guardEtcd(controlPlane, observations, history, (node) => drifts[node] ?? [], makeEtcdPlan);
+  const whole = guardEtcd(controlPlane, observed, history, (node) => drifts[node] ?? [], makeEtcdPlan);
   const doubts = mapValues(controlPlane.nodes, (_declared, name): readonly Blocker[] => {
     const node = observedNode(observations, name);
     if (node === undefined) return [];
@@ -82,7 +84,7 @@ export function planControlPlane(
     steps: steps.sort((a, b) => rankOf(a) - rankOf(b)),
     blockers: plans.flatMap(({ blockers }) => blockers),
     problems: plans.flatMap(({ problems }) => problems),
-    notes: plans.flatMap(({ notes }) => notes),
+    notes: [...plans.flatMap(({ notes }) => notes), ...retiredClientNotes(controlPlane, observations)],
   };
   if (guard !== undefined) return joinEtcd(plan, guard);
   return { ...plan, notes: [...plan.notes, ...undeclaredEtcdNotes(controlPlane, observations, plan)] };

@@ -4,7 +4,7 @@
 // Order: files -> pause -> runtime, kubelet and other units -> the etcd chain -> processes of monit, waits for them and for pods.
 // Repairing files does not wait for a quorum; waiting for an API server does.
 
-import type { EtcdHistory, EtcdNodeView } from "../../etcd/assessment";
+import type { AssessedMember, EtcdHistory, EtcdNodeView } from "../../etcd/assessment";
 import { isVoteNeeded } from "../../etcd/ballot";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import type { EtcdPlan } from "../../etcd/etcd-plan";
@@ -26,6 +26,7 @@ import { mayBootMember } from "./boot-condition";
 import { insertPauses } from "./boot-order";
 import { describeEnd, isAboutToEnd } from "./ending-etcd";
 import { putsBackApiServer } from "./nothing-lost";
+import { retirementOf } from "./retirement";
 
 export const noHistory: EtcdHistory = { lastRevision: undefined, backups: [] };
 
@@ -62,9 +63,28 @@ export function guardEtcd(
  */
 export function afterRenewal(guard: EtcdGuard, nodes: readonly string[]): EtcdGuard {
   if (nodes.length === 0) return guard;
+  const { quorum, members } = guard.plan.assessment;
+  const waiting = members.filter(({ node }) => nodes.includes(node));
+  if (quorum !== undefined && waiting.length > 0 && waiting.every(({ entry }) => entry === undefined))
+    return { ...guard, renewed: nodes, plan: beforeJoining(guard.plan, waiting) };
   const blockers = guard.plan.blockers.filter(({ reason }) => reason === "etcd-node-unreachable");
   const notes = guard.plan.notes.filter(({ node }) => !nodes.includes(node));
   return { ...guard, renewed: nodes, plan: { ...guard.plan, steps: [], blockers, notes, mustHoldWriters: false } };
+}
+
+/** Returns the plan up to the first step for one of these machines. They are not members yet, so they hold up nothing else. */
+function beforeJoining(plan: EtcdPlan, waiting: readonly AssessedMember[]): EtcdPlan {
+  const isWaiting = (node: string) => waiting.some((member) => member.node === node);
+  const first = plan.steps.findIndex(
+    (step) =>
+      isWaiting(step.node) || (step.kind === "etcdAddMember" && waiting.some(({ name }) => name === step.memberName)),
+  );
+  return {
+    ...plan,
+    steps: first < 0 ? plan.steps : plan.steps.slice(0, first),
+    blockers: plan.blockers.filter(({ where }) => !isWaiting(where)),
+    notes: plan.notes.filter(({ node }) => !isWaiting(node)),
+  };
 }
 
 /** What the etcd plan of a control plane is made from; undefined when it declares no etcd. */
@@ -91,6 +111,7 @@ export function etcdInputOf(
         ? { kind: "unreachable", node, reason: "it was not observed" }
         : viewOf(observation);
     }),
+    retirement: retirementOf(controlPlane, observations),
     history,
     repairSeveral: controlPlane.repairSeveral,
     probeTimeoutSeconds: controlPlane.probeTimeoutSeconds,

@@ -18,7 +18,10 @@ export function liveEtcd(recorded: JsonObject, plan: Plan): JsonObject {
   });
   const live = { ...recorded, members };
   if (etcd.assessment.quorum === undefined) return live;
-  const strays = plan.drifts.flatMap((drift) => (drift.kind === "etcd-stray-member" ? [drift.member] : []));
+  const strays = plan.drifts.flatMap((drift) => {
+    if (drift.kind === "etcd-retired-member") return [`${drift.node} (retired)`];
+    return drift.kind === "etcd-stray-member" ? [drift.member] : [];
+  });
   const alarms = plan.drifts.flatMap((drift) => (drift.kind === "etcd-alarm" ? [drift.alarm] : []));
   return { ...live, strayMembers: strays.sort(), alarms: alarms.sort() };
 }

@@ -19,6 +19,7 @@ const order: readonly Drift["kind"][] = [
   "etcd-alarm",
   "etcd-peer-url",
   "etcd-stray-member",
+  "etcd-retired-member",
   "etcd-member",
   "etcd-paused",
   "pod-not-running",

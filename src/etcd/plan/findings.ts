@@ -2,22 +2,24 @@
 
 import { observedViews } from "../assessment";
 import type { EtcdDrift, EtcdNote } from "../etcd-plan";
-import { etcdOf, type Planning, runnerOf, settingsOf } from "../planning";
+import { etcdOf, keptMembers, type Planning, runnerOf, settingsOf } from "../planning";
 import { canBumpRevision, fileToolFor } from "../version";
 import { endingCertificates, lapsedCertificates } from "./certificates";
 import { compareHashes } from "./corruption";
 import { firstNode } from "./plan-part";
+import { retirementDrifts, retirementNotes } from "./retired-state";
 import { isTimedOut } from "./timeouts";
 
 /** What is not as declared, by node. */
 export function driftsOf(planning: Planning): readonly EtcdDrift[] {
-  const { members, strays, quorum, clusterState } = planning.assessment;
+  const { strays, quorum, clusterState } = planning.assessment;
   // It is adopted, or refused for a stated reason: neither is a difference.
   const isUnrecorded = clusterState.kind === "unknown" && clusterState.reason === "no-recorded-revision";
   const isQuorumHidden = quorum === undefined && clusterState.kind === "timed-out";
   const first = firstNode(planning);
   return [
-    ...members.flatMap((member): readonly EtcdDrift[] => {
+    ...retirementDrifts(planning),
+    ...keptMembers(planning).flatMap((member): readonly EtcdDrift[] => {
       const drifts: EtcdDrift[] = [];
       const { node, name, state, entry } = member;
       const detail = member.evidence.join("; ");
@@ -50,6 +52,7 @@ export function notesOf(planning: Planning): readonly EtcdNote[] {
     ...certificateNotes(planning),
     ...hashNotes(planning),
     ...restoreNotes(planning),
+    ...retirementNotes(planning),
   ];
 }
 

@@ -125,30 +125,6 @@ function startFailedBlocker(planning: Planning, { node, startFailure }: Assessed
   };
 }
 
-/** Why a member is not replaced beside other voters that do not answer; undefined when there are none. */
-export function silentBlocker(member: AssessedMember, silent: readonly AssessedMember[]): EtcdBlocker | undefined {
-  if (silent.length === 0) return undefined;
-  const others = silent.map((other) => `${other.node} (${other.state})`).join(", ");
-  return blocker(
-    "etcd-voter-silent",
-    member.node,
-    `${member.node} is not replaced yet: etcd adds no member while a listed voter does not answer, and ${others} does not`,
-    `bring ${silent.map((other) => other.node).join(", ")} back first; if it is gone for good, take it out of the declared members and remove it by hand`,
-  );
-}
-
-/** Why nobody is taken out to be added anew: etcd adds no member beside one that has yet to start. */
-export function joiningBlocker(planning: Planning, { node }: AssessedMember): EtcdBlocker | undefined {
-  const joining = planning.assessment.strays.find((entry) => entry.name === "");
-  if (joining === undefined) return undefined;
-  return blocker(
-    "etcd-member-undeclared",
-    node,
-    `${node} is not replaced yet: etcd adds no member while another one has yet to start, and ${joining.id} (${joining.peerUrls.join(", ")}) has`,
-    `let it start, or remove it by hand once you know that nobody is joining it: etcdctl member remove ${joining.id}`,
-  );
-}
-
 /** Only a person knows which of the two machines is meant. */
 function movedAdvice(node: string, planning: Planning): string {
   const { entry } = planning.assessment.members.find((member) => member.node === node) ?? {};

@@ -13,6 +13,7 @@ import {
   healthyVoters,
   isBlank,
   isOwnData,
+  keptMembers,
   type Planning,
   type QuorumPlanning,
   runnerOf,
@@ -31,8 +32,9 @@ import { startInQuorum } from "../steps/start-member";
 import { stopMember } from "../steps/stop-member";
 import { waitForMember } from "../steps/wait-for-member";
 import { hasLearners } from "../version";
+import { installationBlocker, silentBlocker, undeclaredBlocker } from "./add-blockers";
 import { groundBlocker, lapsedBlocker, leaderBlocker, startBlocker } from "./ground";
-import { isRefused, joiningBlocker, silentBlocker } from "./member-blockers";
+import { isRefused } from "./member-blockers";
 import { act, blocker, nothing, type PlanPart, refuse } from "./plan-part";
 import { preserveFirst } from "./preserve";
 import { roomBlocker, successorBlocker } from "./room";
@@ -59,16 +61,16 @@ export function replaceMember(planning: QuorumPlanning, member: AssessedMember):
   const { etcd, survivor } = replaced;
   const silent = silentVoters(planning, member);
   const isAnnounced = entry?.name === "" && hasNeverJoined(etcd);
+  const learners = isAnnounced ? [] : otherMembers(planning, member).filter((other) => other.entry?.isLearner === true);
+  const stuck = [...silent, ...learners].filter((other) => isStuck(planning, other));
   const mayCome = isAnnounced && canRun(etcd);
   const hindered =
+    installationBlocker(planning, member) ??
     groundBlocker(planning, node) ??
     leaderBlocker(planning, node) ??
-    silentBlocker(
-      member,
-      silent.filter((other) => isStuck(planning, other)),
-    ) ??
+    silentBlocker(member, stuck) ??
     (mayCome ? undefined : successorBlocker(planning, member)) ??
-    (isAnnounced ? undefined : joiningBlocker(planning, member));
+    (isAnnounced ? undefined : undeclaredBlocker(planning, member));
   if (hindered !== undefined) return refuse(hindered);
   if (mayCome && isJoining(planning, replaced)) return act(arrive(planning, replaced, entry.isLearner, entry.id));
   const reason = `${node} may join only with the membership that this plan gives it`;
@@ -96,9 +98,12 @@ export function quarantineOwnData(planning: QuorumPlanning, member: AssessedMemb
  * Source: etcd server/etcdserver/server.go mayAddMember, isConnectedFullySince.
  */
 function silentVoters(planning: Planning, member: AssessedMember): readonly AssessedMember[] {
-  return planning.assessment.members.filter(
-    (other) => other.node !== member.node && other.entry?.isLearner === false && !other.isCounted,
-  );
+  return otherMembers(planning, member).filter((other) => other.entry?.isLearner === false && !other.isCounted);
+}
+
+/** Returns the other declared members. A retired one that is in the way has been removed by then. */
+function otherMembers(planning: Planning, member: AssessedMember): readonly AssessedMember[] {
+  return keptMembers(planning).filter(({ node }) => node !== member.node);
 }
 
 /** Is this a silent voter that can neither be started nor be replaced? */
@@ -196,7 +201,7 @@ export function stopForks(planning: QuorumPlanning): PlanPart {
   const isJoining = planning.quorum.members.some((entry) => entry.name === "");
   const isInTheWay = ({ state, isCounted }: AssessedMember) =>
     !isCounted && (state === "forked" || (isJoining && (state === "stale" || state === "crash-looping")));
-  const inTheWay = planning.assessment.members.filter(isInTheWay);
+  const inTheWay = keptMembers(planning).filter(isInTheWay);
   return act(inTheWay.flatMap((member) => replaceable(planning, member).flatMap((one) => stopForGood(planning, one))));
 }
 
@@ -212,7 +217,7 @@ function replaceable(planning: Planning, member: AssessedMember): readonly Repla
  * members left on the list, nobody else may hold data that would make the cluster doubtful.
  */
 export function clearUnlisted(planning: QuorumPlanning): PlanPart {
-  const unlisted = planning.assessment.members.filter(({ entry, state }) => entry === undefined && !isRefused(state));
+  const unlisted = keptMembers(planning).filter(({ entry, state }) => entry === undefined && !isRefused(state));
   const parts = unlisted
     .flatMap((member) => replaceable(planning, member))
     .filter(({ etcd }) => !isBlank(etcd))

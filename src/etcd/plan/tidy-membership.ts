@@ -2,34 +2,27 @@
 // and peer URLs that the peers look for in vain, which are corrected.
 
 import type { AssessedMember } from "../assessment";
+import type { EtcdBlocker } from "../etcd-plan";
 import { etcdOf, healthyVoters, isOwnData, type Planning, settingsOf } from "../planning";
 import { isListedAt } from "../settings";
 import type { EtcdStep } from "../steps";
 import { updatePeerUrl } from "../steps/update-peer-url";
-import { act, blocker, nothing, type PlanPart, refuse } from "./plan-part";
+import { strayAdvice } from "./add-blockers";
+import { act, nothing, type PlanPart, refuse } from "./plan-part";
 
-/**
- * Names members that no declared node accounts for, and removes none. A started one may vote; one that never started may be on its
- * way: whoever joins is announced first, then fetches its image, and cannot start once it is taken off the list again.
- */
+/** Reports members that are neither declared nor retired. It removes none: a missing entry may be a typo, or a member that is joining. */
 export function nameStrays(planning: Planning): PlanPart {
   const [survivor] = healthyVoters(planning);
   const { strays } = planning.assessment;
   if (survivor === undefined) return nothing;
-  const blockers = strays.map(({ id, name, peerUrls }) => {
+  const blockers = strays.map((stray): EtcdBlocker => {
+    const { id, name, peerUrls } = stray;
     const where = peerUrls.join(", ");
-    const remove = `etcdctl member remove ${id}`;
-    const [what, next] =
+    const message =
       name === ""
-        ? [
-            `member ${id} (${where}) was added and has not started yet, and no declared node has that address`,
-            `wait if somebody is just joining it, and declare its node; remove it by hand once you know that nobody is: ${remove}`,
-          ]
-        : [
-            `member ${name} (${id}, ${where}) is in the cluster and not declared`,
-            `declare its node, or remove it by hand once you know that it is gone: ${remove}`,
-          ];
-    return blocker("etcd-member-undeclared", survivor.node, what, next);
+        ? `member ${id} (${where}) was added and has not started yet, and no declared node has that address`
+        : `member ${name} (${id}, ${where}) is in the cluster and not declared`;
+    return { reason: "etcd-member-undeclared", where: survivor.node, message, ...strayAdvice(planning, stray) };
   });
   return refuse(...blockers);
 }

@@ -1,24 +1,31 @@
-// What to do while a quorum stands: put back what was paused, free space, tidy the membership, mend one member after the
-// other (the leader last). Every part is projected on what the parts before it leave, and a part that would cost the
-// quorum is refused with its reason.
+// The plan while a quorum stands: resume what was paused, free space, remove retired members that are down, repair or add one
+// member after the other (the leader last), then remove retired members that still vote.
 
-import { majorityOf } from "../../core/majority";
 import type { AssessedMember } from "../assessment";
 import { ballotOf } from "../ballot";
 import type { EtcdBlocker } from "../etcd-plan";
 import { isSameId } from "../member-id";
 import { announced, initialCluster, type Listed } from "../membership";
-import { etcdOf, healthyVoters, type Planning, type QuorumPlanning, runnerOf, settingsOf } from "../planning";
+import {
+  etcdOf,
+  healthyVoters,
+  keptMembers,
+  type Planning,
+  type QuorumPlanning,
+  runnerOf,
+  settingsOf,
+} from "../planning";
 import type { EtcdStep } from "../steps";
 import { disarmAlarms } from "../steps/disarm-alarms";
 import { resumeService } from "../steps/resume-service";
 import { startInQuorum, startMember } from "../steps/start-member";
 import { waitForMember } from "../steps/wait-for-member";
+import { installationBlocker, isNewMachine } from "./add-blockers";
+import { type Chain, extendChain } from "./chain";
 import { compareHashes } from "./corruption";
 import { lapsedBlocker, startBlocker } from "./ground";
 import { isRefused, memberBlockers, timeoutBlocker } from "./member-blockers";
 import { act, blocker, firstNode, nothing, type PlanPart, refuse } from "./plan-part";
-import { project } from "./projection";
 import {
   clearUnlisted,
   finishLearner,
@@ -28,6 +35,7 @@ import {
   startOwnMember,
   stopForks,
 } from "./replace-member";
+import { retireInactive, retireServing, unknownRetiredBlockers } from "./retire-member";
 import { roomBlocker } from "./room";
 import { isDown } from "./sight";
 import { freeSpace } from "./space";
@@ -38,14 +46,17 @@ import { copyAllVariants } from "./variants";
 /** Plans a cluster that has a quorum. */
 export function planWithQuorum(planning: QuorumPlanning): PlanPart {
   const { quorum } = planning;
-  const { members } = planning.assessment;
+  const members = keptMembers(planning);
   const resumed = resumePaused(planning);
-  const refusals = memberBlockers(planning);
+  const refusals = refusedMembers(planning);
   const hashes = compareHashes(planning.input.views, quorum);
   const held = severalDown(planning) ?? (hashes.isUndecided ? noMajority(planning) : undefined);
   const copies = hashes.isUndecided ? copyAllVariants(planning) : [];
   if (held !== undefined) return { steps: [...resumed, ...copies], blockers: [held, ...refusals] };
   const targets = members.filter((member) => !isRefused(member.state)).sort(byUrgency);
+  const retiring = retireInactive(planning);
+  // A retired member that is down and cannot be removed would make `member add` fail.
+  const canAdd = retiring.every((part) => part.blockers.length === 0);
   const parts = [
     freeSpace(planning),
     stopForks(planning),
@@ -56,26 +67,24 @@ export function planWithQuorum(planning: QuorumPlanning): PlanPart {
     // A start that only adds a vote waits for nothing; the mark comes before anything is taken apart.
     ...targets.filter((member) => rank(member) === 0).map((member) => mend(planning, member)),
     quarantineCorrupt(planning, hashes.corrupt),
-    ...targets.filter((member) => rank(member) > 0).map((member) => mend(planning, member)),
+    ...retiring,
+    ...targets.filter((member) => rank(member) > 0 && canAdd).map((member) => mend(planning, member)),
     rewriteDefinitions(planning),
     clearCorruptAlarm(planning, hashes.isProvenEqual),
   ];
-  let chain: readonly EtcdStep[] = resumed;
-  let ballot = ballotOf(quorum, members);
-  const blockers: EtcdBlocker[] = [...refusals];
-  for (const part of parts) {
-    blockers.push(...part.blockers);
-    const steps = part.steps.filter((step) => !isPlanned(chain, step));
-    const projected = project(steps, planning, ballot);
-    const loss = refuseLoss(planning, projected);
-    if (loss !== undefined) {
-      blockers.push(loss);
-      continue;
-    }
-    chain = [...chain, ...steps];
-    ballot = projected.ballot;
-  }
-  return { steps: exactMemberships(planning, chain), blockers };
+  const start: Chain = { steps: resumed, blockers: refusals, ballot: ballotOf(quorum, planning.assessment.members) };
+  const repaired = extendChain(planning, start, parts);
+  const isWhole = repaired.blockers.length === 0 && members.every(({ node }) => repaired.ballot.voting.has(node));
+  const { steps, blockers } = isWhole ? extendChain(planning, repaired, retireServing(planning)) : repaired;
+  return { steps: exactMemberships(planning, steps), blockers: [...blockers, ...unknownRetiredBlockers(planning)] };
+}
+
+/** Returns why declared members are left as they are. For a new machine, what it lacks says more than its state. */
+function refusedMembers(planning: Planning): readonly EtcdBlocker[] {
+  const blockers = memberBlockers(planning);
+  return keptMembers(planning).flatMap((member) =>
+    blockers.filter(({ where }) => where === member.node).map((own) => installationBlocker(planning, member) ?? own),
+  );
 }
 
 /** Every start with the members that are listed when its turn comes: what the steps before it remove and add included. */
@@ -153,7 +162,7 @@ function mend(planning: QuorumPlanning, member: AssessedMember): PlanPart {
  * be lost on the way, nobody can tell by hashes any more, and the data would count as whole.
  */
 function quarantineCorrupt(planning: QuorumPlanning, corrupt: readonly string[]): PlanPart {
-  const down = planning.assessment.members.filter((member) => isDown(member, etcdOf(planning, member.node)));
+  const down = keptMembers(planning).filter((member) => isDown(member, etcdOf(planning, member.node)));
   if (down.length < 2) return nothing;
   const known = down.filter(({ node }) => corrupt.includes(node));
   return act(known.flatMap((member) => quarantineOwnData(planning, member)));
@@ -167,7 +176,7 @@ function byUrgency(a: AssessedMember, b: AssessedMember): number {
 
 function rank(member: AssessedMember): number {
   if (["learning", "starting", "stopped"].includes(member.state)) return 0;
-  if (member.entry?.name === "" || member.state === "quarantined") return 1;
+  if (member.entry?.name === "" || member.entry?.isLearner === true || member.state === "quarantined") return 1;
   if (!member.isCounted) return 2;
   return member.isLeader ? 4 : 3;
 }
@@ -175,7 +184,7 @@ function rank(member: AssessedMember): number {
 /** Puts running members back under the eyes of what restarts them. A kill of an earlier run may have left them out. */
 function resumePaused(planning: Planning): readonly EtcdStep[] {
   if (!runnerOf(planning).canPause) return [];
-  return planning.assessment.members.flatMap((member) => {
+  return keptMembers(planning).flatMap((member) => {
     const etcd = etcdOf(planning, member.node);
     // The start of a stopped member lifts its pause itself.
     if (member.state !== "voting" || etcd?.service.isPaused !== true) return [];
@@ -185,7 +194,7 @@ function resumePaused(planning: Planning): readonly EtcdStep[] {
 }
 
 function severalDown(planning: QuorumPlanning): EtcdBlocker | undefined {
-  const down = planning.assessment.members.filter((member) => member.state !== "voting");
+  const down = keptMembers(planning).filter((member) => member.state !== "voting" && !isNewMachine(planning, member));
   const [first] = down;
   // Beside those of whom something was not seen, one that only has to run may be started: that adds a vote and takes none.
   const known = down.filter((member) => isDown(member, etcdOf(planning, member.node)));
@@ -261,29 +270,4 @@ function clearCorruptAlarm(planning: QuorumPlanning, isProvenEqual: boolean): Pl
     "a CORRUPT alarm is active and the voters' hashes could not be compared at one revision, so that it is not cleared";
   const next = "look again; while the alarm stands nothing writes, so that the revisions come together";
   return refuse(blocker("etcd-corrupt-no-majority", first.node, what, next));
-}
-
-function refuseLoss({ quorum }: QuorumPlanning, { loss }: ReturnType<typeof project>): EtcdBlocker | undefined {
-  // The only member has no peer to fall back on: restarting it interrupts it, and loses nothing.
-  if (loss === undefined || (quorum.members.length === 1 && loss.step.kind === "etcdStartMember")) return undefined;
-  const { kind, node, subject } = loss.step;
-  const { voters, voting } = loss.ballot;
-  const counts = `${voting.size} of ${voters} voters would be left, and ${majorityOf(voters)} are needed`;
-  if (kind === "etcdAddMember")
-    return blocker(
-      "etcd-growth-needs-learners",
-      subject,
-      `${subject} is not added: etcd ${quorum.version} has no learners, and until it votes ${counts}`,
-      "upgrade etcd to 3.4 first, or restore all members from one snapshot",
-    );
-  return blocker(
-    "etcd-quorum-would-be-lost",
-    node,
-    `${kind} on ${node} is refused: ${counts}`,
-    "bring another voter back first; what is refused then becomes possible",
-  );
-}
-
-function isPlanned(chain: readonly EtcdStep[], step: EtcdStep): boolean {
-  return chain.some((other) => other.kind === step.kind && other.node === step.node && other.subject === step.subject);
 }

@@ -1,5 +1,6 @@
 // kubespray: etcd is a systemd unit with an environment file.
 
+import { dirname } from "node:path";
 import { z } from "zod";
 import { quoteEnvironment, quoteYaml } from "../../core/quote";
 import { absolutePath } from "../declared-fields";
@@ -75,7 +76,8 @@ export const systemd: EtcdRunnerKind<z.infer<typeof systemdSchema>> = {
   variables: ({ unit: declared, environmentFile }) => {
     const unit = declared.includes(".") ? declared : `${declared}.service`;
     const { directory: pauseDirectory, path: pauseFile } = pauseFileOf(unit);
-    return { unit, pauseDirectory, pauseFile, environmentFile };
+    const disableFile = disableFileOf(unit);
+    return { unit, pauseDirectory, pauseFile, disableDirectory: dirname(disableFile), disableFile, environmentFile };
   },
   membershipVariables: ({ initialCluster, token, membershipPlace: place }) => {
     const membership = [
@@ -99,6 +101,11 @@ export const systemd: EtcdRunnerKind<z.infer<typeof systemdSchema>> = {
 export function pauseFileOf(unit: string): { readonly directory: string; readonly path: string } {
   const directory = `/run/systemd/system/${unit.includes(".") ? unit : `${unit}.service`}.d`;
   return { directory, path: `${directory}/50-quorate-paused.conf` };
+}
+
+/** The drop-in that keeps a retired member's unit from starting. It outlasts a reboot. */
+export function disableFileOf(unit: string): string {
+  return `/etc/systemd/system/${unit.includes(".") ? unit : `${unit}.service`}.d/50-quorate-retired.conf`;
 }
 
 function bare(service: string): string {

@@ -1,5 +1,6 @@
 // A healthy etcd cluster as it is declared: every member in step, every supervisor content.
 
+import { invariantError } from "../../core/errors";
 import { bootstrapClusterId, bootstrapMembers } from "../cluster-id";
 import type { EtcdDeclaration } from "../declaration";
 import { etcdRunnerKinds } from "../runners";
@@ -55,8 +56,16 @@ export function createEtcdWorld(plan: EtcdWorldPlan): EtcdWorld {
   });
 }
 
+/** Returns a declared node that has etcd installed and was never a member. */
+export function blankNode(etcd: EtcdDeclaration, node: string): EtcdWorldNode {
+  const settings = settleMembers(etcd);
+  const own = settings.find((member) => member.node === node);
+  if (own === undefined) throw invariantError(`no etcd member is declared on ${node}`);
+  return healthyNode({ etcd }, own, settings, settings, undefined);
+}
+
 function healthyNode(
-  { etcd }: EtcdWorldPlan,
+  { etcd }: Pick<EtcdWorldPlan, "etcd">,
   own: EtcdMemberSettings,
   joined: readonly EtcdMemberSettings[],
   members: readonly EtcdMemberSettings[],

@@ -76,7 +76,12 @@ export const startingMember: EtcdStepKind<
   restsOn: { data: { orNone: true } },
   act: changeOwnNode(({ definition, ground }, { initialCluster: cluster, token }, effect) => {
     if (effect === "startEtcdService")
-      return { ...endProcess(undefined), definition: { ...definition, state: "in-place" }, isPaused: false };
+      return {
+        ...endProcess(undefined),
+        definition: { ...definition, state: "in-place" },
+        isPaused: false,
+        isDisabled: undefined,
+      };
     // etcd never reads what is written.
     return ground === "flag-wins" ? {} : { definition: { ...definition, cluster, clusterState: "existing", token } };
   }),

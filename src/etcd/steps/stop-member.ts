@@ -15,11 +15,19 @@ export function stopMember(planning: Planning, node: string, reason: string) {
   return { ...base, place: placeOf(planning.input), timeoutSeconds };
 }
 
-export const stoppingMember: EtcdStepKind<ReturnType<typeof stopMember>, "pauseEtcdService" | "stopEtcdService"> = {
+type StopMemberStep = ReturnType<typeof stopMember> & { readonly isPermanent?: true };
+
+/** Stops a member so that it also stays stopped after a reboot. */
+export function stopMemberPermanently(planning: Planning, node: string, reason: string): StopMemberStep {
+  return { ...stopMember(planning, node, reason), isPermanent: true };
+}
+
+export const stoppingMember: EtcdStepKind<StopMemberStep, "pauseEtcdService" | "stopEtcdService"> = {
   kind: "etcdStopMember",
   effects: ["pauseEtcdService", "stopEtcdService"],
-  describe: () => "stop etcd so that nothing starts it again",
-  variables: ({ timeoutSeconds }) => ({ timeoutSeconds }),
+  describe: ({ isPermanent }) =>
+    `stop etcd so that nothing starts it again${isPermanent ? ", even after a reboot" : ""}`,
+  variables: ({ timeoutSeconds, isPermanent = false }) => ({ timeoutSeconds, isPermanent }),
   guide: (step) => ({
     title: `Stop the member ${step.at.name}`,
     expected: silent,
@@ -28,8 +36,9 @@ export const stoppingMember: EtcdStepKind<ReturnType<typeof stopMember>, "pauseE
   }),
   ballotAfter: loseOwnVote,
   restsOn: { noLeader: true },
-  act: changeOwnNode((node, _step, effect, world) => {
-    if (effect === "pauseEtcdService") return pausedFields(world, node);
+  act: changeOwnNode((node, { isPermanent }, effect, world) => {
+    if (effect === "pauseEtcdService")
+      return { ...pausedFields(world, node), ...(isPermanent ? { isDisabled: true } : {}) };
     return hasProcess(node) ? endProcess(undefined) : {};
   }),
   moveManifests: ({ place }, effect) => {

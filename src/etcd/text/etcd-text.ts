@@ -13,6 +13,8 @@ export function renderEtcdDrift(drift: EtcdDrift): string {
       return `${drift.node} etcd member ${drift.member}: ${drift.observed} => voting\n    ${drift.detail}`;
     case "etcd-stray-member":
       return `etcd lists member ${drift.member} (${drift.detail}), which is not declared`;
+    case "etcd-retired-member":
+      return `${drift.node} is retired, but ${drift.detail}`;
     case "etcd-peer-url":
       return `${drift.node} etcd: its peers look for it at ${drift.observed} => ${drift.desired}`;
     case "etcd-alarm":

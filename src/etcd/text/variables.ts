@@ -5,7 +5,7 @@ import { defaultProbeTimeoutSeconds, scaleLimit } from "../../core/probe-timeout
 import { etcdClientFlags } from "../client-words";
 import { hashSeconds } from "../probe-sections";
 import { podNameOf } from "../runners";
-import { pauseFileOf } from "../runners/systemd";
+import { disableFileOf, pauseFileOf } from "../runners/systemd";
 import type { EtcdMemberSettings } from "../settings";
 
 /** The variables of templates/etcd/parts/questions.hbs, and of the questions that are put by it. */
@@ -64,5 +64,6 @@ export function etcdToolVariables(settings: EtcdMemberSettings, timeoutSeconds =
 /** How the member is run: exactly one of `unit`, `monit` and `pod` is not empty. */
 export function etcdRunnerVariables({ runner }: EtcdMemberSettings) {
   const others = { unit: "", environmentFile: "", monit: "", process: "", peersFile: "", pod: "" };
-  return { ...others, ...runner, pauseFile: runner.kind === "systemd" ? pauseFileOf(runner.unit).path : "" };
+  if (runner.kind !== "systemd") return { ...others, ...runner, pauseFile: "", disableFile: "" };
+  return { ...others, ...runner, pauseFile: pauseFileOf(runner.unit).path, disableFile: disableFileOf(runner.unit) };
 }

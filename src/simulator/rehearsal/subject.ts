@@ -1,6 +1,7 @@
 // What is rehearsed: a declared control plane, and the parts that are under test in place of the real ones. One up over a simulated
 // world is the converge that changes real nodes, watched.
 
+import { withRetiredNodes } from "../../control-plane/change-members";
 import type { Plan } from "../../control-plane/control-plane-plan";
 import { type ConvergeEvent, type ConvergeResult, converge } from "../../control-plane/converge/round";
 import type { NodeAccess } from "../../control-plane/node-access";
@@ -57,8 +58,8 @@ const pollMs = { whole: 10_000, bare: 60_000 } as const;
 export function planOf(
   subject: Subject,
   world: World,
-  observations: readonly NodeObservation[] = Object.keys(subject.controlPlane.nodes).map((name) =>
-    observeNode(world, name, subject.controlPlane),
+  observations: readonly NodeObservation[] = Object.keys(withRetiredNodes(subject.controlPlane).nodes).map((name) =>
+    observeNode(world, name, withRetiredNodes(subject.controlPlane)),
   ),
 ): Plan {
   return plannerOf(subject, () => world).plan(observations);
@@ -102,7 +103,9 @@ export async function runUp(
     ...access,
     observe: async (node, wish) => {
       const world = holder.read();
-      return memory.look(world, node, () => observeNode(world, node, controlPlane, wish?.timeoutSeconds));
+      return memory.look(world, node, () =>
+        observeNode(world, node, withRetiredNodes(controlPlane), wish?.timeoutSeconds),
+      );
     },
   };
   const clock = watchClock(simulatedClock(holder, scripts));

@@ -34,7 +34,7 @@ describe("planEtcd beside a member that was announced and has not started", () =
     const { steps, blockers } = plan([...three, announced("cp-9")]);
     expect(steps).to.deep.equal([]);
     expect(blockers.map(({ reason }) => reason)).to.deep.equal(["etcd-member-undeclared"]);
-    expect(blockers[0]?.nextStep).to.contain("etcdctl member remove 77");
+    expect(blockers[0]?.nextStep).to.contain("quorate retire member-77 --peer-url https://cp-9.lab:2380");
   });
 
   it("takes no broken member out that could not be added again beside it", () => {

@@ -1,0 +1,25 @@
+// Observes the retired nodes beside the declared ones. Most retired machines are gone, and each attempt to reach one costs a
+// connection timeout, so an unreachable one is not tried in every round.
+
+import type { Clock } from "../../core/clock";
+import { isRetired } from "../../etcd/retired";
+import type { NodeObservation } from "../../nodes/observation";
+import type { ControlPlaneDeclaration } from "../declaration";
+
+const retryAfterMs = 60_000;
+
+type Observe = (node: string) => Promise<NodeObservation>;
+
+/** Wraps `observe` so that a retired node that was unreachable is reported as unreachable for a minute. It then has no vote. */
+export function skippingAbsentRetired({ etcd }: ControlPlaneDeclaration, clock: Clock, observe: Observe): Observe {
+  const absent = new Map<string, { readonly atMs: number; readonly observation: NodeObservation }>();
+  return async (node) => {
+    if (etcd === undefined || !isRetired(etcd, node)) return observe(node);
+    const last = absent.get(node);
+    if (last !== undefined && clock.nowMs() - last.atMs < retryAfterMs) return last.observation;
+    const observation = await observe(node);
+    if (observation.kind === "unreachable" && observation.isSlow !== true)
+      absent.set(node, { atMs: clock.nowMs(), observation });
+    return observation;
+  };
+}

@@ -1,0 +1,135 @@
+// What the etcd planner needs to know about retired nodes from outside etcd: their API servers, and the clients that still use them.
+
+import { hostOfUrl } from "../../core/url";
+import type { EtcdRetiredMember } from "../../etcd/declaration";
+import type { EtcdBlocker } from "../../etcd/etcd-plan";
+import { viewOf } from "../../etcd/plan/views";
+import type { EtcdPlanInput } from "../../etcd/planning";
+import { isRetired } from "../../etcd/retired";
+import { writersOf } from "../../etcd/settings";
+import type { Note } from "../../nodes/drift";
+import { containersOf, type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
+import { manifestOf } from "../../nodes/plan/drift";
+import { containerFlag } from "../../nodes/pod";
+import type { ControlPlaneDeclaration } from "../declaration";
+
+const apiServer = "kube-apiserver";
+
+/** A setting on a declared node that lists servers to connect to. */
+interface Client {
+  readonly node: string;
+  readonly setting: string;
+  readonly urls: readonly string[];
+}
+
+/** Returns the observations without those of retired nodes, which only the etcd planner uses. */
+export function withoutRetired(
+  { etcd }: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+): readonly NodeObservation[] {
+  return etcd?.retired === undefined ? observations : observations.filter(({ node }) => !isRetired(etcd, node));
+}
+
+/** Returns the part of the etcd planner's input that is about retired nodes; undefined if there are none. */
+export function retirementOf(
+  controlPlane: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+): EtcdPlanInput["retirement"] {
+  const { etcd } = controlPlane;
+  if (etcd?.retired === undefined) return undefined;
+  const retired = observations.filter(({ node }) => etcd.retired?.[node]?.access !== undefined);
+  const pods = writersOf(etcd).flatMap((writer) => (writer.kind === "static-pod" ? [writer.pod] : []));
+  const withWriterManifest = retired
+    .filter((node) => node.kind === "observed" && pods.some((pod) => manifestOf(node, pod) !== undefined))
+    .map(({ node }) => node);
+  const inUse = retired.flatMap(({ node }) => {
+    const blocker =
+      clientBlocker(controlPlane, observations, node) ?? lastServerBlocker(controlPlane, observations, node);
+    return blocker === undefined ? [] : [[node, blocker] as const];
+  });
+  return { views: retired.map(viewOf), withWriterManifest, inUse: Object.fromEntries(inUse) };
+}
+
+/** Returns a note for each setting of a declared node that still names a retired one. */
+export function retiredClientNotes(
+  controlPlane: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+): readonly Note[] {
+  return Object.entries(controlPlane.etcd?.retired ?? {}).flatMap(([retired, member]) =>
+    clientsOf(controlPlane, observations).flatMap(({ node, setting, urls }) =>
+      urls
+        .filter((url) => leadsTo(url, member))
+        .map((url) => ({
+          node,
+          text: `${setting} still names retired node ${retired} (${url}); replace or remove that URL`,
+        })),
+    ),
+  );
+}
+
+/** A client that has only retired servers would stop working. */
+function clientBlocker(
+  controlPlane: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+  retired: string,
+): EtcdBlocker | undefined {
+  const all = controlPlane.etcd?.retired ?? {};
+  const isLost = (url: string) => Object.values(all).some((member) => leadsTo(url, member));
+  const client = clientsOf(controlPlane, observations).find(
+    ({ urls }) => urls.every(isLost) && urls.some((url) => leadsTo(url, all[retired])),
+  );
+  if (client === undefined) return undefined;
+  const problem = `${client.setting} on ${client.node} names only retired nodes (${client.urls.join(",")})`;
+  return {
+    reason: "etcd-node-unready",
+    where: retired,
+    message: `${retired} is not retired yet: ${problem}`,
+    nextStep: `point ${client.setting} on ${client.node} to a node that stays, then run \`quorate up\``,
+    nextActions: [{ kind: "fix-node", node: client.node, problem: "settings" }],
+  };
+}
+
+/** The retired node's API server is stopped, so another one has to be ready first. */
+function lastServerBlocker(
+  { nodes }: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+  retired: string,
+): EtcdBlocker | undefined {
+  const isReady = (name: string) => {
+    const node = observedNode(observations, name);
+    const newest = node === undefined ? undefined : containersOf(node, apiServer)?.[0];
+    return newest?.state === "running" && newest.ready !== false;
+  };
+  const servers = Object.keys(nodes).filter((name) => nodes[name]?.staticPods[apiServer] !== undefined);
+  const [first] = servers;
+  if (first === undefined || !isReady(retired) || servers.some(isReady)) return undefined;
+  return {
+    reason: "etcd-node-unready",
+    where: retired,
+    message: `${retired} is not retired yet: no API server is ready on ${servers.join(", ")}`,
+    nextStep: `wait for the API server on ${first}, or find out with \`quorate doctor\` why it is not ready; then run \`quorate up\``,
+    nextActions: [{ kind: "retry" }, { kind: "fix-node", node: first, problem: "settings" }],
+  };
+}
+
+/** Reads the live settings: a declared change protects a client only once it is applied. */
+function clientsOf({ nodes }: ControlPlaneDeclaration, observations: readonly NodeObservation[]): readonly Client[] {
+  return Object.entries(nodes).flatMap(([name, declared]) => {
+    const node = observedNode(observations, name);
+    const content = node && manifestOf(node, apiServer)?.content;
+    const pod = content?.kind === "pod" ? content.pod : declared.staticPods[apiServer];
+    const servers = pod && containerFlag(pod, "--etcd-servers");
+    const kubeconfigs = (valueIn(node?.certificates)?.certificates ?? []).flatMap(({ path, kubeconfig }) =>
+      kubeconfig === undefined ? [] : [{ node: name, setting: path, urls: [kubeconfig.server] }],
+    );
+    const flags = servers ? [{ node: name, setting: `--etcd-servers of ${apiServer}`, urls: servers.split(",") }] : [];
+    return [...flags, ...kubeconfigs];
+  });
+}
+
+function leadsTo(url: string, member: EtcdRetiredMember | undefined): boolean {
+  const host = hostOfUrl(url);
+  // A loopback address leads to the client's own node.
+  if (host === undefined || /^(127\.|::1$|localhost$)/.test(host)) return false;
+  return [member?.peerUrl, member?.clientUrl].some((own) => own !== undefined && hostOfUrl(own) === host);
+}

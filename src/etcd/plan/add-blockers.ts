@@ -1,0 +1,88 @@
+// Why no member is added. etcd refuses `member add` while a listed voter is not connected ("unhealthy cluster") and while it has
+// another learner. Both are checked before the member that is to be replaced is removed.
+// Source: etcd server/etcdserver/server.go mayAddMember, isConnectedFullySince.
+
+import type { NextAction } from "../../core/next-action";
+import { quoteWord } from "../../core/quote";
+import type { AssessedMember } from "../assessment";
+import { retireCommand } from "../change-members";
+import { isMemberName, isMemberUrl } from "../declared-fields";
+import type { EtcdBlocker } from "../etcd-plan";
+import type { EtcdMember } from "../observation";
+import { etcdOf, hasNeverJoined, type Planning, runnerOf } from "../planning";
+import { blocker } from "./plan-part";
+
+/** Returns whether a declared node has yet to become a member: the quorum does not list it, and it has no data that was seen. */
+export function isNewMachine(planning: Planning, { node, entry }: AssessedMember): boolean {
+  const etcd = etcdOf(planning, node);
+  return entry === undefined && (etcd === undefined || hasNeverJoined(etcd));
+}
+
+/** Returns a blocker for a new machine on which etcd is not installed. quorate sets up only static pods. */
+export function installationBlocker(planning: Planning, member: AssessedMember): EtcdBlocker | undefined {
+  const { node } = member;
+  const etcd = etcdOf(planning, node);
+  const { isPod, installing } = runnerOf(planning);
+  if (etcd === undefined || isPod || !isNewMachine(planning, member)) return undefined;
+  const missing = etcd.certificates.find(({ state }) => state === "missing")?.path;
+  if (etcd.definition.state !== "absent" && missing === undefined) return undefined;
+  const why = etcd.definition.state === "absent" ? "etcd is not installed there" : `${missing} is missing`;
+  return {
+    ...blocker("etcd-node-unready", node, `${node} is not added to etcd: ${why}`, `prepare ${node}: ${installing}`),
+    nextActions: [{ kind: "fix-node", node, problem: "tools" }],
+  };
+}
+
+/** Returns a blocker if listed members that cannot be repaired would make `member add` fail. */
+export function silentBlocker(member: AssessedMember, silent: readonly AssessedMember[]): EtcdBlocker | undefined {
+  if (silent.length === 0) return undefined;
+  const nodes = silent.map(({ node }) => node);
+  const states = silent.map(({ node, state }) => `${node} (${state})`).join(", ");
+  const away = silent.filter(({ state }) => state === "unreachable").map(({ node }) => node);
+  const nextActions: readonly NextAction[] = [
+    ...away.map((node) => ({ kind: "bring-back" as const, node })),
+    ...away.map((node) => ({ kind: "retire-node" as const, node })),
+  ];
+  const message = `${notYet(member)}: etcd adds no member while a listed one does not answer: ${states}`;
+  const nextStep = `bring ${nodes.join(", ")} back first; if it is gone for good, run \`${retireCommand(nodes)}\``;
+  // A member that is reachable has its own blocker, which says what to fix.
+  return {
+    ...blocker("etcd-voter-silent", member.node, message, nextStep),
+    nextActions: away.length > 0 ? nextActions : [{ kind: "retry" }],
+  };
+}
+
+/** Returns a blocker if the cluster lists an undeclared member. Nothing shows whether that member is connected. */
+export function undeclaredBlocker(planning: Planning, member: AssessedMember): EtcdBlocker | undefined {
+  const [stray] = planning.assessment.strays;
+  if (stray === undefined) return undefined;
+  const why = stray.name === "" ? "has not started yet" : "may be down";
+  const message = `${notYet(member)}: etcd adds no member while a listed one does not answer, and the undeclared member ${describe(stray)} ${why}`;
+  return { reason: "etcd-member-undeclared", where: member.node, message, ...strayAdvice(planning, stray) };
+}
+
+/** Returns the next step for a member that is neither declared nor retired. */
+export function strayAdvice(planning: Planning, stray: EtcdMember): Pick<EtcdBlocker, "nextStep" | "nextActions"> {
+  const keep = stray.name === "" ? "if it is being joined right now, wait and declare its node" : "declare its node";
+  const name = stray.name || `member-${stray.id}`;
+  const peerUrl = stray.peerUrls.find(isMemberUrl);
+  const isTaken = planning.settings.some((member) => member.node === name || member.name === name);
+  // etcd accepts names and URLs that a declaration cannot hold.
+  if (peerUrl === undefined || isTaken || !isMemberName(name))
+    return {
+      nextStep: `${keep}; if it is to leave the cluster, run \`etcdctl member remove ${stray.id}\``,
+      nextActions: [{ kind: "investigate" }],
+    };
+  return {
+    nextStep: `${keep}; if it is to leave the cluster, run \`${retireCommand([name])} --peer-url ${quoteWord(peerUrl)}\``,
+    nextActions: [{ kind: "retire-node", node: name, member: { name, peerUrl } }],
+  };
+}
+
+function notYet({ node, entry }: AssessedMember): string {
+  return `${node} is not ${entry === undefined ? "added" : "replaced"} yet`;
+}
+
+function describe({ id, name, peerUrls }: EtcdMember): string {
+  return `${name || id} (${peerUrls.join(", ")})`;
+}

@@ -1,0 +1,60 @@
+// Joins sub-plans into one chain. Each is projected on the votes that the earlier ones leave, and one that would cost the quorum is
+// refused.
+
+import { majorityOf } from "../../core/majority";
+import type { Ballot } from "../ballot";
+import type { EtcdBlocker } from "../etcd-plan";
+import type { QuorumPlanning } from "../planning";
+import type { EtcdStep } from "../steps";
+import { blocker, type PlanPart } from "./plan-part";
+import { project } from "./projection";
+
+export interface Chain extends PlanPart {
+  /** The votes after the last step. */
+  readonly ballot: Ballot;
+}
+
+/** Appends the parts in order, without steps that the chain already has. */
+export function extendChain(planning: QuorumPlanning, start: Chain, parts: readonly PlanPart[]): Chain {
+  const steps = [...start.steps];
+  const blockers = [...start.blockers];
+  let { ballot } = start;
+  for (const part of parts) {
+    blockers.push(...part.blockers);
+    const added = part.steps.filter((step) => !isPlanned(steps, step));
+    const projected = project(added, planning, ballot);
+    const loss = refuseLoss(planning, projected);
+    if (loss !== undefined) {
+      blockers.push(loss);
+      continue;
+    }
+    steps.push(...added);
+    ballot = projected.ballot;
+  }
+  return { steps, blockers, ballot };
+}
+
+function refuseLoss({ quorum }: QuorumPlanning, { loss }: ReturnType<typeof project>): EtcdBlocker | undefined {
+  // The only member has no peer to fall back on: restarting it interrupts it, and loses nothing.
+  if (loss === undefined || (quorum.members.length === 1 && loss.step.kind === "etcdStartMember")) return undefined;
+  const { kind, node, subject } = loss.step;
+  const { voters, voting } = loss.ballot;
+  const counts = `${voting.size} of ${voters} voters would be left, and ${majorityOf(voters)} are needed`;
+  if (kind === "etcdAddMember")
+    return blocker(
+      "etcd-growth-needs-learners",
+      subject,
+      `${subject} is not added: etcd ${quorum.version} has no learners, and until it votes ${counts}`,
+      "upgrade etcd to 3.4 first, or restore all members from one snapshot",
+    );
+  return blocker(
+    "etcd-quorum-would-be-lost",
+    node,
+    `${kind} on ${node} is refused: ${counts}`,
+    "bring another voter back first; what is refused then becomes possible",
+  );
+}
+
+function isPlanned(chain: readonly EtcdStep[], step: EtcdStep): boolean {
+  return chain.some((other) => other.kind === step.kind && other.node === step.node && other.subject === step.subject);
+}

@@ -1,0 +1,109 @@
+// Retires members while a quorum stands. Each step is planned only while the observation shows that it is still needed, so a run that
+// is killed between any two steps continues from there.
+//
+// | the member     | when                          | steps, after a snapshot                                    |
+// |----------------|-------------------------------|------------------------------------------------------------|
+// | does not vote  | first: it blocks `member add` | stop API server and etcd, remove, archive                  |
+// | votes          | last: the new members vote    | stop API server, move leader, remove, stop etcd, archive   |
+//
+// A voter is removed before it is stopped, because the removal needs its vote in a cluster of two.
+
+import type { EtcdBlocker } from "../etcd-plan";
+import { healthyVoters, type Planning, type QuorumPlanning } from "../planning";
+import type { EtcdStep } from "../steps";
+import { archiveData } from "../steps/archive-data";
+import { makeMemberDirectory } from "../steps/make-member-directory";
+import { removeMember } from "../steps/remove-member";
+import { stopMemberPermanently } from "../steps/stop-member";
+import { stopWriters } from "../steps/stop-writers";
+import { isRefused } from "./member-blockers";
+import { act, blocker, nothing, type PlanPart, refuse } from "./plan-part";
+import { preserveFirst } from "./preserve";
+import { handOver } from "./replace-member";
+import { type RetiredMember, retiredMembers } from "./retired-state";
+
+/** Plans the retirement of members that are down, broken or already removed. */
+export function retireInactive(planning: QuorumPlanning): readonly PlanPart[] {
+  return retiredMembers(planning)
+    .filter((retired) => !isServing(retired))
+    .flatMap((retired) => {
+      if (retired.assessed?.isCounted === true) return [retireVoter(planning, retired)];
+      const inUse = retired.machine.kind === "unknown" ? inUseBlocker(planning, retired) : undefined;
+      if (inUse !== undefined) return [refuse(inUse)];
+      // Stopping takes no data away, so it does not wait for a snapshot.
+      const stop = act([...stopApiServer(planning, retired), ...stopEtcd(planning, retired)]);
+      return [stop, withRemoval(planning, retired, [], archive(planning, retired))];
+    });
+}
+
+/** Plans the retirement of members that vote. Call it only when every declared member will be a healthy voter by then. */
+export function retireServing(planning: QuorumPlanning): readonly PlanPart[] {
+  return retiredMembers(planning)
+    .filter(isServing)
+    .map((retired) => {
+      const inUse = inUseBlocker(planning, retired);
+      return inUse === undefined ? retireVoter(planning, retired) : refuse(inUse);
+    });
+}
+
+/** Returns a blocker for each retired machine that answers and could not be observed: its etcd may still start. */
+export function unknownRetiredBlockers(planning: Planning): readonly EtcdBlocker[] {
+  return retiredMembers(planning).flatMap(({ node, machine }) => {
+    if (machine.kind !== "unknown") return [];
+    const message = `etcd on retired node ${node} is not stopped: ${machine.reason}`;
+    const nextStep = `run \`quorate up\` again, or switch the machine off and delete etcd.retired.${node}.access`;
+    const edits = [{ path: ["etcd", "retired", node, "access"] }];
+    const nextActions = [{ kind: "retry" }, { kind: "edit-declaration", edits }] as const;
+    return [{ ...blocker("etcd-member-unknown", node, message, nextStep), nextActions }];
+  });
+}
+
+function isServing({ entry, assessed }: RetiredMember): boolean {
+  if (entry === undefined || assessed?.isCounted !== true) return false;
+  return assessed.state === "voting" || isRefused(assessed.state);
+}
+
+function inUseBlocker({ input }: Planning, { node, entry }: RetiredMember): EtcdBlocker | undefined {
+  return entry === undefined ? undefined : input.retirement?.inUse[node];
+}
+
+function retireVoter(planning: QuorumPlanning, retired: RetiredMember): PlanPart {
+  const transfer = retired.assessed?.isLeader === true ? handOver(planning, retired.assessed) : undefined;
+  const before = [...stopApiServer(planning, retired), ...(transfer === undefined ? [] : [transfer])];
+  return withRemoval(planning, retired, before, [...stopEtcd(planning, retired), ...archive(planning, retired)]);
+}
+
+/** Returns the steps around the member's removal, behind a snapshot on another node. */
+function withRemoval(
+  planning: QuorumPlanning,
+  { node, entry }: RetiredMember,
+  before: readonly EtcdStep[],
+  after: readonly EtcdStep[],
+): PlanPart {
+  if (entry === undefined) return preserveFirst(planning, node, [...before, ...after]);
+  const [survivor] = healthyVoters(planning, node);
+  // The first new member is still joining. The removal is planned once it votes.
+  if (survivor === undefined) return nothing;
+  const removal = removeMember(planning, survivor.node, entry, `${node} is retired`);
+  return preserveFirst(planning, node, [...before, removal, ...after]);
+}
+
+function stopApiServer(planning: Planning, { node, machine }: RetiredMember): readonly EtcdStep[] {
+  if (machine.kind !== "observed" || !machine.canWrite) return [];
+  return [{ ...stopWriters(planning, node), reason: `${node} is retired, so its API server must not serve clients` }];
+}
+
+function stopEtcd(planning: Planning, { node, machine }: RetiredMember): readonly EtcdStep[] {
+  if (machine.kind !== "observed" || !machine.canStart) return [];
+  return [stopMemberPermanently(planning, node, `${node} is retired`)];
+}
+
+function archive(planning: Planning, { node, machine }: RetiredMember): readonly EtcdStep[] {
+  if (machine.kind !== "observed") return [];
+  return [
+    ...(machine.hasData
+      ? [archiveData(planning, node, `${node} is retired, and its data is kept in the archive`)]
+      : []),
+    ...(machine.needsMemberDirectory ? [makeMemberDirectory(planning, node)] : []),
+  ];
+}

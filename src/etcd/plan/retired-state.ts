@@ -1,0 +1,128 @@
+// What is left of each retired member: its entry in the member list, and what still runs or is stored on its machine.
+
+import type { AssessedMember, EtcdNodeView } from "../assessment";
+import type { EtcdDrift, EtcdNote } from "../etcd-plan";
+import { isSameId } from "../member-id";
+import { answered, clusterHeldBy, type EtcdMember, type EtcdObservation } from "../observation";
+import { canRun, isBlank, type Planning, runnerOf } from "../planning";
+import { retiredNodeOf } from "../retired";
+import { isListedAt } from "../settings";
+import { memberHeldBy } from "./retired-voters";
+
+export interface RetiredMember {
+  readonly node: string;
+  /** Its entry in the quorum's member list. Undefined once it is removed, and without a quorum. */
+  readonly entry: EtcdMember | undefined;
+  /** Its assessment, while it is part of the cluster. */
+  readonly assessed: AssessedMember | undefined;
+  readonly machine: RetiredMachine;
+}
+
+type RetiredMachine =
+  /** The machine is left alone. */
+  | { readonly kind: "not-reached" | "unknown" | "foreign"; readonly reason: string }
+  | {
+      readonly kind: "observed";
+      readonly canWrite: boolean;
+      /** etcd runs, or would be started now or after a reboot. */
+      readonly canStart: boolean;
+      readonly hasData: boolean;
+      /** A BOSH job without a member directory would add itself again or start a new cluster. */
+      readonly needsMemberDirectory: boolean;
+    };
+
+/** Returns every retired member, followers first, then by node name. */
+export function retiredMembers(planning: Planning): readonly RetiredMember[] {
+  const { etcd, retirement } = planning.input;
+  const { quorum, members } = planning.assessment;
+  const retired = Object.keys(etcd.retired ?? {})
+    .sort()
+    .map((node) => {
+      const entry = quorum?.members.find((listed) => retiredNodeOf(etcd, listed) === node);
+      const view = retirement?.views.find((candidate) => candidate.node === node);
+      const assessed = members.find((member) => member.node === node);
+      return { node, entry, assessed, machine: judgeMachine(planning, view, entry) };
+    });
+  const leads = ({ entry }: RetiredMember) => Number(isSameId(entry?.id, quorum?.leaderId));
+  return retired.sort((a, b) => leads(a) - leads(b));
+}
+
+function judgeMachine(
+  planning: Planning,
+  view: EtcdNodeView | undefined,
+  entry: EtcdMember | undefined,
+): RetiredMachine {
+  if (view === undefined) return { kind: "not-reached", reason: "it has no access" };
+  if (view.kind !== "observed")
+    return { kind: view.kind === "unseen" ? "unknown" : "not-reached", reason: view.reason };
+  const { node, etcd } = view;
+  const { data, service, definition, writers } = etcd;
+  if ([data.state, service.state, definition.state].includes("unknown"))
+    return { kind: "unknown", reason: "its etcd service or data directory could not be observed" };
+  const foreign = describeForeign(planning, etcd, entry);
+  if (foreign !== undefined) return { kind: "foreign", reason: foreign };
+  const { joinsByMemberDirectory } = runnerOf(planning);
+  const isInstalled = definition.state === "in-place";
+  const hasWriterManifest = planning.input.retirement?.withWriterManifest.includes(node) === true;
+  return {
+    kind: "observed",
+    canWrite: hasWriterManifest || writers.some((writer) => writer.isRunning),
+    canStart: canRun(etcd),
+    hasData: !isBlank(etcd),
+    needsMemberDirectory: isInstalled && joinsByMemberDirectory && data.state !== "member-directory-only",
+  };
+}
+
+/** Returns why the etcd on a retired machine is not the retired member. The machine may have been reused. */
+function describeForeign(planning: Planning, etcd: EtcdObservation, entry: EtcdMember | undefined): string | undefined {
+  const { quorum } = planning.assessment;
+  const id = memberHeldBy(etcd);
+  const cluster = clusterHeldBy(etcd);
+  if (quorum === undefined || cluster === undefined) return undefined;
+  if (isSameId(cluster, quorum.clusterId)) {
+    const listed = quorum.members.find((member) => member !== entry && isSameId(member.id, id));
+    return listed && `it holds member ${listed.name} (${listed.id}), which does not match its entry in etcd.retired`;
+  }
+  // After a restore the old cluster has another id too, but it lists our nodes as peers.
+  const list = answered(etcd.members) ?? etcd.loggedMembers ?? [];
+  const peers = list.filter((member) => !isSameId(member.id, id));
+  const { members, retired } = planning.input.etcd;
+  const ours = Object.values({ ...members, ...retired });
+  if (peers.some(({ peerUrls }) => ours.some((member) => isListedAt(peerUrls, member)))) return undefined;
+  const servesAlone = (answered(etcd.read)?.revision ?? 0) > 1;
+  return peers.length > 0 || servesAlone ? `it holds a member of another cluster (${cluster})` : undefined;
+}
+
+/** Returns one difference for each retirement that is not finished. */
+export function retirementDrifts(planning: Planning): readonly EtcdDrift[] {
+  if (planning.assessment.quorum === undefined) return [];
+  return retiredMembers(planning).flatMap((retired): readonly EtcdDrift[] => {
+    const detail = describeRemains(retired);
+    return detail === undefined ? [] : [{ kind: "etcd-retired-member", node: retired.node, detail }];
+  });
+}
+
+function describeRemains({ entry, assessed, machine }: RetiredMember): string | undefined {
+  if (assessed?.state === "voting" && entry !== undefined)
+    return "it still votes, and is removed once all declared members are healthy voters";
+  if (entry !== undefined) return "it is still in the member list";
+  if (machine.kind !== "observed") return undefined;
+  if (machine.canStart) return "its etcd can still start";
+  if (machine.canWrite) return "its API server can still start";
+  return machine.hasData || machine.needsMemberDirectory ? "its data directory is not archived yet" : undefined;
+}
+
+/** Returns a note for each removed member whose machine was left alone. */
+export function retirementNotes(planning: Planning): readonly EtcdNote[] {
+  if (planning.assessment.quorum === undefined) return [];
+  return retiredMembers(planning).flatMap(({ node, entry, machine }) => {
+    const isContacted = planning.input.etcd.retired?.[node]?.access !== undefined;
+    if (entry !== undefined || !isContacted || (machine.kind !== "foreign" && machine.kind !== "not-reached"))
+      return [];
+    const text =
+      machine.kind === "foreign"
+        ? `retired, and left alone because ${machine.reason}; correct or delete etcd.retired.${node}`
+        : `retired and unreachable; if it comes back, \`quorate up\` stops its etcd. Delete etcd.retired.${node} once the machine is wiped`;
+    return [{ node, text }];
+  });
+}

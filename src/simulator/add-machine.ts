@@ -1,0 +1,29 @@
+// Adds a machine to a simulated world: installed like a peer, and never a member of etcd.
+
+import { addMemberLike, type NewNode } from "../etcd/change-members";
+import type { EtcdDeclaration } from "../etcd/declaration";
+import { blankNode } from "../etcd/simulated/create-etcd-world";
+import { bareNode } from "./bare-nodes";
+import { memberOn } from "./etcd-on-nodes";
+import { makeNode } from "./renewal";
+import { isWhole, nodeOf, type World } from "./world";
+
+/** Returns the world with the machine that `addNodeLike` declares. `etcd` is the declaration before the node was added. */
+export function addMachine(world: World, etcd: EtcdDeclaration, added: NewNode): World {
+  const { node, address, like } = added;
+  const { manifestDirectory, files, images, services, certificates } = nodeOf(world, like);
+  const installed = {
+    manifestDirectory,
+    files,
+    images,
+    services,
+    ...(certificates === undefined ? {} : { certificates }),
+  };
+  const nodes = { ...world.nodes, [node]: { ...bareNode, ...installed, address } };
+  const { isHosted, dataDirectory } = memberOn(world, like) ?? {};
+  const member = { ...blankNode(addMemberLike(etcd, added), node), isHosted, dataDirectory };
+  const members =
+    world.etcd === undefined ? {} : { etcd: { ...world.etcd, nodes: { ...world.etcd.nodes, [node]: member } } };
+  const grown = { ...world, nodes, ...members };
+  return isWhole(world) ? makeNode(grown, node) : grown;
+}
