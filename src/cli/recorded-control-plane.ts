@@ -54,10 +54,10 @@ export function controlPlaneOfResource(state: ResourceState, project: Project): 
     // An earlier manifest may hold secrets in its environment of which today's declaration knows nothing.
     secrets: planSecrets(podPath, (path) => hasSecretAt(inputs, path) || /\.env\[\d+\]/.test(path)),
     mask: (text) => maskSecrets(text, inputs),
-    history: () => ({
-      ...recordedFloor(renderWireValue(state.outputs, { keepSecrets: false }) as JsonObject),
-      ...storedSnapshotsOf(declared),
-    }),
+    history: () => {
+      const recorded = recordedFloor(renderWireValue(state.outputs, { keepSecrets: false }) as JsonObject);
+      return { ...recorded, ...storedSnapshotsOf(declared, recorded) };
+    },
   };
 }
 

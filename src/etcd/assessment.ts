@@ -36,6 +36,13 @@ export interface EtcdBackup {
   readonly takenAtSeconds: number;
   /** File on the operator's machine. */
   readonly file: string;
+  /** It was stored under an earlier declaration and may predate a restore, so its revision is not compared with the cluster's. */
+  readonly isUnconfirmed?: boolean;
+}
+
+/** Returns the kept snapshots whose revisions say how far the declared cluster has come. */
+export function confirmedBackups({ backups }: EtcdHistory): readonly EtcdBackup[] {
+  return backups.filter(({ isUnconfirmed }) => isUnconfirmed !== true);
 }
 
 /** What is known from before: without it an empty store of a single node cannot be told from a young one. */
@@ -46,6 +53,12 @@ export interface EtcdHistory {
   readonly lastClusterId?: MemberId;
   /** `etcd.acceptRevision` as it was declared then: what it allowed has happened. */
   readonly acceptedRevision?: number;
+  /** `etcd.acceptCluster` as it was declared then. */
+  readonly acceptedCluster?: string;
+  /** The name of the restore that was declared then. */
+  readonly lastRestore?: string;
+  /** The peer URLs of the cluster's voters then. */
+  readonly lastPeerUrls?: readonly string[];
   readonly backups: readonly EtcdBackup[];
   /** Copies of data that differed between members. Absent: none. */
   readonly variants?: readonly EtcdVariant[] | undefined;
@@ -76,7 +89,7 @@ export function parseBackupFileName(name: string): Omit<EtcdBackup, "file"> | un
  * - behind: it answers as a member, with a store that is not its peers'. corrupt: its data differs from the majority's.
  * - forked: it serves a cluster of its own. isolated: it runs and sees no leader.
  * - stopped: its data is whole, no process. starting: a process that does not answer yet.
- * - crash-looping: it does not stay up because of its data. damaged: only some of its files are there.
+ * - crash-looping: it does not stay up because of its data. damaged: files are missing, or its database cannot be opened.
  * - start-failed: it does not stay up, and nothing shows that its data is the cause.
  * - quarantined: its data was found bad, it is to be replaced, and nothing since has shown that its data is its peers'.
  * - empty: no data. stale: data of a membership that ended or of another cluster.
@@ -180,6 +193,10 @@ export type EtcdClusterState = {
       readonly isConfirmed: boolean;
       /** Enough whole members are there: starting them brings the quorum back. */
       readonly canBeStarted: boolean;
+      /** The majority of the voters in etcd's own member list. */
+      readonly votesNeeded?: number;
+      /** The nodes whose voter has its data, and votes again once it runs and sees its peers. */
+      readonly wholeNodes?: readonly string[];
     }
   | { readonly kind: "unknown"; readonly reason: EtcdUnknownReason }
 );

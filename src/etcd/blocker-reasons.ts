@@ -55,8 +55,9 @@ export const etcdReasons = {
   },
   "etcd-forked": {
     meaning: "Members answer as a cluster that is not known to be the true one.",
-    cause: "A member was started with `--force-new-cluster` or over an empty folder, or one side was restored by hand.",
-    act: "Find out which data is right. Then declare `restore` with that survivor or a snapshot, below `quorate:etcd`.",
+    cause:
+      "Machines came back with the cluster from before a restore, a member was started with `--force-new-cluster` or over an empty directory, or one side was restored by hand.",
+    act: "Decide which cluster to keep. The message has the lines for each choice: `acceptCluster` for one that serves, `restore` for a survivor or a snapshot.",
     avoid: "Do not write to the cluster until this is settled: one side's writes will be lost.",
   },
   "etcd-member-isolated": {
@@ -113,7 +114,7 @@ export const etcdReasons = {
   "etcd-restore-node": {
     meaning: "The cluster is not rebuilt while a node cannot be stopped.",
     cause: "The node cannot be reached. An old member that runs on there could not be told from a new one.",
-    act: "Make the node reachable. If it is gone for good, take it out of the declaration.",
+    act: "Make the node reachable. If it is gone for good, run `quorate retire NODE`.",
   },
   "etcd-restore-tool": {
     meaning: "Nothing on the node can restore a snapshot.",
@@ -124,13 +125,13 @@ export const etcdReasons = {
     meaning:
       "The declared source of the restore is refused: it is older than what a node has, or a cluster still serves.",
     cause: "Another node has newer data, or the outage is over.",
-    act: "Take the source that the message names, or take `restore` out.",
+    act: "Take the source that the message names, or take `restore` out. To give up newer data on purpose, declare `acceptRevision`.",
     avoid: "Do not switch off the node with the newer data to get past this.",
   },
   "etcd-restore-used": {
     meaning: "A restore of this name was carried out before.",
     cause: "`restore` was left in the declaration after an earlier outage.",
-    act: "If a new restore is meant, give it a new name and name its source anew. Otherwise take `restore` out.",
+    act: "If a new restore is meant, paste the lines that the message offers: they have an unused name. Otherwise take `restore` out.",
   },
   "etcd-still-full": {
     meaning: "The database is full of live data. Compaction and defragmentation cannot free more.",

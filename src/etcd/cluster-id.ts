@@ -17,7 +17,12 @@ export function bootstrapMemberId(peerUrl: string, token: string): MemberId {
 
 /** The id of a new cluster that these peers boot with this token. */
 export function bootstrapClusterId(peerUrls: readonly string[], token: string): MemberId {
-  const ids = peerUrls.map((url) => bootstrapMemberId(url, token)).sort(compareIds);
+  return clusterIdOf(peerUrls.map((url) => bootstrapMemberId(url, token)));
+}
+
+/** Returns the id of a cluster that these members found. */
+export function clusterIdOf(founders: readonly MemberId[]): MemberId {
+  const ids = [...founders].sort(compareIds);
   const bytes = Buffer.alloc(8 * ids.length);
   ids.forEach((id, index) => {
     bytes.writeBigUInt64BE(BigInt(`0x${id}`), 8 * index);
@@ -37,12 +42,12 @@ export function bootstrapMembers(
 }
 
 /** The cluster token of a declared restore: as new as its name. */
-export function restoreToken(restore: EtcdRestore): string {
+export function restoreToken(restore: Pick<EtcdRestore, "name">): string {
   return `quorate-${restore.name}`;
 }
 
 /** The name of the snapshot that a declared restore is made from, as it lies on the nodes. */
-export function restoreFileName(restore: EtcdRestore): string {
+export function restoreFileName(restore: Pick<EtcdRestore, "name">): string {
   return `restore-${restore.name}.db`;
 }
 
@@ -53,11 +58,24 @@ export function idFrom(bytes: Buffer): MemberId {
 }
 
 /** The ids that the cluster of the declared restore may have; none where none is declared. Asked several times for every plan. */
-export const restoredClusterIds = remembered((etcd: EtcdDeclaration): readonly MemberId[] => {
-  const { restore } = etcd;
-  if (restore === undefined) return [];
-  const token = restoreToken(restore);
-  const urls = Object.values(etcd.members).map((member) => member.peerUrl);
+export const restoredClusterIds = remembered((etcd: EtcdDeclaration): readonly MemberId[] =>
+  etcd.restore === undefined ? [] : idsRestoredUnder(etcd, etcd.restore.name),
+);
+
+/** Returns the ids that a restore of this name gives its cluster. */
+export function idsRestoredUnder(etcd: EtcdDeclaration, name: string): readonly MemberId[] {
+  const token = restoreToken({ name });
+  const urlsOf = (members: EtcdDeclaration["retired"] = {}) => Object.values(members).map(({ peerUrl }) => peerUrl);
+  const everyUrl = urlsOf({ ...etcd.members, ...etcd.retired });
+  const retiredUrls = urlsOf(etcd.retired);
+  const wantedUrls = everyUrl.filter((url) => !retiredUrls.includes(url));
   // One member that the others join, or, where there are no learners, all of them from the same snapshot.
-  return [...urls.map((url) => bootstrapClusterId([url], token)), bootstrapClusterId(urls, token)];
-});
+  const founders = [...everyUrl.map((url) => [url]), wantedUrls, ...(retiredUrls.length > 0 ? [everyUrl] : [])];
+  return founders.map((urls) => bootstrapClusterId(urls, token));
+}
+
+/** Returns the names to offer for restoring a lost cluster, in order. Each restore makes a new cluster id, so no name recurs later. */
+export function offeredRestoreNames(lost: MemberId | undefined): readonly string[] {
+  const stem = lost === undefined ? "restore" : `restore-${lost.slice(0, 8)}`;
+  return Array.from({ length: 9 }, (_, index) => `${stem}-${index + 1}`);
+}

@@ -156,13 +156,20 @@ export const etcdDeclarationSchema = z
       "Members that are listed and not declared. Always declared empty.",
     ),
     alarms: shown("alarms").describe("Active alarms. Always declared empty."),
+    acceptCluster: z
+      .string()
+      .regex(/^[1-9a-f][0-9a-f]{0,15}$/, "must be a cluster id in lower-case hex, in quotes")
+      .optional()
+      .describe(
+        "The id of the cluster to keep when the nodes hold more than one. The other nodes' data is archived, and they rejoin it. Default: a fork is refused.",
+      ),
     acceptRevision: z
       .number()
       .int()
       .min(1)
       .optional()
       .describe(
-        "The cluster was restored by hand: revisions above this one that were recorded before no longer count. Used up by the next `up`.",
+        "Gives up data above this revision: after a restore by hand, or to restore from a source that is not the newest. Used up by the next `up`.",
       ),
   })
   .superRefine((etcd, context) => {

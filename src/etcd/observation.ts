@@ -65,6 +65,8 @@ const memberSchema = z.object({
   isLearner: z.boolean(),
 });
 
+const loggedMemberSchema = z.object({ id, peerUrls: z.array(z.string()), isLearner: z.boolean().optional() });
+
 const alarmSchema = z.object({ memberId: id, alarm: z.enum(["NOSPACE", "CORRUPT"]) });
 
 const hashSchema = z.object({
@@ -103,6 +105,10 @@ const dataSchema = z.object({
     .object({ revision: count, totalKeys: count })
     .optional()
     .describe("What the database file of a stopped member holds."),
+  damage: z
+    .string()
+    .optional()
+    .describe("Why the database file of a stopped member cannot be opened. Absent: no damage was found."),
   logPeerUrls: z
     .array(z.string())
     .optional()
@@ -173,9 +179,10 @@ export const etcdObservationSchema = z.object({
   status: answer(statusSchema),
   members: answer(z.array(memberSchema)).describe("The endpoint's OWN member list."),
   loggedMembers: z
-    .array(z.object({ id, peerUrls: z.array(z.string()) }))
+    .array(loggedMemberSchema)
     .optional()
-    .describe("Where the log on its disk last lists each member; looked for only where the endpoint shows no list."),
+    .describe("The member list in its raft snapshot and write-ahead log; read only where the endpoint shows no list."),
+  loggedIndex: count.optional().describe("The raft index of the snapshot or change that `loggedMembers` ends with."),
   alarms: answer(z.array(alarmSchema)),
   read: answer(z.object({ revision: count })).describe("A linearizable read: an answer proves a quorum behind it."),
   keyCount: answer(count).describe("Keys in its own store."),
@@ -203,6 +210,7 @@ export const etcdObservationSchema = z.object({
 export type EtcdObservation = Readonly<z.infer<typeof etcdObservationSchema>>;
 export type EtcdStatus = Readonly<z.infer<typeof statusSchema>>;
 export type EtcdMember = Readonly<z.infer<typeof memberSchema>>;
+export type LoggedMember = Readonly<z.infer<typeof loggedMemberSchema>>;
 export type EtcdAlarm = Readonly<z.infer<typeof alarmSchema>>;
 export type EtcdHash = Readonly<z.infer<typeof hashSchema>>;
 export type EtcdDataIdentity = Readonly<z.infer<typeof identitySchema>>;

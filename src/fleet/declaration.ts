@@ -39,6 +39,7 @@ const ofStackAlone = [
   "passphrase",
   "etcd.restore",
   "etcd.acceptRevision",
+  "etcd.acceptCluster",
   "massRecovery",
   "snapshot",
   "sourceSurvivor",

@@ -70,7 +70,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
     new Planner({
       controlPlane,
       recorded: recordedFloor(context.recorded),
-      listSnapshots: () => storedSnapshotsOf(controlPlane),
+      listSnapshots: () => storedSnapshotsOf(controlPlane, recordedFloor(context.recorded)),
       declares: part.declares,
       ...more,
     });
@@ -197,7 +197,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
           reasons: [...reasons],
         });
         const podNames = podNamesOf(controlPlane, {});
-        retireSnapshotsAfterRestore(controlPlane, plan);
+        retireSnapshotsAfterRestore(controlPlane, plan, planner.recorded);
         const settled = planner.settle(plan);
         const outputs = controlPlaneOutputs(inputs, { controlPlane, podNames, observations, plan, floor: settled });
         return { inputs, outputs, reasons };

@@ -67,6 +67,9 @@ export const declaredResources = {
         .number()
         .optional()
         .describe("`etcd.acceptRevision` as it was declared when `etcdLastRevision` was recorded: used up."),
+      etcdAcceptedCluster: z.string().optional().describe("`etcd.acceptCluster` as it was declared then."),
+      etcdLastRestore: z.string().optional().describe("The name of the restore that was declared then."),
+      etcdLastPeerUrls: z.array(z.string()).optional().describe("The peer URLs of etcd's voters then."),
     }),
   },
   StaticPod: {

@@ -2,7 +2,7 @@
 // healthy is recognised by it.
 
 import {
-  listStoredSnapshots,
+  findStoredSnapshots,
   listStoredVariants,
   retireStoredSnapshots,
   storedSnapshotsFolder,
@@ -15,13 +15,25 @@ import { knownFields } from "../core/known-fields";
 import { parseHexId } from "../etcd/member-id";
 
 export function recordedFloor(outputs: JsonObject): RecordedState {
-  const { etcdLastRevision, etcdLastCluster, etcdAcceptedRevision } = outputs;
+  const {
+    etcdLastRevision,
+    etcdLastCluster,
+    etcdAcceptedRevision,
+    etcdAcceptedCluster,
+    etcdLastRestore,
+    etcdLastPeerUrls,
+  } = outputs;
   if (typeof etcdLastRevision !== "number") return { lastRevision: undefined };
   return {
     lastRevision: etcdLastRevision,
     ...knownFields({
       lastClusterId: typeof etcdLastCluster === "string" ? parseHexId(etcdLastCluster) : undefined,
       acceptedRevision: typeof etcdAcceptedRevision === "number" ? etcdAcceptedRevision : undefined,
+      acceptedCluster: typeof etcdAcceptedCluster === "string" ? etcdAcceptedCluster : undefined,
+      lastRestore: typeof etcdLastRestore === "string" ? etcdLastRestore : undefined,
+      lastPeerUrls: Array.isArray(etcdLastPeerUrls)
+        ? etcdLastPeerUrls.filter((url) => typeof url === "string")
+        : undefined,
     }),
   };
 }
@@ -31,19 +43,35 @@ export function floorOutputs(floor: RecordedState) {
     etcdLastRevision: floor.lastRevision,
     etcdLastCluster: floor.lastClusterId,
     etcdAcceptedRevision: floor.acceptedRevision,
+    etcdAcceptedCluster: floor.acceptedCluster,
+    etcdLastRestore: floor.lastRestore,
+    etcdLastPeerUrls: floor.lastPeerUrls && [...floor.lastPeerUrls],
   });
 }
 
 /** Lists the cluster's snapshots on this machine. */
-export function storedSnapshotsOf({ etcd }: ControlPlaneDeclaration): StoredSnapshots {
+export function storedSnapshotsOf(
+  { etcd }: ControlPlaneDeclaration,
+  { lastClusterId }: RecordedState,
+): StoredSnapshots {
   if (etcd === undefined) return { backups: [] };
   const directory = storedSnapshotsFolder(etcd);
-  return { backups: listStoredSnapshots(directory), variants: listStoredVariants(directory), directory };
+  return { backups: findStoredSnapshots(etcd, lastClusterId), variants: listStoredVariants(directory), directory };
 }
 
-/** Moves aside the snapshots of the old cluster that are newer than the restored one. */
-export function retireSnapshotsAfterRestore({ etcd }: ControlPlaneDeclaration, plan: Plan): void {
+/** Moves aside the snapshots of the old cluster that are newer than the restored or accepted one. */
+export function retireSnapshotsAfterRestore(
+  { etcd }: ControlPlaneDeclaration,
+  plan: Plan,
+  { lastClusterId }: RecordedState,
+): void {
   const quorum = plan.etcd?.assessment.quorum;
-  if (quorum?.isRestored === true && etcd?.restore !== undefined)
-    retireStoredSnapshots(storedSnapshotsFolder(etcd), quorum.revision, etcd.restore.name);
+  if (etcd === undefined || quorum === undefined) return;
+  const restore = quorum.isRestored ? etcd.restore : undefined;
+  const isReplaced = lastClusterId !== undefined && lastClusterId !== quorum.clusterId;
+  if (restore === undefined && !isReplaced) return;
+  const newer = findStoredSnapshots(etcd, lastClusterId).filter(
+    ({ revision, isUnconfirmed }) => isUnconfirmed !== true && revision > quorum.revision,
+  );
+  retireStoredSnapshots(newer, restore?.name ?? quorum.clusterId);
 }

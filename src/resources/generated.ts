@@ -23,6 +23,9 @@ export class ControlPlane extends resourceClass<ControlPlaneArgs, ControlPlaneOu
   "etcdLastRevision",
   "etcdLastCluster",
   "etcdAcceptedRevision",
+  "etcdAcceptedCluster",
+  "etcdLastRestore",
+  "etcdLastPeerUrls",
 ]) {}
 
 /** What a ControlPlane is declared with. */
@@ -85,6 +88,12 @@ export interface ControlPlaneOutputs {
   readonly etcdLastCluster: pulumi.Output<string | undefined>;
   /** `etcd.acceptRevision` as it was declared when `etcdLastRevision` was recorded: used up. */
   readonly etcdAcceptedRevision: pulumi.Output<number | undefined>;
+  /** `etcd.acceptCluster` as it was declared then. */
+  readonly etcdAcceptedCluster: pulumi.Output<string | undefined>;
+  /** The name of the restore that was declared then. */
+  readonly etcdLastRestore: pulumi.Output<string | undefined>;
+  /** The peer URLs of etcd's voters then. */
+  readonly etcdLastPeerUrls: pulumi.Output<readonly string[] | undefined>;
 }
 
 /** One static pod on one node, outside a declared control plane: kube-vip, haproxy and the like. */
@@ -637,7 +646,9 @@ export interface EtcdArgs {
   readonly restore?: pulumi.Input<EtcdRestoreArgs>;
   /** Members whose data you know to be damaged. One that fails to start is replaced although its log does not prove that, and one whose data differs is replaced without a copy. A healthy member is not touched, and a replacement gets a new ID. Default: none. */
   readonly replaceMemberIds?: pulumi.Input<readonly pulumi.Input<string>[]>;
-  /** The cluster was restored by hand: revisions above this one that were recorded before no longer count. Used up by the next `up`. */
+  /** The id of the cluster to keep when the nodes hold more than one. The other nodes' data is archived, and they rejoin it. Default: a fork is refused. */
+  readonly acceptCluster?: pulumi.Input<string>;
+  /** Gives up data above this revision: after a restore by hand, or to restore from a source that is not the newest. Used up by the next `up`. */
   readonly acceptRevision?: pulumi.Input<number>;
 }
 

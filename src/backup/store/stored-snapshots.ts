@@ -2,11 +2,14 @@
 
 import { createHash } from "node:crypto";
 import { mkdirSync, readdirSync, renameSync } from "node:fs";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { stateFolder } from "../../core/state-folder";
 import { type EtcdBackup, parseBackupFileName } from "../../etcd/assessment";
 import type { EtcdDeclaration } from "../../etcd/declaration";
+import type { MemberId } from "../../etcd/member-id";
 import { type EtcdVariant, parseVariantFile } from "../../etcd/variant";
+import { readSnapshotMembers } from "./snapshot-members";
+import { originOf } from "./snapshot-origin";
 
 /**
  * The folder for a cluster's snapshots: declared, else below `${XDG_STATE_HOME:-~/.local/state}/quorate/snapshots`, by the
@@ -19,13 +22,32 @@ export function storedSnapshotsFolder(etcd: EtcdDeclaration): string {
   return join(stateFolder(), "snapshots", cluster);
 }
 
-/** The snapshots in a folder, newest first; none when there is no folder. */
-export function listStoredSnapshots(folder: string): readonly EtcdBackup[] {
-  const backups = fileNames(folder).flatMap((name): readonly EtcdBackup[] => {
+/**
+ * Returns the cluster's snapshots, newest first. The default directory changes with the declared members, so the other default
+ * directories are searched too, by the member list inside each snapshot.
+ */
+export function findStoredSnapshots(etcd: EtcdDeclaration, recorded: MemberId | undefined): readonly EtcdBackup[] {
+  const own = storedSnapshotsFolder(etcd);
+  const root = join(stateFolder(), "snapshots");
+  const names = etcd.storedSnapshots === undefined ? fileNames(root).filter((name) => /^[0-9a-f]{16}$/.test(name)) : [];
+  const others = names.map((name) => join(root, name)).filter((folder) => folder !== own);
+  const earlier = others.flatMap(listStoredSnapshots).flatMap((backup): readonly EtcdBackup[] => {
+    const members = readSnapshotMembers(backup.file);
+    const origin = members === undefined ? "foreign" : originOf(members, etcd, recorded);
+    if (origin === "foreign") return [];
+    return [origin === "recorded" ? backup : { ...backup, isUnconfirmed: true }];
+  });
+  return [...listStoredSnapshots(own), ...earlier].sort(
+    (a, b) => b.takenAtSeconds - a.takenAtSeconds || b.revision - a.revision,
+  );
+}
+
+/** The snapshots in a folder; none when there is no folder. */
+function listStoredSnapshots(folder: string): readonly EtcdBackup[] {
+  return fileNames(folder).flatMap((name): readonly EtcdBackup[] => {
     const known = parseBackupFileName(name);
     return known === undefined ? [] : [{ ...known, file: join(folder, name) }];
   });
-  return backups.sort((a, b) => b.takenAtSeconds - a.takenAtSeconds || b.revision - a.revision);
 }
 
 /** Lists the copies of differing data in a folder. */
@@ -33,16 +55,13 @@ export function listStoredVariants(folder: string): readonly EtcdVariant[] {
   return fileNames(folder).flatMap((name) => parseVariantFile(join(folder, name)) ?? []);
 }
 
-/**
- * Puts snapshots with a higher revision than the cluster has after a restore into a folder of their own. They stay, and
- * no longer say how far the cluster had come.
- */
-export function retireStoredSnapshots(folder: string, revisionMax: number, restoreName: string): void {
-  const newer = listStoredSnapshots(folder).filter((backup) => backup.revision > revisionMax);
-  if (newer.length === 0) return;
-  const retired = join(folder, `before-${restoreName}`);
-  mkdirSync(retired, { recursive: true, mode: 0o700 });
-  for (const { file } of newer) renameSync(file, join(retired, file.slice(folder.length + 1)));
+/** Moves snapshots into a subdirectory. They are kept, and no longer say how far the cluster has come. */
+export function retireStoredSnapshots(backups: readonly EtcdBackup[], restoreName: string): void {
+  for (const { file } of backups) {
+    const retired = join(dirname(file), `before-${restoreName}`);
+    mkdirSync(retired, { recursive: true, mode: 0o700 });
+    renameSync(file, join(retired, basename(file)));
+  }
 }
 
 function fileNames(folder: string): readonly string[] {

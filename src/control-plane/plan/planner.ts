@@ -3,6 +3,7 @@
 
 import { knownFields } from "../../core/known-fields";
 import { adoptableRevision } from "../../etcd/plan/adopt";
+import { recordOf, voterUrlsOf } from "../../etcd/plan/cluster-identity";
 import { viewOf } from "../../etcd/plan/views";
 import type { NodeObservation } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
@@ -85,8 +86,7 @@ export class Planner {
     const { etcd } = this.options.controlPlane;
     const quorum = plan.etcd?.assessment.quorum;
     if (etcd === undefined || quorum === undefined) return this.known;
-    const { revision: lastRevision, clusterId: lastClusterId } = quorum;
-    return { lastRevision, lastClusterId, ...knownFields({ acceptedRevision: etcd.acceptRevision }) };
+    return recordOf(etcd, quorum);
   }
 
   /** With no recorded revision, adopts the revision of the quorum, or of a single member whose store is not empty. */
@@ -96,7 +96,12 @@ export class Planner {
     const { quorum } = plan.etcd.assessment;
     if (quorum !== undefined) {
       // From now on the cluster is known, whichever members a repair removes from it.
-      this.known = { ...this.known, lastRevision: quorum.revision, lastClusterId: quorum.clusterId };
+      this.known = {
+        ...this.known,
+        lastRevision: quorum.revision,
+        lastClusterId: quorum.clusterId,
+        lastPeerUrls: voterUrlsOf(quorum),
+      };
       return plan;
     }
     const lastRevision = adoptableRevision(plan.etcd.assessment, observations.map(viewOf));

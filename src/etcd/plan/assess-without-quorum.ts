@@ -13,37 +13,45 @@ import { restoredClusterIds } from "../cluster-id";
 import type { EtcdDeclaration } from "../declaration";
 import { isSameId } from "../member-id";
 import { answered, clusterHeldBy, revisionHeldBy } from "../observation";
-import { undeclaredVoters } from "./undeclared-voters";
+import { isForeign } from "./cluster-identity";
+import { describeVoter, isEntryOf, type KnownMembership, memberHeldBy, undeclaredVoters } from "./voters";
 
 /** Members whose data is whole: they vote again once they run and see each other. */
 const whole: readonly EtcdMemberState[] = ["isolated", "stopped", "starting"];
 
-/** Judges a cluster in which nobody was found to form a quorum. `floor`: the revision that it is known to have had. */
+/** Judges a cluster without a quorum. `floor`: the revision that it is known to have had. */
 export function judgeLostQuorum(
   etcd: EtcdDeclaration,
-  views: readonly EtcdNodeView[],
-  members: readonly AssessedMember[],
+  allViews: readonly EtcdNodeView[],
+  allMembers: readonly AssessedMember[],
   evidence: readonly EtcdEvidence[],
   floor: number | undefined,
+  membership: KnownMembership,
 ): EtcdClusterState {
-  const count = (...states: readonly EtcdMemberState[]) =>
-    members.filter((member) => states.includes(member.state)).length;
-  const strangers = undeclaredVoters(etcd, views);
-  const needed = majorityOf(votersOf(etcd, views, members, strangers.length > 0));
+  const own = allViews.filter(
+    (view) => view.kind !== "observed" || !isForeign(membership.identity, clusterHeldBy(view.etcd)),
+  );
+  const views = own.filter((view) => mayVote(etcd, view, membership));
+  const members = allMembers.filter((member) => views.some(({ node }) => node === member.node));
+  const nodesIn = (...states: readonly EtcdMemberState[]): readonly string[] =>
+    members.filter((member) => states.includes(member.state)).map(({ node }) => node);
+  const count = (...states: readonly EtcdMemberState[]): number => nodesIn(...states).length;
+  const needed = majorityOf(countVoters(etcd, membership, count("isolated") > 0));
   // One that is listed elsewhere may vote there.
   const unseen = count("unreachable", "unknown", "moved");
   const [failedTools, refused] = [count("tool-failure", "misrouted"), count("certificates")];
-  const seen = members.length - unseen - failedTools;
-  const isProven = observedViews(views).some(({ etcd: { read } }) => read.kind === "seen");
+  const isProven = observedViews(own).some(({ etcd: { read } }) => read.kind === "seen");
   if (isProven) {
     const summary = "a quorum answers, and too few of its voters could be counted to know which";
     if (failedTools > 0) return { kind: "tool-failure", summary, evidence };
     return { kind: "unknown", summary, reason: "votes-not-countable", evidence };
   }
-  // Where nobody shows the members, the list may hold fewer than are declared: one that runs may be all of them.
-  const isListKnown = shownVoters(views) > 0;
+  // Without a member list, the cluster may have fewer members than are declared: one that runs may be all of them.
+  const isListKnown = membership.members !== undefined;
+  const undeclared = undeclaredVoters(etcd, allViews, membership);
   const reachableVotes = count(...whole) + refused + failedTools + unseen;
-  const mayStand = reachableVotes >= needed || (!isListKnown && runsUnasked(views, members));
+  const mayHaveOtherVotes = !isListKnown || reachableVotes + undeclared.length >= needed;
+  const mayStand = reachableVotes >= needed || (mayHaveOtherVotes && runsUnasked(views, members));
   if (refused > 0 && mayStand) {
     const summary = `${refused} member(s) are kept out by certificates, and without them ${needed} voters cannot agree`;
     return { kind: "certificates", summary, evidence };
@@ -52,44 +60,46 @@ export function judgeLostQuorum(
     const summary = `etcd on ${failedTools} node(s) could not be asked, and without them ${needed} voters were not counted`;
     return { kind: "tool-failure", summary, evidence };
   }
-  if (seen === 0) return { kind: "unknown", summary: "no member could be observed", reason: "nothing-seen", evidence };
+  const unjudged: readonly EtcdMemberState[] = ["unreachable", "unknown", "moved", "tool-failure", "misrouted"];
+  if (own.length === allViews.length && allMembers.every(({ state }) => unjudged.includes(state)))
+    return { kind: "unknown", summary: "no member could be observed", reason: "nothing-seen", evidence };
   const isConfirmed = unseen < needed;
   if (!isConfirmed && count("isolated") === 0) {
     const summary = `${unseen} node(s) were not seen, and they may well form a quorum`;
     return { kind: "unknown", summary, reason: "votes-not-countable", evidence };
   }
-  const wholeNodes = members.filter((member) => whole.includes(member.state)).map((member) => member.node);
-  const areApart = needed > 1 && wholeNodes.every((node) => isSoughtElsewhere(etcd, views, node));
+  const wholeNodes = nodesIn(...whole);
+  const areApart = needed > 1 && wholeNodes.every((node) => isSoughtElsewhere(etcd, allViews, node));
   const areEnough = !areApart && holdOneCluster(views, wholeNodes, needed);
   const canBeStarted = areEnough && !areOutdated(etcd, views, wholeNodes, floor);
-  const describeRest = () => {
+  const describeRest = (): string => {
     if (canBeStarted) return "enough whole members are there to start";
     if (areEnough) return `what they hold is behind revision ${floor}, and no newer than the snapshot that is declared`;
     if (areApart && wholeNodes.length >= needed)
       return "the members look for each other at their former addresses, and without a quorum none can be told another one";
-    return `only ${count(...whole)} declared member(s) still have their data${describeStrangers(strangers)}`;
+    const others = undeclared.map(describeVoter).join("; ");
+    return `only ${wholeNodes.length} declared member(s) still have their data${others === "" ? "" : `; voters that are listed and not declared: ${others}`}`;
   };
   const summary = `no quorum: ${needed} voters are needed; ${describeRest()}${isConfirmed ? "" : "; nodes that were not reached may still have one"}`;
-  return { kind: "quorum-lost", summary, evidence, isConfirmed, canBeStarted };
+  return { kind: "quorum-lost", summary, evidence, isConfirmed, canBeStarted, votesNeeded: needed, wholeNodes };
 }
 
-/**
- * How many voters the cluster has at least: by the longest list that any member shows, else those who are declared and one more where
- * a member looks for others. One that runs and sees no leader has others beside it: alone it would have elected itself.
- */
-function votersOf(
-  etcd: EtcdDeclaration,
-  views: readonly EtcdNodeView[],
-  members: readonly AssessedMember[],
-  hasStrangers: boolean,
-): number {
-  const declared = Object.keys(etcd.members).length;
-  const isLeaderlessAlone = declared === 1 && members.some(({ state }) => state === "isolated");
-  return shownVoters(views) || declared + (hasStrangers || isLeaderlessAlone ? 1 : 0);
+/** Could this node's member vote? A learner cannot, nor a new machine, nor a member that was removed. */
+function mayVote(etcd: EtcdDeclaration, view: EtcdNodeView, { members, voters }: KnownMembership): boolean {
+  const held = view.kind === "observed" ? memberHeldBy(view.etcd) : undefined;
+  if (view.kind === "observed" && answered(view.etcd.status)?.isLearner === true) {
+    // A learner that was cut off may not know yet that it was promoted.
+    return voters.some(({ id }) => isSameId(id, held));
+  }
+  if (members === undefined) return true;
+  return voters.some((entry) => (held === undefined ? isEntryOf(entry, etcd, view) : isSameId(entry.id, held)));
 }
 
-function describeStrangers(strangers: readonly string[]): string {
-  return strangers.length === 0 ? "" : `; voters that are listed and not declared: ${strangers.join("; ")}`;
+/** Counts the voters by etcd's member list. Only when no node has one does the declaration's size stand in for it. */
+function countVoters(etcd: EtcdDeclaration, { voters }: KnownMembership, hasLeaderlessVoter: boolean): number {
+  const count = voters.length > 0 ? voters.length : Object.keys(etcd.members).length;
+  // A voter without peers would have elected itself.
+  return hasLeaderlessVoter ? Math.max(count, 2) : count;
 }
 
 /** Do its peers look for a member where its machine no longer is? Who has moved calls those who have not; two such never meet. */
@@ -98,12 +108,6 @@ function isSoughtElsewhere(etcd: EtcdDeclaration, views: readonly EtcdNodeView[]
   if (formerPeerUrl === undefined || peerUrl === undefined) return false;
   const lists = observedViews(views).map(({ etcd: { members, loggedMembers } }) => answered(members) ?? loggedMembers);
   return !lists.some((list) => list?.some(({ peerUrls }) => peerUrls.includes(peerUrl)) === true);
-}
-
-/** The voters of the longest list that any member shows; 0 when none does. */
-function shownVoters(views: readonly EtcdNodeView[]): number {
-  const lists = observedViews(views).map(({ etcd }) => answered(etcd.members) ?? []);
-  return Math.max(0, ...lists.map((list) => list.filter((member) => !member.isLearner).length));
 }
 
 /** Does a member run that could not be asked? */

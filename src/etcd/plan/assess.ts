@@ -22,6 +22,7 @@ import { judgeMember } from "./member-state";
 import { findQuorum, floorOf, type QuorumFinding } from "./quorum";
 import { routeAnswers } from "./routes";
 import { allowForTimeouts, isTimedOut } from "./timeouts";
+import { findMembership, knownPeerUrls } from "./voters";
 
 /**
  * The state of the cluster and of every declared member. Pure: the same views give the same answer. `definitionDrifts`: node -> what of that
@@ -40,15 +41,29 @@ export function assessEtcd(
   const hashes = quorum && compareHashes(views, quorum);
   const corrupt = quorum === undefined || hashes === undefined ? [] : corruptNodes(views, quorum, hashes);
   const peers = observedViews(views).filter(({ node }) => quorum?.nodes.includes(node));
+  const floor = floorOf(etcd, history);
+  const membership = quorum === undefined ? findMembership(etcd, views, history) : undefined;
+  const knownUrls = membership && knownPeerUrls(observedViews(views), membership, history, floor);
+  const sound = hashes?.sound ?? [];
   const members = settings.map((member) => {
-    const judged = judgeMember(member, { settings, views, quorum, corrupt, sound: hashes?.sound ?? [], peers });
+    const judged = judgeMember(member, { settings, views, quorum, corrupt, sound, peers, knownUrls });
     return blameDefinition(applyConsent(etcd, judged, views), views, definitionDrifts[member.node]);
   });
   const own = quorum === undefined ? [] : settings.map((member) => entryOf(member, settings, quorum.members));
   const strays = (quorum?.members ?? []).filter((entry) => !own.some((known) => isSameId(known?.id, entry.id)));
   if (quorum !== undefined && hashes !== undefined)
     return { clusterState: judgeQuorum(quorum, members, strays.length, hashes), quorum, members, strays };
-  const clusterState = judgeWithoutQuorum(etcd, views, members, finding, floorOf(etcd, history));
+  const clusterState =
+    finding.kind === "doubtful"
+      ? judgeDoubtful(members, finding)
+      : judgeLostQuorum(
+          etcd,
+          views,
+          members,
+          evidenceOf(members),
+          floor,
+          membership ?? findMembership(etcd, views, history),
+        );
   return { ...allowForTimeouts(etcd, views, { clusterState, members }), quorum, strays };
 }
 
@@ -117,17 +132,14 @@ function judgeQuorum(
   return { kind, summary: `${what}; ${votes}${where}`, evidence };
 }
 
-function judgeWithoutQuorum(
-  etcd: EtcdDeclaration,
-  views: readonly EtcdNodeView[],
+function judgeDoubtful(
   members: readonly AssessedMember[],
-  finding: QuorumFinding,
-  floor: number | undefined,
+  finding: Extract<QuorumFinding, { kind: "doubtful" }>,
 ): EtcdClusterState {
-  if (finding.kind !== "doubtful") return judgeLostQuorum(etcd, views, members, evidenceOf(members), floor);
   const { reason, text, nodes } = finding;
   const evidence: readonly EtcdEvidence[] = [{ node: nodes[0], text }, ...evidenceOf(members)];
   const forked = (what: string) => ({ kind: "forked" as const, summary: `${list(nodes)} ${what}: ${text}`, evidence });
+  if (reason === "other-cluster") return forked(`${nodes.length === 1 ? "serves" : "serve"} another cluster`);
   if (reason === "newer-elsewhere" || reason === "several")
     return forked("answer as a cluster that cannot be told to be the true one");
   // When every node was seen, nobody is left who could vouch for it. A cluster that lists most of the declared members is

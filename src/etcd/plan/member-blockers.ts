@@ -93,11 +93,17 @@ export function timeoutBlocker(planning: Planning, { node, timeouts = [] }: Asse
     planning.assessment.quorum === undefined
       ? "it may be healthy, so no member is replaced and nothing is restored"
       : "it may be healthy, so it is not changed and not counted toward the quorum";
+  const { nextStep, nextActions = [] } = timeoutAdvice(node, planning.input.probeTimeoutSeconds);
+  // A member that has not reached a leader since its start answers no request, however fast its node is.
+  const mayBeCutOff = planning.assessment.quorum === undefined && timeouts.includes("status");
   return {
     reason: "etcd-timeout",
     where: node,
     message: `etcd on ${node} timed out (${timeouts.slice(0, 4).join(", ")}${timeouts.length > 4 ? ", ..." : ""}); ${consequence}`,
-    ...timeoutAdvice(node, planning.input.probeTimeoutSeconds),
+    nextStep: mayBeCutOff
+      ? `${nextStep}; if it stays silent, check that it reaches its peers on the peer port`
+      : nextStep,
+    nextActions: mayBeCutOff ? [...nextActions, { kind: "fix-node", node, problem: "network" }] : nextActions,
   };
 }
 

@@ -11,7 +11,7 @@ import type {
 } from "../assessment";
 import { isSameId } from "../member-id";
 import { answered, type EtcdMember, type EtcdObservation, type EtcdStatus, type FailedAnswer } from "../observation";
-import type { EtcdMemberSettings } from "../settings";
+import { type EtcdMemberSettings, isListedAt } from "../settings";
 import { foreignAuthorities } from "./authorities";
 import { certificateFaults } from "./certificates";
 import { entryOf, findElsewhere, unseen } from "./listing";
@@ -42,6 +42,8 @@ interface Judged {
   readonly sound: readonly string[];
   /** The nodes that the quorum counts: their certificates are those that it uses. */
   readonly peers: readonly ObservedView[];
+  /** Without a quorum: the peer URLs that the cluster is known to have had. Absent: the declared ones stand in. */
+  readonly knownUrls?: readonly string[] | undefined;
 }
 
 /** Judges one declared member. */
@@ -100,7 +102,7 @@ function holdToAuthority(finding: Finding, view: EtcdNodeView | undefined, peers
 
 function findCondition(
   member: EtcdMemberSettings,
-  { settings, quorum, corrupt }: Judged,
+  { settings, quorum, corrupt, knownUrls }: Judged,
   view: EtcdNodeView | undefined,
   entry: EtcdMember | undefined,
 ): Finding {
@@ -114,11 +116,10 @@ function findCondition(
   if (corrupt.includes(member.node))
     return { state: "corrupt", evidence: ["its data differs from that of the other voters"] };
   if (status.kind === "seen") return judgeAnswering(member, etcd, status.value, quorum, entry);
+  const declaredUrls = settings.flatMap(({ peerUrl, formerPeerUrl }) => [peerUrl, formerPeerUrl ?? peerUrl]);
   const others =
     quorum === undefined
-      ? settings
-          .filter(({ node }) => node !== member.node)
-          .flatMap(({ peerUrl, formerPeerUrl }) => [peerUrl, formerPeerUrl ?? peerUrl])
+      ? (knownUrls ?? declaredUrls).filter((url) => !isListedAt([url], member))
       : quorum.members.filter(({ id }) => !isSameId(id, entry?.id)).flatMap(({ peerUrls }) => peerUrls);
   return judgeSilent(etcd, status, certificateFaults(etcd, view.timeSeconds, member), quorum, entry, others);
 }
@@ -141,6 +142,7 @@ function judgeAnswering(
   const says = `it answers as member ${status.memberId} of cluster ${status.clusterId} with ${leader}, revision ${status.revision}`;
   if (quorum === undefined) {
     if (status.leaderId === undefined) return { state: "isolated", evidence: [says] };
+    if (status.isLearner) return { state: "isolated", evidence: [says, "a learner keeps naming its last leader"] };
     return { state: "unknown", evidence: [says, "its vote could not be counted"] };
   }
   if (!isSameId(status.clusterId, quorum.clusterId))
@@ -246,6 +248,8 @@ function judgePresent(
     return { state: "stale", evidence: [...evidence, `it holds nothing; the cluster is at ${quorum.revision}`] };
   if (data.isQuarantined)
     return { state: "quarantined", evidence: [...evidence, "it is marked as not to be started again"] };
+  if (data.damage !== undefined)
+    return { state: "damaged", evidence: [`its database cannot be opened: ${data.damage}`, ...evidence] };
   // Whoever is asked to start what may well run, or be on its way, has no answer either.
   if (service.state === "unknown") return { state: "unknown", evidence };
   const failed = judgeFailedStart(etcd, evidence);

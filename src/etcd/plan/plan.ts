@@ -5,6 +5,7 @@ import type { EtcdBlocker, EtcdPlan } from "../etcd-plan";
 import { mayRun } from "../observation";
 import { type EtcdPlanInput, etcdOf, type Planning, planningOf } from "../planning";
 import { assessEtcd } from "./assess";
+import { isRejoinAccepted } from "./cluster-identity";
 import { withFailedStarts } from "./failed-starts";
 import { driftsOf, notesOf } from "./findings";
 import { lapsedBlocker } from "./ground";
@@ -14,19 +15,19 @@ import { type PlanPart, refuse } from "./plan-part";
 import { routeAnswers } from "./routes";
 import { asChain } from "./step-condition";
 import { planWithQuorum } from "./with-quorum";
-import { planWithoutQuorum } from "./without-quorum";
+import { type MembersPlan, planWithoutQuorum } from "./without-quorum";
 
 /** What is to be done about etcd, what stands in the way, and what must not be started meanwhile. */
 export function planEtcd(given: EtcdPlanInput): EtcdPlan {
-  const input = { ...given, views: routeAnswers(given.etcd, given.views) };
+  const repairSeveral = given.repairSeveral || isRejoinAccepted(given);
+  const input = { ...given, repairSeveral, views: routeAnswers(given.etcd, given.views) };
   const assessment = assessEtcd(input.etcd, input.views, input.history, input.definitionDrifts);
   const planning = planningOf(input, assessment);
   const { clusterState, quorum } = assessment;
-  const part = withTimeoutBlockers(planning, withFailedStarts(planning, planMembers(planning)));
+  const planned = planMembers(planning);
+  const part = withTimeoutBlockers(planning, withFailedStarts(planning, planned));
   // A timeout in the middle of a restore must not let the writers start.
-  const isUnderWay = part.steps.length > 0 || clusterState.kind === "timed-out";
-  const isRebuilding = quorum === undefined && isUnderWay && input.etcd.restore !== undefined;
-  const isMerelyStarting = clusterState.kind === "quorum-lost" && clusterState.canBeStarted;
+  const mayBeRestoring = quorum === undefined && clusterState.kind === "timed-out" && input.etcd.restore !== undefined;
   const pauses = planPauses(planning);
   return {
     assessment,
@@ -36,11 +37,11 @@ export function planEtcd(given: EtcdPlanInput): EtcdPlan {
     notes: notesOf(planning),
     pauses,
     mustRunOn: irreplaceable(planning, pauses),
-    mustHoldWriters: isRebuilding && !isMerelyStarting,
+    mustHoldWriters: mayBeRestoring || (planned.isRestoring === true && part.steps.length > 0),
   };
 }
 
-function planMembers(planning: Planning): PlanPart {
+function planMembers(planning: Planning): MembersPlan {
   const { clusterState, quorum } = planning.assessment;
   if (quorum !== undefined) return planWithQuorum({ ...planning, quorum });
   if (clusterState.kind !== "timed-out") return planWithoutQuorum(planning);

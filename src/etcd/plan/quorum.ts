@@ -1,9 +1,9 @@
-// Finds the quorum by votes: endpoints whose own answers name one cluster id, one leader and one member list, and that are
-// enough voters of that list. A wiped first kubeadm member is a quorum of one in its own eyes; what the other nodes hold
-// and what is recorded from before decides which one is the cluster.
+// Decides which serving cluster, if any, is the declared one. Its identity is the cluster id: see cluster-identity.ts. A wiped first
+// kubeadm member is a quorum of one under the old id, so the recorded revision and the other nodes' data are checked too.
 
 import { majorityOf } from "../../core/majority";
 import {
+  confirmedBackups,
   type EtcdHistory,
   type EtcdNodeView,
   type EtcdQuorum,
@@ -11,31 +11,33 @@ import {
   type ObservedView,
   observedViews,
 } from "../assessment";
-import { restoredClusterIds, restoreFileName } from "../cluster-id";
+import { restoreFileName } from "../cluster-id";
 import type { EtcdDeclaration, EtcdRestore } from "../declaration";
-import { compareIds, isSameId } from "../member-id";
+import { isSameId } from "../member-id";
 import { answered, clusterHeldBy } from "../observation";
 import { isBlank } from "../planning";
 import { isListedAt } from "../settings";
-import { lowerVersion } from "../version";
+import { isEmptyStore } from "./adopt";
+import { acceptedRevision, type ClusterIdentity, identifyCluster, isClusterInUse, isForeign } from "./cluster-identity";
+import { servingClusters } from "./votes";
 
-/** One node's vote. */
-type Vote = NonNullable<ReturnType<typeof voteOf>>;
+/** Why a serving cluster is not accepted as the declared one. */
+interface Doubt {
+  readonly reason: EtcdUnknownReason | "newer-elsewhere" | "several" | "other-cluster";
+  readonly text: string;
+}
 
 /** What the votes come to. */
 export type QuorumFinding =
   | { readonly kind: "found"; readonly quorum: EtcdQuorum }
-  /** Nobody forms a quorum in anybody's eyes. */
+  /** No cluster serves, or only clusters that the declaration gives up. */
   | { readonly kind: "none" }
-  /** Somebody does, and it cannot be the cluster, or cannot be told to be. */
-  | {
+  | (Doubt & {
       readonly kind: "doubtful";
       readonly nodes: readonly string[];
-      readonly reason: EtcdUnknownReason | "newer-elsewhere" | "several";
       /** It lists a majority of the declared members: no member that booted by itself does. */
       readonly listsMajority: boolean;
-      readonly text: string;
-    };
+    });
 
 /** What every question about a quorum is asked with. */
 interface Asked {
@@ -44,15 +46,20 @@ interface Asked {
   /** Every declared node was seen. */
   readonly isAllSeen: boolean;
   readonly history: EtcdHistory;
+  readonly identity: ClusterIdentity;
+  /** The serving clusters that the declaration does not give up. */
+  readonly rivals: readonly EtcdQuorum[];
 }
 
-/** Counts votes. */
+/** Finds the quorum of the declared cluster. */
 export function findQuorum(etcd: EtcdDeclaration, all: readonly EtcdNodeView[], history: EtcdHistory): QuorumFinding {
   const views = observedViews(all);
-  const asked = { etcd, views, isAllSeen: views.length === all.length, history };
-  const groups = groupVotes(views.flatMap((view) => voteOf(view) ?? []))
-    .flatMap((group) => quorumOfGroup(etcd, group) ?? [])
-    .sort((a, b) => b.nodes.length - a.nodes.length || ((a.nodes[0] ?? "") < (b.nodes[0] ?? "") ? -1 : 1));
+  const identity = identifyCluster(etcd, views, history);
+  const isOwn = (group: EtcdQuorum): boolean => !isForeign(identity, group.clusterId);
+  const groups = servingClusters(etcd, views)
+    .filter((group) => isOwn(group) || !identity.isAccepted)
+    .sort((a, b) => Number(isOwn(b)) - Number(isOwn(a)));
+  const asked = { etcd, views, isAllSeen: views.length === all.length, history, identity, rivals: groups };
   const restored = groups.find((group) => group.isRestored);
   if (restored !== undefined) return judgeRestored(asked, restored);
   const judged = groups.map((group) => ({ group, doubt: doubtAbout(asked, group) }));
@@ -74,69 +81,6 @@ export function findQuorum(etcd: EtcdDeclaration, all: readonly EtcdNodeView[], 
   };
 }
 
-/** A vote, when the node's endpoint is a voter of the list that it shows itself and knows its leader. */
-function voteOf({ node, etcd }: ObservedView) {
-  const [status, members] = [answered(etcd.status), answered(etcd.members)];
-  if (status?.leaderId === undefined || members === undefined || status.isLearner) return undefined;
-  const self = members.find((member) => isSameId(member.id, status.memberId));
-  const knowsLeader = members.some((member) => isSameId(member.id, status.leaderId));
-  if (self === undefined || self.isLearner || !knowsLeader) return undefined;
-  return { node, status, leaderId: status.leaderId, members, etcd };
-}
-
-function groupVotes(votes: readonly Vote[]): readonly (readonly Vote[])[] {
-  const groups = new Map<string, Vote[]>();
-  for (const vote of votes) {
-    const list = vote.members.map((member) => `${member.id}${member.isLearner ? "L" : ""}`).sort();
-    const key = [vote.status.clusterId, vote.leaderId, ...list].join(" ");
-    groups.set(key, [...(groups.get(key) ?? []), vote]);
-  }
-  return [...groups.values()];
-}
-
-function quorumOfGroup(etcd: EtcdDeclaration, group: readonly Vote[]): EtcdQuorum | undefined {
-  const [first] = group;
-  if (first === undefined) return undefined;
-  const voters = first.members.filter((member) => !member.isLearner);
-  const distinct = new Set(group.map((vote) => vote.status.memberId));
-  // A linearizable read, or the refusal of a store that distrusts its data, comes only with a quorum behind it.
-  const isProven = group.some(
-    ({ etcd: { read } }) => read.kind === "seen" || (read.kind === "failed" && read.failure === "corrupt"),
-  );
-  if (distinct.size < majorityOf(voters.length) || !isProven) return undefined;
-  const alarms = group.flatMap((vote) => answered(vote.etcd.alarms) ?? []);
-  return {
-    clusterId: first.status.clusterId,
-    leaderId: first.leaderId,
-    members: [...first.members].sort((a, b) => compareIds(a.id, b.id)),
-    nodes: oneEach(etcd, group)
-      .map((vote) => vote.node)
-      .sort(),
-    revision: Math.max(...group.map((vote) => vote.status.revision)),
-    raftIndex: Math.max(...group.map((vote) => vote.status.raftIndex)),
-    version: group.map((vote) => vote.status.version).reduce(lowerVersion),
-    alarms: alarms.filter(
-      (alarm, index) =>
-        alarms.findIndex((other) => other.alarm === alarm.alarm && isSameId(other.memberId, alarm.memberId)) === index,
-    ),
-    isRestored: restoredClusterIds(etcd).some((id) => isSameId(id, first.status.clusterId)),
-  };
-}
-
-/** One member is one vote, however many nodes hold its data: that of the node at whose address it is listed. */
-function oneEach(etcd: EtcdDeclaration, group: readonly Vote[]): readonly Vote[] {
-  const isAtHome = ({ node, status, members }: Vote) => {
-    const own = etcd.members[node];
-    return members.some(
-      ({ id, peerUrls }) => isSameId(id, status.memberId) && own !== undefined && isListedAt(peerUrls, own),
-    );
-  };
-  const ordered = [...group.filter(isAtHome), ...group.filter((vote) => !isAtHome(vote))];
-  return ordered.filter(
-    ({ status }, index) => ordered.findIndex((vote) => isSameId(vote.status.memberId, status.memberId)) === index,
-  );
-}
-
 // That a restore stays declared vouches for no store of its name that was emptied since.
 function judgeRestored(asked: Asked, quorum: EtcdQuorum): QuorumFinding {
   const { views, history } = asked;
@@ -146,6 +90,9 @@ function judgeRestored(asked: Asked, quorum: EtcdQuorum): QuorumFinding {
     views.filter(({ etcd }) => isSameId(clusterHeldBy(etcd), quorum.clusterId)),
   );
   if (newer !== undefined) return { ...doubtful, reason: "newer-elsewhere", text: newer };
+  // One member that boots by itself during the restore is replaced. Several that serve may have clients.
+  const rival = asked.rivals.find((other) => !isSameId(other.clusterId, quorum.clusterId) && isClusterInUse(other));
+  if (rival !== undefined) return { ...doubtful, ...rivalDoubt(quorum, rival) };
   const source = asked.etcd.restore?.source;
   const survivor = views.find((view) => source?.kind === "survivor" && view.node === source.node);
   const isRecorded = isSameId(history.lastClusterId, quorum.clusterId);
@@ -187,36 +134,78 @@ function isSourceFile(restore: EtcdRestore, node: string, path: string, sha256: 
   return source.kind === "survivor" ? source.node === node : source.sha256 === sha256;
 }
 
-interface Doubt {
-  readonly reason: EtcdUnknownReason | "newer-elsewhere";
-  readonly text: string;
+/** Returns why a serving cluster may not be the declared one; undefined if nothing speaks against it. */
+function doubtAbout(asked: Asked, quorum: EtcdQuorum): Doubt | undefined {
+  const { views, history, identity } = asked;
+  if (isForeign(identity, quorum.clusterId) && !isRestoredByHand(asked)) {
+    const text = `it has cluster id ${quorum.clusterId}, but the ${identity.origin} cluster is ${identity.id}`;
+    return { reason: "other-cluster", text };
+  }
+  const isIdentified = isSameId(identity.id, quorum.clusterId);
+  const rival = isIdentified ? asked.rivals.find((other) => isRival(quorum, other)) : undefined;
+  if (rival !== undefined) return rivalDoubt(quorum, rival);
+  // Without a known identity, data of any cluster may be the real data. A higher revision there only ever causes a refusal.
+  const comparable = isIdentified ? views.filter(({ etcd }) => !isForeign(identity, clusterHeldBy(etcd))) : views;
+  const newer = newerElsewhere(quorum, comparable);
+  if (newer !== undefined) return { reason: "newer-elsewhere", text: newer };
+  // The recorded revision and members belong to another cluster id.
+  if (isIdentified && !isSameId(history.lastClusterId, quorum.clusterId)) return undefined;
+  return revisionDoubt(asked, quorum) ?? sizeDoubt(asked, quorum);
 }
 
-/** Why a quorum in its own eyes may not be the cluster; undefined when nothing speaks against it. */
-function doubtAbout(asked: Asked, quorum: EtcdQuorum): Doubt | undefined {
-  const { etcd, views, history } = asked;
-  const newer = newerElsewhere(quorum, views);
-  if (newer !== undefined) return { reason: "newer-elsewhere", text: newer };
+/** `acceptRevision` covers the new cluster id of a manual restore, as long as no node can still hold the recorded cluster. */
+function isRestoredByHand({ etcd, views, isAllSeen, history, identity }: Asked): boolean {
+  const isHeld = views.some((view) => isSameId(clusterHeldBy(view.etcd), identity.id));
+  return acceptedRevision(etcd, history) !== undefined && isAllSeen && !isHeld;
+}
+
+/** May this other cluster hold writes that clients rely on? If not, it is one member that booted by itself, and is replaced. */
+function isRival(quorum: EtcdQuorum, other: EtcdQuorum): boolean {
+  if (isSameId(other.clusterId, quorum.clusterId) || isEmptyStore(other.revision, 0)) return false;
+  return other.nodes.length >= quorum.nodes.length || isClusterInUse(other) || other.revision > quorum.revision;
+}
+
+function rivalDoubt(quorum: EtcdQuorum, rival: EtcdQuorum): Doubt {
+  const text = `it is cluster ${quorum.clusterId}, and cluster ${rival.clusterId} serves on ${rival.nodes.join(", ")}`;
+  return { reason: "several", text };
+}
+
+function revisionDoubt({ etcd, history }: Asked, quorum: EtcdQuorum): Doubt | undefined {
   const floor = floorOf(etcd, history);
-  if (floor !== undefined && quorum.revision < floor) {
-    // The name of a kept snapshot is believed: a wrong one only holds back, and is told, so that it can be taken away.
-    const kept = history.backups.find(({ revision }) => revision === floor && revision !== history.lastRevision);
-    const isDeclared = history.lastRevision === undefined && floor === declaredRevision(etcd);
-    const other = isDeclared ? "is that of the declared snapshot" : "was recorded before";
-    const source = kept === undefined ? other : `is that of the kept snapshot ${kept.file}`;
-    const text = `it is at revision ${quorum.revision}, and revision ${floor} ${source}`;
-    return { reason: "revision-went-back", text };
-  }
+  if (floor === undefined || quorum.revision >= floor) return undefined;
+  // The name of a kept snapshot is believed: a wrong one only holds back, and is reported, so that it can be taken away.
+  const kept = confirmedBackups(history).find(
+    ({ revision }) => revision === floor && revision !== history.lastRevision,
+  );
+  const isDeclared = history.lastRevision === undefined && floor === declaredRevision(etcd);
+  const other = isDeclared ? "is that of the declared snapshot" : "was recorded before";
+  const source = kept === undefined ? other : `is that of the kept snapshot ${kept.file}`;
+  return {
+    reason: "revision-went-back",
+    text: `it is at revision ${quorum.revision}, and revision ${floor} ${source}`,
+  };
+}
+
+/** Returns why a cluster with few members may be one member that booted by itself. */
+function sizeDoubt(asked: Asked, quorum: EtcdQuorum): Doubt | undefined {
+  const { etcd, history, identity } = asked;
   const declared = Object.values(etcd.members);
   const isMajority = quorum.nodes.length >= majorityOf(declared.length) || listsMajority(etcd, quorum);
-  if (declared.length > 1 && isMajority) return undefined;
-  if (floor !== undefined && areOthersBlank(asked, quorum)) return undefined;
+  if ((declared.length > 1 && isMajority) || listsRecordedVoters(history, quorum)) return undefined;
+  if (identity.isAccepted && acceptedRevision(etcd, history) !== undefined) return undefined;
+  if (floorOf(etcd, history) !== undefined && areOthersBlank(asked, quorum)) return undefined;
   if (declared.length === 1) {
     const text = "no revision and no backup is recorded, so that an empty store could not be told from the real one";
     return { reason: "no-recorded-revision", text };
   }
   const text = `it lists ${listedOf(etcd, quorum)} of ${declared.length} declared members, which is no majority of them`;
   return { reason: "too-few-declared-members", text };
+}
+
+/** Is it the recorded cluster with most of its recorded voters? Then the declaration's size says only what it is to become. */
+function listsRecordedVoters({ lastClusterId, lastPeerUrls = [] }: EtcdHistory, quorum: EtcdQuorum): boolean {
+  const listed = lastPeerUrls.filter((url) => quorum.members.some(({ peerUrls }) => peerUrls.includes(url)));
+  return isSameId(lastClusterId, quorum.clusterId) && listed.length >= majorityOf(lastPeerUrls.length);
 }
 
 // A member that booted a cluster of its own lists itself only; one that grows lists who is joining.
@@ -237,7 +226,7 @@ function listsMajority(etcd: EtcdDeclaration, quorum: EtcdQuorum): boolean {
 export function floorOf(etcd: EtcdDeclaration, history: EtcdHistory): number | undefined {
   const isUsedUp = etcd.acceptRevision !== undefined && history.acceptedRevision === etcd.acceptRevision;
   if (isUsedUp && history.lastRevision !== undefined) return history.lastRevision;
-  const known = [history.lastRevision, ...history.backups.map((backup) => backup.revision)];
+  const known = [history.lastRevision, ...confirmedBackups(history).map((backup) => backup.revision)];
   const revisions = known.flatMap((revision) => revision ?? []);
   if (revisions.length === 0) return etcd.acceptRevision ?? declaredRevision(etcd);
   return Math.min(Math.max(...revisions), etcd.acceptRevision ?? Number.POSITIVE_INFINITY);
@@ -264,15 +253,18 @@ function newerElsewhere(quorum: EtcdQuorum, views: readonly ObservedView[]): str
   return undefined;
 }
 
-/** Every declared node outside the quorum was seen, and none of them holds data of another membership. */
-function areOthersBlank({ views, isAllSeen }: Asked, quorum: EtcdQuorum): boolean {
+/** Every declared node outside the quorum was seen, and none of them holds data that may be the declared cluster's instead. */
+function areOthersBlank({ views, isAllSeen, identity }: Asked, quorum: EtcdQuorum): boolean {
   const others = views.filter(({ node }) => !quorum.nodes.includes(node));
+  const isIdentified = isSameId(identity.id, quorum.clusterId);
   return (
     isAllSeen &&
     others.every(({ etcd }) => {
+      const held = etcd.data.identity?.clusterId;
+      if (isIdentified && isForeign(identity, held)) return true;
       // What cannot be started vouches for nothing; that a member booted by itself is then told by its being alone.
       if (etcd.data.state === "incomplete") return quorum.nodes.length > 1;
-      return isBlank(etcd) || isSameId(etcd.data.identity?.clusterId, quorum.clusterId);
+      return isBlank(etcd) || isSameId(held, quorum.clusterId);
     })
   );
 }

@@ -7,6 +7,7 @@ import { isSameId } from "../member-id";
 import { declaredCluster } from "../membership";
 import { answered, type EtcdObservation, type EtcdSnapshot, revisionHeldBy } from "../observation";
 import { etcdOf, type Planning, settingsOf, versionOn } from "../planning";
+import { isRetired } from "../retired";
 import { hasLearners } from "../version";
 
 /** What a restore makes. */
@@ -14,11 +15,12 @@ export type RestoreGoal = Readonly<ReturnType<typeof restoreGoal>>;
 
 /** What the declared restore makes. */
 export function restoreGoal(planning: Planning, restore: EtcdRestore) {
-  const first = restore.source.node ?? planning.settings[0]?.node ?? "";
+  const wanted = planning.settings.filter(({ node }) => !isRetired(planning.input.etcd, node));
+  const first = restore.source.node ?? wanted[0]?.node ?? "";
   const canGrow = hasLearners(versionOn(planning, first));
-  const nodes = canGrow ? [first] : planning.settings.map((member) => member.node);
+  const nodes = canGrow ? [first] : wanted.map((member) => member.node);
   const own = settingsOf(planning, first);
-  const members = canGrow ? [{ name: own.name, peerUrl: own.peerUrl }] : declaredCluster(planning.settings);
+  const members = canGrow ? [{ name: own.name, peerUrl: own.peerUrl }] : declaredCluster(wanted);
   const token = restoreToken(restore);
   const peerUrls = members.map((member) => member.peerUrl);
   return {
@@ -54,18 +56,10 @@ export function snapshotOn(planning: Planning, goal: RestoreGoal, node: string):
   return revision <= (found.revision ?? 0) ? found : undefined;
 }
 
-/** Does the survivor answer nobody, so that its snapshot is made of its files? */
-export function isAsleep(planning: Planning, goal: RestoreGoal): boolean {
+/** Must the survivor's snapshot be made from its files? It does not answer, or it is a learner, which serves no snapshot. */
+export function isReadFromFiles(planning: Planning, goal: RestoreGoal): boolean {
   const { source } = goal.restore;
   if (source.kind !== "survivor" || snapshotOn(planning, goal, source.node) !== undefined) return false;
   const etcd = etcdOf(planning, source.node);
-  return etcd !== undefined && etcd.status.kind !== "seen" && !isRestoredData(etcd, goal);
-}
-
-/** Is it so although a process runs over its data? Neither its revision nor its files can be read meanwhile. */
-export function isMute(planning: Planning, goal: RestoreGoal): boolean {
-  const { node: survivor } = goal.restore.source;
-  const state = planning.assessment.members.find(({ node }) => node === survivor)?.state;
-  const hasProcess = survivor !== undefined && etcdOf(planning, survivor)?.service.hasProcess === true;
-  return hasProcess && state === "starting" && isAsleep(planning, goal);
+  return etcd !== undefined && answered(etcd.status)?.isLearner !== false && !isRestoredData(etcd, goal);
 }

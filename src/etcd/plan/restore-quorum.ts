@@ -5,12 +5,14 @@
 import { backupFileName } from "../assessment";
 import { restoreFileName } from "../cluster-id";
 import type { EtcdRestore } from "../declaration";
+import type { EtcdBlocker } from "../etcd-plan";
 import { isStartedAs } from "../membership";
 import { canRun, etcdOf, fileToolOn, isBlank, type Planning } from "../planning";
 import type { EtcdStep } from "../steps";
 import { archiveData } from "../steps/archive-data";
 import { collectSnapshot } from "../steps/collect-snapshot";
 import { deliverSnapshot } from "../steps/deliver-snapshot";
+import { quarantineData } from "../steps/quarantine-data";
 import { restoreSnapshot } from "../steps/restore-snapshot";
 import { saveSnapshot } from "../steps/save-snapshot";
 import { startMember } from "../steps/start-member";
@@ -21,7 +23,8 @@ import { canBumpRevision } from "../version";
 import { act, type PlanPart, refuse } from "./plan-part";
 import { makeRoom } from "./replace-member";
 import { restoreBlockers } from "./restore-blockers";
-import { isAsleep, isMute, isRestoredData, type RestoreGoal, restoreGoal, snapshotOn } from "./restore-goal";
+import { isReadFromFiles, isRestoredData, type RestoreGoal, restoreGoal, snapshotOn } from "./restore-goal";
+import { isUnread, snapshotsOnNodes } from "./restore-sources";
 import { roomBlocker } from "./room";
 
 /** The chain that rebuilds the cluster, or all that stands in its way. */
@@ -30,16 +33,19 @@ export function restoreQuorum(planning: Planning, restore: EtcdRestore): PlanPar
   const blockers = restoreBlockers(planning, goal);
   if (blockers.length > 0) {
     const isUsed = blockers.some(({ reason }) => reason === "etcd-restore-used");
-    return (isUsed ? awaitRebuilt(planning, goal) : undefined) ?? refuse(...blockers);
+    const full = isUsed ? fullDiskBlockers(planning, goal) : [];
+    return refuse(...(full.length > 0 ? full : blockers));
   }
-  const { source } = restore;
-  if (source.kind === "survivor" && isMute(planning, goal)) {
-    const why = "without a leader it serves nobody; what it holds is read from its files, once it stands still";
-    return act([stopMember(planning, source.node, why)]);
-  }
+  // Any of these members may hold the newest data. Nothing is moved until all revisions are known.
+  const unread = planning.settings.filter(({ node }) => {
+    const etcd = etcdOf(planning, node);
+    return etcd !== undefined && isUnread(etcd) && !isRestoredData(etcd, goal);
+  });
+  const why = "it does not answer; its revision is read from its database once it is stopped";
+  if (unread.length > 0) return act(unread.map(({ node }) => stopMember(planning, node, why)));
   const stops = stopAll(planning, goal);
-  // Whoever stands still is read from its files; who serves is asked, and stopped only then.
-  const before = isAsleep(planning, goal) ? stops : [];
+  // A survivor that answers is asked for its snapshot, and stopped only then.
+  const before = isReadFromFiles(planning, goal) ? stops.filter(({ node }) => node === restore.source.node) : [];
   return act([
     ...stopAllWriters(planning),
     ...before,
@@ -50,19 +56,12 @@ export function restoreQuorum(planning: Planning, restore: EtcdRestore): PlanPar
   ]);
 }
 
-/**
- * A member of the cluster that the restore made, which is started again by itself, or could be but for its disk: once it runs nothing
- * has to be given up. undefined: there is none.
- */
-function awaitRebuilt(planning: Planning, goal: RestoreGoal): PlanPart | undefined {
-  const held = planning.assessment.members.find(({ node, state }) => {
-    const etcd = etcdOf(planning, node);
-    return ["crash-looping", "starting"].includes(state) && etcd !== undefined && isRestoredData(etcd, goal);
+/** Members of the restored cluster that only lack disk space: once they run, nothing has to be given up. */
+function fullDiskBlockers(planning: Planning, goal: RestoreGoal): readonly EtcdBlocker[] {
+  return planning.assessment.members.flatMap((member) => {
+    const etcd = etcdOf(planning, member.node);
+    return etcd !== undefined && isRestoredData(etcd, goal) ? (roomBlocker(planning, member) ?? []) : [];
   });
-  if (held === undefined) return undefined;
-  const full = roomBlocker(planning, held);
-  if (full !== undefined) return refuse(full);
-  return act([waitForMember(planning, held.node, true, "it has the data of the rebuilt cluster and is being started")]);
 }
 
 function stopAllWriters(planning: Planning): readonly EtcdStep[] {
@@ -78,7 +77,12 @@ function storeSource(planning: Planning, goal: RestoreGoal): readonly EtcdStep[]
     return etcd !== undefined && !isRestoredData(etcd, goal);
   });
   if (source.kind === "snapshot") {
-    return pending.flatMap((node) => deliver(planning, goal, node, source.file, source.sha256));
+    const { file: localFile, sha256 } = source;
+    const deliveries = pending.flatMap((node) => deliver(planning, goal, node, localFile, sha256));
+    const onNode = snapshotsOnNodes(planning).find(({ backup }) => backup.file === localFile)?.onNode;
+    if (onNode === undefined || deliveries.length === 0) return deliveries;
+    const reason = "the declared snapshot is stored only on this node";
+    return [collectSnapshot(planning, onNode.node, { path: onNode.path, sha256, localFile }, reason), ...deliveries];
   }
   if (pending.length === 0) return [];
   const { node: from } = source;
@@ -89,7 +93,7 @@ function storeSource(planning: Planning, goal: RestoreGoal): readonly EtcdStep[]
   const steps: EtcdStep[] = [];
   if (saved === undefined) {
     const reason = `${from} holds the most advanced data; a snapshot of it is taken before anything is moved`;
-    const isOfFiles = etcdOf(planning, from)?.status.kind !== "seen";
+    const isOfFiles = isReadFromFiles(planning, goal);
     steps.push(saveSnapshot(planning, from, restoreFileName(goal.restore), reason, isOfFiles));
   }
   if (backup === undefined) {
@@ -115,8 +119,23 @@ function stopAll(planning: Planning, goal: RestoreGoal): readonly EtcdStep[] {
   return ordered.flatMap(({ node }) => {
     const etcd = etcdOf(planning, node);
     if (etcd === undefined || !canRun(etcd) || isRestoredData(etcd, goal)) return [];
-    return [stopMember(planning, node, "an old member that runs on could not be told from one of the rebuilt cluster")];
+    const reason = "an old member that runs on could not be told from one of the rebuilt cluster";
+    return [...markCrashing(planning, goal, node), stopMember(planning, node, reason)];
   });
+}
+
+/** Marks data that its member crashes over. Once stopped, that member would look like one that only has to be started. */
+function markCrashing(planning: Planning, goal: RestoreGoal, node: string): readonly EtcdStep[] {
+  const { source } = goal.restore;
+  const isCrashing = planning.assessment.members.some(
+    (member) => member.node === node && member.state === "crash-looping",
+  );
+  const memberId = etcdOf(planning, node)?.data.identity?.memberId;
+  const isSource = source.kind === "survivor" && source.node === node;
+  if (!isCrashing || isSource || memberId === undefined) return [];
+  return [
+    quarantineData(planning, node, memberId, `${node} crashes over its data, which must not count as sound later`),
+  ];
 }
 
 function archiveOthers(planning: Planning, goal: RestoreGoal): readonly EtcdStep[] {

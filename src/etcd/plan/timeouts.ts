@@ -1,6 +1,5 @@
 // Slow is not broken: what timed out on a member, and when that leaves the state of the cluster open.
 
-import { majorityOf } from "../../core/majority";
 import type { AssessedMember, EtcdClusterState, EtcdMemberState, EtcdNodeView } from "../assessment";
 import type { EtcdDeclaration } from "../declaration";
 import { answered, type EtcdAnswer, type EtcdObservation } from "../observation";
@@ -92,9 +91,11 @@ const answering: readonly EtcdMemberState[] = ["isolated", "unknown"];
 function possibleQuorum(etcd: EtcdDeclaration, views: readonly EtcdNodeView[], { clusterState, members }: Judged) {
   if (clusterState.kind !== "quorum-lost" || !clusterState.canBeStarted) return [];
   const viewOf = ({ node }: AssessedMember) => views.find((view) => view.node === node);
-  const unresponsive = members.filter((member) => member.state === "starting" && isUnresponsive(viewOf(member)));
-  const running = unresponsive.length + members.filter(({ state }) => answering.includes(state)).length;
-  if (running < majorityOf(members.length)) return [];
+  const { wholeNodes = [], votesNeeded = 0 } = clusterState;
+  const voters = members.filter(({ node, state }) => wholeNodes.includes(node) || state === "unknown");
+  const unresponsive = voters.filter((member) => member.state === "starting" && isUnresponsive(viewOf(member)));
+  const running = unresponsive.length + voters.filter(({ state }) => answering.includes(state)).length;
+  if (running < votesNeeded) return [];
   // Members that were just started are waited for, unless a restore would stop them.
   const areStarting = unresponsive.map(viewOf).every((view) => view?.kind === "observed" && !isLongRunning(view.etcd));
   return areStarting && etcd.restore === undefined ? [] : unresponsive;

@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import { knownFields } from "../../core/known-fields";
-import { type MemberId, parseDecimalId, parseHexId } from "../member-id";
+import { type MemberId, parseDecimalId } from "../member-id";
 import type { EtcdAlarm, EtcdAnswer, EtcdHash, EtcdMember, EtcdStatus, EtcdTools, FailedAnswer } from "../observation";
 import { count, id, readJsonLine, readJsonLines, texts, wholeNumber } from "./json-reader";
 import { readCall, type ToolOutput } from "./tool-output";
@@ -68,20 +68,6 @@ export function parseMemberList(output: ToolOutput | undefined): EtcdAnswer<Etcd
   // A server always knows itself, so that an empty list is no member list. Half a one is worse than none.
   const answer = z.object({ members: z.array(memberEntry).min(1) });
   return readCall(output, "a JSON member list", (stdout) => readJsonLine(stdout, answer)?.members);
-}
-
-/**
- * What a node's log on the disk says of the members, where no list was shown: `logged hex|decimal <id> <url>,...` lines, of which
- * the last about a member counts. undefined when there are none.
- */
-export function parseLoggedMembers(output: ToolOutput | undefined) {
-  const found = new Map<MemberId, string[]>();
-  for (const line of (output?.stdout ?? "").split("\n")) {
-    const [, base, digits = "", urls = ""] = /^logged (hex|decimal) ([0-9a-f]+) (\S+)$/.exec(line) ?? [];
-    const id = base === "hex" ? parseHexId(digits) : parseDecimalId(digits);
-    if (base !== undefined && id !== undefined) found.set(id, urls.split(","));
-  }
-  return found.size === 0 ? undefined : [...found].map(([id, peerUrls]) => ({ id, peerUrls }));
 }
 
 // Source: etcd api/etcdserverpb rpc.proto AlarmType: 1 NOSPACE, 2 CORRUPT.

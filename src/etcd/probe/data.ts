@@ -55,6 +55,8 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
     nextStep: decodeText(nextStep),
   }));
   const identity = parseWalHead(head);
+  const offline = readJsonLine(textsAt("offline")[0] ?? "", snapshotStatus);
+  const damage = textsAt("damage")[0]?.trim();
   const isSaid = state !== "unknown" && state !== "incomplete";
   return {
     directory,
@@ -68,7 +70,8 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
       freeBytes: /^[0-9]{1,15}$/.test(free) ? Number(free) : undefined,
       identity,
       // Absent when the tool could not read the database.
-      offline: readJsonLine(textsAt("offline")[0] ?? "", snapshotStatus),
+      offline,
+      damage: offline === undefined && damage !== "" ? damage : undefined,
       logPeerUrls: textsAt("wal-peers")[0]
         ?.split(",")
         .filter((url) => url !== ""),

@@ -10,6 +10,7 @@ import { settleMember } from "../settings";
 import * as answers from "./answers";
 import { parseCertificates } from "./certificates";
 import { parseMemberData } from "./data";
+import { parseLoggedMembers } from "./logged-members";
 import { runnerLookOf } from "./runners";
 import type { MemberLook, NodeWithoutEtcd } from "./runners/member-look";
 import { parseSnapshots } from "./snapshots";
@@ -60,7 +61,7 @@ export function parseMemberSections(
     tools: answers.parseToolVersions(sections.tool),
     status: shared ?? answers.parseEndpointStatus(status),
     members: shared ?? answers.parseMemberList(members),
-    ...knownFields({ loggedMembers: answers.parseLoggedMembers(members) }),
+    ...parseLoggedMembers(members),
     alarms: shared ?? answers.parseAlarmList(alarms),
     read: shared ?? answers.parseLinearizableRead(read),
     keyCount: shared ?? answers.parseKeyCount(keys),

@@ -4,6 +4,7 @@
 
 import { memberIdOf } from "../member-id";
 import type { EtcdDataIdentity } from "../observation";
+import { readFields } from "./protobuf";
 
 const metadataType = 1n;
 /** A record before the metadata holds the checksum only; more than a few records in is no head of a segment. */
@@ -32,35 +33,4 @@ function readMetadata(data: bigint | Buffer | undefined): EtcdDataIdentity | und
   const memberId = typeof member === "bigint" ? memberIdOf(member) : undefined;
   const clusterId = typeof cluster === "bigint" ? memberIdOf(cluster) : undefined;
   return memberId === undefined || clusterId === undefined ? undefined : { memberId, clusterId };
-}
-
-/** The fields of a protobuf message that uses varints and byte strings only; undefined when it is none. */
-function readFields(bytes: Buffer): ReadonlyMap<number, bigint | Buffer> | undefined {
-  const fields = new Map<number, bigint | Buffer>();
-  let offset = 0;
-  const readVarint = (): bigint | undefined => {
-    let value = 0n;
-    for (let shift = 0n; shift < 70n; shift += 7n) {
-      const byte = bytes[offset];
-      if (byte === undefined) return undefined;
-      offset += 1;
-      value |= BigInt(byte & 0x7f) << shift;
-      if (byte < 0x80) return BigInt.asUintN(64, value);
-    }
-    return undefined;
-  };
-  while (offset < bytes.length) {
-    const key = readVarint();
-    const value = readVarint();
-    if (key === undefined || value === undefined) return undefined;
-    const wire = key & 7n;
-    if (wire === 0n) fields.set(Number(key >> 3n), value);
-    else if (wire === 2n) {
-      const end = offset + Number(value);
-      if (end > bytes.length) return undefined;
-      fields.set(Number(key >> 3n), bytes.subarray(offset, end));
-      offset = end;
-    } else return undefined;
-  }
-  return fields;
 }

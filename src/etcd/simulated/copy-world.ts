@@ -12,7 +12,14 @@ import type { EtcdPlanInput } from "../planning";
 import { etcdRunnerKinds } from "../runners";
 import { type EtcdMemberSettings, settleMembers } from "../settings";
 import { copyDisk } from "../world/disk-space";
-import { type EtcdWorld, type EtcdWorldNode, newData, newGroup, type RaftGroup } from "../world/etcd-world";
+import {
+  type EtcdWorld,
+  type EtcdWorldNode,
+  type MemberData,
+  newData,
+  newGroup,
+  type RaftGroup,
+} from "../world/etcd-world";
 import { pairOf } from "../world/raft";
 import { copyBackups, copySight, copyTools, movedMachine } from "./copy-sight";
 
@@ -149,6 +156,14 @@ function listOf(
   const shown = own.map((copy) => answered(etcdOf(copy)?.members) ?? []);
   const longest = [...shown].sort((a, b) => b.length - a.length)[0] ?? [];
   if (longest.length > 0) return longest;
+  const [newest] = own
+    .flatMap((copy) => etcdOf(copy) ?? [])
+    .sort((a, b) => (b.loggedIndex ?? 0) - (a.loggedIndex ?? 0));
+  if (newest?.loggedMembers !== undefined)
+    return newest.loggedMembers.map(({ id, peerUrls, isLearner = false }) => {
+      const declared = all.find((copy) => peerUrls.includes(copy.own.peerUrl))?.own;
+      return { id, name: declared?.name ?? id, peerUrls, clientUrls: declared ? [declared.clientUrl] : [], isLearner };
+    });
   return all.map(({ own: { node, name, peerUrl, clientUrl } }) => {
     const holder = own.find((copy) => copy.own.node === node);
     const id = (holder && identityOf(holder)?.memberId) ?? bootstrapMemberId(peerUrl, "nobody");
@@ -163,7 +178,7 @@ function copyNode(copy: Copied, groups: readonly CopiedGroup[], input: EtcdPlanI
   const main = groups.find(({ group: { origin } }) => origin !== "began-empty");
   const isRunning =
     etcd?.status.kind === "seen" ||
-    (etcd?.service.hasProcess === true && !["damaged", "start-failed"].includes(state?.state ?? ""));
+    (etcd?.service.hasProcess === true && !["damaged", "crash-looping", "start-failed"].includes(state?.state ?? ""));
   const data = etcd === undefined ? unseenData(copy, main) : dataOf(copy, etcd, group, main);
   const isHeld = etcd?.data.isDeletedUnderProcess === true && isRunning && data.kind === "present";
   const definition = etcd?.definition;
@@ -179,6 +194,7 @@ function copyNode(copy: Copied, groups: readonly CopiedGroup[], input: EtcdPlanI
     isRunning: isRunning && data.kind !== "damaged",
     exit: isRunning || etcd === undefined ? undefined : (etcd.logTail.at(-1) ?? (etcd.service.detail || undefined)),
     ...(state?.state === "start-failed" ? { startError: state.startFailure?.message ?? "" } : {}),
+    ...(isRunning && state?.state === "starting" && group?.group.leader === undefined ? { isMute: true } : {}),
     isPaused: etcd?.service.isPaused ?? false,
     data: isHeld ? { kind: "none" } : data,
     held: isHeld && data.kind === "present" ? data : undefined,
@@ -216,7 +232,7 @@ function dataOf(
   const identity = identityOf(copy);
   // What nobody saw is taken for what its peers know of it.
   if (state === "unknown") return unseenData(copy, main);
-  if (state === "incomplete" || copy.state?.state === "crash-looping") return { kind: "damaged" };
+  if (state === "incomplete") return { kind: "damaged" };
   if (state === "member-directory-only") return { kind: "member-directory" };
   if (found === undefined || identity === undefined) return { kind: "none" };
   if (state !== "present" && !etcd.data.isDeletedUnderProcess) return { kind: "none" };
@@ -225,7 +241,13 @@ function dataOf(
   const list = isCounted ? group.members : (answered(etcd.members) ?? group.members);
   const revision = isCounted ? group.revision : revisionOf(copy);
   const term = answered(etcd.status)?.raftTerm ?? group.term;
-  return { ...newData(key, identity.memberId, revision, term, list), isCorrupt: copy.state?.state === "corrupt" };
+  const isCorrupt = copy.state?.state === "corrupt";
+  return { ...newData(key, identity.memberId, revision, term, list), isCorrupt, ...damageOf(etcd, copy.state) };
+}
+
+function damageOf({ data }: EtcdObservation, member: AssessedMember | undefined): Pick<MemberData, "damage"> {
+  if (data.damage !== undefined) return { damage: "database" };
+  return member?.state === "crash-looping" ? { damage: "log" } : {};
 }
 
 function certificatesOf(copy: Copied): EtcdWorldNode["certificates"] {

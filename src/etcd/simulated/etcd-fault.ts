@@ -68,6 +68,9 @@ const nodeFaults = {
   "etcd-data-wiped": (node) => ({ data: { kind: "none" }, held: node.isRunning ? memberData(node) : undefined }),
   // Some of the files are gone: etcd cannot start over what is left.
   "etcd-data-damaged": () => ({ ...endProcess(undefined), data: { kind: "damaged" } }),
+  // All files are there, and etcd crashes over them: a zeroed database page, which the offline check finds, or a bad log record.
+  "etcd-database-damaged": (node) => damageData(node, "database"),
+  "etcd-log-damaged": (node) => damageData(node, "log"),
   // Its content differs from its peers', and etcd does not notice.
   "etcd-data-corrupt": (node) => withMemberData(node, { isCorrupt: true }),
   // The process is killed once; what supervises it starts it again.
@@ -123,6 +126,11 @@ export const etcdFaultSchemas = [
   }),
   z.strictObject({ kind: z.literal("links-mended"), node }),
   z.strictObject({
+    kind: z.literal("time-zone"),
+    node,
+    utcOffsetMinutes: z.number().int().min(-720).max(840).describe("How far the times in its log are ahead of UTC."),
+  }),
+  z.strictObject({
     kind: z.literal("address-misrouted"),
     node,
     to: node.describe("The node whose member answers in its place; itself: it is mended."),
@@ -174,6 +182,8 @@ function applyFault(world: EtcdWorld, fault: EtcdFault): EtcdWorld {
         ...world,
         cuts: [...new Set([...world.cuts, ...fault.peers.map((peer) => pairOf(peer, node.name))])].sort(),
       };
+    case "time-zone":
+      return change({ utcOffsetMinutes: fault.utcOffsetMinutes });
     case "links-mended":
       return { ...world, cuts: world.cuts.filter((pair) => !pair.split(" ").includes(node.name)) };
     case "address-misrouted":
@@ -196,6 +206,11 @@ function applyFault(world: EtcdWorld, fault: EtcdFault): EtcdWorld {
     default:
       return change(nodeFaults[fault.kind](node, world));
   }
+}
+
+function damageData({ data }: EtcdWorldNode, damage: MemberData["damage"]): Partial<EtcdWorldNode> {
+  if (data.kind !== "present" || data.damage === "database") return {};
+  return { ...endProcess(undefined), data: { ...data, damage } };
 }
 
 /** The world with some fields of the group replaced that the member on a node is of. */

@@ -18,6 +18,7 @@ import type {
   FailedAnswer,
 } from "../observation";
 import { etcdRunnerKinds } from "../runners";
+import { damageMessages } from "../world/boot";
 import { databaseBytes, freeBytesAbove, freeBytesOn } from "../world/disk-space";
 import {
   type EtcdWorld,
@@ -30,6 +31,7 @@ import {
 } from "../world/etcd-world";
 import { isUp, quorumNodes } from "../world/raft";
 import { distortViews } from "./distort-views";
+import { loggedMembersOf, logTailOf, raftIndexOf } from "./observe-logs";
 
 const day = 86_400;
 /** Keys in a store that has been in use, and in one that has just begun. */
@@ -65,7 +67,7 @@ function viewNode(world: EtcdWorld, node: EtcdWorldNode, quorums: Quorums): Etcd
 type Standing = NonNullable<ReturnType<typeof standingOf>>;
 
 function observeMember(world: EtcdWorld, node: EtcdWorldNode, quorums: Quorums): EtcdObservation {
-  const failure = callFailure(node);
+  const failure = callFailure(node) ?? (isUp(node) && node.isMute === true ? lostCall : undefined);
   const standing = standingOf(world, node, quorums);
   const status: EtcdAnswer<EtcdStatus> =
     failure ?? (standing === undefined ? refusedCall : { kind: "seen", value: statusOf(world, node, standing) });
@@ -82,9 +84,7 @@ function observeMember(world: EtcdWorld, node: EtcdWorldNode, quorums: Quorums):
     tools: toolsOf(world, node),
     status,
     members,
-    ...(members.kind === "seen" || node.data.kind !== "present"
-      ? {}
-      : { loggedMembers: node.data.listed.map(({ id, peerUrls }) => ({ id, peerUrls })) }),
+    ...(members.kind === "seen" ? {} : loggedMembersOf(world, node)),
     alarms: answer(({ group }): EtcdAlarm[] => [...group.alarms], "leader"),
     read: answer(({ data }) => ({ revision: data.revision }), "leader"),
     keyCount: answer(({ data }) => (data.revision > emptyRevisionMax ? keysUsed : 0), "own"),
@@ -96,7 +96,7 @@ function observeMember(world: EtcdWorld, node: EtcdWorldNode, quorums: Quorums):
     certificates: observeCertificates(world, node),
     snapshots: { kind: "seen", value: { freeBytes: freeBytesAbove(node), files: snapshotsOn(world, node) } },
     writers: [{ name: "kube-apiserver", isRunning: node.isWriterRunning }],
-    logTail: node.exit === undefined ? [] : [node.exit],
+    logTail: logTailOf(world, node),
   };
 }
 
@@ -157,21 +157,24 @@ function standingOf(world: EtcdWorld, node: EtcdWorldNode, quorums: Quorums) {
 
 function statusOf(world: EtcdWorld, node: EtcdWorldNode, standing: Standing): EtcdStatus {
   const { data, group, isLed, isLearner } = standing;
+  // A learner never campaigns, so it keeps naming the last leader.
+  const formerLeader = isLearner && group.leader === undefined ? group.lastLeader : undefined;
+  const leaderId = isLed ? group.leader : formerLeader;
   const isFragmented = group.fragmented.includes(node.name);
   const isUsed = group.isFull && group.compactRevision === 0;
   const alarms = group.alarms.map((alarm) => `memberID:${BigInt(`0x${alarm.memberId}`)} alarm:${alarm.alarm} `);
   return {
     clusterId: group.clusterId,
     memberId: data.memberId,
-    ...(isLed && group.leader !== undefined ? { leaderId: group.leader } : {}),
+    ...knownFields({ leaderId }),
     version: world.version,
     revision: data.revision,
     raftTerm: data.term,
-    raftIndex: data.revision + 5,
+    raftIndex: raftIndexOf(world, data),
     dbSizeBytes: isFragmented ? databaseBytes.full : databaseBytes.usual,
     ...(isMinor(world, 4) ? { dbSizeInUseBytes: isUsed ? databaseBytes.fullInUse : databaseBytes.usualInUse } : {}),
     isLearner,
-    errors: isMinor(world, 4) ? [...(isLed ? [] : ["etcdserver: no leader"]), ...alarms] : [],
+    errors: isMinor(world, 4) ? [...(leaderId === undefined ? ["etcdserver: no leader"] : []), ...alarms] : [],
   };
 }
 
@@ -191,7 +194,9 @@ function observeData(world: EtcdWorld, node: EtcdWorldNode): EtcdObservation["da
   const group = world.groups[data.group];
   // The log of restored data begins with a snapshot, and not at the beginning.
   const logPeerUrls = group?.origin === "restored" ? undefined : listed.flatMap((one) => one.peerUrls);
-  const offline = { offline: { revision, totalKeys: keysUsed }, ...knownFields({ logPeerUrls }) };
+  const database =
+    data.damage === "database" ? { damage: damageMessages.database } : { offline: { revision, totalKeys: keysUsed } };
+  const offline = { ...database, ...knownFields({ logPeerUrls }) };
   return {
     ...base,
     state: "present",

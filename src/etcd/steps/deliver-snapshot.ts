@@ -5,6 +5,7 @@ import { silent } from "../../core/step-kind";
 import { roomForDatabase, roomLeftBytes } from "../database-size";
 import { fileToolOn, type Planning } from "../planning";
 import { databaseBytes, freeBytesAbove, keepAmong } from "../world/disk-space";
+import { contentSum, snapshotContent } from "../world/new-ids";
 import { changeOwnNode, type EtcdStepKind, keepVotes, stepOn } from "./step-kind";
 import { fileVariables, snapshotVariables } from "./variables";
 
@@ -37,6 +38,10 @@ export const deliveringSnapshot: EtcdStepKind<EtcdDeliverSnapshotStep, "deliverE
     const backup = world.backups.find((kept) => kept.sha256 === sha256);
     if (backup === undefined) return `${localFile} is not the file with that sum`;
     if (freeBytesAbove(node) < roomForDatabase(databaseBytes.usual)) return "refused: a snapshot has no room";
-    return { snapshots: keepAmong({ path, group: "", revision: backup.revision, sha256 }, node.snapshots) };
+    const { revision } = backup;
+    const isSourceOf = (key: string) =>
+      [false, true].some((isCorrupt) => contentSum(snapshotContent(key, revision, isCorrupt)) === sha256);
+    const group = Object.keys(world.groups).find(isSourceOf) ?? "";
+    return { snapshots: keepAmong({ path, group, revision, sha256 }, node.snapshots) };
   }),
 };

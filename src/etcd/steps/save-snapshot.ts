@@ -61,9 +61,10 @@ export const savingSnapshot: EtcdStepKind<
     if (data === undefined) return "there is no database";
     if (node.certificates !== "good") return "x509: certificate is not valid";
     if (freeBytesAbove(node) < roomForDatabase(databaseBytes)) return "refused: a snapshot has no room";
-    const { memberId, group, revision, isCorrupt } = data;
-    if (world.groups[group]?.members.some((member) => member.isLearner && isSameId(member.id, memberId)))
-      return "etcdserver: rpc not supported for learner";
+    const { memberId, group, revision, isCorrupt, damage } = data;
+    const isLearner = world.groups[group]?.members.some((member) => member.isLearner && isSameId(member.id, memberId));
+    if (damage === "database") return "the snapshot cannot be read back";
+    if (isLearner === true && isOfFiles !== true) return "etcdserver: rpc not supported for learner";
     if (effect !== "keepEtcdSnapshot") return {};
     const kept = { path, group, revision, sha256: contentSum(snapshotContent(group, revision, isCorrupt)) };
     return { snapshots: keepAmong(kept, node.snapshots) };

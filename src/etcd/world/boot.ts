@@ -74,7 +74,7 @@ export function startHosted(world: EtcdWorld, name: string): EtcdWorld {
 
 /** The node after its process ended; files deleted under it are gone with it. */
 export function endProcess(exit: string | undefined): Partial<EtcdWorldNode> {
-  return { isRunning: false, held: undefined, exit, servesIn: undefined };
+  return { isRunning: false, isMute: undefined, held: undefined, exit, servesIn: undefined };
 }
 
 /** What puts a member out of reach of what would start it: its manifest is moved, the unit masked, the job unmonitored. */
@@ -123,10 +123,18 @@ function startMember(given: EtcdWorld, { name }: EtcdWorldNode): EtcdWorld {
   return node.definition.clusterState === "existing" ? join(world, node) : bootstrap(world, node);
 }
 
+/** What etcd 3.4 prints over a zeroed database page, and over a bad record in its write-ahead log. */
+export const damageMessages = {
+  database: "panic: freepages: failed to get all reachable pages (page 0: invalid type: unknown<00>)",
+  log: "C | etcdserver: read wal error (walpb: crc mismatch) and cannot be repaired",
+} as const;
+
 function startOverData(world: EtcdWorld, node: EtcdWorldNode, data: MemberData): EtcdWorld {
   if (knowsRemoval(world, node, data))
     return changeNode(world, node.name, { exit: "the member has been permanently removed from the cluster" });
-  const started = changeNode(world, node.name, running);
+  if (data.damage !== undefined) return changeNode(world, node.name, { exit: damageMessages[data.damage] });
+  // It serves no client until it has published itself through a leader. Source: etcd server/embed/serve.go, ReadyNotify.
+  const started = changeNode(world, node.name, { ...running, isMute: true });
   const twin = twinOf(world, node);
   if (twin === undefined) return started;
   const text = `etcd on ${node.name} was started as member ${data.memberId}, which lives on ${twin.name}`;

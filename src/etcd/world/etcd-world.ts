@@ -26,6 +26,8 @@ export type DiskData =
       readonly listed: readonly EtcdMember[];
       /** Its content differs from its peers'. */
       readonly isCorrupt: boolean;
+      /** etcd crashes over it at every start. With a damaged log, the database can still be read. Absent: it starts. */
+      readonly damage?: "database" | "log" | undefined;
     };
 
 export type MemberData = Extract<DiskData, { kind: "present" }>;
@@ -64,6 +66,10 @@ export interface EtcdWorldNode {
    */
   readonly aboveBytes?: number | undefined;
   readonly isRunning: boolean;
+  /** Its cluster has had no quorum since it started, so it answers no request. */
+  readonly isMute?: boolean | undefined;
+  /** The time zone of its log. Absent: UTC. */
+  readonly utcOffsetMinutes?: number | undefined;
   /** It takes its time to come up: whoever starts it has to wait, and everything else may change meanwhile. */
   readonly startsLate?: boolean | undefined;
   /** What etcd says whenever it is started, before it ends. Absent: it starts. */
@@ -115,6 +121,8 @@ export interface RaftGroup {
   readonly revision: number;
   readonly term: number;
   readonly leader: MemberId | undefined;
+  /** The leader before the quorum was last lost. */
+  readonly lastLeader?: MemberId | undefined;
   /** Members that this leader has heard from since it was elected: it tells them to commit what they had acknowledged. */
   readonly heard: readonly MemberId[];
   readonly compactRevision: number;

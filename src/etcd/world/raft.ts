@@ -131,11 +131,22 @@ function agreeIn(world: EtcdWorld, key: string): EtcdWorld {
   const group = world.groups[key];
   if (group === undefined) return world;
   const quorum = quorumIn(world, key);
-  if (quorum === undefined)
-    return group.leader === undefined ? world : changeGroup(world, key, { leader: undefined, heard: [] });
+  if (quorum === undefined) {
+    if (group.leader === undefined) return world;
+    return changeGroup(world, key, { leader: undefined, lastLeader: group.leader, heard: [] });
+  }
   const { leader, nodes } = quorum;
   const isLed = isSameId(memberData(leader)?.memberId, group.leader);
-  return replicate(isLed ? world : elect(world, key, group, leader), key, nodes);
+  return replicate(unmute(isLed ? world : elect(world, key, group, leader), key), key, nodes);
+}
+
+/** Members that started without a quorum begin to answer. */
+function unmute(world: EtcdWorld, key: string): EtcdWorld {
+  const mute = worldNodes(world).filter((node) => node.isMute === true && memberData(node)?.group === key);
+  return withNodes(
+    world,
+    mute.map(({ isMute: _isMute, ...node }) => node),
+  );
 }
 
 /** The oldest log that enough others would vote for wins. */

@@ -45,6 +45,8 @@ export function reasonsGivenBy(subject: DeclaredCluster, world: EtcdWorld): read
   if (blind.some(({ tools }) => tools !== "hanging")) reasons.add("etcd-tool-failure");
   if (nodes.some(({ tools, late, slow }) => tools === "hanging" || (late ?? slow) !== undefined))
     reasons.add("etcd-timeout");
+  // Members that started without reaching each other answer no request.
+  if (cut.length > 0 && nodes.some(({ isMute }) => isMute === true)) reasons.add("etcd-timeout");
   // It keeps its data, and etcd adds no member while it is silent.
   if (nodes.some(({ startError, isRunning }) => startError !== undefined && !isRunning))
     add(reasons, "etcd-start-failed", "etcd-voter-silent");

@@ -19,7 +19,7 @@ import { worldOfMembers } from "../bare-nodes";
 import { durationSeconds, type Scenario, secondsUntil } from "../scenario";
 import type { World } from "../world";
 import type { Subject } from "./subject";
-import { trueCluster, trueGroup } from "./truth";
+import { canStandAgain, trueCluster, trueGroup } from "./truth";
 
 export interface RehearsalScene {
   readonly subject: Subject;
@@ -120,8 +120,11 @@ function withRestore(
     throw inputError("the scenario restores from a backup, and none is kept", { hint: "set declaration.backupAge" });
   const { file, sha256, revision } = backup;
   const node = restore.source.node === undefined ? {} : { node: restore.source.node };
+  // The owner in a scenario knows that a backup is older than what a minority still holds.
+  const consent = canStandAgain(world) ? {} : { acceptRevision: revision };
   return etcdDeclarationSchema.parse({
     ...etcd,
+    ...consent,
     restore: { name: restore.name, source: { kind: "snapshot", file, sha256, revision, ...node } },
   });
 }

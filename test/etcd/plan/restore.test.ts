@@ -106,16 +106,16 @@ describe("planEtcd with a single member that lost its data and began anew", () =
   it("merely starts one that has all its data, although a restore is still declared", () => {
     const world = withFaults(clusterOf("systemd", "3.5.21", 1), stopped("cp-0"));
     const revision = world.groups[mainCluster(world)]?.revision ?? 0;
-    const startedBy = (snapshotRevision: number, lastRevision: number) => {
+    const startedBy = (snapshotRevision: number, lastRevision: number, recorded = {}) => {
       const restore = { ...snapshot.restore, source: { ...snapshot.restore.source, revision: snapshotRevision } };
-      const history = { lastRevision, backups: [] };
+      const history = { lastRevision, backups: [], ...recorded };
       return planEtcd(inputOf(world, { declaration: { restore }, history })).steps[0]?.kind;
     };
     // The file of a database may be a little behind what was served.
-    expect([startedBy(revision + 5, revision), startedBy(revision - 1, revision + 5)]).to.deep.equal([
-      "etcdStartMember",
-      "etcdStartMember",
-    ]);
+    expect([
+      startedBy(revision + 5, revision, { lastRestore: "night-one" }),
+      startedBy(revision - 1, revision + 5),
+    ]).to.deep.equal(["etcdStartMember", "etcdStartMember"]);
   });
 });
 
@@ -208,8 +208,10 @@ describe("planEtcd with a lost quorum", () => {
   it("refuses a survivor that is behind another one, and names the other", () => {
     const lost = wipe(clusterOf("systemd", "3.5.21", 5), "cp-2", "cp-3", "cp-4");
     const behind = withFaults(lost, { kind: "etcd-data-stale", node: "cp-1", revisions: 600 });
-    const { blockers, steps } = planEtcd(inputOf(behind, { declaration: survivor }));
-    expect(steps).to.deep.equal([]);
+    const { effects, plan } = runCluster(behind, { declaration: survivor });
+    const { blockers } = plan;
+    // It restarted without a quorum, so its revision shows only once it is stopped.
+    expect(effects).to.deep.equal(["pauseEtcdService cp-1", "stopEtcdService cp-1"]);
     expect(blockers.map((blocker) => blocker.reason)).to.deep.equal(["etcd-restore-source"]);
     expect(blockers[0]?.nextStep).to.match(/cp-0/);
   });
@@ -247,7 +249,14 @@ describe("planEtcd with a lost quorum", () => {
   it("names the node that is away before any restore: its data may be whole", () => {
     const lost = withFaults(wipe(clusterOf("systemd", "3.5.21"), "cp-1"), { kind: "power-lost", node: "cp-2" });
     const found = planEtcd(inputOf(lost)).blockers.find(({ reason }) => reason === "etcd-quorum-lost");
-    expect(found?.nextStep).to.match(/^bring cp-2 back first; only if that cannot be: declare etcd.restore/);
+    expect(found?.nextStep).to.match(
+      /^bring cp-2 back first; if it is gone for good, run `quorate retire cp-2`, then declare etcd.restore/,
+    );
+    expect(found?.nextActions?.map(({ kind }) => kind)).to.deep.equal([
+      "bring-back",
+      "retire-node",
+      "edit-declaration",
+    ]);
   });
 
   it("refuses a restore whose name was used before", () => {
@@ -264,10 +273,11 @@ describe("planEtcd with a lost quorum", () => {
     expect(plan.assessment.clusterState.kind).to.equal("healthy");
   });
 
-  it("starts whole members rather than rebuild, even when the rebuild is declared", () => {
-    const { effects, plan } = runCluster(withFaults(clusterOf("systemd", "3.5.21"), ...nodeNames(3).map(stopped)), {
-      declaration: survivor,
-    });
+  it("rebuilds stopped members when that is declared, and starts them when the restore is left over", () => {
+    const world = withFaults(clusterOf("systemd", "3.5.21"), ...nodeNames(3).map(stopped));
+    expectRebuilt(world, { declaration: survivor });
+    const history = { lastRevision: 1000, lastRestore: "night-one", backups: [] };
+    const { effects, plan } = runCluster(world, { declaration: survivor, history });
     expect(effects.some((effect) => effect.startsWith("restore"))).to.equal(false);
     expect(plan.assessment.clusterState.kind).to.equal("healthy");
   });

@@ -65,6 +65,7 @@ export function inputOf(world: EtcdWorld, options: RunOptions = {}): EtcdPlanInp
     etcd: declaredOnce(names.length, world.runner, options.declaration),
     views: observeEtcdWorld(world),
     history: {
+      ...options.history,
       lastRevision: options.history?.lastRevision,
       backups: [...(options.history?.backups ?? []), ...world.backups],
       variants: world.variants,

@@ -6,23 +6,24 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import { renderTemplate } from "../../../src/core/template";
-import { parseLoggedMembers } from "../../../src/etcd/probe/answers";
 import { parseMemberData } from "../../../src/etcd/probe/data";
+import { parseLoggedMembers } from "../../../src/etcd/probe/logged-members";
 import { settleMember } from "../../../src/etcd/settings";
 import { etcdClientVariables } from "../../../src/etcd/text/variables";
 import { declare, id } from "../plan/builders";
 
 /** A field of a protobuf message: a number, or bytes. */
 function field(tag: number, value: number | Buffer): Buffer {
-  const varint = (left: number): number[] => (left < 128 ? [left] : [(left % 128) + 128, ...varint(left >> 7)]);
+  const varint = (left: number): number[] =>
+    left < 128 ? [left] : [(left % 128) + 128, ...varint(Math.floor(left / 128))];
   return typeof value === "number"
     ? Buffer.from([tag, ...varint(value)])
     : Buffer.concat([Buffer.from([tag, ...varint(value.length)]), value]);
 }
 
 /** An entry as the log holds it: its length, the record around it, and zeros up to a multiple of eight. */
-function frame(type: "normal" | "change", data: Buffer): Buffer {
-  const entry = [field(8, type === "change" ? 1 : 0), field(0x10, 2), field(0x18, 300), field(0x22, data)];
+function frame(type: "normal" | "change", data: Buffer, index = 300): Buffer {
+  const entry = [field(8, type === "change" ? 1 : 0), field(0x10, 2), field(0x18, index), field(0x22, data)];
   const record = Buffer.concat([field(8, 2), field(0x10, 0x7654321), field(0x1a, Buffer.concat(entry))]);
   const padding = (8 - (record.length % 8)) % 8;
   const length = Buffer.alloc(8);
@@ -31,9 +32,16 @@ function frame(type: "normal" | "change", data: Buffer): Buffer {
   return Buffer.concat([length, record, Buffer.alloc(padding)]);
 }
 
-function change(member: number, url: string): Buffer {
-  const context = Buffer.from(`{"id":${member},"peerURLs":["${url}"],"name":"cp"}`);
-  return frame("change", Buffer.concat([field(8, 0), field(0x10, 0), field(0x18, member), field(0x22, context)]));
+const changeTypes = { add: 0, remove: 1, update: 2, learner: 3, promote: 0 } as const;
+
+function change(index: number, type: keyof typeof changeTypes, member: number, url?: string): Buffer {
+  const json = { id: member, peerURLs: url === undefined ? null : [url], name: "cp", isPromote: type === "promote" };
+  const context = type === "remove" ? [] : [field(0x22, Buffer.from(JSON.stringify(json)))];
+  return frame(
+    "change",
+    Buffer.concat([field(8, 0), field(0x10, changeTypes[type]), field(0x18, member), ...context]),
+    index,
+  );
 }
 
 /** What timeout(1) ends with. */
@@ -70,10 +78,15 @@ describe("the log of a member that does not run", () => {
     const text = Buffer.from('{"id":7,"peerURLs":["http://forged:2380"]}');
     const forged = [
       frame("normal", text),
-      frame("normal", Buffer.concat([Buffer.alloc(3), change(7, "http://forged:1")])),
+      frame("normal", Buffer.concat([Buffer.alloc(3), change(3, "update", 7, "http://forged:1")])),
     ];
-    const said = look("members", change(7, "http://old:2380"), change(7, "http://new:2380"), ...forged);
-    expect(parseLoggedMembers(said)).to.deep.equal([{ id: id(7), peerUrls: ["http://new:2380"] }]);
+    const said = look(
+      "members",
+      change(1, "add", 7, "http://old:2380"),
+      change(2, "update", 7, "http://new:2380"),
+      ...forged,
+    );
+    expect(parseLoggedMembers(said).loggedMembers).to.deep.equal([{ id: id(7), peerUrls: ["http://new:2380"] }]);
   });
 
   it("takes nothing from a snapshot of the log that a client keeps under a member's name", () => {
@@ -81,19 +94,55 @@ describe("the log of a member that does not run", () => {
       `{"Path":"/${root}/members/7/raftAttributes","CreatedIndex":1,"Value":"{\\"peerURLs\\":[\\"${url}\\"]}"}`;
     mkdirSync(join(data, "member", "snap"), { recursive: true });
     writeFileSync(join(data, "member", "snap", "1-1.snap"), kept(0, "http://own:2380") + kept(1, "http://forged:2380"));
-    expect(parseLoggedMembers(look("members"))).to.deep.equal([{ id: id(7), peerUrls: ["http://own:2380"] }]);
+    expect(parseLoggedMembers(look("members")).loggedMembers).to.deep.equal([
+      { id: id(7), peerUrls: ["http://own:2380"] },
+    ]);
+  });
+
+  it("follows additions, promotions and removals, and skips a change that etcd rejected", () => {
+    const said = look(
+      "members",
+      change(1, "add", 7, "http://a:2380"),
+      change(2, "add", 8, "http://b:2380"),
+      change(3, "learner", 9, "http://c:2380"),
+      change(4, "promote", 9),
+      change(5, "remove", 8),
+      change(6, "add", 10, "http://a:2380"),
+      change(7, "learner", 11, "http://d:2380"),
+    );
+    expect(parseLoggedMembers(said)).to.deep.equal({
+      loggedMembers: [
+        { id: id(7), peerUrls: ["http://a:2380"] },
+        { id: id(9), peerUrls: ["http://c:2380"] },
+        { id: id(11), peerUrls: ["http://d:2380"], isLearner: true },
+      ],
+      loggedIndex: 7,
+    });
+  });
+
+  it("applies to a snapshot only the later changes, also from a file that holds nothing but a removal", () => {
+    const gone = 0x7a1b2c3d4e5f;
+    const kept = (member: number, learner = "") =>
+      `{"Path":"/0/members/${member.toString(16)}/raftAttributes","Value":"{\\"peerURLs\\":[\\"http://m${member}:1\\"]${learner}}"}`;
+    mkdirSync(join(data, "member", "snap"), { recursive: true });
+    writeFileSync(join(data, "member", "snap", "2-10.snap"), kept(7) + kept(8, ',\\"isLearner\\":true') + kept(gone));
+    const said = look("members", change(16, "remove", 7), change(17, "remove", gone));
+    expect(parseLoggedMembers(said).loggedMembers).to.deep.equal([
+      { id: id(7), peerUrls: ["http://m7:1"] },
+      { id: id(8), peerUrls: ["http://m8:1"], isLearner: true },
+    ]);
   });
 
   it("does not end without the word of a snapshot that is slow to read: what is late is known to be unknown", () => {
     mkdirSync(join(data, "member", "snap"), { recursive: true });
     deadlineSeconds = 2;
     spawnSync("mkfifo", [join(data, "member", "snap", "1-1.snap")]);
-    expect(look("members", change(7, "http://old:2380")).exitCode).to.equal(timedOut);
+    expect(look("members", change(1, "add", 7, "http://old:2380")).exitCode).to.equal(timedOut);
   });
 
   it("names every member that there was, beside a hundred addresses that clients wrote", () => {
     const noise = Array.from({ length: 100 }, (_, one) => frame("normal", Buffer.from(`"peerURLs":["!${one}"]`)));
-    const said = look("data", change(7, "http://a:2380"), ...noise, change(8, "http://b:2380"));
+    const said = look("data", change(1, "add", 7, "http://a:2380"), ...noise, change(2, "add", 8, "http://b:2380"));
     expect(parseMemberData(said).logPeerUrls).to.deep.equal(["http://a:2380", "http://b:2380"]);
   });
 });

@@ -7,7 +7,8 @@ import { expect } from "chai";
 import { renderTemplate } from "../../../src/core/template";
 import { etcdDeclarationSchema } from "../../../src/etcd/declaration";
 import { answered } from "../../../src/etcd/observation";
-import { parseLoggedMembers, parseMemberList } from "../../../src/etcd/probe/answers";
+import { parseMemberList } from "../../../src/etcd/probe/answers";
+import { parseLoggedMembers } from "../../../src/etcd/probe/logged-members";
 import { settleMember } from "../../../src/etcd/settings";
 import { etcdClientVariables } from "../../../src/etcd/text/variables";
 import { LoopbackCluster } from "./loopback-cluster";
@@ -42,10 +43,10 @@ for (const minor of ["3.3", "3.4", "3.5", "3.6"] as const) {
       for (const name of names) await lab.stop(name);
 
       const wanted = list.map(({ id, peerUrls }) => ({ id, peerUrls: id === moved ? [movedUrl] : peerUrls }));
-      expect(parseLoggedMembers(look(lab)), "by log and snapshot").to.have.deep.members(wanted);
+      expect(parseLoggedMembers(look(lab)).loggedMembers, "by log and snapshot").to.have.deep.members(wanted);
       const log = join(lab.member("cp-0").dataDirectory, "member", "wal");
       for (const file of readdirSync(log)) rmSync(join(log, file));
-      expect(parseLoggedMembers(look(lab)), "by the snapshot alone").to.have.deep.members(wanted);
+      expect(parseLoggedMembers(look(lab)).loggedMembers, "by the snapshot alone").to.have.deep.members(wanted);
     });
   });
 }

@@ -38,6 +38,11 @@ export class CountingWriter {
   /** Stops writing, and expects each host's member to hold every acknowledged write. */
   async expectNoLoss(etcdctl: LabEtcdctl, hosts: readonly LabHost[]): Promise<void> {
     await this.waitForWrites();
+    await this.expectHeld(etcdctl, hosts);
+  }
+
+  /** The same without waiting for further writes, for a writer that was stopped earlier. */
+  async expectHeld(etcdctl: LabEtcdctl, hosts: readonly LabHost[]): Promise<void> {
     await this.stop();
     for (const host of hosts) {
       const held = new Set((await etcdctl(`get ${prefix} --prefix --keys-only`, host)).split("\n"));

@@ -1,0 +1,104 @@
+// Which cluster id the declaration means, and which consents in the declaration are still unused. The id comes from the stack's state and
+// from etcd's data, never from a comparison of sizes or revisions.
+
+import { knownFields } from "../../core/known-fields";
+import { type EtcdHistory, type EtcdQuorum, type ObservedView, observedViews } from "../assessment";
+import { idsRestoredUnder, offeredRestoreNames, restoredClusterIds } from "../cluster-id";
+import type { EtcdDeclaration } from "../declaration";
+import { isSameId, type MemberId } from "../member-id";
+import { clusterHeldBy } from "../observation";
+import type { EtcdPlanInput } from "../planning";
+import { isEmptyStore } from "./adopt";
+
+export interface ClusterIdentity {
+  /** undefined: no cluster id has been recorded yet. */
+  readonly id: MemberId | undefined;
+  readonly origin: "restored" | "accepted" | "recorded";
+  /** `etcd.acceptCluster` names it, so members of any other cluster may be stopped and replaced. */
+  readonly isAccepted: boolean;
+}
+
+/** Returns the identity of the declared cluster. */
+export function identifyCluster(
+  etcd: EtcdDeclaration,
+  views: readonly ObservedView[],
+  history: EtcdHistory,
+): ClusterIdentity {
+  const { lastClusterId } = history;
+  const held = views.flatMap((view) => clusterHeldBy(view.etcd) ?? []);
+  const accepted = acceptedCluster(etcd, history, held);
+  const restored = restoredClusterIds(etcd).find((id) => held.includes(id));
+  if (restored !== undefined) return { id: restored, origin: "restored", isAccepted: isSameId(accepted, restored) };
+  if (accepted !== undefined) return { id: accepted, origin: "accepted", isAccepted: true };
+  const successor = findSuccessor(etcd, lastClusterId, held);
+  if (successor !== undefined) return { id: successor, origin: "restored", isAccepted: false };
+  return { id: lastClusterId, origin: "recorded", isAccepted: false };
+}
+
+/** Is this known to be the id of another cluster than the declared one? */
+export function isForeign({ id }: ClusterIdentity, clusterId: MemberId | undefined): boolean {
+  return id !== undefined && clusterId !== undefined && !isSameId(id, clusterId);
+}
+
+/** `etcd.acceptCluster` asks for all other nodes to rejoin, however many they are, until it is used and they hold no other data. */
+export function isRejoinAccepted({ etcd, views, history }: EtcdPlanInput): boolean {
+  if (etcd.acceptCluster === undefined) return false;
+  const seen = observedViews(views);
+  const identity = identifyCluster(etcd, seen, history);
+  const hasForeignData = seen.some((view) => isForeign(identity, clusterHeldBy(view.etcd)));
+  return identity.isAccepted && (hasForeignData || etcd.acceptCluster !== history.acceptedCluster);
+}
+
+/** Do several nodes serve it, with data in it? One member that boots by itself never looks like that. */
+export function isClusterInUse({ nodes, revision }: EtcdQuorum): boolean {
+  return nodes.length > 1 && !isEmptyStore(revision, 0);
+}
+
+/** Returns `etcd.acceptRevision`, unless an earlier `up` has used it. */
+export function acceptedRevision({ acceptRevision }: EtcdDeclaration, history: EtcdHistory): number | undefined {
+  return acceptRevision === history.acceptedRevision ? undefined : acceptRevision;
+}
+
+/** Was the declared restore already declared when an `up` last found a quorum? Then it was written for an earlier outage. */
+export function isRestoreLeftOver({ restore }: EtcdDeclaration, { lastRestore }: EtcdHistory): boolean {
+  return restore !== undefined && restore.name === lastRestore;
+}
+
+/** A typo names no cluster, and a left-over `acceptCluster` must not bring back a cluster that was replaced since. */
+function acceptedCluster(etcd: EtcdDeclaration, history: EtcdHistory, held: readonly MemberId[]): MemberId | undefined {
+  const { lastClusterId } = history;
+  if (etcd.acceptCluster === undefined) return undefined;
+  if (etcd.acceptCluster === lastClusterId) return lastClusterId;
+  if (etcd.acceptCluster === history.acceptedCluster) return undefined;
+  return held.find((id) => id === etcd.acceptCluster);
+}
+
+/** Finds a cluster that was restored from the recorded one under an offered name, by an `up` that ended before it could record that. */
+function findSuccessor(
+  etcd: EtcdDeclaration,
+  recorded: MemberId | undefined,
+  held: readonly MemberId[],
+): MemberId | undefined {
+  if (recorded === undefined || held.every((id) => isSameId(id, recorded))) return undefined;
+  const successors = offeredRestoreNames(recorded).flatMap((name) => idsRestoredUnder(etcd, name));
+  return successors.reverse().find((id) => held.includes(id));
+}
+
+/** Returns what to record of a cluster that has a quorum. The consents that are declared now count as used. */
+export function recordOf(etcd: EtcdDeclaration, quorum: EtcdQuorum): Omit<EtcdHistory, "backups"> {
+  return {
+    lastRevision: quorum.revision,
+    lastClusterId: quorum.clusterId,
+    lastPeerUrls: voterUrlsOf(quorum),
+    ...knownFields({
+      acceptedRevision: etcd.acceptRevision,
+      acceptedCluster: etcd.acceptCluster,
+      lastRestore: etcd.restore?.name,
+    }),
+  };
+}
+
+/** Returns one peer URL for each voter, sorted. */
+export function voterUrlsOf({ members }: EtcdQuorum): readonly string[] {
+  return members.flatMap(({ peerUrls, isLearner }) => (isLearner ? [] : peerUrls.slice(0, 1))).sort();
+}

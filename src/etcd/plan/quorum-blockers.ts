@@ -1,0 +1,110 @@
+// The refusals of a cluster without a quorum when no restore is carried out. Each one names the way out.
+
+import type { EtcdUnknownReason } from "../assessment";
+import type { EtcdBlocker } from "../etcd-plan";
+import { answered, clusterHeldBy } from "../observation";
+import { etcdOf, type Planning } from "../planning";
+import { isEmptyStore } from "./adopt";
+import { isForeign } from "./cluster-identity";
+import { firstNode } from "./plan-part";
+import {
+  type Advice,
+  adviseBringBack,
+  advisedBlocker,
+  adviseRecovery,
+  editEtcd,
+  unreachableMembers,
+} from "./recovery-advice";
+import { identityOf, restoreSources, servingSources } from "./restore-sources";
+import { findMembership, isRetiredVoter, undeclaredVoters } from "./voters";
+
+export function lostBlocker(planning: Planning): EtcdBlocker {
+  const { text, actions } = adviseRecovery(planning);
+  const first =
+    countMissingVoters(planning) === 0
+      ? ""
+      : "if the undeclared voters still exist, start and declare them; otherwise ";
+  return advisedBlocker(
+    "etcd-quorum-lost",
+    survivorNode(planning),
+    `${planning.assessment.clusterState.summary}; the quorum is lost, and a restore must be declared because it can lose acknowledged writes`,
+    { text: `${first}${text}`, actions },
+  );
+}
+
+/** Counts the voters that are neither declared nor retired. They may well be running. */
+export function countMissingVoters({ input: { etcd, views, history } }: Planning): number {
+  const undeclared = undeclaredVoters(etcd, views, findMembership(etcd, views, history));
+  return undeclared.filter((voter) => !isRetiredVoter(etcd, voter)).length;
+}
+
+export function forkBlocker(planning: Planning): EtcdBlocker {
+  const { summary } = planning.assessment.clusterState;
+  return advisedBlocker(
+    "etcd-forked",
+    survivorNode(planning),
+    summary,
+    adviseOwnMembers(planning) ?? adviseRecovery(planning),
+  );
+}
+
+/** Another cluster serves while enough members of the declared one only have to be started: no restore is needed. */
+function adviseOwnMembers(planning: Planning): Advice | undefined {
+  const { etcd, views, history } = planning.input;
+  const { identity, voters } = findMembership(etcd, views, history);
+  const startable = planning.assessment.members.filter(({ node, state }) => {
+    const seen = etcdOf(planning, node);
+    const isOwn = seen !== undefined && !isForeign(identity, clusterHeldBy(seen));
+    return isOwn && ["stopped", "starting"].includes(state);
+  });
+  const serving = servingSources(planning);
+  const isOtherServing = serving.length > 0 && serving.every(({ clusterId }) => isForeign(identity, clusterId));
+  if (identity.id === undefined || !isOtherServing || voters.length === 0) return undefined;
+  if (startable.length * 2 <= voters.length) return undefined;
+  const nodes = startable.map(({ node }) => node).join(", ");
+  return {
+    text: `to start the ${identity.origin} cluster on ${nodes} and have the other nodes rejoin it, declare acceptCluster: "${identity.id}" below quorate:etcd; to keep the cluster that serves instead, declare its id`,
+    actions: [editEtcd({ acceptCluster: identity.id })],
+  };
+}
+
+export function unknownBlockers(planning: Planning, why: EtcdUnknownReason): readonly EtcdBlocker[] {
+  // Nothing is wrong with a single member of which nothing is recorded yet: it is adopted, with a note.
+  if (why === "no-recorded-revision") return emptyStoreBlockers(planning);
+  const node = firstNode(planning);
+  const message = `nothing of etcd is changed: ${planning.assessment.clusterState.summary}`;
+  if (why === "revision-went-back")
+    return [advisedBlocker("etcd-revision-went-back", node, message, adviseRecovery(planning))];
+  const away = unreachableMembers(planning);
+  if (away.length > 0) return [advisedBlocker("etcd-unknown", node, message, adviseBringBack(planning, away))];
+  if (why === "too-few-declared-members" && planning.assessment.members.every(({ state }) => state !== "tool-failure"))
+    return [advisedBlocker("etcd-unknown", node, message, adviseRecovery(planning))];
+  if (countMissingVoters(planning) > 0) {
+    const text =
+      "etcd lists voters that are not declared: declare their nodes again, and remove a member with `quorate retire`";
+    return [advisedBlocker("etcd-unknown", node, message, { text, actions: [{ kind: "investigate" }] })];
+  }
+  const text = "fix what keeps the members from being counted (see `quorate doctor`), then run `quorate preview`";
+  return [advisedBlocker("etcd-unknown", node, message, { text, actions: [{ kind: "retry" }] })];
+}
+
+function emptyStoreBlockers(planning: Planning): readonly EtcdBlocker[] {
+  const node = firstNode(planning);
+  const etcd = etcdOf(planning, node);
+  const status = answered(etcd?.status);
+  if (status === undefined || !isEmptyStore(status.revision, answered(etcd?.keyCount))) return [];
+  const message = `etcd on ${node} serves an empty store, and nothing is recorded that would say whether it ever held anything`;
+  const unused = "if it was never used, declare etcd.acceptRevision: 1";
+  const { text, actions } = adviseRecovery(planning);
+  const advice = { text: `${unused}; otherwise ${text}`, actions: [...actions, editEtcd({ acceptRevision: 1 })] };
+  return [advisedBlocker("etcd-unknown", node, message, advice)];
+}
+
+/** Returns the node to report a refusal on: the best survivor of the declared cluster, else the first node. */
+function survivorNode(planning: Planning): string {
+  const identity = identityOf(planning);
+  const best = restoreSources(planning).find(
+    ({ kind, clusterId }) => kind === "survivor" && !isForeign(identity, clusterId),
+  );
+  return best?.kind === "survivor" ? best.node : firstNode(planning);
+}

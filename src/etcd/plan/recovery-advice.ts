@@ -1,0 +1,194 @@
+// The next steps out of a lost quorum or a fork, as text and as actions. Both are made from the same list of sources.
+
+import type { NextAction } from "../../core/next-action";
+import { observedViews } from "../assessment";
+import { retireCommand } from "../change-members";
+import { idsRestoredUnder, offeredRestoreNames, restoreFileName } from "../cluster-id";
+import type { EtcdRestore } from "../declaration";
+import type { EtcdBlocker, EtcdBlockerReason } from "../etcd-plan";
+import { isSameId, type MemberId } from "../member-id";
+import { answered, clusterHeldBy } from "../observation";
+import type { Planning } from "../planning";
+import { isRetired } from "../retired";
+import { isClusterInUse, isForeign } from "./cluster-identity";
+import { floorOf } from "./quorum";
+import {
+  identityOf,
+  type RestoreSource,
+  restoreSources,
+  type ServingSource,
+  type SnapshotSource,
+  type SurvivorSource,
+  servingSources,
+} from "./restore-sources";
+import { findMembership, isNewMachine } from "./voters";
+
+export interface Advice {
+  readonly text: string;
+  readonly actions: readonly NextAction[];
+}
+
+/** Keys below `quorate:etcd` and their new values; undefined removes a key. */
+interface Settings {
+  readonly acceptCluster?: MemberId;
+  readonly acceptRevision?: number;
+  readonly restore?: EtcdRestore | undefined;
+}
+
+/** More choices than this help no one during an outage. */
+const offersMax = 3;
+
+export function advisedBlocker(reason: EtcdBlockerReason, where: string, message: string, advice: Advice): EtcdBlocker {
+  return { reason, where, message, nextStep: advice.text, nextActions: advice.actions };
+}
+
+export function editEtcd(settings: Settings): NextAction {
+  const edits = Object.entries(settings).map(([key, value]) => ({
+    path: ["etcd", key],
+    ...(value === undefined ? {} : { value }),
+  }));
+  return { kind: "edit-declaration", edits };
+}
+
+/** Returns the unreachable nodes that may hold data of the cluster. */
+export function unreachableMembers({ input }: Planning): readonly string[] {
+  const { etcd, views, history } = input;
+  const membership = findMembership(etcd, views, history);
+  return views
+    .filter((view) => view.kind === "unreachable" && !isNewMachine(etcd, view, membership, history))
+    .map(({ node }) => node);
+}
+
+/** Advises bringing nodes back, and retiring them only if they are gone for good. */
+export function adviseBringBack({ settings }: Planning, nodes: readonly string[]): Advice {
+  const names = nodes.join(" and ");
+  const bringBack = nodes.map((node): NextAction => ({ kind: "bring-back", node }));
+  if (nodes.length === settings.length) {
+    const text = `bring ${names} back; if no machine is left, set up a new one, declare it and restore a snapshot`;
+    return { text, actions: [...bringBack, { kind: "investigate" }] };
+  }
+  const retire = nodes.map((node): NextAction => ({ kind: "retire-node", node }));
+  const gone = nodes.length === 1 ? "it is" : "they are";
+  return {
+    text: `bring ${names} back first; if ${gone} gone for good, run \`${retireCommand(nodes)}\``,
+    actions: [...bringBack, ...retire],
+  };
+}
+
+/** Advises the whole way out: first the nodes that may hold newer data, then the newest copy that is at hand. */
+export function adviseRecovery(planning: Planning): Advice {
+  const away = unreachableMembers(planning);
+  const sources = adviseSources(planning);
+  if (away.length === 0) return sources;
+  const first = adviseBringBack(planning, away);
+  return { text: `${first.text}, then ${sources.text}`, actions: [...first.actions, ...sources.actions] };
+}
+
+/** Offers the best copy of each kind and cluster, newest first, with the lines to paste. */
+export function adviseSources(
+  planning: Planning,
+  sources: readonly RestoreSource[] = restoreSources(planning),
+): Advice {
+  const isFirstOfItsKind = (source: RestoreSource): boolean =>
+    sources.find(({ kind, clusterId }) => kind === source.kind && clusterId === source.clusterId) === source;
+  const offers = sources
+    .filter(isFirstOfItsKind)
+    .slice(0, offersMax)
+    .map((source) => (source.kind === "serving" ? offerServing(planning, source) : offerRestore(planning, source)));
+  if (offers.length === 0) {
+    const text = "declare etcd.restore with a snapshot: HOW-TO-OPEN.txt beside a backup has the lines";
+    return { text, actions: [{ kind: "investigate" }] };
+  }
+  const blocks = offers.map(
+    ({ title, settings }, index) => `# ${index === 0 ? "" : "or "}${title}:\n${toYaml(settings)}`,
+  );
+  const what = offers[0]?.settings.restore === undefined ? "the cluster to keep" : "etcd.restore";
+  return {
+    text: `declare ${what} with these lines below quorate:etcd in the stack's file\n${blocks.join("\n")}`,
+    actions: offers.map(({ settings }) => editEtcd(settings)),
+  };
+}
+
+interface Offer {
+  readonly title: string;
+  readonly settings: Settings;
+}
+
+function offerServing(planning: Planning, { quorum }: ServingSource): Offer {
+  const { etcd, history } = planning.input;
+  const { clusterId, revision, nodes } = quorum;
+  const identity = identityOf(planning);
+  const isOwn = isSameId(identity.id, clusterId);
+  const hasRival = servingSources(planning).some((other) => !isSameId(other.clusterId, clusterId));
+  const isBehind = revision < (floorOf(etcd, history) ?? 0);
+  const needsRevision = isSameId(history.lastClusterId, clusterId) && (isBehind || !hasRival);
+  const which = isOwn ? `the ${identity.origin} cluster` : "the cluster";
+  const cost = hasRival ? "; the other nodes' data is archived and they rejoin it" : "";
+  return {
+    title: `keep ${which} that serves on ${nodes.join(", ")}, revision ${revision}${cost}`,
+    settings: {
+      acceptCluster: clusterId,
+      ...(needsRevision ? { acceptRevision: revision } : {}),
+      ...(etcd.restore === undefined || (quorum.isRestored && !isBehind) ? {} : { restore: undefined }),
+    },
+  };
+}
+
+function offerRestore(planning: Planning, source: SurvivorSource | SnapshotSource): Offer {
+  const identity = identityOf(planning);
+  const clusterId = source.clusterId ?? identity.id;
+  const serving = servingSources(planning);
+  const stopsOtherCluster = serving.some(({ quorum }) => !isSameId(quorum.clusterId, clusterId));
+  const stopsOwnCluster = serving.some(({ quorum }) => isSameId(quorum.clusterId, clusterId));
+  const needsCluster =
+    stopsOtherCluster &&
+    serving.some(({ quorum }) => isClusterInUse(quorum) || quorum.revision > (source.revision ?? 0));
+  const consents: Settings = {
+    ...(clusterId !== undefined && needsCluster ? { acceptCluster: clusterId } : {}),
+    ...(source.kind === "survivor" && stopsOwnCluster && source.revision !== undefined
+      ? { acceptRevision: source.revision }
+      : {}),
+  };
+  const name = unusedRestoreName(planning);
+  if (source.kind === "snapshot") {
+    const { file, sha256, revision } = source.backup;
+    const where = source.onNode === undefined ? "a kept snapshot" : `a snapshot on ${source.onNode.node}`;
+    const restore: EtcdRestore = { name, source: { kind: "snapshot", file, sha256, revision } };
+    return { title: `from ${where}, revision ${revision}`, settings: { ...consents, restore } };
+  }
+  const held =
+    source.revision === undefined ? "whose revision is read once it is stopped" : `revision ${source.revision}`;
+  const other = isForeign(identity, clusterId)
+    ? ` of cluster ${clusterId}, which is not the ${identity.origin} one`
+    : "";
+  const retired = isRetired(planning.input.etcd, source.node)
+    ? " (move it from `retired` back to `members` first)"
+    : "";
+  const restore: EtcdRestore = { name, source: { kind: "survivor", node: source.node } };
+  return { title: `from ${source.node}, ${held}${other}${retired}`, settings: { ...consents, restore } };
+}
+
+/** Returns a restore name of which neither the declaration, the stack's state nor any node shows a trace. */
+function unusedRestoreName(planning: Planning): string {
+  const { etcd, history } = planning.input;
+  const views = observedViews(planning.input.views);
+  const held = views.flatMap((view) => clusterHeldBy(view.etcd) ?? []);
+  const files = views.flatMap((view) => answered(view.etcd.snapshots)?.files ?? []);
+  const isUsed = (name: string): boolean =>
+    [etcd.restore?.name, history.lastRestore].includes(name) ||
+    files.some(({ path }) => path.endsWith(`/${restoreFileName({ name })}`)) ||
+    idsRestoredUnder(etcd, name).some((id) => held.includes(id) || isSameId(id, history.lastClusterId));
+  const names = offeredRestoreNames(identityOf(planning).id ?? held[0]);
+  const lastUsed = names.map(isUsed).lastIndexOf(true);
+  return names[lastUsed + 1] ?? `restore-${Math.floor(Math.max(0, ...views.map(({ timeSeconds }) => timeSeconds)))}`;
+}
+
+/** Renders lines to paste. Strings are quoted, because YAML would read an id such as 12e4 as a number. */
+function toYaml(settings: object, indent = ""): string {
+  const lines = Object.entries(settings).map(([key, value]) => {
+    if (value === undefined) return `# and delete \`${key}\``;
+    if (typeof value === "object") return `${indent}${key}:\n${toYaml(value, `${indent}  `)}`;
+    return `${indent}${key}: ${key === "name" ? value : JSON.stringify(value)}`;
+  });
+  return lines.join("\n");
+}

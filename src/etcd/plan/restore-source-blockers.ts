@@ -1,0 +1,156 @@
+// Why the declared source of a restore is refused: it is unsound, or the restore would discard newer data or a cluster that serves.
+
+import { majorityOf } from "../../core/majority";
+import type { EtcdBlocker } from "../etcd-plan";
+import { isSameId } from "../member-id";
+import { answered, clusterHeldBy, type EtcdObservation, revisionHeldBy } from "../observation";
+import { etcdOf, type Planning, settingsOf } from "../planning";
+import { isListedAt } from "../settings";
+import { acceptedRevision, isClusterInUse, isForeign } from "./cluster-identity";
+import { type Advice, advisedBlocker, adviseRecovery, adviseSources } from "./recovery-advice";
+import { isRestoredData, type RestoreGoal, snapshotOn } from "./restore-goal";
+import { identityOf, isUnread, restoreSources, servingSources } from "./restore-sources";
+
+/** Returns the reasons against the declared source. */
+export function sourceBlockers(planning: Planning, goal: RestoreGoal): readonly (EtcdBlocker | undefined)[] {
+  const { source } = goal.restore;
+  const own =
+    source.kind === "survivor"
+      ? [survivorBlocker(planning, goal, source.node)]
+      : planning.settings.map(({ node }) => servingBlocker(planning, goal, node, source.revision));
+  if (own.some((found) => found !== undefined)) return own;
+  return [otherClusterBlocker(planning, goal) ?? newerDataBlocker(planning, goal)];
+}
+
+function refuseSource(
+  planning: Planning,
+  node: string,
+  message: string,
+  advice: Advice = adviseRecovery(planning),
+): EtcdBlocker {
+  return advisedBlocker("etcd-restore-source", node, message, advice);
+}
+
+/** Has the owner declared that this revision is the one to continue from? */
+function isRevisionAccepted({ input }: Planning, revision: number | undefined): boolean {
+  const accepted = acceptedRevision(input.etcd, input.history);
+  return accepted !== undefined && revision !== undefined && accepted <= revision;
+}
+
+/** Does `etcd.acceptCluster` give up the cluster that this node's member belongs to? */
+function isGivenUp(planning: Planning, etcd: EtcdObservation): boolean {
+  const identity = identityOf(planning);
+  return identity.isAccepted && isForeign(identity, clusterHeldBy(etcd));
+}
+
+/** Returns why the cluster is not rebuilt from this node's data. */
+function survivorBlocker(planning: Planning, goal: RestoreGoal, node: string): EtcdBlocker | undefined {
+  const etcd = etcdOf(planning, node);
+  if (etcd === undefined || isRestoredData(etcd, goal)) return undefined;
+  const { summary } = planning.assessment.clusterState;
+  if (etcd.read.kind === "seen")
+    return refuseSource(planning, node, `${node} serves by itself, so that it needs no restore: ${summary}`);
+  const serving = findServingPeer(planning, node, etcd);
+  if (serving !== undefined) {
+    const message = `${serving} serves the same cluster with a quorum behind it, and is not stopped for the data of ${node}: ${summary}`;
+    return refuseSource(planning, node, message);
+  }
+  if (snapshotOn(planning, goal, node) !== undefined || isUnread(etcd)) return undefined;
+  const { state, isQuarantined, damage } = etcd.data;
+  if (isQuarantined) {
+    const { text, actions } = adviseRecovery(planning);
+    const { archiveDirectory } = settingsOf(planning, node);
+    const unmark = `only if you know that this data is right, remove its mark quarantined-* from ${archiveDirectory}`;
+    const message = `the data of ${node} was found bad, and is marked as not to be used again`;
+    return refuseSource(planning, node, message, { text: `${unmark}; otherwise ${text}`, actions });
+  }
+  if (damage !== undefined) return refuseSource(planning, node, `the database of ${node} is damaged: ${damage}`);
+  if (state === "present" && revisionHeldBy(etcd) !== undefined) return undefined;
+  const why = state === "present" ? "its database could not be read" : state;
+  return refuseSource(planning, node, `${node} has no data to rebuild from (${why})`);
+}
+
+/**
+ * Finds a node that serves the survivor's cluster and lists the survivor or most declared members: that quorum is not lost. A member
+ * that was forced into a cluster of its own keeps the cluster id and lists neither.
+ */
+function findServingPeer(planning: Planning, node: string, survivor: EtcdObservation): string | undefined {
+  const { identity } = survivor.data;
+  const held = revisionHeldBy(survivor) ?? 0;
+  return planning.settings.find((peer) => {
+    const etcd = etcdOf(planning, peer.node);
+    const status = etcd?.read.kind === "seen" ? answered(etcd.status) : undefined;
+    if (status === undefined || peer.node === node || !isSameId(status.clusterId, identity?.clusterId)) return false;
+    // The quorum has lost writes that the survivor still has, and the owner has chosen the survivor's revision.
+    const accepted = acceptedRevision(planning.input.etcd, planning.input.history);
+    if (held > status.revision && accepted === held) return false;
+    const members = answered(etcd?.members) ?? [];
+    const listed = planning.settings.filter((own) => members.some(({ peerUrls }) => isListedAt(peerUrls, own)));
+    return (
+      members.some(({ id }) => isSameId(id, identity?.memberId)) ||
+      listed.length >= majorityOf(planning.settings.length)
+    );
+  })?.node;
+}
+
+/** A store that serves and is ahead of the snapshot is not what a restore was asked for: the restore may be left over. */
+function servingBlocker(
+  planning: Planning,
+  goal: RestoreGoal,
+  node: string,
+  revision: number,
+): EtcdBlocker | undefined {
+  const etcd = etcdOf(planning, node);
+  const status = etcd?.read.kind === "seen" ? answered(etcd.status) : undefined;
+  if (etcd === undefined || status === undefined || status.revision <= revision) return undefined;
+  if (isSameId(status.clusterId, goal.clusterId) || isGivenUp(planning, etcd)) return undefined;
+  const message = `${node} serves revision ${status.revision}, and the declared snapshot is of revision ${revision}: restoring it would lose what is between`;
+  return refuseSource(planning, node, message);
+}
+
+/** Another cluster that serves on several nodes is stopped only if `etcd.acceptCluster` gives it up, whatever its revision. */
+function otherClusterBlocker(planning: Planning, goal: RestoreGoal): EtcdBlocker | undefined {
+  const identity = identityOf(planning);
+  const { source } = goal.restore;
+  const survivor = source.kind === "survivor" ? etcdOf(planning, source.node) : undefined;
+  const sourceId = (survivor && clusterHeldBy(survivor)) ?? identity.id;
+  const other = servingSources(planning).find(({ quorum }) => {
+    const isOther = sourceId !== undefined && !isSameId(quorum.clusterId, sourceId);
+    return isOther && isClusterInUse(quorum) && !(identity.isAccepted && isForeign(identity, quorum.clusterId));
+  })?.quorum;
+  if (other === undefined) return undefined;
+  const message = `cluster ${other.clusterId} serves on ${other.nodes.join(", ")}, and the restore would stop it`;
+  return refuseSource(planning, other.nodes[0] ?? "", message);
+}
+
+/** Refuses a source that is older than another sound copy of the same cluster, unless `etcd.acceptRevision` gives that up. */
+function newerDataBlocker(planning: Planning, goal: RestoreGoal): EtcdBlocker | undefined {
+  const { source } = goal.restore;
+  const isUnderWay = planning.settings.some(({ node }) => {
+    const etcd = etcdOf(planning, node);
+    return etcd !== undefined && isRestoredData(etcd, goal);
+  });
+  const identity = identityOf(planning);
+  const survivor = source.kind === "survivor" ? etcdOf(planning, source.node) : undefined;
+  const revision = source.kind === "snapshot" ? source.revision : survivor && revisionHeldBy(survivor);
+  if (isUnderWay || revision === undefined || isRevisionAccepted(planning, revision)) return undefined;
+  const clusterId = (survivor && clusterHeldBy(survivor)) ?? identity.id;
+  const newer = restoreSources(planning).filter((other) => {
+    // A kept snapshot outlasts the restore, so the owner may choose an older one by its checksum.
+    if (other.kind === "snapshot" && (source.kind === "snapshot" || other.backup.isUnconfirmed === true)) return false;
+    const otherId = other.clusterId ?? identity.id;
+    const isComparable = clusterId === undefined || otherId === undefined || isSameId(otherId, clusterId);
+    return other.kind !== "serving" && isComparable && (other.revision ?? 0) > revision;
+  });
+  const [best] = newer;
+  if (best === undefined) return undefined;
+  const declared = source.kind === "survivor" ? source.node : "the declared snapshot";
+  const holder = best.kind === "survivor" ? best.node : "a snapshot";
+  const { text, actions } = adviseSources(planning, newer);
+  return refuseSource(
+    planning,
+    source.node ?? goal.nodes[0] ?? "",
+    `${declared} holds revision ${revision} and ${holder} holds ${best.revision}: rebuilding from ${declared} would lose what is between`,
+    { text: `to give up the newer data, declare etcd.acceptRevision: ${revision}; otherwise ${text}`, actions },
+  );
+}

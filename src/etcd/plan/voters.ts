@@ -1,0 +1,105 @@
+// The members of a cluster that has no quorum, by etcd's own data: the member list that an endpoint shows (until 3.4), or the one in a
+// member's files. The declaration only says which members are wanted.
+
+import { type EtcdHistory, type EtcdNodeView, type ObservedView, observedViews } from "../assessment";
+import type { EtcdDeclaration } from "../declaration";
+import { isSameId, type MemberId } from "../member-id";
+import { answered, clusterHeldBy, type EtcdObservation, type LoggedMember, revisionHeldBy } from "../observation";
+import { isListedAt } from "../settings";
+import { type ClusterIdentity, identifyCluster, isForeign } from "./cluster-identity";
+
+/** A member list entry. Only an endpoint's list has names. */
+type ListedMember = LoggedMember & { readonly name?: string };
+
+/** What the nodes' data says about the declared cluster. */
+export interface KnownMembership {
+  readonly identity: ClusterIdentity;
+  /** The newest member list; undefined if no node has one. */
+  readonly members: readonly ListedMember[] | undefined;
+  readonly voters: readonly ListedMember[];
+}
+
+/** Returns the newest member list of the declared cluster. */
+export function findMembership(
+  etcd: EtcdDeclaration,
+  all: readonly EtcdNodeView[],
+  history: EtcdHistory,
+): KnownMembership {
+  const views = observedViews(all);
+  const identity = identifyCluster(etcd, views, history);
+  const holdersOf = (id: MemberId | undefined): number =>
+    views.filter((view) => isSameId(clusterHeldBy(view.etcd), id)).length;
+  const [newest] = views
+    .filter((view) => !isForeign(identity, clusterHeldBy(view.etcd)))
+    .flatMap(({ etcd: seen }) => {
+      const shown = answered(seen.members);
+      const members = shown ?? seen.loggedMembers;
+      if (members === undefined) return [];
+      const index = shown === undefined ? seen.loggedIndex : answered(seen.status)?.raftIndex;
+      const voters = members.filter(({ isLearner }) => isLearner !== true);
+      return [{ members, voters, index: index ?? 0, holders: holdersOf(clusterHeldBy(seen)) }];
+    })
+    // Raft indexes of different clusters say nothing about each other. Of equally new lists, the longer needs more votes.
+    .sort((a, b) => b.holders - a.holders || b.index - a.index || b.voters.length - a.voters.length);
+  return { identity, members: newest?.members, voters: newest?.voters ?? [] };
+}
+
+/** Returns the member id that a node answers with, or else that its data has. */
+export function memberHeldBy({ status, data }: EtcdObservation): MemberId | undefined {
+  return answered(status)?.memberId ?? data.identity?.memberId;
+}
+
+/** Is this entry the member of the declared node, by its data or by its address? */
+export function isEntryOf(entry: ListedMember, etcd: EtcdDeclaration, view: EtcdNodeView): boolean {
+  const declared = etcd.members[view.node];
+  if (view.kind === "observed" && isSameId(memberHeldBy(view.etcd), entry.id)) return true;
+  return declared !== undefined && isListedAt(entry.peerUrls, declared);
+}
+
+/** Is it a machine that has yet to join: neither the newest member list nor the stack's state names it? */
+export function isNewMachine(
+  etcd: EtcdDeclaration,
+  view: EtcdNodeView,
+  { members }: KnownMembership,
+  { lastPeerUrls = [] }: EtcdHistory,
+): boolean {
+  const declared = etcd.members[view.node];
+  if (members === undefined || declared === undefined || isListedAt(lastPeerUrls, declared)) return false;
+  // A member that booted by itself lists no peer either, so a list of one needs the stack's state to confirm it.
+  if (members.length === 1 && lastPeerUrls.length === 0) return false;
+  return !members.some((entry) => isEntryOf(entry, etcd, view));
+}
+
+/** Returns the voters that belong to no declared node. */
+export function undeclaredVoters(
+  etcd: EtcdDeclaration,
+  views: readonly EtcdNodeView[],
+  { voters }: KnownMembership,
+): readonly ListedMember[] {
+  return voters.filter((entry) => !views.some((view) => isEntryOf(entry, etcd, view)));
+}
+
+/** Is this the address of a member that the declaration gives up? */
+export function isRetiredVoter({ retired = {} }: EtcdDeclaration, { peerUrls }: ListedMember): boolean {
+  return Object.values(retired).some((member) => isListedAt(peerUrls, member));
+}
+
+export function describeVoter({ id, peerUrls, name }: ListedMember): string {
+  const what = name === "" ? "added and never started" : name;
+  return `member ${id} at ${peerUrls.join(", ")}${what === undefined ? "" : ` (${what})`}`;
+}
+
+/**
+ * Returns the peer URLs that the cluster is known to have had. A member whose log names none of them but its own has booted by itself.
+ * Returns undefined if the only evidence is a list of one, which such a member would show too.
+ */
+export function knownPeerUrls(
+  views: readonly ObservedView[],
+  { members = [] }: KnownMembership,
+  { lastPeerUrls = [] }: EtcdHistory,
+  floor: number | undefined,
+): readonly string[] | undefined {
+  const hasReachedFloor = floor !== undefined && views.some(({ etcd }) => (revisionHeldBy(etcd) ?? -1) >= floor);
+  const isKnown = members.length > 1 || lastPeerUrls.length > 0 || (members.length === 1 && hasReachedFloor);
+  return isKnown ? [...members.flatMap(({ peerUrls }) => peerUrls), ...lastPeerUrls] : undefined;
+}

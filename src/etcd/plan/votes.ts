@@ -1,0 +1,83 @@
+// Counts votes: endpoints that report one cluster id, one leader and one member list, and are a majority of that list's voters.
+
+import { majorityOf } from "../../core/majority";
+import type { EtcdQuorum, ObservedView } from "../assessment";
+import { restoredClusterIds } from "../cluster-id";
+import type { EtcdDeclaration } from "../declaration";
+import { compareIds, isSameId } from "../member-id";
+import { answered } from "../observation";
+import { isListedAt } from "../settings";
+import { lowerVersion } from "../version";
+
+/** One node's vote. */
+type Vote = NonNullable<ReturnType<typeof voteOf>>;
+
+/** Returns every group of nodes that serves as a quorum of its own member list, largest first. */
+export function servingClusters(etcd: EtcdDeclaration, views: readonly ObservedView[]): readonly EtcdQuorum[] {
+  return groupVotes(views.flatMap((view) => voteOf(view) ?? []))
+    .flatMap((group) => quorumOfGroup(etcd, group) ?? [])
+    .sort((a, b) => b.nodes.length - a.nodes.length || ((a.nodes[0] ?? "") < (b.nodes[0] ?? "") ? -1 : 1));
+}
+
+/** A vote, when the node's endpoint is a voter of the list that it shows itself and knows its leader. */
+function voteOf({ node, etcd }: ObservedView) {
+  const [status, members] = [answered(etcd.status), answered(etcd.members)];
+  if (status?.leaderId === undefined || members === undefined || status.isLearner) return undefined;
+  const self = members.find((member) => isSameId(member.id, status.memberId));
+  const knowsLeader = members.some((member) => isSameId(member.id, status.leaderId));
+  if (self === undefined || self.isLearner || !knowsLeader) return undefined;
+  return { node, status, leaderId: status.leaderId, members, etcd };
+}
+
+function groupVotes(votes: readonly Vote[]): readonly (readonly Vote[])[] {
+  const groups = new Map<string, Vote[]>();
+  for (const vote of votes) {
+    const list = vote.members.map((member) => `${member.id}${member.isLearner ? "L" : ""}`).sort();
+    const key = [vote.status.clusterId, vote.leaderId, ...list].join(" ");
+    groups.set(key, [...(groups.get(key) ?? []), vote]);
+  }
+  return [...groups.values()];
+}
+
+function quorumOfGroup(etcd: EtcdDeclaration, group: readonly Vote[]): EtcdQuorum | undefined {
+  const [first] = group;
+  if (first === undefined) return undefined;
+  const voters = first.members.filter((member) => !member.isLearner);
+  const distinct = new Set(group.map((vote) => vote.status.memberId));
+  // A linearizable read, or the refusal of a store that distrusts its data, comes only with a quorum behind it.
+  const isProven = group.some(
+    ({ etcd: { read } }) => read.kind === "seen" || (read.kind === "failed" && read.failure === "corrupt"),
+  );
+  if (distinct.size < majorityOf(voters.length) || !isProven) return undefined;
+  const alarms = group.flatMap((vote) => answered(vote.etcd.alarms) ?? []);
+  return {
+    clusterId: first.status.clusterId,
+    leaderId: first.leaderId,
+    members: [...first.members].sort((a, b) => compareIds(a.id, b.id)),
+    nodes: oneEach(etcd, group)
+      .map((vote) => vote.node)
+      .sort(),
+    revision: Math.max(...group.map((vote) => vote.status.revision)),
+    raftIndex: Math.max(...group.map((vote) => vote.status.raftIndex)),
+    version: group.map((vote) => vote.status.version).reduce(lowerVersion),
+    alarms: alarms.filter(
+      (alarm, index) =>
+        alarms.findIndex((other) => other.alarm === alarm.alarm && isSameId(other.memberId, alarm.memberId)) === index,
+    ),
+    isRestored: restoredClusterIds(etcd).some((id) => isSameId(id, first.status.clusterId)),
+  };
+}
+
+/** One member is one vote, however many nodes hold its data: that of the node at whose address it is listed. */
+function oneEach(etcd: EtcdDeclaration, group: readonly Vote[]): readonly Vote[] {
+  const isAtHome = ({ node, status, members }: Vote) => {
+    const own = etcd.members[node];
+    return members.some(
+      ({ id, peerUrls }) => isSameId(id, status.memberId) && own !== undefined && isListedAt(peerUrls, own),
+    );
+  };
+  const ordered = [...group.filter(isAtHome), ...group.filter((vote) => !isAtHome(vote))];
+  return ordered.filter(
+    ({ status }, index) => ordered.findIndex((vote) => isSameId(vote.status.memberId, status.memberId)) === index,
+  );
+}

@@ -1,0 +1,110 @@
+// Rebuilds a member's own member list from its files: the newest raft snapshot, then the configuration changes in the write-ahead log.
+// From etcd 3.5 on, this is the only member list there is without a quorum.
+// Source: etcd server/etcdserver/api/membership/cluster.go, ValidateConfigurationChange; raftpb Entry and ConfChange; walpb Record.
+
+import { z } from "zod";
+import { type MemberId, memberIdOf, parseDecimalId, parseHexId } from "../member-id";
+import type { EtcdObservation, LoggedMember } from "../observation";
+import { readFields } from "./protobuf";
+import type { ToolOutput } from "./tool-output";
+
+/** The names of raftpb.ConfChangeType, by value. */
+const changeTypes = ["add", "remove", "update", "add-learner"] as const;
+
+const contextSchema = z.object({ peerURLs: z.array(z.string()).nullish(), isPromote: z.boolean().optional() });
+
+interface ConfigurationChange {
+  /** The raft index of its entry. */
+  readonly index: number;
+  readonly type: (typeof changeTypes)[number];
+  readonly id: MemberId;
+  readonly peerUrls: string[];
+  readonly isPromotion: boolean;
+}
+
+/**
+ * Parses three kinds of line: `logged-index <hex>` and `logged hex|decimal <id> <url>,... [learner]` from the snapshot, and
+ * `logged-change <hex>` with one record of the log. Returns no fields if the files name no member or were not read to their end.
+ */
+export function parseLoggedMembers(
+  output: ToolOutput | undefined,
+): Pick<EtcdObservation, "loggedMembers" | "loggedIndex"> {
+  if (output === undefined || output.timedOut) return {};
+  const members = new Map<MemberId, LoggedMember>();
+  const changes = new Map<number, ConfigurationChange>();
+  let loggedIndex = 0;
+  for (const line of output.stdout.split("\n")) {
+    const [, index] = /^logged-index ([0-9a-f]{1,16})$/.exec(line) ?? [];
+    if (index !== undefined) loggedIndex = toIndex(BigInt(`0x${index}`)) ?? 0;
+    const member = readMember(line);
+    if (member !== undefined) members.set(member.id, member);
+    const change = readChange(line);
+    // A later entry with the same index has overwritten the earlier one.
+    if (change !== undefined) changes.set(change.index, change);
+  }
+  for (const change of [...changes.values()].sort((a, b) => a.index - b.index)) {
+    if (change.index <= loggedIndex) continue;
+    applyChange(members, change);
+    loggedIndex = change.index;
+  }
+  if (members.size === 0) return {};
+  return { loggedMembers: [...members.values()], ...(loggedIndex > 0 ? { loggedIndex } : {}) };
+}
+
+function readMember(line: string): LoggedMember | undefined {
+  const [, base, digits = "", urls, learner] = /^logged (hex|decimal) ([0-9a-f]+) (\S+)( learner)?$/.exec(line) ?? [];
+  const id = base === "hex" ? parseHexId(digits) : parseDecimalId(digits);
+  if (id === undefined || urls === undefined) return undefined;
+  return { id, peerUrls: urls.split(","), ...(learner === undefined ? {} : { isLearner: true }) };
+}
+
+function readChange(line: string): ConfigurationChange | undefined {
+  const [, hex] = /^logged-change ((?:[0-9a-f]{2})+)$/.exec(line) ?? [];
+  if (hex === undefined) return undefined;
+  const entry = fieldsOf(readFields(Buffer.from(hex, "hex"))?.get(3));
+  const change = fieldsOf(entry?.get(4));
+  const index = toIndex(entry?.get(3));
+  const type = changeTypes[toIndex(change?.get(2)) ?? -1];
+  const nodeId = change?.get(3);
+  const id = typeof nodeId === "bigint" ? memberIdOf(nodeId) : undefined;
+  if (index === undefined || type === undefined || id === undefined) return undefined;
+  const context = readContext(change?.get(4));
+  return { index, type, id, peerUrls: context?.peerURLs ?? [], isPromotion: context?.isPromote === true };
+}
+
+/** The log also holds changes that etcd rejected when it applied them, so the same checks are made here. */
+function applyChange(members: Map<MemberId, LoggedMember>, change: ConfigurationChange): void {
+  const { type, id, peerUrls, isPromotion } = change;
+  const listed = members.get(id);
+  const isUrlTaken = [...members.values()].some(
+    (other) => other.id !== id && other.peerUrls.some((url) => peerUrls.includes(url)),
+  );
+  if (type === "remove") {
+    members.delete(id);
+  } else if (isPromotion) {
+    if (listed !== undefined) members.set(id, { id, peerUrls: listed.peerUrls });
+  } else if (isUrlTaken || peerUrls.length === 0) {
+    return;
+  } else if (type === "update") {
+    if (listed !== undefined) members.set(id, { ...listed, peerUrls });
+  } else if (listed === undefined) {
+    members.set(id, { id, peerUrls, ...(type === "add-learner" ? { isLearner: true } : {}) });
+  }
+}
+
+function fieldsOf(value: bigint | Buffer | undefined): ReturnType<typeof readFields> {
+  return Buffer.isBuffer(value) ? readFields(value) : undefined;
+}
+
+function toIndex(value: bigint | Buffer | undefined): number | undefined {
+  return typeof value === "bigint" && value <= BigInt(Number.MAX_SAFE_INTEGER) ? Number(value) : undefined;
+}
+
+function readContext(value: bigint | Buffer | undefined): z.infer<typeof contextSchema> | undefined {
+  if (!Buffer.isBuffer(value)) return undefined;
+  try {
+    return contextSchema.safeParse(JSON.parse(value.toString("utf8"))).data;
+  } catch {
+    return undefined;
+  }
+}

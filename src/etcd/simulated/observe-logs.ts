@@ -1,0 +1,45 @@
+// What a probe reads from a simulated member's two logs: the write-ahead log, and the log of its messages.
+
+import type { EtcdObservation } from "../observation";
+import { type EtcdWorld, type EtcdWorldNode, type MemberData, memberData, worldNodes } from "../world/etcd-world";
+import { isUp } from "../world/raft";
+
+/** A membership change is a raft entry without a revision, so a member that missed one has a lower index. */
+export function raftIndexOf(world: EtcdWorld, data: MemberData): number {
+  const current = world.groups[data.group]?.members ?? [];
+  const isCurrent =
+    data.listed.length === current.length &&
+    data.listed.every((own) => current.some(({ id, isLearner }) => id === own.id && isLearner === own.isLearner));
+  return data.revision + (isCurrent ? 5 : 4);
+}
+
+export function loggedMembersOf(
+  world: EtcdWorld,
+  { data }: EtcdWorldNode,
+): Pick<EtcdObservation, "loggedMembers" | "loggedIndex"> {
+  if (data.kind !== "present") return {};
+  const loggedMembers = data.listed.map(({ id, peerUrls, isLearner }) => ({
+    id,
+    peerUrls,
+    ...(isLearner ? { isLearner } : {}),
+  }));
+  return { loggedMembers, loggedIndex: raftIndexOf(world, data) };
+}
+
+/**
+ * Returns why it exited, or else the warnings of a member without a quorum about its dead peers. Their times are local and name no
+ * zone, as in etcd 3.4. Source: etcd etcdserver/api/rafthttp/probing_status.go.
+ */
+export function logTailOf(world: EtcdWorld, node: EtcdWorldNode): string[] {
+  if (node.exit !== undefined) return [node.exit];
+  const data = memberData(node);
+  if (!isUp(node) || data === undefined || world.groups[data.group]?.leader !== undefined) return [];
+  const localSeconds = world.timeSeconds + 60 * (node.utcOffsetMinutes ?? 0);
+  const time = new Date(localSeconds * 1000).toISOString().replace("T", " ").slice(0, 19);
+  const running = worldNodes(world)
+    .filter(isUp)
+    .map((peer) => memberData(peer)?.memberId);
+  return data.listed
+    .filter(({ id }) => !running.includes(id))
+    .map(({ id }) => `${time} W | rafthttp: health check for peer ${id} could not connect: connection refused`);
+}

@@ -1,0 +1,124 @@
+// An operator of a simulated cluster whose declaration and recorded state change from one `up` to the next.
+
+import { expect } from "chai";
+import type { NextAction } from "../../../src/core/next-action";
+import type { EtcdHistory } from "../../../src/etcd/assessment";
+import { retireMember } from "../../../src/etcd/change-members";
+import { type EtcdDeclaration, etcdDeclarationSchema } from "../../../src/etcd/declaration";
+import type { EtcdPlan } from "../../../src/etcd/etcd-plan";
+import { recordOf } from "../../../src/etcd/plan/cluster-identity";
+import { planEtcd } from "../../../src/etcd/plan/plan";
+import { applyEtcdEffect } from "../../../src/etcd/simulated/etcd-effects";
+import type { EtcdFault } from "../../../src/etcd/simulated/etcd-fault";
+import { etcdStepKind } from "../../../src/etcd/steps";
+import { passTime } from "../../../src/etcd/world/boot";
+import { changeNode, type EtcdWorld } from "../../../src/etcd/world/etcd-world";
+import { writeOnce } from "../../../src/etcd/world/raft";
+import { isChange } from "../simulated/plan-members";
+import { declare, type RunnerKind } from "./builders";
+import { clusterOf, inputOf, withFaults } from "./run-cluster";
+
+/** The faults that need nothing but a node. */
+type NodeFaultKind = EtcdFault extends infer Fault
+  ? Fault extends { kind: infer Kind }
+    ? "power-lost" extends Kind
+      ? Kind
+      : never
+    : never
+  : never;
+
+export class Site {
+  world: EtcdWorld;
+  etcd: EtcdDeclaration;
+  recorded: Omit<EtcdHistory, "backups"> = { lastRevision: undefined };
+  /** Every step that ran, as "kind node". */
+  readonly ran: string[] = [];
+  private readonly machines: EtcdDeclaration["members"];
+
+  /** Adopts a healthy cluster of `count` members. `spare`: machines that exist but are not declared yet. */
+  constructor(runner: RunnerKind, version: string, count = 3, spare = 0) {
+    this.world = clusterOf(runner, version, count + spare, spare);
+    this.machines = declare(count + spare, runner).members;
+    this.etcd = declare(count, runner);
+    this.recorded = { lastRevision: 1000 };
+    this.up();
+  }
+
+  inject(kind: NodeFaultKind, ...nodes: readonly string[]): void {
+    this.world = withFaults(this.world, ...nodes.map((node) => ({ kind, node })));
+  }
+
+  /** Clients write to every cluster that serves. */
+  write(times: number): void {
+    for (const name of Object.keys(this.world.nodes))
+      this.world = changeNode(this.world, name, { isWriterRunning: true });
+    const groups = Object.entries(this.world.groups).map(([key, group]) => [
+      key,
+      group.leader === undefined ? group : { ...group, revision: group.revision + times },
+    ]);
+    this.world = passTime({ ...this.world, groups: Object.fromEntries(groups) });
+  }
+
+  declare(change: object): void {
+    this.etcd = etcdDeclarationSchema.parse({ ...this.etcd, ...change });
+  }
+
+  /** Declares exactly these nodes, and no restore. */
+  declareOnly(...nodes: readonly string[]): void {
+    this.declare({ restore: undefined, members: Object.fromEntries(nodes.map((node) => [node, this.machines[node]])) });
+  }
+
+  plan(): EtcdPlan {
+    const input = inputOf(this.world);
+    const views = input.views.filter(({ node }) => Object.hasOwn(this.etcd.members, node));
+    return planEtcd({ ...input, etcd: this.etcd, views, history: { ...this.recorded, backups: this.world.backups } });
+  }
+
+  /** Runs `up` until nothing is left to do, or until a step that `isLast` picks has run. */
+  up(isLast: (step: string) => boolean = () => false): EtcdPlan {
+    for (let round = 0; round < 100; round += 1) {
+      const plan = this.plan();
+      const [step] = plan.steps;
+      const { quorum } = plan.assessment;
+      if (step === undefined) {
+        if (quorum !== undefined) this.recorded = recordOf(this.etcd, quorum);
+        return plan;
+      }
+      if (!isChange(step)) {
+        this.world = writeOnce(passTime(this.world));
+        continue;
+      }
+      for (const effect of etcdStepKind(step).effects) {
+        const { world, refusal } = applyEtcdEffect(this.world, step, effect);
+        expect(refusal, `${effect} on ${step.node}`).to.equal(undefined);
+        this.world = world;
+      }
+      this.ran.push(`${step.kind} ${step.node}`);
+      if (isLast(`${step.kind} ${step.node}`)) return plan;
+    }
+    return expect.fail(
+      `up does not end: ${this.plan().assessment.clusterState.summary}; ${this.ran.slice(-12).join(", ")}`,
+    );
+  }
+
+  /** Follows the first possible next action of each refusal until etcd is healthy. Machines that are off stay off. */
+  recover(): EtcdPlan {
+    for (let round = 0; round < 8; round += 1) {
+      const plan = this.up();
+      if (plan.assessment.clusterState.kind === "healthy") return plan;
+      const actions = plan.blockers.flatMap(({ nextActions = [] }) => nextActions);
+      this.follow(
+        actions.find(({ kind }) => kind !== "bring-back"),
+        plan,
+      );
+    }
+    return expect.fail(`the next steps go in circles: ${JSON.stringify(this.plan().blockers)}`);
+  }
+
+  private follow(action: NextAction | undefined, plan: EtcdPlan): void {
+    if (action?.kind === "retire-node") this.etcd = retireMember(this.etcd, action.node);
+    else if (action?.kind === "edit-declaration")
+      this.declare(Object.fromEntries(action.edits.map(({ path, value }) => [path[1], value])));
+    else expect.fail(`no way out: ${JSON.stringify(plan.blockers)}`);
+  }
+}
