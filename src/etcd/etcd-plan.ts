@@ -1,12 +1,13 @@
 // What the etcd planner answers: the chain of steps, why it holds back, and what is not as declared.
 
 import type { Blocker } from "../core/blocker";
+import type { ChangeReason } from "../nodes/change-reasons";
 import type { EtcdAssessment, EtcdMemberState } from "./assessment";
 import type { etcdReasons } from "./blocker-reasons";
 import type { EtcdStep } from "./steps";
 
 /** Stable names of the reasons not to change etcd. */
-export type EtcdBlockerReason = keyof typeof etcdReasons;
+export type EtcdBlockerReason = keyof typeof etcdReasons | ChangeReason;
 
 /** A reason not to change etcd. What is about the cluster as a whole is said of the first declared member's node. */
 export type EtcdBlocker = Blocker<EtcdBlockerReason>;

@@ -3,6 +3,7 @@
 import type { Blocker } from "../core/blocker";
 import { invariantError } from "../core/errors";
 import type { JsonObject } from "../core/json";
+import type { ChangeReason } from "../nodes/change-reasons";
 import type { AssessedMember, EtcdAssessment, EtcdHistory, EtcdNodeView, EtcdQuorum } from "./assessment";
 import type { etcdReasons } from "./blocker-reasons";
 import type { EtcdDeclaration } from "./declaration";
@@ -30,6 +31,10 @@ export interface EtcdPlanInput {
   readonly pods: Readonly<Record<string, JsonObject>>;
   /** Node -> what differs between the declared definition and the one in place; only nodes where something does. */
   readonly definitionDrifts: Readonly<Record<string, string>>;
+  /** Node -> why no member may be started there as it is declared, such as an older version than that of the data. */
+  readonly heldStarts?: Readonly<Record<string, Blocker<ChangeReason | keyof typeof etcdReasons>>>;
+  /** Set while an upgrade of etcd or Kubernetes is declared. `members`: the nodes whose member gets a newer version. */
+  readonly upgrade?: { readonly members: readonly string[] };
   /** Node -> what writing the declared Pod changes, in a few words; only nodes whose manifest holds another Pod. */
   readonly manifestChanges?: Readonly<Record<string, string>>;
   /** Absent if no node is retired. */
