@@ -94,6 +94,12 @@ export const etcdReasons = {
     act: "Run `quorate up`, which keeps a copy of each member's data on this machine. Find out which is right. Stop etcd on every member, then declare `restore` with that file, below `quorate:etcd`.",
     avoid: "Do not replace any member: it may be the one whose data is right.",
   },
+  "etcd-majority-suspect": {
+    meaning: "A member was replaced because its data differed, and the new member differs from the majority again.",
+    cause: "The databases of the majority were changed in the same way, or this node's disk or memory is faulty.",
+    act: "Compare the copies `variant-*.db` that `quorate up` kept. Stop etcd on every member, then declare `restore` with a survivor whose data is right, below `quorate:etcd`.",
+    avoid: "Do not replace the member again: it may be the only one whose data is right.",
+  },
   "etcd-quorum-lost": {
     meaning:
       "Too few members have their data. Nothing is restored without your word, since the newest writes may be lost.",

@@ -3,7 +3,7 @@
 import { localFiles } from "../adapters/local-files";
 import { systemClock } from "../adapters/system-clock";
 import { withRetiredNodes } from "../control-plane/change-members";
-import type { ControlPlaneDeclaration } from "../control-plane/declaration";
+import { type ControlPlaneDeclaration, overrideProbeTimeout } from "../control-plane/declaration";
 import type { NodeAccess } from "../control-plane/node-access";
 import type { Clock } from "../core/clock";
 import { shellRecords } from "./open-bosh";
@@ -42,10 +42,11 @@ export const openNodes: OpenNodes = async (declared, tell) => {
 export async function withNodes<T>(
   open: OpenNodes,
   controlPlane: ControlPlaneDeclaration,
-  context: Pick<ResourceContext, "log">,
+  context: Pick<ResourceContext, "log" | "probeTimeoutSeconds">,
   use: (opened: OpenedNodes) => Promise<T>,
 ): Promise<T> {
-  const opened = await open(controlPlane, (note) => void context.log("info", note));
+  const probed = overrideProbeTimeout(controlPlane, context.probeTimeoutSeconds);
+  const opened = await open(probed, (note) => void context.log("info", note));
   try {
     return await use(opened);
   } finally {

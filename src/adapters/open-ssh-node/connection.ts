@@ -126,7 +126,8 @@ export class SshConnection {
         (error: Error) => error.message,
       );
       if (master.exitCode === 0) return undefined;
-      if (master.killed) return this.timedOut(seconds);
+      // ConnectTimeout ends a connection that does not come up, so this one did.
+      if (master.killed) return { ...this.timedOut(seconds), ...((await isDirect(this.access)) && { isSlow: true }) };
       return await this.explain(failure ?? (await this.firstHandWords(readFileSync(errorFile, "utf8"))));
     } finally {
       closeSync(descriptor);
@@ -150,7 +151,10 @@ export class SshConnection {
       return unreachableNode(this.node, level, await explainHostKey(this.node, this.access));
     }
     // The host accepted the connection. Behind a proxy, a dead host gives the same message.
-    if (/timed out during banner exchange/.test(words) && (await isDirect(this.access)))
+    if (
+      /timed out during banner exchange|Timeout, server .* not responding/.test(words) &&
+      (await isDirect(this.access))
+    )
       return slowNode(this.node, `${this.access.host} accepted the connection, and the ssh login timed out`);
     return unreachableNode(this.node, level, `${this.node} (${this.access.host}) cannot be reached: ${words}`);
   }

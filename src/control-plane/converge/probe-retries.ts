@@ -1,8 +1,10 @@
 // How much time each node's probe gets during one run. A node that timed out is observed again with twice the time.
 
 import type { Clock } from "../../core/clock";
-import { isTimeoutCode, retryFactorMax } from "../../core/probe-timeout";
+import { defaultProbeTimeoutSeconds, isTimeoutCode, retryFactorMax } from "../../core/probe-timeout";
+import { isEtcdStep } from "../../etcd/steps";
 import type { Blocker, Plan } from "../control-plane-plan";
+import type { ChangeStep } from "../step";
 
 /** A member that opens a large database answers nothing for up to this long after its start. */
 const startSecondsMax = 300;
@@ -28,6 +30,14 @@ export class ProbeRetries {
   /** Returns the timeout of the node's next probe, in seconds. */
   timeoutFor(node: string): number {
     return this.declaredSeconds * (this.factors.get(node) ?? 1);
+  }
+
+  /** Gives a step's etcdctl calls as much more time as the probes have. */
+  allowTime(step: ChangeStep): ChangeStep {
+    const probeTimeoutSeconds = this.declaredSeconds * Math.max(1, ...this.factors.values());
+    return isEtcdStep(step) && probeTimeoutSeconds > defaultProbeTimeoutSeconds
+      ? { ...step, probeTimeoutSeconds }
+      : step;
   }
 
   noteMemberStart(node: string): void {

@@ -112,7 +112,7 @@ export async function converge(options: ConvergeOptions): Promise<ConvergeResult
       }
       obstacles.forget();
       onEvent?.({ kind: "step-started", step });
-      const outcome = await applyStep(nodes, step);
+      const outcome = await applyStep(nodes, run.retries.allowTime(step));
       onEvent?.({ kind: "step-ended", step, outcome });
       run.record(step, outcome);
       if (outcome.kind === "locked" || outcome.kind === "changed") await clock.sleep(run.pollMs);

@@ -14,6 +14,9 @@ export function liveEtcd(recorded: JsonObject, plan: Plan): JsonObject {
   const members = mapValues(recorded.members, (member, node) => {
     const seen = etcd.assessment.members.find((candidate) => candidate.node === node);
     if (!isJsonObject(member) || seen === undefined || unsayable.includes(seen.state)) return member;
+    // A state that a timeout left open is no drift.
+    const hasDrift = plan.drifts.some((drift) => drift.kind === "etcd-member" && drift.node === node);
+    if (seen.state !== "voting" && !hasDrift) return member;
     return { ...member, state: stateOf(node, seen.state, plan) };
   });
   const live = { ...recorded, members };

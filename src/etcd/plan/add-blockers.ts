@@ -44,7 +44,10 @@ export function silentBlocker(member: AssessedMember, silent: readonly AssessedM
     ...away.map((node) => ({ kind: "retire-node" as const, node })),
   ];
   const message = `${notYet(member)}: etcd adds no member while a listed one does not answer: ${states}`;
-  const nextStep = `bring ${nodes.join(", ")} back first; if it is gone for good, run \`${retireCommand(nodes)}\``;
+  const mayBeGone = silent.some(({ state }) => state !== "timed-out" && state !== "start-failed");
+  const nextStep = mayBeGone
+    ? `bring ${nodes.join(", ")} back first; if it is gone for good, run \`${retireCommand(nodes)}\``
+    : `follow the next step for ${nodes.join(", ")} first`;
   // A member that is reachable has its own blocker, which says what to fix.
   return {
     ...blocker("etcd-voter-silent", member.node, message, nextStep),

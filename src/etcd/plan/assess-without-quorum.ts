@@ -77,6 +77,8 @@ export function judgeLostQuorum(
     if (areEnough) return `what they hold is behind revision ${floor}, and no newer than the snapshot that is declared`;
     if (areApart && wholeNodes.length >= needed)
       return "the members look for each other at their former addresses, and without a quorum none can be told another one";
+    const failing = nodesIn("start-failed");
+    if (failing.length > 0) return `${wholeNodes.length} can run, and etcd fails to start on ${failing.join(", ")}`;
     const others = undeclared.map(describeVoter).join("; ");
     return `only ${wholeNodes.length} declared member(s) still have their data${others === "" ? "" : `; voters that are listed and not declared: ${others}`}`;
   };

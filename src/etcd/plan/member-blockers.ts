@@ -87,6 +87,25 @@ function memberBlocker(planning: Planning, member: AssessedMember): EtcdBlocker 
   return blocker(refusal.reason, node, `${refusal.what(node)}${because}`, refusal.next(node, planning));
 }
 
+/** Reports the members whose process runs while nothing accepts a connection at their declared address. */
+export function deadAddressBlockers(planning: Planning): readonly EtcdBlocker[] {
+  return planning.assessment.members.flatMap(({ node, state }): readonly EtcdBlocker[] => {
+    const etcd = etcdOf(planning, node);
+    if (state !== "starting" || etcd?.service.state !== "running" || etcd.status.kind !== "failed") return [];
+    if (etcd.status.failure !== "refused" && etcd.status.failure !== "no-connection") return [];
+    const { clientUrl } = settingsOf(planning, node);
+    return [
+      {
+        reason: "etcd-member-unknown",
+        where: node,
+        message: `etcd runs on ${node} and cannot be asked at ${clientUrl}: ${etcd.status.message}`,
+        nextStep: `make ${clientUrl} lead to etcd on ${node}, or declare a clientUrl that does`,
+        nextActions: [{ kind: "fix-node", node, problem: "network" }],
+      },
+    ];
+  });
+}
+
 /** Reports what timed out on a member. */
 export function timeoutBlocker(planning: Planning, { node, timeouts = [] }: AssessedMember): EtcdBlocker {
   const consequence =

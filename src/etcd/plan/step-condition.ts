@@ -17,7 +17,9 @@ export function conditioned(planning: Planning, step: EtcdStep): EtcdStep {
 
 /** A chain of steps: what the first rests on is known, the others are a forecast. */
 export function asChain(planning: Planning, steps: readonly EtcdStep[]): readonly EtcdStep[] {
-  return steps.map((step, index) => (index === 0 ? conditioned(planning, step) : { ...step, isForecast: true }));
+  // A retry that fails again changes nothing, and must not keep the next member from being started.
+  const mayRun = (index: number) => steps.slice(0, index).every(({ isRetry }) => isRetry === true);
+  return steps.map((step, index) => (mayRun(index) ? conditioned(planning, step) : { ...step, isForecast: true }));
 }
 
 function conditionOf(planning: Planning, step: EtcdStep): StepCondition | undefined {

@@ -1,6 +1,7 @@
 // Slow is not broken: what timed out on a member, and when that leaves the state of the cluster open.
 
-import type { AssessedMember, EtcdClusterState, EtcdMemberState, EtcdNodeView } from "../assessment";
+import { majorityOf } from "../../core/majority";
+import { type AssessedMember, type EtcdClusterState, type EtcdNodeView, observedViews } from "../assessment";
 import type { EtcdDeclaration } from "../declaration";
 import { answered, type EtcdAnswer, type EtcdObservation } from "../observation";
 
@@ -68,10 +69,19 @@ interface Judged {
 /** Corrects the judgement of a cluster in which no quorum was found: after a timeout, that is no proof that it has none. */
 export function allowForTimeouts(etcd: EtcdDeclaration, views: readonly EtcdNodeView[], judged: Judged): Judged {
   const { clusterState } = judged;
-  const unresponsive = possibleQuorum(etcd, views, judged);
+  const viewOf = ({ node }: AssessedMember) => views.find((view) => view.node === node);
+  const unresponsive = judged.members.filter((member) => member.state === "starting" && isUnresponsive(viewOf(member)));
+  // Members that were just started are waited for, unless a restore would stop them.
+  const isOverdue =
+    etcd.restore !== undefined ||
+    unresponsive.map(viewOf).some((view) => view?.kind === "observed" && isLongRunning(view.etcd));
+  const hasOtherTimeouts = judged.members.some(({ timeouts }) => timeouts !== undefined);
+  const isOpen =
+    (isOverdue && mayHaveQuorum(views, judged, unresponsive)) ||
+    (hasOtherTimeouts && !holdsDespiteTimeouts(etcd, clusterState));
+  if (!isOpen) return judged;
   const members = judged.members.map((member) => (unresponsive.includes(member) ? asUnresponsive(member) : member));
   const slow = members.filter(({ timeouts }) => timeouts !== undefined).map(({ node }) => node);
-  if (slow.length === 0 || (unresponsive.length === 0 && holdsDespiteTimeouts(etcd, clusterState))) return judged;
   const summary = `etcd on ${slow.join(", ")} timed out, so it is not known whether there is a quorum`;
   return { clusterState: { kind: "timed-out", summary, evidence: clusterState.evidence }, members };
 }
@@ -82,23 +92,28 @@ function holdsDespiteTimeouts(etcd: EtcdDeclaration, state: EtcdClusterState): b
   return state.kind === "certificates" || (state.kind === "unknown" && state.reason === "no-recorded-revision");
 }
 
-const answering: readonly EtcdMemberState[] = ["isolated", "unknown"];
-
 /**
- * Returns the unresponsive members if they could form a quorum with those that answer. If they could not, the quorum is lost
- * however slow they are, and they are survivors.
+ * Could the unresponsive members form a quorum with those that answer? If not, the quorum is lost however slow they are, and
+ * they are survivors.
  */
-function possibleQuorum(etcd: EtcdDeclaration, views: readonly EtcdNodeView[], { clusterState, members }: Judged) {
-  if (clusterState.kind !== "quorum-lost" || !clusterState.canBeStarted) return [];
-  const viewOf = ({ node }: AssessedMember) => views.find((view) => view.node === node);
-  const { wholeNodes = [], votesNeeded = 0 } = clusterState;
-  const voters = members.filter(({ node, state }) => wholeNodes.includes(node) || state === "unknown");
-  const unresponsive = voters.filter((member) => member.state === "starting" && isUnresponsive(viewOf(member)));
-  const running = unresponsive.length + voters.filter(({ state }) => answering.includes(state)).length;
-  if (running < votesNeeded) return [];
-  // Members that were just started are waited for, unless a restore would stop them.
-  const areStarting = unresponsive.map(viewOf).every((view) => view?.kind === "observed" && !isLongRunning(view.etcd));
-  return areStarting && etcd.restore === undefined ? [] : unresponsive;
+function mayHaveQuorum(
+  views: readonly EtcdNodeView[],
+  { clusterState, members }: Judged,
+  unresponsive: readonly AssessedMember[],
+): boolean {
+  if (unresponsive.length === 0) return false;
+  const running = [...unresponsive, ...members.filter(({ state }) => state === "isolated")];
+  if (clusterState.kind === "quorum-lost") {
+    const { canBeStarted, wholeNodes = [], votesNeeded = 0 } = clusterState;
+    const voters = running.filter(({ node }) => wholeNodes.includes(node));
+    const uncounted = members.filter(({ state }) => state === "unknown");
+    return canBeStarted && voters.length + uncounted.length >= votesNeeded;
+  }
+  if (clusterState.kind === "certificates") return false;
+  const isUncountable = clusterState.kind === "unknown" && clusterState.reason === "votes-not-countable";
+  if (isUncountable && observedViews(views).some(({ etcd }) => etcd.read.kind === "seen")) return true;
+  // A member that serves a cluster of its own, such as a wiped first member, says nothing about the quorum of the others.
+  return running.length >= majorityOf(members.length);
 }
 
 /** Is a timeout all that is known against this member? */

@@ -31,6 +31,8 @@ export function copyVariants(planning: QuorumPlanning, node: string | undefined)
   const member = planning.assessment.members.find((candidate) => candidate.node === node);
   const id = member?.entry?.id;
   if (member === undefined || id === undefined || !differs(planning, member, id)) return { ...nothing, afterStop: [] };
+  if (wasRebuiltInVain(planning, member.node))
+    return { ...refuse(suspectMajority(planning, member.node)), afterStop: [] };
   const kept = keptVariants(planning, id);
   const why = `the data of ${member.node} differs from the majority's and nothing proves which is right`;
   const majority = kept.some((variant) => variant.node !== member.node)
@@ -42,6 +44,29 @@ export function copyVariants(planning: QuorumPlanning, node: string | undefined)
   const own = copyFromOneOf(planning, [member], id, reason);
   const blockers = [...majority.blockers, ...(own.blockers.length > 0 ? [noRoom(planning, member.node, id)] : [])];
   return { steps: [...majority.steps, ...own.steps], blockers, afterStop: [] };
+}
+
+/** Was an earlier member on this node just replaced because its data differed? */
+function wasRebuiltInVain(planning: QuorumPlanning, node: string): boolean {
+  const isListed = (id: MemberId) => planning.quorum.members.some((entry) => isSameId(entry.id, id));
+  return (planning.input.history.variants ?? []).some(
+    (variant) =>
+      variant.side === "minority" &&
+      variant.node === node &&
+      !isListed(variant.memberId) &&
+      isRecent(planning, node, variant.takenAtSeconds),
+  );
+}
+
+/** A member that joins replays the raft log if the leader still has all of it, and then holds what the clients wrote. */
+function suspectMajority(planning: QuorumPlanning, node: string): EtcdBlocker {
+  return {
+    reason: "etcd-majority-suspect",
+    where: node,
+    message: `the member on ${node} was rebuilt and differs from the majority again, so the majority's data may be the damaged one; it is not replaced a second time`,
+    nextStep: `compare the copies ${planning.input.history.directory ?? "."}/variant-*.db, stop etcd on every member, then declare etcd.restore with a survivor whose data is right`,
+    nextActions: [{ kind: "investigate" }],
+  };
 }
 
 function noRoom(planning: QuorumPlanning, node: string, id: MemberId): EtcdBlocker {
@@ -117,14 +142,16 @@ function savedOn(planning: QuorumPlanning, node: string, id: MemberId) {
 
 function copyFrom(planning: QuorumPlanning, node: string, id: MemberId, reason: string, isOfFiles = false) {
   const directory = planning.input.history.directory ?? ".";
+  const isOwn = planning.assessment.members.some((member) => member.node === node && isSameId(member.entry?.id, id));
+  const side = isOwn ? "minority" : "majority";
   const saved = savedOn(planning, node, id);
   if (saved === undefined) {
     const save = saveSnapshot(planning, node, nodeFileName(id), reason, isOfFiles);
     // A forecast: the sum and the revision are known once the snapshot is saved.
-    const forecast = { path: save.path, sha256: "", localFile: `${directory}/variant-${id}-${node}-*.db` };
-    return [save, collectSnapshot(planning, node, forecast, reason)];
+    const forecast = { path: save.path, sha256: "", localFile: `${directory}/variant-${id}-${side}-${node}-*.db` };
+    return [save, collectSnapshot(planning, node, { ...forecast, isVariant: true }, reason)];
   }
   const { path, sha256, revision = 0, takenAtSeconds } = saved;
-  const localFile = `${directory}/${variantFileName({ memberId: id, node, sha256, revision, takenAtSeconds })}`;
-  return [collectSnapshot(planning, node, { path, sha256, localFile }, reason)];
+  const localFile = `${directory}/${variantFileName({ memberId: id, side, node, sha256, revision, takenAtSeconds })}`;
+  return [collectSnapshot(planning, node, { path, sha256, localFile, isVariant: true }, reason)];
 }

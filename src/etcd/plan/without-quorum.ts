@@ -10,7 +10,7 @@ import { stopMember } from "../steps/stop-member";
 import { waitForMember } from "../steps/wait-for-member";
 import { acceptedRevision, isRestoreLeftOver } from "./cluster-identity";
 import { listBlocker, startBlocker } from "./ground";
-import { memberBlockers } from "./member-blockers";
+import { deadAddressBlockers, memberBlockers } from "./member-blockers";
 import { type PlanPart, refuse } from "./plan-part";
 import { floorOf } from "./quorum";
 import { countMissingVoters, forkBlocker, lostBlocker, unknownBlockers } from "./quorum-blockers";
@@ -39,7 +39,8 @@ export function planWithoutQuorum(planning: Planning): MembersPlan {
       const { reason } = clusterState;
       const restored = reason === "revision-went-back" ? planRestoreOverServing(planning, restore) : undefined;
       const members = reason === "no-recorded-revision" ? [] : memberBlockers(planning, uncounted);
-      return restored ?? refuse(...unknownBlockers(planning, reason), ...members);
+      const unasked = reason === "votes-not-countable" ? deadAddressBlockers(planning) : [];
+      return restored ?? refuse(...unknownBlockers(planning, reason), ...members, ...unasked);
     }
     default:
       return refuse(...memberBlockers(planning));

@@ -10,7 +10,11 @@ interface CollectedSnapshot {
   /** Where a plan keeps it on the operator's machine; its name says what is known of it. Not given: the caller says where. */
   readonly localFile?: string;
   readonly sha256: string;
+  /** It is one variant of data that differs between the members. */
+  readonly isVariant?: true;
 }
+
+const variantWords = ": the members' data differ and nothing proves which is right, so each variant is kept";
 
 /** Why what has arrived is not kept. */
 export const otherSnapshotWords =
@@ -25,7 +29,8 @@ export type EtcdCollectSnapshotStep = ReturnType<typeof collectSnapshot>;
 export const collectingSnapshot: EtcdStepKind<EtcdCollectSnapshotStep, "collectEtcdSnapshot"> = {
   kind: "etcdCollectSnapshot",
   effects: ["collectEtcdSnapshot"],
-  describe: (step) => `copy ${step.path} to ${step.localFile ?? "a file"} on this machine`,
+  describe: (step) =>
+    `copy ${step.path} to ${step.localFile ?? "a file"} on this machine${step.isVariant === true ? variantWords : ""}`,
   variables: ({ path }) => ({ path }),
   guide: (step) => ({
     title: "Bring the snapshot to your machine",

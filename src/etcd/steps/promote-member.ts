@@ -23,10 +23,10 @@ export const promotingMember: EtcdStepKind<
   kind: "etcdPromoteMember",
   effects: ["promoteEtcdMember", "compareEtcdHashes"],
   describe: (step) => `make ${step.subject} a voter and compare what it holds`,
-  variables: ({ memberId, at, promotedClientUrl }) => ({
+  variables: ({ probeTimeoutSeconds, memberId, at, promotedClientUrl }) => ({
     // A forecast is printed, not run: the id is the one that adding the member prints.
     memberId: memberId ?? "ID_THAT_ADDING_IT_PRINTED",
-    promotedWords: etcdClientWords(at.client, promotedClientUrl),
+    promotedWords: etcdClientWords(at.client, promotedClientUrl, probeTimeoutSeconds),
   }),
   guide: (step) => ({
     title: "Make the learner a voter and compare what it holds",

@@ -40,6 +40,8 @@ export interface EtcdStepBase {
   readonly isForecast?: true;
   /** True: it failed before, and is tried once in each run in case the cause was fixed. */
   readonly isRetry?: true;
+  /** The probe timeout that the slowest node needs; the step's etcdctl calls scale with it. Absent: the default. */
+  readonly probeTimeoutSeconds?: number;
 }
 
 /** All that is known of one kind of step of the etcd plan beside its template. */

@@ -18,8 +18,8 @@ export function renderEtcdStep(step: EtcdStep): string {
   const commands = renderTemplate(`etcd/steps/${step.kind}`, {
     node: step.node,
     reason: step.reason,
-    ...etcdToolVariables(step.at),
-    clientWords: etcdClientWords(step.at.client),
+    ...etcdToolVariables(step.at, step.probeTimeoutSeconds),
+    clientWords: etcdClientWords(step.at.client, undefined, step.probeTimeoutSeconds),
     memberDirectory: `${dataDirectory}/member`,
     walDirectory: `${dataDirectory}/member/wal`,
     archiveDirectory,
@@ -28,7 +28,7 @@ export function renderEtcdStep(step: EtcdStep): string {
     ...(manifest === undefined ? {} : { manifestText: renderManifest(manifest) }),
     ...etcdStepKind(step).variables(step),
   });
-  return withCondition(step.node, step.condition, commands);
+  return withCondition(step.node, step.condition, commands, step.probeTimeoutSeconds);
 }
 
 function runnerVariables({ runner }: EtcdMemberSettings, place: EtcdManifestPlace | undefined): object {

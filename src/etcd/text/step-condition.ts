@@ -7,13 +7,18 @@ import type { EtcdVotersCondition, StepCondition } from "../step-condition";
 import { etcdToolVariables } from "./variables";
 
 /** The commands of a step behind those that ask whether its condition still holds. */
-export function withCondition(node: string, condition: StepCondition | undefined, commands: string): string {
+export function withCondition(
+  node: string,
+  condition: StepCondition | undefined,
+  commands: string,
+  timeoutSeconds?: number,
+): string {
   const { data, voters, leaderless } = condition ?? {};
   if (data === undefined && voters === undefined && leaderless === undefined) return commands;
   const asking = voters?.at ?? leaderless;
   const directory = data === undefined || data.kind === "paused" ? "" : data.directory;
   const text = renderTemplate("etcd/parts/condition", {
-    ...(asking === undefined ? {} : etcdToolVariables(asking)),
+    ...(asking === undefined ? {} : etcdToolVariables(asking, timeoutSeconds)),
     node,
     pausedManifest: data?.kind === "paused" ? data.manifest : "",
     directory,
@@ -23,8 +28,8 @@ export function withCondition(node: string, condition: StepCondition | undefined
     identity: data?.kind === "present" && data.identity !== undefined ? identityBytes(data.identity) : "",
     isBlank: data?.kind === "blank",
     isJoining: data?.kind === "blank" && data.isJoining,
-    voters: voters?.clientUrls.map((url) => questionTo(voters, url)) ?? [],
-    ownWords: leaderless === undefined ? undefined : etcdClientWords(leaderless.client),
+    voters: voters?.clientUrls.map((url) => questionTo(voters, url, timeoutSeconds)) ?? [],
+    ownWords: leaderless === undefined ? undefined : etcdClientWords(leaderless.client, undefined, timeoutSeconds),
     needed: voters?.needed ?? 0,
     // etcdctl writes ids as decimal numbers.
     readRevision: `s/.*"cluster_id":${BigInt(`0x${voters?.clusterId ?? "0"}`)},.*"revision":\\([0-9]*\\).*/\\1/p`,
@@ -33,9 +38,16 @@ export function withCondition(node: string, condition: StepCondition | undefined
 }
 
 /** A learner is asked for what it holds by itself, of any revision: etcdctl would take 2.5 s to believe that it refuses the other read. */
-function questionTo({ at, learnerUrls, revision }: EtcdVotersCondition, url: string) {
+function questionTo({ at, learnerUrls, revision }: EtcdVotersCondition, url: string, timeoutSeconds?: number) {
   const isLearner = learnerUrls.includes(url);
-  const words = [...etcdClientWords(at.client, url), "get", "quorate-probe", "--keys-only", "-w", "json"];
+  const words = [
+    ...etcdClientWords(at.client, url, timeoutSeconds),
+    "get",
+    "quorate-probe",
+    "--keys-only",
+    "-w",
+    "json",
+  ];
   return { url, words: isLearner ? [...words, "--consistency=s"] : words, revision: isLearner ? 0 : revision };
 }
 

@@ -130,7 +130,7 @@ function drawSituation(prng: Prng, situation: Situation, nodes: readonly string[
     case "etcd-data-mounted":
       return [
         { kind: situation, node },
-        { kind: prng.pick(["etcd-data-corrupt", "etcd-data-damaged"]), node },
+        { kind: prng.pick(["etcd-data-damaged", "etcd-data-corrupt"]), node },
       ];
     case "etcd-flag-wins":
     case "etcd-data-stays":

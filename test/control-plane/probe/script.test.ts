@@ -164,6 +164,24 @@ describe("renderProbe", function () {
     expect(run().containers).to.have.nested.property("value.containers[0].exitCode", 7);
   });
 
+  it("reports a command that times out as a timeout, and sees its answer with a longer probe timeout", () => {
+    shim("systemctl", 'sleep 3.5; echo "LoadState=loaded"; echo "ActiveState=active"');
+    declared = { ...declared, probeTimeoutSeconds: 5 };
+    expect(run().timedOut).to.include("services");
+    declared = { ...declared, probeTimeoutSeconds: 40 };
+    const patient = run();
+    expect(patient.services).to.have.nested.property("value[1].state", "running");
+    expect(patient.timedOut).to.equal(undefined);
+  });
+
+  it("does not take containers that crictl lists too slowly for containers that do not run", () => {
+    shim("crictl", `case "$*" in "ps -a -o json") echo '{"containers": []}' ;; *) exec sleep 60 ;; esac`);
+    declared = { ...declared, probeTimeoutSeconds: 5 };
+    const seen = run();
+    expect(seen.containers.kind).to.equal("unknown");
+    expect(seen.timedOut).to.include("containers");
+  });
+
   it("sees nothing without base64, and does not take that for empty", () => {
     writeFileSync(join(manifests, "a.yaml"), "a: b\n");
     mkdirSync(join(root, "kubernetes", "WRONG"));

@@ -2,6 +2,7 @@
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
+import { readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { shellDirectory } from "./requirements";
@@ -109,6 +110,16 @@ export class LabHost {
     power?.kill("SIGKILL");
     await this.keeperRun("power-off.sh", [String(this.place.slot), this.name]);
     await ended;
+  }
+
+  /** Limits the whole host to this share of one CPU; undefined lifts the limit. */
+  limitCpu(share: number | undefined): void {
+    const [, controller, own] = /^\d+:(cpu(?:,cpuacct)?):(.*)$/m.exec(readFileSync("/proc/self/cgroup", "utf8")) ?? [];
+    if (controller === undefined || own === undefined) throw new Error("this machine has no cpu cgroup of version 1");
+    const group = join("/sys/fs/cgroup", controller, own, `quorate-lab-${this.place.slot}-${this.name}`);
+    const periodMicroseconds = 1_000_000;
+    writeFileSync(join(group, "cpu.cfs_period_us"), String(periodMicroseconds));
+    writeFileSync(join(group, "cpu.cfs_quota_us"), share === undefined ? "-1" : String(share * periodMicroseconds));
   }
 
   /** Takes the network cable out: packets vanish without an answer. */

@@ -1,0 +1,115 @@
+// A member that does not stay up is replaced only if its data is the cause.
+
+import { expect } from "chai";
+import { planEtcd } from "../../../src/etcd/plan/plan";
+import {
+  type Change,
+  change,
+  declare,
+  fields,
+  healthyViews,
+  leaderless,
+  looping,
+  memberOf,
+  membership,
+  nodeNames,
+  planInput,
+  service,
+} from "./builders";
+
+const names = nodeNames(3);
+const views = healthyViews(membership(names), names);
+
+/** Its service manager keeps restarting it. */
+const exits =
+  (...logTail: string[]): Change =>
+  (etcd) =>
+    service({ state: "starting" })(fields({ logTail })(looping(etcd)));
+
+const plan = (failure: Change, declared: object = {}) =>
+  planEtcd(planInput(declare(3, "systemd", declared), change(views, "cp-2", failure)));
+const kinds = ({ steps }: ReturnType<typeof plan>) => steps.map(({ kind }) => kind);
+
+const invalidSetting =
+  '{"level":"warn","msg":"failed to verify flags","error":"--election-timeout[1000ms] should be at least as 5 times as --heartbeat-interval[500ms]"}';
+const damagedLog = '{"level":"fatal","msg":"failed to read WAL, cannot be repaired","error":"walpb: crc mismatch"}';
+
+/** What the refusal has to quote -> the log. */
+const refused: Readonly<Record<string, readonly string[]>> = {
+  "--heartbeat-interval[500ms]": [invalidSetting],
+  "error verifying flags": [
+    "2024-01-01 10:00:00.000000 E | etcdmain: error verifying flags, unknown auto-compaction-mode",
+  ],
+  "address already in use": [
+    '{"level":"fatal","msg":"discovery failed","error":"listen tcp :2380: bind: address already in use"}',
+  ],
+  "peer.key": [
+    '{"level":"fatal","msg":"discovery failed","error":"open /etc/etcd/peer.key: no such file or directory"}',
+  ],
+  "permission denied": [
+    '{"level":"panic","msg":"failed to open database","error":"open /var/lib/etcd/member/snap/db: permission denied"}',
+  ],
+  "invalid downgrade": [
+    '{"level":"panic","msg":"invalid downgrade; server version is lower than determined cluster version"}',
+  ],
+  "OOM killer": ["etcd.service: A process of this unit has been killed by the OOM killer."],
+  "a cause that is on no list": [damagedLog, '{"level":"fatal","msg":"a cause that is on no list"}'],
+  "failed to verify flags": [damagedLog, invalidSetting],
+  "its log gives no reason": [],
+};
+
+const replaced: Readonly<Record<string, readonly string[]>> = {
+  "a damaged log, after an earlier invalid setting": [invalidSetting, damagedLog],
+  "a zeroed page": ["panic: freepages: failed to get all reachable pages (page 5: invalid type: unknown<00>)"],
+  "a lost log": ["panic: tocommit(8) is out of range [lastIndex(0)]. Was the raft log corrupted, truncated, or lost?"],
+  "a second panic on the way out": [
+    "panic: recovering backend from snapshot error: failed to find database snapshot file (snap: snapshot file doesn't exist)",
+    "\tpanic: runtime error: invalid memory address or nil pointer dereference",
+  ],
+  "a crash inside bbolt": [
+    "panic: runtime error: index out of range [0] with length 0",
+    "panic: crashed in bbolt: (*Cursor).search(",
+  ],
+};
+
+describe("planEtcd for a member that does not stay up", () => {
+  for (const [quoted, log] of Object.entries(refused))
+    it(`leaves it alone and reports "${quoted}"`, () => {
+      const { steps, blockers } = plan(exits(...log));
+      expect(steps).to.deep.equal([]);
+      expect(blockers.map(({ reason }) => reason)).to.deep.equal(["etcd-start-failed"]);
+      expect(blockers[0]?.message).to.contain(quoted);
+    });
+
+  for (const [cause, log] of Object.entries(replaced))
+    it(`replaces it after ${cause}`, () => expect(kinds(plan(exits(...log)))).to.include("etcdRemoveMember"));
+
+  it("replaces it once the declaration is edited as the refusal says, and no healthy member", () => {
+    const replaceMemberIds = [memberOf("cp-2").id];
+    expect(plan(exits()).blockers[0]?.nextActions?.[1]).to.deep.equal({
+      kind: "edit-declaration",
+      edits: [{ path: ["etcd", "replaceMemberIds"], value: replaceMemberIds }],
+    });
+    expect(kinds(plan(exits(), { replaceMemberIds }))).to.include("etcdRemoveMember");
+    expect(kinds(plan((etcd) => etcd, { replaceMemberIds }))).to.deep.equal([]);
+  });
+
+  it("starts it again when its service manager has given up", () => {
+    const { steps } = plan((etcd) => service({ state: "failed" })(exits(invalidSetting)(etcd)));
+    expect(steps.map(({ kind, node, isRetry }) => [kind, node, isRetry])).to.deep.equal([
+      ["etcdStartMember", "cp-2", true],
+    ]);
+  });
+
+  it("neither advises nor runs a restore when fixing two members brings the quorum back", () => {
+    const failing = ["cp-1", "cp-2"].reduce(
+      (all, node) => change(all, node, exits(invalidSetting)),
+      change(views, "cp-0", leaderless),
+    );
+    for (const declared of [{}, { restore: { name: "restore-1", source: { kind: "survivor", node: "cp-0" } } }]) {
+      const { steps, blockers } = planEtcd(planInput(declare(3, "systemd", declared), failing));
+      expect(steps).to.deep.equal([]);
+      expect(blockers.map(({ reason }) => reason)).to.deep.equal(["etcd-start-failed", "etcd-start-failed"]);
+    }
+  });
+});
