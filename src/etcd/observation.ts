@@ -109,6 +109,7 @@ const dataSchema = z.object({
     .string()
     .optional()
     .describe("Why the database file of a stopped member cannot be opened. Absent: no damage was found."),
+  clusterVersion: z.string().optional().describe("The cluster version in the database of a stopped member."),
   logPeerUrls: z
     .array(z.string())
     .optional()
@@ -134,6 +135,10 @@ const definitionSchema = z.object({
   initialClusterState: z.enum(["new", "existing"]).optional(),
   token: z.string().optional(),
   isForcingNewCluster: z.boolean(),
+  pausedImage: z
+    .string()
+    .optional()
+    .describe("The image in a static pod's manifest that was moved out of the manifest directory."),
   configurationFile: z
     .string()
     .optional()

@@ -15,6 +15,9 @@ import type { EtcdRunnerKind } from "./runners/runner-kind";
 import { type EtcdMemberSettings, settleMember, settleMembers, withPodManifests } from "./settings";
 import { type EtcdFileTool, fileToolFor } from "./version";
 
+/** A refusal that was decided outside the etcd planner. */
+type GivenBlocker = Blocker<ChangeReason | keyof typeof etcdReasons>;
+
 export interface EtcdPlanInput {
   readonly etcd: EtcdDeclaration;
   /** One view for every declared member. */
@@ -32,7 +35,7 @@ export interface EtcdPlanInput {
   /** Node -> what differs between the declared definition and the one in place; only nodes where something does. */
   readonly definitionDrifts: Readonly<Record<string, string>>;
   /** Node -> why no member may be started there as it is declared, such as an older version than that of the data. */
-  readonly heldStarts?: Readonly<Record<string, Blocker<ChangeReason | keyof typeof etcdReasons>>>;
+  readonly heldStarts?: Readonly<Record<string, GivenBlocker>>;
   /** Set while an upgrade of etcd or Kubernetes is declared. `members`: the nodes whose member gets a newer version. */
   readonly upgrade?: { readonly members: readonly string[] };
   /** Node -> what writing the declared Pod changes, in a few words; only nodes whose manifest holds another Pod. */
@@ -48,7 +51,7 @@ interface Retirement {
   /** Retired nodes whose kubelet could still start an API server. */
   readonly withWriterManifest: readonly string[];
   /** Retired node -> why it is still needed. */
-  readonly inUse: Readonly<Record<string, Blocker<keyof typeof etcdReasons>>>;
+  readonly inUse: Readonly<Record<string, GivenBlocker>>;
 }
 
 /** The input and what was found in it. */

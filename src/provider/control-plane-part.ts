@@ -5,6 +5,7 @@ import type { Plan } from "../control-plane/control-plane-plan";
 import { type ConvergeEvent, converge, observeAll } from "../control-plane/converge/round";
 import { type ControlPlaneDeclaration, controlPlaneSchema, overrideProbeTimeout } from "../control-plane/declaration";
 import { liveCertificates } from "../control-plane/plan/certificates";
+import { withoutChangeRefusals } from "../control-plane/plan/changes/guard";
 import { declaredOnly } from "../control-plane/plan/declared-inputs";
 import type { RecordedState } from "../control-plane/plan/history";
 import { liveEtcd } from "../control-plane/plan/live-etcd";
@@ -16,9 +17,11 @@ import { renderNote, renderStepLine } from "../control-plane/text/plan-text";
 import { renderBlocker } from "../core/blocker";
 import type { Finding } from "../core/finding";
 import { isJsonObject, type JsonObject } from "../core/json";
+import { knownFields } from "../core/known-fields";
 import { isEtcdStep } from "../etcd/steps";
 import { renderEndpoints } from "../etcd/text/etcd-text";
 import { manifestFileName } from "../nodes/declaration";
+import { lastAppliedSchema } from "../nodes/live-change";
 import type { NodeObservation } from "../nodes/observation";
 import { renderFindings, renderPlanned } from "../reports/text/result-text";
 import { controlPlaneOutputs, podNamesOf, reasonsOf } from "./control-plane-outputs";
@@ -69,7 +72,10 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
   const plannerFor = (controlPlane: ControlPlaneDeclaration, context: ResourceContext, more: Partial<PlannerOptions>) =>
     new Planner({
       controlPlane,
-      recorded: recordedFloor(context.recorded),
+      recorded: {
+        ...recordedFloor(context.recorded),
+        ...knownFields({ lastApplied: lastAppliedSchema.safeParse(context.recorded.lastApplied).data }),
+      },
       listSnapshots: () => storedSnapshotsOf(controlPlane, recordedFloor(context.recorded)),
       declares: part.declares,
       ...more,
@@ -87,7 +93,8 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         const planner = plannerFor(controlPlane, context, { onlyNodes: record?.order.nodes });
         const floor = planner.recorded;
         const input = planner.inputFor(observations);
-        const plan = planner.plan(observations);
+        const whole = planner.plan(observations);
+        const plan = isToBeShown ? whole : withoutChangeRefusals(whole);
         const { notes, ...backup } = await lookAtBackups(controlPlane.backups, observations, clock.nowMs());
         record?.add({ ...seenEntry(controlPlane, observations, plan), ...backup });
         const causes = [...(isToBeShown ? await lookForCauses(controlPlane, nodes, plan, observations) : []), ...notes];

@@ -4,6 +4,7 @@
 import { z } from "zod";
 import { backupSchema } from "../backup/backup";
 import { controlPlaneSchema } from "../control-plane/declaration";
+import { lastAppliedSchema } from "../nodes/live-change";
 import { boshDeploymentSchema } from "./bosh-declaration";
 import { boshResurrectionSchema } from "./bosh-resurrection";
 import { foundationInputsSchema } from "./foundation";
@@ -44,6 +45,10 @@ const newestBackup = z
   })
   .meta({ id: "NewestBackup", description: "The newest verified backup." });
 
+const lastApplied = lastAppliedSchema
+  .optional()
+  .describe("Node -> pod -> the versions, and digests of the lasting flags, that an up last applied.");
+
 /** By the part of the token behind `quorate:index:`. */
 export const declaredResources = {
   ControlPlane: {
@@ -52,6 +57,7 @@ export const declaredResources = {
     inputs: controlPlaneSchema,
     outputs: z.strictObject({
       status: statusOfNodes,
+      lastApplied,
       etcdVerdict: z
         .string()
         .optional()
@@ -75,7 +81,7 @@ export const declaredResources = {
   StaticPod: {
     description: "One static pod on one node, outside a declared control plane: kube-vip, haproxy and the like.",
     inputs: staticPodSchema,
-    outputs: z.strictObject({ status: statusOfNodes }),
+    outputs: z.strictObject({ status: statusOfNodes, lastApplied }),
   },
   NodeService: {
     description: "One systemd unit or monit process on one node, outside a declared control plane.",

@@ -19,6 +19,7 @@ export class ControlPlane extends resourceClass<ControlPlaneArgs, ControlPlaneOu
   "backups",
   "etcd",
   "status",
+  "lastApplied",
   "etcdVerdict",
   "etcdLastRevision",
   "etcdLastCluster",
@@ -80,6 +81,8 @@ export interface ControlPlaneOutputs {
   readonly etcd: pulumi.Output<pulumi.Unwrap<EtcdArgs> | undefined>;
   /** Node name -> what it is at the moment. */
   readonly status: pulumi.Output<Readonly<Record<string, NodeStatus>>>;
+  /** Node -> pod -> the versions, and digests of the lasting flags, that an up last applied. */
+  readonly lastApplied: pulumi.Output<Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, string>>>>>> | undefined>;
   /** The state of etcd: "healthy" when all is well. Only where etcd is declared. */
   readonly etcdVerdict: pulumi.Output<string | undefined>;
   /** The highest revision that etcd was seen to have by the last up: what is below it is not the cluster. */
@@ -107,6 +110,7 @@ export class StaticPod extends resourceClass<StaticPodArgs, StaticPodOutputs>("S
   "archiveDirectory",
   "containerStartTimeoutSeconds",
   "status",
+  "lastApplied",
 ]) {}
 
 /** What a StaticPod is declared with. */
@@ -149,6 +153,8 @@ export interface StaticPodOutputs {
   readonly containerStartTimeoutSeconds: pulumi.Output<number>;
   /** Node name -> what it is at the moment. */
   readonly status: pulumi.Output<Readonly<Record<string, NodeStatus>>>;
+  /** Node -> pod -> the versions, and digests of the lasting flags, that an up last applied. */
+  readonly lastApplied: pulumi.Output<Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, string>>>>>> | undefined>;
 }
 
 /** One systemd unit or monit process on one node, outside a declared control plane. */

@@ -15,6 +15,7 @@ import { pauseService, stopService } from "../nodes/world/services";
 import { advance } from "./advance";
 import { ended } from "./containers";
 import { copyFailedPods, copyRunningPods } from "./copy-pods";
+import { copyMemberVersion, withDeclaredImages, withRunningImages } from "./copy-versions";
 import { createWorld } from "./create-world";
 import { etcdPodsIn, failure, followMembers } from "./etcd-on-nodes";
 import { injectFault } from "./faults";
@@ -37,17 +38,20 @@ export function copyNodes(
     return {
       name,
       address: checkedMove(controlPlane, name)?.to ?? name,
-      pods: Object.values(staticPods).map((pod) => withFlagsOf(pod, observation)),
+      pods: Object.values(staticPods).map((pod) => withFlagsOf(withRunningImages(pod, observation), observation)),
       services: mapValues(services, ({ manager }) => ({ manager, needs: [] })),
     };
   });
   const created = createWorld({ manifestDirectory, nodes }, "live");
-  const declared = observations.reduce(copyRunningPods, created);
+  const declared = observations.reduce(copyRunningPods, withDeclaredImages(created, controlPlane));
   // What the kubelets make of the manifests that were found; one that stands still has made of them what it could before.
   const written = observations.reduce(copyManifests, declared);
   const settled = advance(copyFailedPods(written, controlPlane, plan), takenUpAfterSeconds);
   const served = observations.reduce(copyServices, settled);
-  const joined = etcd === undefined ? observations.reduce(copyData, served) : withMembers(served, etcd);
+  const joined =
+    etcd === undefined
+      ? observations.reduce(copyData, served)
+      : observations.reduce(copyMemberVersion, withMembers(served, etcd));
   return observations.reduce(copyMachine, observations.reduce(copyCertificates, joined));
 }
 

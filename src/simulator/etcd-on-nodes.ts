@@ -8,6 +8,7 @@ import { endProcess, passTime, settle, startHosted } from "../etcd/world/boot";
 import { changeNode, type EtcdWorld, type EtcdWorldNode, hasProcess, memberData } from "../etcd/world/etcd-world";
 import { quorumNodes, writeOnce } from "../etcd/world/raft";
 import { isEtcdPod } from "../nodes/etcd-pod";
+import { versionedImage } from "../nodes/image";
 import { containerFlag } from "../nodes/pod";
 import { programOf, runsProgram } from "./container-fate";
 import {
@@ -49,7 +50,13 @@ export function startEtcd(
 ): { readonly world: World; readonly exit?: SimulatedContainer["exit"] } {
   if (world.etcd === undefined || memberOn(world, name) === undefined) return { world };
   const definition = definitionOf({ spec: { containers: [container] } });
-  const told = changeNode(world.etcd, name, { definition: { state: "in-place", ...definition }, isPaused: false });
+  const tagged = versionedImage(container.image)?.version.join(".");
+  const version = tagged === world.etcd.version ? undefined : tagged;
+  const told = changeNode(world.etcd, name, {
+    definition: { state: "in-place", ...definition },
+    isPaused: false,
+    version,
+  });
   const next = withEtcd(world, startHosted(told, name));
   const member = memberOn(next, name);
   if (member === undefined || hasProcess(member)) return { world: next };
@@ -109,12 +116,14 @@ export function etcdPodsIn(files: readonly Pick<SimulatedFile, "content">[]): re
   return files.flatMap(({ content }) => (content.kind === "pod" && isEtcdPod(content.pod) ? [content.pod] : []));
 }
 
+export function pausedEtcdPod({ archive }: Pick<SimulatedNode, "archive">): JsonObject | undefined {
+  return etcdPodsIn(Object.entries(archive).flatMap(([path, file]) => (path.includes("/paused/") ? file : [])))[0];
+}
+
 function findDefinition({ manifests, archive }: SimulatedNode): EtcdWorldNode["definition"] {
   const [inPlace] = etcdPodsIn(Object.values(manifests));
   if (inPlace !== undefined) return { state: "in-place", ...definitionOf(inPlace) };
-  const [paused] = etcdPodsIn(
-    Object.entries(archive).flatMap(([path, file]) => (path.includes("/paused/") ? file : [])),
-  );
+  const paused = pausedEtcdPod({ archive });
   if (paused !== undefined) return { state: "paused", ...definitionOf(paused) };
   return { state: "absent", cluster: [], clusterState: "new", token: defaultToken };
 }

@@ -5,10 +5,12 @@ import { remembered } from "../core/remembered";
 import type { EtcdObservation } from "../etcd/observation";
 import { withProbeTimeout } from "../etcd/simulated/distort-views";
 import { observeEtcdWorld } from "../etcd/simulated/observe-etcd";
+import { versionedImage } from "../nodes/image";
 import { type EtcdDataObservation, type ManifestContent, type Section, seen, unknown } from "../nodes/observation";
 import { isMadeBefore } from "../nodes/plan/pod-health";
+import { containersIn } from "../nodes/pod";
 import { isKubeletRunning } from "../nodes/world/services";
-import { etcdNow, etcdPodsIn, memberOn } from "./etcd-on-nodes";
+import { etcdNow, etcdPodsIn, memberOn, pausedEtcdPod } from "./etcd-on-nodes";
 import { isDirectory } from "./paths";
 import { nodeOf, type World } from "./world";
 
@@ -37,7 +39,21 @@ export function observeMember(world: World, name: string, timeoutSeconds: number
     etcd === undefined ? undefined : viewsOf(withProbeTimeout(etcd, timeoutSeconds)).find(({ node }) => node === name);
   if (view?.kind !== "observed") return unknown(view?.reason ?? "no etcd on this node");
   const isHosted = memberOn(world, name)?.isHosted === true;
-  return seen(isHosted ? { ...view.etcd, service: hostedService(world, name, view.etcd) } : view.etcd);
+  return seen(
+    isHosted
+      ? {
+          ...view.etcd,
+          service: hostedService(world, name, view.etcd),
+          definition: hostedDefinition(world, name, view.etcd),
+        }
+      : view.etcd,
+  );
+}
+
+function hostedDefinition(world: World, name: string, { definition }: EtcdObservation): EtcdObservation["definition"] {
+  if (definition.state !== "paused") return definition;
+  const pausedImage = versionedImage(containersIn(pausedEtcdPod(nodeOf(world, name)) ?? {})[0]?.image)?.image;
+  return { ...definition, ...knownFields({ pausedImage }) };
 }
 
 /** A restart counts as one of a crash loop for so long, seconds. Source: src/etcd/probe/runners/static-pod.ts. */

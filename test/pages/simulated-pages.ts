@@ -9,6 +9,7 @@ import { misspeltScheduler } from "../simulator/worlds";
 import type { SimulatedSite } from "./simulated-site";
 import type { Answer } from "./terminal";
 import type { TypedRow } from "./typed-row";
+import { upgradePage } from "./upgrade-page";
 
 const inject =
   (...faults: readonly Fault[]) =>
@@ -201,6 +202,7 @@ export const simulatedPages: Readonly<Record<string, readonly TypedRow<Simulated
     { types: "quorate show", shows: /nothing was touched/ },
     { types: "quorate preview -s prod" },
   ],
+  "docs/how-to/upgrade-a-cluster.md": upgradePage,
   "docs/how-to/undo.md": [
     {
       types: "quorate history -s prod",

@@ -4,12 +4,15 @@
 import { knownFields } from "../../core/known-fields";
 import { adoptableRevision } from "../../etcd/plan/adopt";
 import { recordOf, voterUrlsOf } from "../../etcd/plan/cluster-identity";
+import { planEtcd } from "../../etcd/plan/plan";
 import { viewOf } from "../../etcd/plan/views";
 import type { NodeObservation } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { AgreedPlan, type Agreement } from "./agreed-plan";
 import { dropUnpausedStarts } from "./boot-order";
+import { guardChanges } from "./changes/guard";
+import { recordApplied } from "./changes/last-applied";
 import { planControlPlane } from "./control-plane";
 import type { EtcdPlanner } from "./etcd";
 import type { History, RecordedState, StoredSnapshots } from "./history";
@@ -52,6 +55,7 @@ export interface PlannerOptions extends Pick<PlannerInput, "controlPlane" | "onl
 /** Makes the plans of one run, and remembers between them which cluster it found first. */
 export class Planner {
   private known: RecordedState;
+  private lastObservations: readonly NodeObservation[] = [];
   private readonly agreed: AgreedPlan;
 
   constructor(private readonly options: PlannerOptions) {
@@ -72,6 +76,7 @@ export class Planner {
 
   plan(observations: readonly NodeObservation[]): Plan {
     const { controlPlane, onlyNodes = [], declares, onUnshownSteps } = this.options;
+    this.lastObservations = observations;
     const whole = reportTimeouts(this.planAndAdopt(observations), controlPlane, observations);
     const own = narrowPlan(whole, declares, observations);
     // An operator who names nodes has chosen where a manifest goes.
@@ -83,6 +88,11 @@ export class Planner {
 
   /** Returns what to record in the stack's state after the run's last plan. */
   settle(plan: Plan): RecordedState {
+    const lastApplied = recordApplied(this.known.lastApplied, this.options.controlPlane, this.lastObservations);
+    return { ...this.settleEtcd(plan), ...knownFields({ lastApplied }) };
+  }
+
+  private settleEtcd(plan: Plan): RecordedState {
     const { etcd } = this.options.controlPlane;
     const quorum = plan.etcd?.assessment.quorum;
     if (etcd === undefined || quorum === undefined) return this.known;
@@ -118,7 +128,10 @@ export class Planner {
     const make = (): Plan => {
       const { controlPlane, history } = this.inputFor(observations);
       if (parts?.planner !== undefined) return parts.planner(controlPlane, observations, history);
-      return planControlPlane(controlPlane, observations, history, parts?.planEtcd);
+      const makeEtcdPlan = parts?.planEtcd ?? planEtcd;
+      return guardChanges(controlPlane, observations, history.lastApplied, (allowed, limits) =>
+        planControlPlane(allowed, observations, history, (input) => makeEtcdPlan({ ...input, ...limits })),
+      );
     };
     return cache === undefined ? make() : cache(this.known, make);
   }

@@ -83,7 +83,9 @@ function blameDefinition(member: AssessedMember, views: readonly EtcdNodeView[],
   const isLooping =
     ["crash-looping", "start-failed"].includes(member.state) ||
     (member.state === "starting" && ((service?.restarts ?? 0) > 0 || hasNoProcess));
-  if (drift === undefined || !isLooping) return member;
+  // With a mistyped image no container is created, so no restart is ever counted.
+  const isNeverStarted = member.state === "starting" && service?.hasProcess === false;
+  if (drift === undefined || !(isLooping || isNeverStarted)) return member;
   return { ...member, state: "stopped", evidence: [`it does not stay up, and ${drift}`, ...member.evidence] };
 }
 

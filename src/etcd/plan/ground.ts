@@ -28,6 +28,7 @@ export function startBlocker(planning: Planning, node: string): EtcdBlocker | un
   const elsewhere = pod && dataElsewhere(pod, settingsOf(planning, node).dataDirectory);
   const isForced = definition?.isForcingNewCluster === true && definition.obstacle !== undefined;
   return (
+    planning.input.heldStarts?.[node] ??
     lapsedBlocker(planning, node) ??
     undeclaredPod(planning, node) ??
     strangeAddress(planning, node) ??

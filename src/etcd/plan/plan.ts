@@ -14,6 +14,7 @@ import { pauseBlocker, planPauses } from "./pause-before-start";
 import { type PlanPart, refuse } from "./plan-part";
 import { routeAnswers } from "./routes";
 import { asChain } from "./step-condition";
+import { afterUpgradeSnapshot } from "./upgrade";
 import { planWithQuorum } from "./with-quorum";
 import { type MembersPlan, planWithoutQuorum } from "./without-quorum";
 
@@ -43,7 +44,7 @@ export function planEtcd(given: EtcdPlanInput): EtcdPlan {
 
 function planMembers(planning: Planning): MembersPlan {
   const { clusterState, quorum } = planning.assessment;
-  if (quorum !== undefined) return planWithQuorum({ ...planning, quorum });
+  if (quorum !== undefined) return afterUpgradeSnapshot({ ...planning, quorum }, planWithQuorum);
   if (clusterState.kind !== "timed-out") return planWithoutQuorum(planning);
   return refuse(...memberBlockers(planning, ["unreachable", "moved", "certificates", "tool-failure", "misrouted"]));
 }

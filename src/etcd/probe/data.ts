@@ -72,6 +72,7 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
       // Absent when the tool could not read the database.
       offline,
       damage: offline === undefined && damage !== "" ? damage : undefined,
+      clusterVersion: /^3\.[0-9]+\.0$/.exec(valuesOf(records, "cluster-version")[0]?.[0] ?? "")?.[0],
       logPeerUrls: textsAt("wal-peers")[0]
         ?.split(",")
         .filter((url) => url !== ""),

@@ -30,6 +30,7 @@ import {
   worldNodes,
 } from "../world/etcd-world";
 import { isUp, quorumNodes } from "../world/raft";
+import { clusterVersion, serverVersion } from "../world/versions";
 import { distortViews } from "./distort-views";
 import { loggedMembersOf, logTailOf, raftIndexOf } from "./observe-logs";
 
@@ -167,7 +168,7 @@ function statusOf(world: EtcdWorld, node: EtcdWorldNode, standing: Standing): Et
     clusterId: group.clusterId,
     memberId: data.memberId,
     ...knownFields({ leaderId }),
-    version: world.version,
+    version: serverVersion(world, node),
     revision: data.revision,
     raftTerm: data.term,
     raftIndex: raftIndexOf(world, data),
@@ -178,7 +179,8 @@ function statusOf(world: EtcdWorld, node: EtcdWorldNode, standing: Standing): Et
   };
 }
 
-function toolsOf({ version }: EtcdWorld, node: EtcdWorldNode): EtcdObservation["tools"] {
+function toolsOf(world: EtcdWorld, node: EtcdWorldNode): EtcdObservation["tools"] {
+  const version = serverVersion(world, node);
   if (node.tools === "missing") return { server: version };
   return { etcdctl: version, ...(Number(version.split(".")[1]) >= 5 ? { etcdutl: version } : {}), server: version };
 }
@@ -196,7 +198,11 @@ function observeData(world: EtcdWorld, node: EtcdWorldNode): EtcdObservation["da
   const logPeerUrls = group?.origin === "restored" ? undefined : listed.flatMap((one) => one.peerUrls);
   const database =
     data.damage === "database" ? { damage: damageMessages.database } : { offline: { revision, totalKeys: keysUsed } };
-  const offline = { ...database, ...knownFields({ logPeerUrls }) };
+  const offline = {
+    ...database,
+    clusterVersion: clusterVersion(world, data.group).replace(/[0-9]+$/, "0"),
+    ...knownFields({ logPeerUrls }),
+  };
   return {
     ...base,
     state: "present",

@@ -24,6 +24,7 @@ import {
 } from "./etcd-world";
 import { newMemberId } from "./new-ids";
 import { agree, areConnected, hasQuorum, isFullyConnected, isUp, quorumNodes } from "./raft";
+import { isTooOld, raiseClusterVersions, refuseDowngrade } from "./versions";
 
 /** Lets everything happen that happens by itself, until nothing more does. */
 export function settle(world: EtcdWorld): EtcdWorld {
@@ -32,7 +33,7 @@ export function settle(world: EtcdWorld): EtcdWorld {
   for (let pass = 0; pass <= worldNodes(world).length + 1; pass += 1) {
     const before = next;
     next = worldNodes(next).reduce((current, { name }) => superviseNode(current, name), next);
-    next = agree(takeBack(endRemoved(agree(next))));
+    next = raiseClusterVersions(agree(takeBack(endRemoved(agree(next)))));
     if (next === before) break;
   }
   return next;
@@ -130,6 +131,7 @@ export const damageMessages = {
 } as const;
 
 function startOverData(world: EtcdWorld, node: EtcdWorldNode, data: MemberData): EtcdWorld {
+  if (isTooOld(world, node, data.group)) return refuseDowngrade(world, node);
   if (knowsRemoval(world, node, data))
     return changeNode(world, node.name, { exit: "the member has been permanently removed from the cluster" });
   if (data.damage !== undefined) return changeNode(world, node.name, { exit: damageMessages[data.damage] });
@@ -217,6 +219,7 @@ function join(world: EtcdWorld, node: EtcdWorldNode): EtcdWorld {
   const data = peer === undefined ? undefined : memberData(peer);
   if (data === undefined)
     return fails("cannot fetch cluster info from peer urls: could not retrieve cluster information");
+  if (isTooOld(world, node, data.group)) return refuseDowngrade(world, node);
   const isSame =
     data.listed.length === wanted.length &&
     data.listed.every((member) => member.peerUrls.some((url) => wanted.includes(url)));

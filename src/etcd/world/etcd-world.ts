@@ -52,6 +52,8 @@ export interface EtcdWorldNode {
   readonly clientUrl: string;
   /** A node is modelled around it, whose kubelet starts and ends it. Absent: whatever supervises it does so by itself. */
   readonly isHosted?: boolean | undefined;
+  /** The version of its etcd. Absent: the world's. */
+  readonly version?: string | undefined;
   /** Absent: /var/lib/etcd. */
   readonly dataDirectory?: string | undefined;
   readonly power: "on" | "off";
@@ -130,12 +132,14 @@ export interface RaftGroup {
   /** Nodes whose database file holds pages that are free. */
   readonly fragmented: readonly string[];
   readonly isFull: boolean;
+  /** The oldest version among its members when all of them last ran a newer minor version. Absent: the world's. */
+  readonly version?: string | undefined;
   readonly origin: "adopted" | "began-empty" | "restored";
 }
 
 /** Something that must not happen, with who caused it: seen by the model itself. */
 export interface Harm {
-  readonly kind: "writes-lost" | "cluster-began" | "started-twice";
+  readonly kind: "writes-lost" | "cluster-began" | "started-twice" | "downgraded";
   readonly node: string;
   readonly text: string;
 }

@@ -9,6 +9,7 @@ import { containerFate } from "../container-fate";
 import { memberOn } from "../etcd-on-nodes";
 import { whyAway } from "../power";
 import { isWhole, nodeOf, type World } from "../world";
+import { changeTruths } from "./change-truth";
 import { reasonsGivenBy } from "./oracle";
 import { clusterOf, type Subject } from "./subject";
 import { type DeclaredCluster, isQuorate, soundVoters, trueCluster, trueGroup } from "./truth";
@@ -48,6 +49,7 @@ type IsGiven = (world: World, node: string, subject: Subject) => boolean;
 
 /** Reasons of a node itself: what gives each can be seen of the node. */
 export const nodeReasons: Readonly<Partial<Record<BlockerReason, IsGiven>>> = {
+  ...changeTruths,
   "node-unreachable": (world, node) => whyAway(nodeOf(world, node)) !== undefined,
   "node-locked": (world, node) => nodeOf(world, node).script !== undefined,
   "observation-unknown": (world, node) => Object.keys(nodeOf(world, node).unseen).length > 0,

@@ -1,8 +1,10 @@
 // etcd as a static pod: the kubelet starts it from a manifest, in place or paused, and its containers tell how that goes.
 
+import { knownFields } from "../../../core/known-fields";
 import { decodeBytes, recordsOf, valuesOf } from "../../../core/probe-output";
 import { manifestFileName } from "../../../nodes/declaration";
 import { etcdContainer } from "../../../nodes/etcd-pod";
+import { versionedImage } from "../../../nodes/image";
 import { containersOf, intendedPod, type ManifestContent, type ManifestFile } from "../../../nodes/observation";
 import { isMadeBefore } from "../../../nodes/plan/pod-health";
 import { flagOf, podName, wordsOf } from "../../../nodes/pod";
@@ -58,7 +60,8 @@ function fromManifest(state: "in-place" | "paused", content: ManifestContent, na
   const words = wordsOf(container);
   const read = (flag: string) => flagOf(words, flag);
   const obstacle = logApart(read("wal-dir"));
-  return definitionOf(state, read, obstacle && { obstacle });
+  const pausedImage = state === "paused" ? versionedImage(container.image)?.image : undefined;
+  return { ...definitionOf(state, read, obstacle && { obstacle }), ...knownFields({ pausedImage }) };
 }
 
 function readService(pod: string, look: MemberLook, definition: EtcdDefinition): ServiceState {

@@ -1,0 +1,37 @@
+// etcd does not start on data of a newer minor version, and does not join a cluster of one.
+// Source: etcd server/etcdserver/api/membership/downgrade.go (mustDetectDowngrade); "Upgrade etcd from v3.5 to v3.6", Downgrade.
+
+import { compareVersions, minorsAhead, minorText, parseVersion, type Version } from "../../../core/version";
+import { answered, type EtcdObservation } from "../../../etcd/observation";
+import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
+
+/**
+ * Returns the cluster version that a member on this node would meet, or undefined if nothing shows it. A cluster keeps the version
+ * of its oldest member, so a member of a half-upgraded cluster can still go back.
+ */
+export function etcdDataVersion(node: string, observations: readonly NodeObservation[]): Version | undefined {
+  const members = observations.flatMap((one) => (one.kind === "observed" ? (valueIn(one.etcd) ?? []) : []));
+  const statuses = members.flatMap(({ status }) => answered(status) ?? []);
+  const leaders = new Set(statuses.flatMap(({ leaderId }) => leaderId ?? []));
+  const clusters = [...leaders].map(
+    (leader) =>
+      sorted(statuses.filter(({ leaderId }) => leaderId === leader).map(({ version }) => parseVersion(version)))[0],
+  );
+  const own = valueIn(observedNode(observations, node)?.etcd);
+  if (clusters.length > 0) return sorted([...clusters, storedVersion(own)]).at(-1);
+  return sorted([...members.map(storedVersion), ...statuses.map(({ version }) => parseVersion(version))]).at(-1);
+}
+
+/** Returns why etcd of this version must not be started on data of that one, or undefined if it may. */
+export function describeDowngrade(version: Version, data: Version | undefined): string | undefined {
+  if (data === undefined || minorsAhead(data, version) <= 0) return undefined;
+  return `etcd ${minorText(version)} cannot start on the data of etcd ${minorText(data)} ("invalid downgrade")`;
+}
+
+function storedVersion(member: EtcdObservation | undefined): Version | undefined {
+  return parseVersion(member?.data.clusterVersion ?? "");
+}
+
+function sorted(versions: readonly (Version | undefined)[]): readonly Version[] {
+  return versions.filter((version) => version !== undefined).sort(compareVersions);
+}

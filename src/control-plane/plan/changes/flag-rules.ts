@@ -1,0 +1,136 @@
+// The flags that stored data or issued tokens depend on. Every other flag is ordinary drift.
+
+import type { JsonObject } from "../../../core/json";
+import { hostOfUrl } from "../../../core/url";
+import { answered } from "../../../etcd/observation";
+import { isEtcdPod } from "../../../nodes/etcd-pod";
+import { type NodeObservation, valueIn } from "../../../nodes/observation";
+import { podName, wordsOf } from "../../../nodes/pod";
+import type { ControlPlaneDeclaration } from "../../declaration";
+
+export interface Cluster {
+  readonly controlPlane: ControlPlaneDeclaration;
+  readonly observations: readonly NodeObservation[];
+}
+
+export interface FlagRule {
+  readonly flag: string;
+  /** What reverting it would break. */
+  readonly risk: string;
+  /** Checks whether replacing the live values with the declared ones loses something. Default: a live value is not declared. */
+  readonly isLoss?: (live: readonly string[], declared: readonly string[], cluster: Cluster) => boolean;
+  /** Its values are separated by commas. */
+  readonly isList?: boolean;
+  /** Dropping the flag needs consent even if the pod fails because of it: data may have been written with it before. */
+  readonly isNeverDropped?: boolean;
+  /** A wrong value makes the pod hang without naming the flag, so a value counts only where a pod works with it. */
+  readonly needsProof?: boolean;
+  /** The declaration changes it in normal operation, so that needs no consent. */
+  readonly followsDeclaration?: boolean;
+}
+
+const tokenRisk = "service account tokens that were issued since would be rejected";
+
+// Sources: Kubernetes, "Extend Service IP Ranges"; the flag in the kube-apiserver and kube-controller-manager references.
+const serviceRange: FlagRule = {
+  flag: "--service-cluster-ip-range",
+  risk: "Services would keep cluster IPs outside the range",
+  isList: true,
+};
+
+const rulesByPod: Readonly<Record<string, readonly FlagRule[]>> = {
+  "kube-apiserver": [
+    // Source: Kubernetes, "Decrypt Confidential Data that is Already Encrypted at Rest": rewrite all data before removing the flag.
+    { flag: "--encryption-provider-config", risk: "encrypted Secrets would be unreadable", isNeverDropped: true },
+    // Source for these four: kube-apiserver reference. A token is accepted only with a listed issuer, audience and key.
+    { flag: "--service-account-issuer", risk: tokenRisk },
+    { flag: "--api-audiences", risk: tokenRisk, isList: true },
+    { flag: "--service-account-key-file", risk: tokenRisk },
+    { flag: "--service-account-signing-key-file", risk: "tokens would be signed with a retired key" },
+    serviceRange,
+    // Source for these three: kube-apiserver reference, "Etcd flags". They say where the objects are stored.
+    {
+      flag: "--etcd-prefix",
+      risk: "the API server would not find the objects that it has stored",
+      isLoss: (live, declared) => live.at(-1) !== (declared.at(-1) ?? "/registry"),
+    },
+    {
+      flag: "--etcd-servers",
+      risk: "the API server would use another etcd cluster",
+      isLoss: isOtherEtcd,
+      isList: true,
+      needsProof: true,
+      followsDeclaration: true,
+    },
+    {
+      flag: "--etcd-servers-overrides",
+      risk: "the API server would not find the objects that it has stored in another etcd cluster",
+      isList: true,
+      needsProof: true,
+      followsDeclaration: true,
+    },
+  ],
+  "kube-controller-manager": [
+    serviceRange,
+    // Source for these two: kube-controller-manager reference.
+    { flag: "--cluster-cidr", risk: "nodes would keep pod ranges outside the range", isList: true },
+    { flag: "--service-account-private-key-file", risk: "tokens would be signed with a retired key" },
+  ],
+  etcd: [
+    // Source: etcd, "Maintenance", section "Space quota".
+    {
+      flag: "--quota-backend-bytes",
+      risk: "the database would exceed its quota, and etcd would refuse writes",
+      isLoss: exceedsQuota,
+    },
+  ],
+};
+
+export function flagRulesFor(pod: JsonObject): readonly FlagRule[] {
+  const name = isEtcdPod(pod) ? "etcd" : podName(pod);
+  return Object.hasOwn(rulesByPod, name) ? (rulesByPod[name] ?? []) : [];
+}
+
+/** Returns the values of every `--flag=value` and `--flag value` of a container. */
+export function flagValues(container: JsonObject, flag: string): readonly string[] {
+  const words = wordsOf(container);
+  return words.flatMap((word, index) => {
+    if (word === flag) return words.slice(index + 1, index + 2);
+    return word.startsWith(`${flag}=`) ? [word.slice(flag.length + 1)] : [];
+  });
+}
+
+/** Checks whether writing the declared values over the live ones loses something. A flag that the node has lost never does. */
+export function losesValues(
+  rule: FlagRule,
+  live: readonly string[],
+  declared: readonly string[],
+  cluster: Cluster,
+): boolean {
+  const [liveItems, declaredItems] = [itemsOf(rule, live), itemsOf(rule, declared)];
+  if (liveItems.length === 0) return false;
+  return rule.isLoss?.(liveItems, declaredItems, cluster) ?? liveItems.some((item) => !declaredItems.includes(item));
+}
+
+function itemsOf({ isList }: FlagRule, values: readonly string[]): readonly string[] {
+  return (isList === true ? values.flatMap((value) => value.split(",")) : values).filter((item) => item !== "");
+}
+
+/** Two lists name the same cluster if they share a server, or if each names a declared member. */
+function isOtherEtcd(live: readonly string[], declared: readonly string[], { controlPlane }: Cluster): boolean {
+  const members = Object.values(controlPlane.etcd?.members ?? {}).map(({ clientUrl }) => hostOfUrl(clientUrl));
+  const ownHosts = ["127.0.0.1", "localhost", "::1", "[::1]", ...members];
+  const isOwn = (url: string): boolean => ownHosts.includes(hostOfUrl(url));
+  return !live.some((url) => declared.includes(url)) && !(live.some(isOwn) && declared.some(isOwn));
+}
+
+const defaultQuotaBytes = 2 * 1024 ** 3;
+
+function exceedsQuota(live: readonly string[], declared: readonly string[], { observations }: Cluster): boolean {
+  const quotaOf = (values: readonly string[]): number => Number(values.at(-1)) || defaultQuotaBytes;
+  if (quotaOf(live) <= quotaOf(declared)) return false;
+  return observations.some((node) => {
+    const status = node.kind === "observed" ? answered(valueIn(node.etcd)?.status) : undefined;
+    return status !== undefined && status.dbSizeBytes > quotaOf(declared);
+  });
+}

@@ -1,0 +1,134 @@
+// Three-way drift. Wraps the plan of a control plane: a pod whose declared manifest must not be written is planned as the node has
+// it, so everything else is still repaired, and version changes are put in order.
+
+import type { JsonObject } from "../../../core/json";
+import type { EtcdPlanInput } from "../../../etcd/planning";
+import { type ChangeBlocker, changeReasons } from "../../../nodes/change-reasons";
+import { isEtcdPod } from "../../../nodes/etcd-pod";
+import { imageSetting, type LastApplied, type LiveChange } from "../../../nodes/live-change";
+import type { NodeObservation } from "../../../nodes/observation";
+import { manifestOf } from "../../../nodes/plan/drift";
+import { podEvidence } from "../../../nodes/plan/pod-health";
+import type { Drift, Plan } from "../../control-plane-plan";
+import type { ControlPlaneDeclaration } from "../../declaration";
+import { adoptLiveChanges, mapPods } from "./adopt";
+import { type Comparison, findReversals } from "./live-changes";
+import { type Place, placesOf } from "./live-pod";
+import { noteUnusedConsents, type Refusal, refuseOldBinaries, refuseReversals } from "./refusals";
+import { isAbout, orderRollout } from "./rollout";
+import { findVersionChanges, refuseVersionChanges } from "./version-changes";
+
+/** What the etcd plan has to respect. */
+export type EtcdLimits = Pick<EtcdPlanInput, "heldStarts" | "upgrade">;
+
+/** Returns the live changes that `up` would refuse to revert. It needs no state. */
+export function findLiveChanges(
+  controlPlane: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+): readonly LiveChange[] {
+  const comparison = compare(controlPlane, observations, undefined);
+  return changesOf(refuseReversals(findReversals(comparison), comparison));
+}
+
+/** Calls `makePlan` with the declaration that may be applied, and adds the refusals to its plan. */
+export function guardChanges(
+  controlPlane: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+  applied: LastApplied | undefined,
+  makePlan: (controlPlane: ControlPlaneDeclaration, limits: EtcdLimits) => Plan,
+): Plan {
+  const comparison = compare(controlPlane, observations, applied);
+  const reversals = findReversals(comparison);
+  const reversalRefusals = refuseReversals(reversals, comparison);
+  const kept = reversalRefusals.map(({ place }) => place);
+  const wanted = findVersionChanges(comparison).filter(({ place }) => !kept.some((other) => isSamePod(place, other)));
+  const versionRefusals = refuseVersionChanges(wanted, kept, comparison);
+  // Half an upgrade is worse than none: one refused version holds all of them.
+  const [firstRefusal] = versionRefusals;
+  const changes = firstRefusal === undefined ? wanted : [];
+  const heldAlong = firstRefusal === undefined ? [] : wanted.map(({ place }) => ({ ...firstRefusal, place }));
+  const refusals = [...reversalRefusals, ...versionRefusals, ...heldAlong];
+  const upgrades = changes.filter(({ isUpgrade }) => isUpgrade);
+  const members = upgrades.filter(({ place }) => place.family === "etcd").map(({ place }) => place.node.node);
+  const made = makePlan(allowedDeclaration(refusals, comparison), {
+    heldStarts: { ...refuseOldBinaries(comparison), ...heldMembers(refusals) },
+    ...(upgrades.length === 0 ? {} : { upgrade: { members } }),
+  });
+  const plan = orderRollout(withRefusals(made, refusals), changes, comparison);
+  return { ...plan, notes: [...plan.notes, ...noteUnusedConsents(reversals, comparison)] };
+}
+
+/** Returns the plan of a refresh. Its inputs are the recorded ones, so it cannot say whether the declaration is outdated. */
+export function withoutChangeRefusals({ outdated: _outdated, ...plan }: Plan): Plan {
+  return { ...plan, blockers: plan.blockers.filter(({ reason }) => !Object.hasOwn(changeReasons, reason)) };
+}
+
+function compare(
+  controlPlane: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+  applied: LastApplied | undefined,
+): Comparison {
+  return { controlPlane, observations, applied, places: placesOf({ controlPlane, observations }) };
+}
+
+function allowedDeclaration(refusals: readonly Refusal[], comparison: Comparison): ControlPlaneDeclaration {
+  if (refusals.length === 0) return comparison.controlPlane;
+  const adopted = adoptLiveChanges(comparison.controlPlane, changesOf(refusals), comparison.observations);
+  return mapPods(adopted, (declared, node, pod) => {
+    const own = refusals.filter(({ place }) => place.node.node === node && place.pod === pod);
+    const [first] = own;
+    if (first === undefined || isRepairedAround(own)) return declared;
+    return livePod(first.place) ?? first.place.declaredPod;
+  });
+}
+
+/** A Kubernetes component that is down and keeps only flags of its own manifest gets the declared manifest with those flags. */
+function isRepairedAround(refusals: readonly Refusal[]): boolean {
+  return refusals.every(
+    ({ place, change }) =>
+      place.family === "kubernetes" &&
+      change !== undefined &&
+      change.setting !== imageSetting &&
+      change.seenOn === change.node &&
+      livePod(place) !== undefined &&
+      podEvidence(place.node, place.pod) !== undefined,
+  );
+}
+
+function livePod({ node, pod }: Place): JsonObject | undefined {
+  const content = manifestOf(node, pod)?.content;
+  return content?.kind === "pod" ? content.pod : undefined;
+}
+
+function heldMembers(refusals: readonly Refusal[]): Readonly<Record<string, ChangeBlocker>> {
+  const ofEtcd = refusals.filter(({ place }) => place.family === "etcd" || isEtcdPod(place.declaredPod));
+  return Object.fromEntries(ofEtcd.reverse().map(({ place, blocker }) => [place.node.node, blocker]));
+}
+
+function withRefusals(plan: Plan, refusals: readonly Refusal[]): Plan {
+  if (refusals.length === 0) return plan;
+  const held = refusals.map(({ place }) => place);
+  const unwritten = held.filter((place) => livePod(place) === undefined);
+  // The plan compared these pods with what is allowed. The operator sees how they differ from the declaration.
+  const drifts = [...new Set(held.flatMap(({ drift }) => drift ?? []))];
+  const isReplaced = (drift: Drift): boolean =>
+    "pod" in drift &&
+    drift.kind !== "manifest-owner" &&
+    drifts.some(({ node, pod }) => node === drift.node && pod === drift.pod);
+  const outdated = changesOf(refusals);
+  return {
+    ...plan,
+    drifts: [...plan.drifts.filter((drift) => !isReplaced(drift)), ...drifts],
+    steps: plan.steps.filter((step) => !unwritten.some((place) => isAbout(step, place))),
+    blockers: [...new Set([...refusals.map(({ blocker }) => blocker), ...plan.blockers])],
+    ...(outdated.length === 0 ? {} : { outdated }),
+  };
+}
+
+function changesOf(refusals: readonly Refusal[]): readonly LiveChange[] {
+  return refusals.flatMap(({ change }) => change ?? []);
+}
+
+function isSamePod(left: Place, right: Place): boolean {
+  return left.node === right.node && left.pod === right.pod;
+}

@@ -1,0 +1,68 @@
+// What was last applied: the third side of the comparison, next to the declaration and the nodes.
+
+import { createHash } from "node:crypto";
+import type { JsonObject } from "../../../core/json";
+import { parseVersion, type Version } from "../../../core/version";
+import { versionedImage } from "../../../nodes/image";
+import { imageSetting, type LastApplied } from "../../../nodes/live-change";
+import type { NodeObservation } from "../../../nodes/observation";
+import { containersIn } from "../../../nodes/pod";
+import type { ControlPlaneDeclaration } from "../../declaration";
+import { flagRulesFor, flagValues } from "./flag-rules";
+import { mainContainer, type Place, placesOf } from "./live-pod";
+
+/** Returns the record after a run. A pod whose manifest is as declared counts as applied; the others keep their earlier record. */
+export function recordApplied(
+  previous: LastApplied | undefined,
+  controlPlane: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+): LastApplied | undefined {
+  const applied = placesOf({ controlPlane, observations }).filter(({ drift }) => drift === undefined);
+  const record: LastApplied = {};
+  for (const [node, { staticPods }] of Object.entries(controlPlane.nodes)) {
+    for (const [pod, declared] of Object.entries(staticPods)) {
+      const isApplied = applied.some((place) => place.node.node === node && place.pod === pod);
+      const settings = isApplied ? settingsOf(declared, pod) : previous?.[node]?.[pod];
+      if (settings !== undefined) record[node] = { ...record[node], [pod]: settings };
+    }
+  }
+  return Object.keys(record).length === 0 ? undefined : record;
+}
+
+export function appliedVersion({ node, pod, container }: Place, applied: LastApplied | undefined): Version | undefined {
+  return parseVersion(applied?.[node.node]?.[pod]?.[imageKey(container)] ?? "");
+}
+
+export function wasFlagApplied({ node, pod }: Place, flag: string, applied: LastApplied | undefined): boolean {
+  return applied?.[node.node]?.[pod]?.[flag] !== undefined;
+}
+
+export function wereValuesApplied(
+  { node, pod }: Place,
+  flag: string,
+  values: readonly string[],
+  applied: LastApplied | undefined,
+): boolean {
+  return applied?.[node.node]?.[pod]?.[flag] === digestOf(values);
+}
+
+function settingsOf(pod: JsonObject, name: string): Record<string, string> {
+  const settings: Record<string, string> = {};
+  for (const container of containersIn(pod)) {
+    const image = versionedImage(container.image);
+    if (image !== undefined) settings[imageKey(String(container.name))] = image.version.join(".");
+  }
+  for (const { flag } of flagRulesFor(pod)) {
+    const values = flagValues(mainContainer(pod, name) ?? {}, flag);
+    if (values.length > 0) settings[flag] = digestOf(values);
+  }
+  return settings;
+}
+
+function imageKey(container: string): string {
+  return `${imageSetting} ${container}`;
+}
+
+function digestOf(values: readonly string[]): string {
+  return createHash("sha256").update(JSON.stringify(values)).digest("hex").slice(0, 16);
+}

@@ -1,0 +1,153 @@
+// Compares declared, last applied and live, and finds the settings that writing the declared manifest would revert unsafely.
+
+import { compareVersions, newestOf, parseVersion } from "../../../core/version";
+import { manifestFileName } from "../../../nodes/declaration";
+import { type VersionedImage, versionedImage, withTag } from "../../../nodes/image";
+import { imageSetting, type LastApplied, type LiveChange, type Rollback } from "../../../nodes/live-change";
+import { podEvidence } from "../../../nodes/plan/pod-health";
+import { hasProved } from "../../../nodes/plan/pod-proof";
+import { type Cluster, type FlagRule, flagRulesFor, flagValues, losesValues } from "./flag-rules";
+import { appliedVersion, wasFlagApplied, wereValuesApplied } from "./last-applied";
+import { liveContainer, liveImage, type Place, peersOf } from "./live-pod";
+
+export interface Comparison extends Cluster {
+  readonly places: readonly Place[];
+  readonly applied: LastApplied | undefined;
+}
+
+/** A live setting that the declared manifest would revert. */
+export interface Reversal {
+  readonly place: Place;
+  readonly change: LiveChange;
+  /** The live value is the one that was last applied, so it is the declaration that has changed. */
+  readonly isDeclared: boolean;
+  /** The entry of `allowRollback` that allows it. */
+  readonly consent: Rollback;
+}
+
+/** Finds the reversals in every pod whose manifest differs from the declared one. */
+export function findReversals(comparison: Comparison): readonly Reversal[] {
+  return comparison.places
+    .filter(({ drift }) => drift !== undefined)
+    .flatMap((place) => {
+      const rules = place.family === undefined ? [] : flagRulesFor(place.declaredPod);
+      const found = [versionReversal(place, comparison), ...rules.map((rule) => flagReversal(place, rule, comparison))];
+      return found.filter((reversal) => reversal !== undefined);
+    });
+}
+
+export function allows(given: Rollback, { consent }: Reversal): boolean {
+  const [left, right] = [parseVersion(given.from), parseVersion(consent.from)];
+  const isSameVersion = left !== undefined && right !== undefined && compareVersions(left, right) === 0;
+  return given.pod === consent.pod && (given.from === consent.from || isSameVersion);
+}
+
+/** A version and the node that shows it. */
+export type SeenImage = VersionedImage & { readonly seenOn: string };
+
+/** Returns the versions that the same pod has on the other nodes or, if none shows one, the other Kubernetes components. */
+export function imagesAround(place: Place, places: readonly Place[]): readonly (SeenImage & { readonly at: Place })[] {
+  const imagesOf = (others: readonly Place[]) =>
+    others.flatMap((at) => {
+      const image = liveImage(at, places);
+      return image === undefined ? [] : [{ ...image, seenOn: at.node.node, at }];
+    });
+  const peers = imagesOf(peersOf(place, places));
+  if (peers.length > 0 || place.family !== "kubernetes") return peers;
+  return imagesOf(places.filter(({ family, pod }) => family === "kubernetes" && pod !== place.pod));
+}
+
+function versionReversal(place: Place, comparison: Comparison): Reversal | undefined {
+  const declared = versionedImage(place.declared.image);
+  const live = declared && expectedImage(place, declared, comparison);
+  if (declared === undefined || live === undefined || compareVersions(live.version, declared.version) <= 0)
+    return undefined;
+  const applied = appliedVersion(place, comparison.applied);
+  // Where the pod does not work, the rest of its image name may be mistyped.
+  const isUsable = live.seenOn === place.node.node && isWorking(place);
+  const image = isUsable || live.repository === declared.repository ? live : withTag(declared, live.tag);
+  return {
+    place,
+    change: {
+      ...subjectOf(place),
+      setting: imageSetting,
+      live: [image?.image ?? live.image],
+      declared: [declared.image],
+      seenOn: live.seenOn,
+      risk: "the older version may not read what the newer one has stored",
+    },
+    isDeclared: applied !== undefined && compareVersions(applied, live.version) === 0,
+    consent: { pod: place.pod, from: live.tag },
+  };
+}
+
+/** Returns the version that belongs on the node: its own, else an undeclared one around it, else the last applied one. */
+function expectedImage(place: Place, declared: VersionedImage, { places, applied }: Comparison): SeenImage | undefined {
+  const seenOn = place.node.node;
+  const own = liveImage(place, places);
+  if (own !== undefined) return { ...own, seenOn };
+  const around = imagesAround(place, places);
+  if (around.length === 0) {
+    const version = appliedVersion(place, applied)?.join(".");
+    const image = version && withTag(declared, declared.tag.replace(/[0-9]+(\.[0-9]+)+/, version));
+    return image ? { ...image, seenOn } : undefined;
+  }
+  const newest = newestOf(around.filter(({ at, version }) => isNewerThanDeclared(at, version)));
+  if (newest === undefined || newest.at.pod === place.pod) return newest;
+  const image = withTag(declared, newest.tag);
+  return image && { ...image, seenOn: newest.seenOn };
+}
+
+function isNewerThanDeclared(place: Place, version: VersionedImage["version"]): boolean {
+  const declared = versionedImage(place.declared.image);
+  return declared !== undefined && compareVersions(version, declared.version) > 0;
+}
+
+function flagReversal(place: Place, rule: FlagRule, comparison: Comparison): Reversal | undefined {
+  const { flag, risk } = rule;
+  const declared = flagValues(place.declared, flag);
+  const peers = peersOf(place, comparison.places);
+  const reversalOf = (live: readonly string[], seenOn: string, isDeclared: boolean): Reversal => ({
+    place,
+    change: { ...subjectOf(place), setting: flag, live, declared, seenOn, risk },
+    isDeclared,
+    consent: { pod: place.pod, from: live.length === 0 ? flag : `${flag}=${live.join(",")}` },
+  });
+  // A pod that does not work may have lost the flag. Its peers show what it has to run with.
+  const sources = isWorking(place) ? [place] : [place, ...peers];
+  for (const source of sources) {
+    const live = liveValues(source, flag);
+    const losesAt = (at: Place): boolean => losesValues(rule, live, flagValues(at.declared, flag), comparison);
+    if (!losesAt(place) || !losesAt(source) || isMistake(source, rule, comparison)) continue;
+    const isDeclared = wereValuesApplied(source, flag, live, comparison.applied);
+    if (!isDeclared || rule.followsDeclaration !== true) return reversalOf(live, source.node.node, isDeclared);
+  }
+  const isUnseen = sources.every((source) => liveContainer(source) === undefined);
+  const isDropped = declared.length === 0 && wasFlagApplied(place, flag, comparison.applied);
+  return rule.isNeverDropped === true && isUnseen && isDropped ? reversalOf([], place.node.node, true) : undefined;
+}
+
+/** Checks whether a live value is a fault to repair: no pod works with it, and this one fails because of it. */
+function isMistake(place: Place, rule: FlagRule, { places }: Comparison): boolean {
+  const { flag } = rule;
+  if (rule.isNeverDropped === true && flagValues(place.declared, flag).length === 0) return false;
+  const live = liveValues(place, flag);
+  const worksWithIt = (other: Place): boolean => isWorking(other) && String(liveValues(other, flag)) === String(live);
+  if ([place, ...peersOf(place, places)].some(worksWithIt)) return false;
+  if (rule.needsProof === true) return true;
+  const error = podEvidence(place.node, place.pod) ?? "";
+  return [flag.slice(2), ...live].some((text) => text !== "" && error.includes(text));
+}
+
+function liveValues(place: Place, flag: string): readonly string[] {
+  return flagValues(liveContainer(place) ?? {}, flag);
+}
+
+/** Checks whether the pod runs from the manifest that the node has now, and has stayed up. */
+export function isWorking({ node, pod }: Place): boolean {
+  return hasProved(node, pod, manifestFileName(pod));
+}
+
+export function subjectOf({ node, pod, container }: Place): Pick<LiveChange, "node" | "pod" | "container"> {
+  return { node: node.node, pod, container };
+}

@@ -1,0 +1,139 @@
+// What a node shows of one container of a static pod: in its manifest or, if that is missing or broken, in the runtime.
+
+import type { JsonObject } from "../../../core/json";
+import { knownFields } from "../../../core/known-fields";
+import { compareVersions } from "../../../core/version";
+import { podNameOf } from "../../../etcd/runners";
+import { isManifestDrift, type ManifestDrift } from "../../../nodes/drift";
+import { etcdContainer, isEtcdPod } from "../../../nodes/etcd-pod";
+import { isSameProgram, type VersionedImage, versionedImage } from "../../../nodes/image";
+import {
+  type ContainerObservation,
+  containersOf,
+  intendedPod,
+  type ObservedNode,
+  observedNode,
+  valueIn,
+} from "../../../nodes/observation";
+import { declaredPods, diffNode, manifestOf, podChanges } from "../../../nodes/plan/drift";
+import { isMadeBefore } from "../../../nodes/plan/pod-health";
+import { containersIn, masterPods } from "../../../nodes/pod";
+import type { Cluster } from "./flag-rules";
+
+/** One declared container on one observed node. */
+export interface Place {
+  readonly node: ObservedNode;
+  readonly pod: string;
+  readonly declaredPod: JsonObject;
+  readonly container: string;
+  readonly declared: JsonObject;
+  /** Set for the main container of etcd and of the Kubernetes components. */
+  readonly family: "etcd" | "kubernetes" | undefined;
+  /** How the pod's manifest differs from the declared one, if it does. */
+  readonly drift: ManifestDrift | undefined;
+}
+
+/** Lists every declared container on the nodes whose manifests were observed. */
+export function placesOf({ controlPlane, observations }: Cluster): readonly Place[] {
+  return Object.entries(controlPlane.nodes).flatMap(([name, declaredNode]) => {
+    const node = observedNode(observations, name);
+    if (node?.manifests.kind !== "seen") return [];
+    // Most observations find every manifest as declared, and judging the health of its pod would be wasted.
+    const isAsDeclared = Object.entries(declaredNode.staticPods).every(([pod, declared]) => {
+      const content = manifestOf(node, pod)?.content;
+      return content?.kind === "pod" && podChanges(content.pod, declared).length === 0;
+    });
+    const timeoutSeconds = controlPlane.containerStartTimeoutSeconds;
+    const drifts = isAsDeclared ? [] : diffNode(node, declaredNode, timeoutSeconds).filter(isManifestDrift);
+    return declaredPods(declaredNode).flatMap(([pod, declaredPod]) => {
+      const isEtcd = isEtcdPod(declaredPod) || (controlPlane.etcd && podNameOf(controlPlane.etcd.runner)) === pod;
+      const family = isEtcd ? "etcd" : masterPods.includes(pod) ? "kubernetes" : undefined;
+      const main = mainContainer(declaredPod, pod);
+      const drift = drifts.find((candidate) => candidate.pod === pod);
+      return containersIn(declaredPod).map((declared): Place => {
+        const container = String(declared.name);
+        return { node, pod, declaredPod, container, declared, family: declared === main ? family : undefined, drift };
+      });
+    });
+  });
+}
+
+export function mainContainer(pod: JsonObject, name: string): JsonObject | undefined {
+  const all = containersIn(pod);
+  return (isEtcdPod(pod) ? etcdContainer(pod, name) : all.find((container) => container.name === name)) ?? all[0];
+}
+
+/** Returns the same container on the other nodes. */
+export function peersOf(place: Place, places: readonly Place[]): readonly Place[] {
+  return places.filter(
+    ({ node, pod, container }) => node !== place.node && pod === place.pod && container === place.container,
+  );
+}
+
+/** Returns the Pod in the node's manifest, even if the kubelet rejects it. */
+export function manifestPod(node: ObservedNode, pod: string): JsonObject | undefined {
+  const file = manifestOf(node, pod);
+  return file && intendedPod(file.content);
+}
+
+/** Returns the container of that name. A Pod's only container counts under any name: the name may be what is mistyped. */
+export function containerNamed(pod: JsonObject | undefined, name: string): JsonObject | undefined {
+  const all = containersIn(pod ?? {});
+  return all.length === 1 ? all[0] : all.find((container) => container.name === name);
+}
+
+/** Returns the container as the manifest has it, or else as the runtime last started it. */
+export function liveContainer(place: Place): JsonObject | undefined {
+  const written = containerNamed(manifestPod(place.node, place.pod), place.container);
+  const started = startedContainers(place).find(({ command }) => command !== undefined);
+  return written ?? (started && knownFields({ command: started.command }));
+}
+
+/** Returns the version that the node runs or last ran, or undefined if nothing on the node shows it. */
+export function liveImage(place: Place, places: readonly Place[]): VersionedImage | undefined {
+  const declared = versionedImage(place.declared.image);
+  if (place.drift === undefined || declared === undefined) return declared;
+  const written = writtenImage(place);
+  const paused = place.family === "etcd" ? valueIn(place.node.etcd)?.definition.pausedImage : undefined;
+  const candidates = [
+    written !== undefined && isRealVersion(place, written, places) ? written : undefined,
+    ...startedContainers(place).map(({ image }) => versionedImage(image)),
+    versionedImage(paused),
+  ];
+  return candidates.find((image) => image && (place.family !== undefined || isSameProgram(image, declared)));
+}
+
+function writtenImage({ node, pod, container }: Place): VersionedImage | undefined {
+  return versionedImage(containerNamed(manifestPod(node, pod), container)?.image);
+}
+
+/**
+ * Tells an upgrade from a mistyped tag. A mistyped tag cannot be pulled, so no container starts with it, and it is in one manifest
+ * only. A Kubernetes upgrade gives all three components the same version.
+ */
+function isRealVersion(place: Place, written: VersionedImage, places: readonly Place[]): boolean {
+  const isSame = (other: VersionedImage | undefined): boolean =>
+    other !== undefined && compareVersions(other.version, written.version) === 0;
+  if (isSame(versionedImage(place.declared.image)) || containersOf(place.node, place.pod) === undefined) return true;
+  const hasStarted = (where: Place): boolean =>
+    isSame(writtenImage(where)) &&
+    startedContainers(where).some((container) => {
+      const image = versionedImage(container.image);
+      const file = manifestOf(where.node, where.pod);
+      // A runtime may report an image by its id.
+      return image === undefined ? file !== undefined && !isMadeBefore(file, container) : isSame(image);
+    });
+  const isInOtherComponent = (other: Place): boolean =>
+    place.family === "kubernetes" &&
+    other.family === "kubernetes" &&
+    other.pod !== place.pod &&
+    isSame(writtenImage(other));
+  return [place, ...peersOf(place, places)].some(hasStarted) || places.some(isInOtherComponent);
+}
+
+/** Returns the containers whose image was there to start them, newest first. */
+function startedContainers({ node, pod, container }: Place): readonly ContainerObservation[] {
+  return (containersOf(node, pod) ?? []).filter(
+    ({ name, state, reason }) => name === container && (state !== "waiting" || reason === "CrashLoopBackOff"),
+  );
+}

@@ -1,0 +1,143 @@
+// Orders the version changes of the Kubernetes components. An upgrade goes snapshot, etcd, API servers, then controller managers
+// and schedulers; a rollback takes the API servers last. The converge loop changes one node at a time.
+// Source: Kubernetes, "Version Skew Policy", Supported component upgrade order.
+
+import type { NextAction } from "../../../core/next-action";
+import { minorsAhead } from "../../../core/version";
+import type { Note } from "../../../nodes/drift";
+import { observedNode, valueIn } from "../../../nodes/observation";
+import { podWait } from "../../../nodes/steps/wait-for-pod";
+import type { Plan } from "../../control-plane-plan";
+import type { Step } from "../../step";
+import { type Comparison, isWorking } from "./live-changes";
+import type { Place } from "./live-pod";
+import { apiServer, declareRunning, type VersionChange, versionBlocker } from "./version-changes";
+
+/** What keeps an upgrade from going on, and that no step of the plan removes. */
+interface Obstacle {
+  readonly why: string;
+  readonly action: NextAction;
+  readonly advice: string;
+}
+
+/** Returns the plan with the later stages marked as a forecast, or taken out and refused if they cannot be reached. */
+export function orderRollout(plan: Plan, changes: readonly VersionChange[], comparison: Comparison): Plan {
+  const ordered = changes.filter(({ place }) => place.family === "kubernetes").sort((a, b) => stageOf(a) - stageOf(b));
+  const [first] = ordered;
+  if (first === undefined) return plan;
+  const isEtcdBusy = (plan.etcd?.chain.length ?? 0) > 0;
+  const unproven = comparison.places.filter(
+    (place) => place.pod === apiServer && place.family === "kubernetes" && !isWorking(place),
+  );
+  const obstacle = unreachableNode(comparison) ?? (isEtcdBusy ? undefined : etcdObstacle(plan, changes));
+  const isLastStage = stageOf(first) === lastStage;
+  const failed = isLastStage ? unproven.find((place) => hasFailed(place, plan)) : undefined;
+  const obstacleOf = ({ isUpgrade }: VersionChange): Obstacle | undefined =>
+    isUpgrade ? (obstacle ?? (failed && failedServer(failed))) : undefined;
+  const isLater = (change: VersionChange): boolean =>
+    stageOf(change) > stageOf(first) || (change.isUpgrade && isEtcdBusy) || (isLastStage && unproven.length > 0);
+  const blocked = ordered.filter((change) => obstacleOf(change) !== undefined);
+  const later = ordered.filter((change) => !blocked.includes(change) && isLater(change));
+  const now = plan.steps.filter((step) => ![...blocked, ...later].some(({ place }) => isAbout(step, place)));
+  const awaited = isLastStage && later.length > 0 ? unproven : [];
+  const waits = awaited
+    .filter((place) => !now.some((step) => isAbout(step, place)))
+    .map((place) => waitFor(place, comparison));
+  const forecast = later.flatMap(({ place }) => plan.steps.filter((step) => isAbout(step, place)));
+  const blockers = blocked.flatMap((change) => {
+    const found = obstacleOf(change);
+    if (found === undefined) return [];
+    const nextActions = [found.action, declareRunning(changes)];
+    return [versionBlocker(change, { reason: "upgrade-not-ready", ...found, nextActions })];
+  });
+  return {
+    ...plan,
+    steps: [...now, ...waits, ...forecast.map((step) => ({ ...step, isForecast: true as const }))],
+    blockers: [...plan.blockers, ...blockers],
+    notes: [...plan.notes, ...rolloutNotes(ordered, later, comparison)],
+  };
+}
+
+/** Checks whether a step writes the manifest of a pod or waits for that pod. */
+export function isAbout(step: Step, { node, pod }: Place): boolean {
+  return (step.kind === "writeManifest" || step.kind === "waitForPod") && step.node === node.node && step.pod === pod;
+}
+
+const lastStage = 2;
+
+function stageOf({ place, isUpgrade }: VersionChange): number {
+  if (place.pod === apiServer) return 1;
+  return isUpgrade ? lastStage : 0;
+}
+
+/** The version skew cannot be checked on a node that was not observed. */
+function unreachableNode({ controlPlane, observations }: Comparison): Obstacle | undefined {
+  const node = Object.keys(controlPlane.nodes).find(
+    (name) => observedNode(observations, name)?.manifests.kind !== "seen",
+  );
+  if (node === undefined) return undefined;
+  const why = `the versions on ${node} could not be observed`;
+  if (observedNode(observations, node) !== undefined)
+    return { why, action: { kind: "retry" }, advice: "run `quorate up` again" };
+  return { why, action: { kind: "bring-back", node }, advice: `make ${node} reachable` };
+}
+
+/** Checks an etcd plan that has no step left. Unless it is refused, that plan has saved the snapshot and upgraded etcd. */
+function etcdObstacle({ etcd, blockers }: Plan, changes: readonly VersionChange[]): Obstacle | undefined {
+  const because = (why: string): Obstacle => ({
+    why,
+    action: { kind: "retry" },
+    advice: "fix that and run `quorate up` again",
+  });
+  const stopper = blockers.find(({ reason }) => reason === "etcd-no-snapshot" || reason === "node-locked");
+  if (stopper !== undefined) return because(stopper.message);
+  const state = etcd?.assessment.clusterState;
+  if (state !== undefined && state.kind !== "healthy") return because(`etcd is not healthy: ${state.summary}`);
+  const pending = changes.find(({ place, isUpgrade }) => place.family === "etcd" && isUpgrade);
+  if (pending === undefined) return undefined;
+  return because(`etcd on ${pending.place.node.node} is not upgraded yet`);
+}
+
+function hasFailed(place: Place, { problems, steps }: Plan): boolean {
+  const isProblem = problems.some(({ node, subject }) => node === place.node.node && subject === place.pod);
+  return (isProblem || place.drift !== undefined) && !steps.some((step) => isAbout(step, place));
+}
+
+function failedServer({ node: { node } }: Place): Obstacle {
+  const action = { kind: "fix-node", node, problem: "settings" } as const;
+  return { why: `${apiServer} on ${node} does not run`, action, advice: `fix ${apiServer} on ${node}` };
+}
+
+function waitFor({ node, pod }: Place, { controlPlane }: Comparison): Step {
+  const reason = `${pod} has to stay up before the other components are upgraded`;
+  return podWait(controlPlane, node.node, pod, controlPlane.containerStartTimeoutSeconds, reason);
+}
+
+function rolloutNotes(
+  changes: readonly VersionChange[],
+  later: readonly VersionChange[],
+  { controlPlane }: Comparison,
+): readonly Note[] {
+  const notes: Note[] = [];
+  const upgrade = changes.find(({ isUpgrade }) => isUpgrade);
+  if (upgrade !== undefined && controlPlane.etcd === undefined)
+    notes.push({
+      node: upgrade.place.node.node,
+      text: "no etcd is declared, so no snapshot is saved before the upgrade",
+    });
+  const [waiting] = later;
+  if (waiting !== undefined) {
+    const order = waiting.isUpgrade ? "etcd, API servers, other components" : "other components, API servers";
+    notes.push({ node: waiting.place.node.node, text: `versions change on all nodes in this order: ${order}` });
+  }
+  for (const { place, from, to } of changes) {
+    const isMinor = place.pod === apiServer && minorsAhead(to.version, from.version) !== 0;
+    if (isMinor && valueIn(place.node.host)?.kubeletVersion === undefined)
+      notes.push({
+        node: place.node.node,
+        text: "the kubelet's version skew could not be checked",
+        command: "kubelet --version",
+      });
+  }
+  return notes;
+}

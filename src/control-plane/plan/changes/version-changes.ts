@@ -1,0 +1,169 @@
+// The version changes of etcd and the Kubernetes components that a declaration asks for, checked against the skew policies.
+// Sources: Kubernetes, "Version Skew Policy"; etcd, "Upgrading etcd clusters and applications".
+
+import type { NextAction } from "../../../core/next-action";
+import { compareVersions, minorsAhead, minorText, newestOf, parseVersion, type Version } from "../../../core/version";
+import { answered } from "../../../etcd/observation";
+import type { ChangeBlocker } from "../../../nodes/change-reasons";
+import { type VersionedImage, versionedImage, withTag } from "../../../nodes/image";
+import { kubeletSkew } from "../../../nodes/machine";
+import { valueIn } from "../../../nodes/observation";
+import { containersIn } from "../../../nodes/pod";
+import { describeDowngrade, etcdDataVersion } from "./etcd-downgrade";
+import { appliedVersion } from "./last-applied";
+import { type Comparison, imagesAround } from "./live-changes";
+import { liveImage, type Place } from "./live-pod";
+import type { Refusal } from "./refusals";
+
+export interface VersionChange {
+  readonly place: Place;
+  readonly from: VersionedImage;
+  readonly to: VersionedImage;
+  readonly isUpgrade: boolean;
+}
+
+export const apiServer = "kube-apiserver";
+
+/** Lists the upgrades and the rollbacks. */
+export function findVersionChanges(comparison: Comparison): readonly VersionChange[] {
+  const { places } = comparison;
+  return places.flatMap((place) => {
+    const to = versionedImage(place.declared.image);
+    if (place.family === undefined || place.drift === undefined || to === undefined) return [];
+    const from = liveImage(place, places) ?? imageLeftBehind(place, to, places);
+    const order = from === undefined ? 0 : compareVersions(to.version, from.version);
+    if (from === undefined || order === 0) return [];
+    const change = { place, from, to, isUpgrade: order > 0 };
+    return change.isUpgrade && isRepair(change, comparison) ? [] : [change];
+  });
+}
+
+/** Checks whether one pod has fallen back behind a version that the cluster already has. That is ordinary drift. */
+function isRepair({ place, from, to }: VersionChange, { places, applied, observations }: Comparison): boolean {
+  if (place.family === "etcd" && describeDowngrade(from.version, etcdDataVersion(place.node.node, observations)))
+    return true;
+  const isDeclared = (version: Version | undefined): boolean =>
+    version !== undefined && compareVersions(version, to.version) === 0;
+  return (
+    isDeclared(appliedVersion(place, applied)) &&
+    places.some((other) => other.family === place.family && isDeclared(liveImage(other, places)?.version))
+  );
+}
+
+/** Returns the version that a missing manifest had, judging by the pods around it that are still to be upgraded. */
+function imageLeftBehind(place: Place, to: VersionedImage, places: readonly Place[]): VersionedImage | undefined {
+  const newest = newestOf(imagesAround(place, places));
+  const isDeclared = newest?.tag === versionedImage(newest?.at.declared.image)?.tag;
+  return newest === undefined || isDeclared ? undefined : withTag(to, newest.tag);
+}
+
+/** Refuses the changes that skip a minor version or break a skew policy. `kept`: the pods that keep their live version. */
+export function refuseVersionChanges(
+  changes: readonly VersionChange[],
+  kept: readonly Place[],
+  comparison: Comparison,
+): readonly Refusal[] {
+  return changes.flatMap((change) => {
+    const { place, from, to } = change;
+    const minors = minorsAhead(to.version, from.version);
+    if (minors === 0) return [];
+    const refuse = (
+      reason: ChangeBlocker["reason"],
+      why: string,
+      advice: string,
+      first: readonly NextAction[] = [],
+    ) => {
+      const nextActions = [...first, declareRunning(changes)];
+      return [{ place, blocker: versionBlocker(change, { reason, why, advice, nextActions }) }];
+    };
+    if (Math.abs(minors) > 1) {
+      const next = minorText([from.version[0], from.version[1] + Math.sign(minors), 0]);
+      return refuse("upgrade-skips-minor", "that skips a minor version", `declare version ${next} first`);
+    }
+    if (place.family === "etcd") {
+      const members = comparison.observations.map((one) => (one.kind === "observed" ? valueIn(one.etcd) : undefined));
+      // Source: etcd, "Upgrade etcd from v3.5 to v3.6", Upgrade checklists.
+      const isTooOld = minorText(from.version) === "3.5" && change.isUpgrade && from.version[2] < 20;
+      if (isTooOld)
+        return refuse("version-skew", "etcd 3.6 needs 3.5.20 or later first", "declare the latest 3.5 first");
+      if (comparison.controlPlane.etcd === undefined || !change.isUpgrade) return [];
+      if (members.some((member) => answered(member?.read) !== undefined)) return [];
+      return refuse("upgrade-not-ready", "etcd has no quorum, so no snapshot can be saved", "restore the quorum first");
+    }
+    const kubelet = place.pod === apiServer ? skewedKubelet(to.version, comparison) : undefined;
+    if (kubelet !== undefined) {
+      const fix: NextAction = { kind: "fix-node", node: kubelet.node, problem: "tools" };
+      return refuse("version-skew", kubelet.why, `change the kubelet on ${kubelet.node} first`, [fix]);
+    }
+    const why = skewedComponent(change, kept, comparison.places);
+    return why === undefined
+      ? []
+      : refuse("version-skew", why, "change all Kubernetes components to one minor version");
+  });
+}
+
+interface Obstacle {
+  readonly reason: ChangeBlocker["reason"];
+  readonly why: string;
+  readonly advice: string;
+  readonly nextActions: readonly NextAction[];
+}
+
+export function versionBlocker(
+  { place, from, to }: VersionChange,
+  { reason, why, advice, nextActions }: Obstacle,
+): ChangeBlocker {
+  const { node } = place.node;
+  return {
+    reason,
+    where: node,
+    message: `node ${node}: ${place.pod} is not changed from ${from.tag} to ${to.tag}: ${why}`,
+    nextStep: `${advice}, or declare the running versions again (${place.pod}: ${from.tag})`,
+    nextActions,
+  };
+}
+
+/** Returns the edit that declares the running versions again. */
+export function declareRunning(changes: readonly VersionChange[]): NextAction {
+  const edits = changes.map(({ place, from }) => {
+    const index = String(containersIn(place.declaredPod).indexOf(place.declared));
+    const path = ["nodes", place.node.node, "staticPods", place.pod, "spec", "containers", index, "image"];
+    return { path, value: from.image };
+  });
+  return { kind: "edit-declaration", edits };
+}
+
+function skewedKubelet(server: Version, { observations }: Comparison): { node: string; why: string } | undefined {
+  for (const observation of observations) {
+    const text = observation.kind === "observed" ? valueIn(observation.host)?.kubeletVersion : undefined;
+    const version = parseVersion(text ?? "");
+    const skew = version && kubeletSkew(version, server);
+    if (skew !== undefined)
+      return { node: observation.node, why: `the kubelet ${text} on ${observation.node} is too ${skew} for it` };
+  }
+  return undefined;
+}
+
+/** API servers stay within one minor version of each other. The other components match them or are one behind. */
+function skewedComponent(
+  { place, to, isUpgrade }: VersionChange,
+  kept: readonly Place[],
+  places: readonly Place[],
+): string | undefined {
+  for (const other of places) {
+    if (other === place || other.family !== "kubernetes" || ![place.pod, other.pod].includes(apiServer)) continue;
+    const live = liveImage(other, places);
+    const final = kept.includes(other) ? live : versionedImage(other.declared.image);
+    // API servers are upgraded first and rolled back last. What changes later still runs its live version at that time.
+    const changesLater = other.pod === apiServer ? place.pod === apiServer || !isUpgrade : isUpgrade;
+    const clash = [final, changesLater ? live : undefined].find((image) => {
+      if (image === undefined) return false;
+      const ahead = minorsAhead(to.version, image.version);
+      if (place.pod === other.pod) return Math.abs(ahead) > 1;
+      return ![0, place.pod === apiServer ? 1 : -1].includes(ahead);
+    });
+    if (clash !== undefined)
+      return `the version skew policy does not allow it next to ${other.pod} ${clash.tag} on ${other.node.node}`;
+  }
+  return undefined;
+}

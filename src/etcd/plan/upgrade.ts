@@ -1,0 +1,25 @@
+// A declared upgrade of etcd or of Kubernetes begins with a snapshot.
+// Source: etcd, "Upgrade etcd from v3.5 to v3.6", Preparation.
+
+import type { Planning, QuorumPlanning } from "../planning";
+import type { PlanPart } from "./plan-part";
+import { keepSnapshot } from "./preserve";
+
+/** Plans with `planPart`, behind the snapshot that a declared upgrade needs. Without that snapshot no member is upgraded. */
+export function afterUpgradeSnapshot(
+  planning: QuorumPlanning,
+  planPart: (planning: QuorumPlanning) => PlanPart,
+): PlanPart {
+  const { upgrade, heldStarts } = planning.input;
+  if (upgrade === undefined) return planPart(planning);
+  const snapshot = keepSnapshot(planning, "a verified snapshot is saved before an upgrade");
+  const [refusal] = snapshot.blockers;
+  const held = refusal === undefined ? [] : upgrade.members.map((node) => [node, refusal] as const);
+  const input: Planning["input"] = { ...planning.input, heldStarts: { ...Object.fromEntries(held), ...heldStarts } };
+  const part = planPart({ ...planning, input });
+  const isSaved = part.steps[0]?.kind === "etcdSaveSnapshot";
+  return {
+    steps: isSaved ? part.steps : [...snapshot.steps, ...part.steps],
+    blockers: [...new Set([...snapshot.blockers, ...part.blockers])],
+  };
+}

@@ -1,0 +1,49 @@
+// The versions in a copy of live nodes. They can differ from the declared ones: before a declared upgrade, or after the owner's.
+
+import type { ControlPlaneDeclaration } from "../control-plane/declaration";
+import { type JsonObject, objectAt } from "../core/json";
+import { answered } from "../etcd/observation";
+import { changeNode } from "../etcd/world/etcd-world";
+import { type NodeObservation, valueIn } from "../nodes/observation";
+import { isMadeFrom } from "../nodes/plan/pod-health";
+import { containersIn, podName } from "../nodes/pod";
+import { imagesOf } from "./create-world";
+import { memberOn } from "./etcd-on-nodes";
+import { nodeOf, type World, withNode } from "./world";
+
+/** Returns the declared Pod with the images that run on the node. */
+export function withRunningImages(pod: JsonObject, observation: NodeObservation | undefined): JsonObject {
+  const live = runningPods(observation).find((one) => podName(one) === podName(pod));
+  if (live === undefined) return pod;
+  const containers = containersIn(pod).map((container) => {
+    const image = containersIn(live).find(({ name }) => name === container.name)?.image;
+    return image === undefined ? container : { ...container, image };
+  });
+  return { ...pod, spec: { ...objectAt(pod, "spec"), containers } };
+}
+
+/** Gives each node the declared images too. */
+export function withDeclaredImages(world: World, { nodes }: ControlPlaneDeclaration): World {
+  return Object.entries(nodes).reduce((next, [node, { staticPods }]) => {
+    const { images } = nodeOf(next, node);
+    const missing = imagesOf(Object.values(staticPods)).filter(
+      ({ name }) => !images.some((image) => image.name === name),
+    );
+    return withNode(next, node, { images: [...images, ...missing] });
+  }, world);
+}
+
+/** Gives a member the version that it reports, where that is not the cluster's. */
+export function copyMemberVersion(world: World, observation: NodeObservation): World {
+  const version = observation.kind === "observed" ? answered(valueIn(observation.etcd)?.status)?.version : undefined;
+  if (world.etcd === undefined || memberOn(world, observation.node) === undefined) return world;
+  if (version === undefined || version === world.etcd.version) return world;
+  return { ...world, etcd: changeNode(world.etcd, observation.node, { version }) };
+}
+
+function runningPods(observation: NodeObservation | undefined): readonly JsonObject[] {
+  if (observation?.kind !== "observed") return [];
+  return (valueIn(observation.manifests) ?? []).flatMap((file) =>
+    file.content.kind === "pod" && isMadeFrom(observation, file) ? [file.content.pod] : [],
+  );
+}

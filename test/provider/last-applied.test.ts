@@ -1,0 +1,102 @@
+// What the provider records of the last `up`, and how the planner gets it back.
+
+import { expect } from "chai";
+import { type JsonObject, mapTexts, objectAt } from "../../src/core/json";
+import {
+  advance,
+  type Fault,
+  injectFault,
+  memoryWorld,
+  simulatedClock,
+  simulatedNodes,
+  type WorldHolder,
+} from "../../src/simulator";
+import { kubeadmDeclaration, kubeadmWorld } from "../simulator/worlds";
+import { initFailureOf, openProvider } from "./provider-client";
+
+const access = { kind: "simulated", world: "world.json" };
+const pods = kubeadmDeclaration(1).nodes["cp-0"]?.staticPods ?? {};
+const withText = (value: JsonObject, from: string | RegExp, to: string): JsonObject =>
+  mapTexts(value, (text) => text.replace(from, to)) as JsonObject;
+
+for (const [type, declared] of [
+  ["ControlPlane", { nodes: { "cp-0": { access, staticPods: pods } } }],
+  ["StaticPod", { node: "cp-0", access, pod: pods["kube-apiserver"] ?? {} }],
+] as const)
+  describe(`the last applied state of a ${type}`, () => {
+    let world: WorldHolder;
+    let provider: Awaited<ReturnType<typeof openProvider>>;
+    let inputs: JsonObject;
+    let recorded: JsonObject;
+    const upgrade: Fault = { kind: "owner-upgraded", node: "cp-0", kubernetes: "v1.33.4" };
+    const ownerUpgrades = () =>
+      world.change((before) => ({ world: advance(injectFault(before, upgrade), 300), result: undefined }));
+
+    beforeEach(async () => {
+      world = memoryWorld(kubeadmWorld(1));
+      provider = await openProvider(async () => ({ nodes: simulatedNodes(world), clock: simulatedClock(world) }));
+      inputs = (await provider.check(type, declared)).inputs;
+      recorded = (await provider.create(type, inputs, false)).properties;
+    });
+    afterEach(() => provider.close());
+
+    it("holds versions, and no value of a flag", () => {
+      const applied = objectAt(recorded, "lastApplied", "cp-0", "kube-apiserver");
+      expect(applied).to.include({ "image kube-apiserver": "1.33.0" });
+      expect(applied["--service-account-issuer"]).to.match(/^[0-9a-f]{16}$/);
+    });
+
+    it("is carried through a read, which does not judge the declaration", async () => {
+      await ownerUpgrades();
+      expect((await provider.read(type, inputs, recorded)).properties.lastApplied).to.deep.equal(recorded.lastApplied);
+      expect(await provider.previewUpdate(type, recorded, inputs)).to.contain("version-newer-than-declared");
+    });
+
+    it("tells a declared rollback from a live upgrade", async () => {
+      const older = withText(inputs, "v1.33.0", "v1.32.9");
+      expect(await provider.previewUpdate(type, recorded, older)).to.contain("rollback-needs-consent");
+    });
+
+    it("may be absent: an older state is read, and a newer live version is still refused", async () => {
+      const { lastApplied: _absent, ...old } = recorded;
+      await ownerUpgrades();
+      expect((await provider.read(type, inputs, old)).properties).not.to.have.property("lastApplied");
+      expect(await provider.previewUpdate(type, old, inputs)).to.contain("version-newer-than-declared");
+    });
+
+    it("does not record what was refused, and records what consent allows", async () => {
+      await ownerUpgrades();
+      const refused = await provider.create(type, inputs, false).then(() => undefined, initFailureOf);
+      expect(objectAt(refused?.properties, "lastApplied", "cp-0")).not.to.have.property("kube-apiserver");
+      expect(refused?.reasons.join()).to.contain("quorate capture --update");
+      const allowRollback = Object.keys(pods).map((pod) => ({ pod, from: "v1.33.4" }));
+      const { properties } = await provider.create(type, { ...inputs, allowRollback }, false);
+      expect(properties.lastApplied).to.deep.equal(recorded.lastApplied);
+    });
+  });
+
+describe("a StaticPod of another program", () => {
+  it("keeps a newer version of its image, and loses the image of a different program", async () => {
+    const pod = withText(pods["kube-scheduler"] ?? {}, /^kube-scheduler$/, "kube-vip");
+    const previewWith = async (image: string): Promise<string> => {
+      const first = kubeadmWorld(1);
+      const node = first.nodes["cp-0"] ?? expect.fail("the world has no node");
+      const images = [...node.images, { name: image, executables: ["/usr/local/bin/kube-vip"] }];
+      const content = { kind: "pod", pod: withText(pod, "registry.k8s.io/kube-scheduler:v1.33.0", image) } as const;
+      const fault: Fault = { kind: "manifest-content", node: "cp-0", fileName: "kube-vip.yaml", content };
+      const world = memoryWorld(advance(injectFault({ ...first, nodes: { "cp-0": { ...node, images } } }, fault), 120));
+      const provider = await openProvider(async () => ({ nodes: simulatedNodes(world), clock: simulatedClock(world) }));
+      try {
+        const declared = withText(pod, "registry.k8s.io/kube-scheduler:v1.33.0", "ghcr.io/kube-vip/kube-vip:v0.8.0");
+        const { inputs } = await provider.check("StaticPod", { node: "cp-0", access, pod: declared });
+        return await provider.previewUpdate("StaticPod", inputs, inputs);
+      } finally {
+        await provider.close();
+      }
+    };
+    expect(await previewWith("mirror.example/kube-vip:v0.9.1")).to.contain("version-newer-than-declared");
+    expect(await previewWith("mirror.example/haproxy:2.8"))
+      .to.contain("kube-vip.yaml")
+      .and.not.to.contain("blocked");
+  });
+});
