@@ -75,7 +75,7 @@ export function soundCopies(world: EtcdWorld, nodes: readonly EtcdWorldNode[]): 
 
 function soundData({ name, data }: EtcdWorldNode): readonly Copy[] {
   // A member that has joined and received nothing yet is at revision 0.
-  if (data.kind !== "present" || data.isCorrupt || data.revision === 0) return [];
+  if (data.kind !== "present" || data.isCorrupt || data.damage === "database" || data.revision === 0) return [];
   return [{ where: `the data on ${name}`, group: data.group, revision: data.revision }];
 }
 

@@ -97,6 +97,8 @@ export const etcdSituations: Readonly<Record<string, EtcdSituation>> = {
       return [
         ...each("machine-dies", most),
         ...giveUp(prng, most),
+        ...maybe(prng, fault({ kind: "time-zone", node: survivor, utcOffsetMinutes: prng.pick([540, -480, 330]) })),
+        ...maybe(prng, fault({ kind: prng.pick(["etcd-killed", "etcd-stopped"] as const), node: survivor })),
         ...maybe(prng, { kind: "declare-restore", node: survivor, name: "by-hand" }),
         recover,
         ...maybe(prng, { kind: "delete-restore" }),
@@ -119,6 +121,20 @@ export const etcdSituations: Readonly<Record<string, EtcdSituation>> = {
         ...each("machine-returns", most),
         { kind: "clients-write", revisions: 500, node: most[0] },
         ...each("declare-node", most),
+      ];
+    },
+  },
+  "crashes-over-whole-looking-data": {
+    draw: (prng, { nodes }) => {
+      const { most, rest } = split(nodes);
+      const [survivor = "cp-0"] = rest;
+      const damaged = prng.chance(1, 4) ? most.slice(0, 1) : most;
+      const kind = prng.pick(["etcd-database-damaged", "etcd-database-damaged", "etcd-log-damaged"] as const);
+      return [
+        ...nodes.map((node) => fault({ kind: "power-lost", node })),
+        ...damaged.map((node) => fault({ kind, node })),
+        ...nodes.map((node) => fault({ kind: "power-back", node })),
+        ...maybe(prng, { kind: "declare-restore", node: survivor, name: "by-hand" }),
       ];
     },
   },
