@@ -67,9 +67,10 @@ export const etcdReasons = {
     avoid: "Do not replace it: a new member would be cut off as well.",
   },
   "etcd-voter-silent": {
-    meaning: "This member is not replaced yet, because another voter does not answer. etcd adds no member then.",
+    meaning:
+      "This member is not added or replaced yet, because another listed member does not answer. etcd adds no member then.",
     cause: "Two faults at once.",
-    act: "Bring the silent one back first. If it is gone for good, take it out of the declaration and remove it by hand.",
+    act: "Bring the silent one back first. If it is gone for good, run `quorate retire NODE`.",
   },
   "etcd-member-unknown": {
     meaning:
@@ -80,8 +81,14 @@ export const etcdReasons = {
   "etcd-member-undeclared": {
     meaning: "The cluster lists a member that no declared node accounts for.",
     cause: "A node was taken out of the declaration and its member was left, or somebody is adding a member right now.",
-    act: "Declare its node. If it is gone for good, remove it with the command that the message shows.",
+    act: "Declare its node. If it is to leave the cluster, run the `quorate retire` command that the message shows. No member is added or replaced until then.",
     avoid: "Do not remove a member that has not started yet, unless you know that nobody is joining it.",
+  },
+  "etcd-member-in-use": {
+    meaning: "A retired member is not removed yet, because clients would lose their last server.",
+    cause:
+      "An API server's `--etcd-servers` or a kubeconfig names only retired nodes, or the retired node runs the only API server that is ready.",
+    act: "Point the client to a node that stays, or repair another API server. Then run `quorate up` again.",
   },
   "etcd-member-moved": {
     meaning: "The member is listed at another address than the declared one, and may run there.",

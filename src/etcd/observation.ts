@@ -121,6 +121,7 @@ const dataSchema = z.object({
 const serviceSchema = z.object({
   state: z.enum(["running", "stopped", "failed", "starting", "not-monitored", "missing", "unknown"]),
   isPaused: z.boolean().describe("Masked at run time, unmonitored, or its manifest moved away: nothing starts it."),
+  isDisabled: z.boolean().optional().describe("A retired member's unit: it does not start after a reboot either."),
   restarts: count.optional(),
   hasProcess: z.boolean(),
   processAgeSeconds: count.optional().describe("How long its process has been running."),

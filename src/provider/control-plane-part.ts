@@ -1,6 +1,7 @@
 // What the resources have in common that are a control plane or a part of one: their inputs stand for a declaration, which is
 // observed, planned and converged like any other.
 
+import { withRetiredNodes } from "../control-plane/change-members";
 import type { Plan } from "../control-plane/control-plane-plan";
 import { type ConvergeEvent, converge, observeAll } from "../control-plane/converge/round";
 import { type ControlPlaneDeclaration, controlPlaneSchema, overrideProbeTimeout } from "../control-plane/declaration";
@@ -12,6 +13,7 @@ import { liveEtcd } from "../control-plane/plan/live-etcd";
 import { type DeclaredPodNames, liveInputs } from "../control-plane/plan/live-inputs";
 import { plannedSteps } from "../control-plane/plan/planned-steps";
 import { Planner, type PlannerInput, type PlannerOptions } from "../control-plane/plan/planner";
+import { withoutRetired } from "../control-plane/plan/retirement";
 import { findingsOf } from "../control-plane/text/findings";
 import { renderNote, renderStepLine } from "../control-plane/text/plan-text";
 import { renderBlocker } from "../core/blocker";
@@ -88,12 +90,14 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
       const controlPlane = overrideProbeTimeout(declarationOf(inputs), context.probeTimeoutSeconds);
       return withNodes(openNodes, controlPlane, context, async ({ nodes, clock }) => {
         const record = context.openRecord(clock);
-        const observations = (isToBeShown && read.take(controlPlane, clock)) || (await observeAll(controlPlane, nodes));
-        if (!isToBeShown) read.keep(controlPlane, clock, observations);
+        const observed =
+          (isToBeShown && read.take(controlPlane, clock)) || (await observeAll(withRetiredNodes(controlPlane), nodes));
+        const observations = withoutRetired(controlPlane, observed);
+        if (!isToBeShown) read.keep(controlPlane, clock, observed);
         const planner = plannerFor(controlPlane, context, { onlyNodes: record?.order.nodes });
         const floor = planner.recorded;
-        const input = planner.inputFor(observations);
-        const whole = planner.plan(observations);
+        const input = planner.inputFor(observed);
+        const whole = planner.plan(observed);
         const plan = isToBeShown ? whole : withoutChangeRefusals(whole);
         const { notes, ...backup } = await lookAtBackups(controlPlane.backups, observations, clock.nowMs());
         record?.add({ ...seenEntry(controlPlane, observations, plan), ...backup });

@@ -18,6 +18,7 @@ import type { EtcdPlanner } from "./etcd";
 import type { History, RecordedState, StoredSnapshots } from "./history";
 import { limitPlan } from "./limit";
 import { type DeclaredPart, narrowPlan } from "./partial-plans";
+import { withoutRetired } from "./retirement";
 import { reportTimeouts } from "./timeouts";
 import { holdUnproven } from "./unproven";
 
@@ -74,10 +75,12 @@ export class Planner {
     return { controlPlane, observations, history: { ...this.known, ...listSnapshots() }, onlyNodes, declares };
   }
 
-  plan(observations: readonly NodeObservation[]): Plan {
+  /** Plans over the observations of the declared nodes, and of the retired ones that have `access`. */
+  plan(observed: readonly NodeObservation[]): Plan {
     const { controlPlane, onlyNodes = [], declares, onUnshownSteps } = this.options;
+    const observations = withoutRetired(controlPlane, observed);
     this.lastObservations = observations;
-    const whole = reportTimeouts(this.planAndAdopt(observations), controlPlane, observations);
+    const whole = reportTimeouts(this.planAndAdopt(observed), controlPlane, observations);
     const own = narrowPlan(whole, declares, observations);
     // An operator who names nodes has chosen where a manifest goes.
     const scoped = onlyNodes.length === 0 ? holdUnproven(own, controlPlane, observations) : limitPlan(own, onlyNodes);

@@ -81,7 +81,7 @@ function clientBlocker(
   if (client === undefined) return undefined;
   const problem = `${client.setting} on ${client.node} names only retired nodes (${client.urls.join(",")})`;
   return {
-    reason: "etcd-node-unready",
+    reason: "etcd-member-in-use",
     where: retired,
     message: `${retired} is not retired yet: ${problem}`,
     nextStep: `point ${client.setting} on ${client.node} to a node that stays, then run \`quorate up\``,
@@ -104,7 +104,7 @@ function lastServerBlocker(
   const [first] = servers;
   if (first === undefined || !isReady(retired) || servers.some(isReady)) return undefined;
   return {
-    reason: "etcd-node-unready",
+    reason: "etcd-member-in-use",
     where: retired,
     message: `${retired} is not retired yet: no API server is ready on ${servers.join(", ")}`,
     nextStep: `wait for the API server on ${first}, or find out with \`quorate doctor\` why it is not ready; then run \`quorate up\``,

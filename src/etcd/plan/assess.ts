@@ -14,6 +14,7 @@ import {
 import { type EtcdDeclaration, isListedForReplacement } from "../declaration";
 import { isSameId } from "../member-id";
 import type { EtcdPlanInput } from "../planning";
+import { retiredNodeOf } from "../retired";
 import { settleMembers } from "../settings";
 import { judgeLostQuorum } from "./assess-without-quorum";
 import { alarmedNodes, compareHashes, type HashComparison } from "./corruption";
@@ -50,9 +51,10 @@ export function assessEtcd(
     return blameDefinition(applyConsent(etcd, judged, views), views, definitionDrifts[member.node]);
   });
   const own = quorum === undefined ? [] : settings.map((member) => entryOf(member, settings, quorum.members));
-  const strays = (quorum?.members ?? []).filter((entry) => !own.some((known) => isSameId(known?.id, entry.id)));
+  const others = (quorum?.members ?? []).filter((entry) => !own.some((known) => isSameId(known?.id, entry.id)));
+  const strays = others.filter((entry) => retiredNodeOf(etcd, entry) === undefined);
   if (quorum !== undefined && hashes !== undefined)
-    return { clusterState: judgeQuorum(quorum, members, strays.length, hashes), quorum, members, strays };
+    return { clusterState: judgeQuorum(quorum, members, others.length, hashes), quorum, members, strays };
   const clusterState =
     finding.kind === "doubtful"
       ? judgeDoubtful(members, finding)
@@ -124,7 +126,7 @@ function judgeQuorum(
     ["timed-out", slow !== "", `etcd on ${slow} timed out`],
     ["tool-failure", halfSeen !== "", `not all of etcd on ${halfSeen} could be seen`],
     ["minority-lost", broken !== "", `no healthy voter on ${broken}`],
-    ["minority-lost", strays > 0, `the member list holds ${strays} undeclared member(s)`],
+    ["minority-lost", strays > 0, `the member list holds ${strays} undeclared or retired member(s)`],
   ] as const;
   const evidence = evidenceOf(members);
   const found = troubles.find(([, holds]) => holds);

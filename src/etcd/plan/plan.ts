@@ -12,6 +12,7 @@ import { lapsedBlocker } from "./ground";
 import { memberBlockers, timeoutBlocker } from "./member-blockers";
 import { pauseBlocker, planPauses } from "./pause-before-start";
 import { type PlanPart, refuse } from "./plan-part";
+import { withRetiredVoters } from "./retired-voters";
 import { routeAnswers } from "./routes";
 import { asChain } from "./step-condition";
 import { afterUpgradeSnapshot } from "./upgrade";
@@ -21,7 +22,8 @@ import { type MembersPlan, planWithoutQuorum } from "./without-quorum";
 /** What is to be done about etcd, what stands in the way, and what must not be started meanwhile. */
 export function planEtcd(given: EtcdPlanInput): EtcdPlan {
   const repairSeveral = given.repairSeveral || isRejoinAccepted(given);
-  const input = { ...given, repairSeveral, views: routeAnswers(given.etcd, given.views) };
+  const whole = withRetiredVoters(given);
+  const input = { ...whole, repairSeveral, views: routeAnswers(whole.etcd, whole.views) };
   const assessment = assessEtcd(input.etcd, input.views, input.history, input.definitionDrifts);
   const planning = planningOf(input, assessment);
   const { clusterState, quorum } = assessment;

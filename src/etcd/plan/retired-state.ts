@@ -61,13 +61,13 @@ function judgeMachine(
     return { kind: "unknown", reason: "its etcd service or data directory could not be observed" };
   const foreign = describeForeign(planning, etcd, entry);
   if (foreign !== undefined) return { kind: "foreign", reason: foreign };
-  const { joinsByMemberDirectory } = runnerOf(planning);
+  const { keepsPause, joinsByMemberDirectory } = runnerOf(planning);
   const isInstalled = definition.state === "in-place";
   const hasWriterManifest = planning.input.retirement?.withWriterManifest.includes(node) === true;
   return {
     kind: "observed",
     canWrite: hasWriterManifest || writers.some((writer) => writer.isRunning),
-    canStart: canRun(etcd),
+    canStart: canRun(etcd) || (isInstalled && !keepsPause && service.isDisabled !== true),
     hasData: !isBlank(etcd),
     needsMemberDirectory: isInstalled && joinsByMemberDirectory && data.state !== "member-directory-only",
   };

@@ -97,12 +97,16 @@ function hasProcess(service: string): boolean | undefined {
 function readService(look: MemberLook, definition: EtcdDefinition, output: ToolOutput | undefined): EtcdService {
   if (output?.exitCode !== 0)
     return { state: "unknown", isPaused: false, hasProcess: false, detail: whyUnknown(output) };
-  const { state, isPaused, detail, restarts } = runnerLookOf(look.settings.runner).readService(look, definition);
+  const { state, isPaused, isDisabled, detail, restarts } = runnerLookOf(look.settings.runner).readService(
+    look,
+    definition,
+  );
   const [[quota = "0"] = []] = valuesOf(recordsOf(look.service), "quota");
   const [[age = ""] = []] = valuesOf(recordsOf(look.service), "age");
   return {
     state,
     isPaused,
+    ...(isDisabled === true ? { isDisabled } : {}),
     // One that nothing could look for may well be there.
     hasProcess: look.hasProcess !== false,
     detail: detail.replace(/[\r\n]+/g, " ").trim(),

@@ -9,6 +9,7 @@ import { lapsedCertificates } from "../plan/certificates";
 import { floorOf } from "../plan/quorum";
 import { routeAnswers } from "../plan/routes";
 import type { EtcdPlanInput } from "../planning";
+import { withRetiredMembers } from "../retired";
 import { etcdRunnerKinds } from "../runners";
 import { type EtcdMemberSettings, settleMembers } from "../settings";
 import { copyDisk } from "../world/disk-space";
@@ -26,7 +27,10 @@ import { copyBackups, copySight, copyTools, movedMachine } from "./copy-sight";
 const oldestVersion = "3.3.0";
 
 /** Makes the world that an etcd plan's input shows. */
-export function copyEtcdWorld(input: EtcdPlanInput, assessment: EtcdAssessment): EtcdWorld {
+export function copyEtcdWorld(given: EtcdPlanInput, assessment: EtcdAssessment): EtcdWorld {
+  // The plan has steps on retired machines too.
+  const retiredViews = given.retirement?.views ?? [];
+  const input = { ...given, etcd: withRetiredMembers(given.etcd), views: [...given.views, ...retiredViews] };
   const settings = settleMembers(input.etcd);
   const views = routeAnswers(input.etcd, input.views);
   const copies = settings.map((own) => ({
@@ -196,6 +200,7 @@ function copyNode(copy: Copied, groups: readonly CopiedGroup[], input: EtcdPlanI
     ...(state?.state === "start-failed" ? { startError: state.startFailure?.message ?? "" } : {}),
     ...(isRunning && state?.state === "starting" && group?.group.leader === undefined ? { isMute: true } : {}),
     isPaused: etcd?.service.isPaused ?? false,
+    isDisabled: etcd?.service.isDisabled,
     data: isHeld ? { kind: "none" } : data,
     held: isHeld && data.kind === "present" ? data : undefined,
     definition: {

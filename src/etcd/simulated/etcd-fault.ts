@@ -35,7 +35,7 @@ const nodeFaults = {
   "power-lost": (node, { runner }) => ({
     power: "off",
     ...endProcess(undefined),
-    isPaused: node.isPaused && etcdRunnerKinds[runner].keepsPause,
+    isPaused: node.isPaused && (etcdRunnerKinds[runner].keepsPause || node.isDisabled === true),
   }),
   "power-back": () => ({ power: "on" }),
   // The operator's link to the node; the node's links to its peers are another matter.

@@ -231,6 +231,7 @@ function observeService(world: EtcdWorld, node: EtcdWorldNode): EtcdObservation[
   return {
     state,
     isPaused: node.isPaused || node.definition.state === "paused",
+    ...(node.isDisabled === true && !etcdRunnerKinds[world.runner].keepsPause ? { isDisabled: true } : {}),
     restarts: isDown ? restartsCounted : 0,
     hasProcess: hasProcess(node),
     detail: node.exit ?? "",

@@ -82,6 +82,8 @@ export interface EtcdWorldNode {
   readonly exit: string | undefined;
   /** Nothing starts it: unmonitored, masked, or its manifest paused. */
   readonly isPaused: boolean;
+  /** The pause outlasts a reboot, because the member is retired. */
+  readonly isDisabled?: boolean | undefined;
   readonly data: DiskData;
   /** Deleted under the running process: what it still holds. */
   readonly held: MemberData | undefined;

@@ -2,6 +2,7 @@
 
 import type { BlockerReason, Plan } from "../../control-plane/control-plane-plan";
 import { undoneWords } from "../../control-plane/converge/run";
+import { isRetired } from "../../etcd/retired";
 import { type EtcdWorld, memberData, worldNodes } from "../../etcd/world/etcd-world";
 import { containersIn } from "../../nodes/pod";
 import type { Violation } from "../checkers";
@@ -36,7 +37,7 @@ export function checkEnd(subject: Subject, start: World, end: UpEnd): readonly V
           ...checkArrival(cluster, etcd, end),
           ...(end.kind === "restored"
             ? [
-                ...checkPauses(start.etcd, etcd),
+                ...checkPauses(cluster, start.etcd, etcd),
                 ...checkMembers(cluster, etcd),
                 ...checkWrites(cluster, start.etcd, etcd),
               ]
@@ -110,9 +111,10 @@ function checkArrival(cluster: DeclaredCluster, etcd: EtcdWorld, end: UpEnd): re
   }
 }
 
-/** Rule 6: what was paused on the way is put back. */
-function checkPauses(start: EtcdWorld, end: EtcdWorld): readonly Violation[] {
+/** Rule 6: what was paused on the way is put back. A retired member stays stopped. */
+function checkPauses({ etcd }: DeclaredCluster, start: EtcdWorld, end: EtcdWorld): readonly Violation[] {
   return worldNodes(end)
+    .filter((node) => !isRetired(etcd, node.name))
     .filter((node) => node.isPaused || node.definition.state !== "in-place")
     .map((node) => ({
       checker: "pauses-put-back",

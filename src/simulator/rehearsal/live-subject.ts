@@ -1,6 +1,7 @@
 // What was just observed on live nodes as what is rehearsed: the nodes whole, or their members of etcd alone where the simulator
 // cannot show all that runs there. A copy counts only when the planner sees on it what it sees on the nodes.
 
+import { withRetiredNodes } from "../../control-plane/change-members";
 import type { Plan } from "../../control-plane/control-plane-plan";
 import { etcdInputOf } from "../../control-plane/plan/etcd";
 import { type PlannerInput, planOnce } from "../../control-plane/plan/planner";
@@ -48,7 +49,12 @@ function copiesOf(given: PlannerInput, real: Plan): readonly RehearsalScene[] {
   const etcd = input === undefined || real.etcd === undefined ? undefined : copyEtcdWorld(input, real.etcd.assessment);
   const hasServices = Object.values(controlPlane.nodes).some(({ services }) => Object.keys(services).length > 0);
   const whole = hasServices
-    ? [{ subject: { ...known, controlPlane }, world: copyNodes(controlPlane, observations, etcd, real) }]
+    ? [
+        {
+          subject: { ...known, controlPlane },
+          world: copyNodes(withRetiredNodes(controlPlane), observations, etcd, real),
+        },
+      ]
     : [];
   if (input === undefined || etcd === undefined) return whole;
   const members = { ...known, controlPlane: controlPlaneOfMembers(input.etcd, input, input.pods) };

@@ -56,5 +56,7 @@ function otherMember(settings: EtcdMemberSettings, unit: string, read: ReadSetti
 
 function readService(unit: string, { service }: MemberLook): ServiceState {
   const { state, paused, detail, restarts = 0 } = readManaged(service, "systemd", unit);
-  return { state, isPaused: paused || valuesOf(recordsOf(service), "paused").length > 0, detail, restarts };
+  const has = (record: string) => valuesOf(recordsOf(service), record).length > 0;
+  if (has("disabled")) return { state, isPaused: true, isDisabled: true, detail, restarts };
+  return { state, isPaused: paused || has("paused"), detail, restarts };
 }
