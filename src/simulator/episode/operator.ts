@@ -92,7 +92,7 @@ function declare(site: Site, controlPlane: ControlPlaneDeclaration): Site | unde
 
 function retire(site: Site, action: Extract<NextAction, { kind: "retire-node" }>): Site | undefined {
   try {
-    return declare(site, retireNode(site.controlPlane, action.node));
+    return declare(site, retireNode(site.controlPlane, action.node, action.member));
   } catch (error) {
     if (isRecoveryError(error)) return undefined;
     throw error;
