@@ -42,7 +42,7 @@ export function retireMember(etcd: EtcdDeclaration, node: string, retirement: Re
   if (member === undefined) {
     const known = isRetired(etcd, node) ? etcd.retired?.[node] : undefined;
     const isSame = listed === undefined || (known?.name === listed.name && known.peerUrl === listed.peerUrl);
-    if (known !== undefined && isSame) return etcd;
+    if (known !== undefined && isSame) return withoutRestoreOnto(etcd, node);
     if (listed !== undefined) return { ...etcd, retired: { ...etcd.retired, [node]: listed } };
     throw inputError(`${node} is not a declared member of etcd`, {
       hint: `the members are ${Object.keys(etcd.members).sort().join(", ")}; for a member that is only in etcd's own list, add --peer-url`,
@@ -60,9 +60,12 @@ export function retireMember(etcd: EtcdDeclaration, node: string, retirement: Re
   const { state: _state, ...settings } = member;
   // The director would start the job again, so only the director stops a BOSH instance.
   const retired = { ...settings, ...knownFields({ access: access?.kind === "bosh" ? undefined : access }) };
+  return { ...withoutRestoreOnto(etcd, node), members, retired: { ...etcd.retired, [node]: retired } };
+}
+
+function withoutRestoreOnto(etcd: EtcdDeclaration, node: string): EtcdDeclaration {
   const { restore, ...rest } = etcd;
-  const kept = knownFields({ restore: restore?.source.node === node ? undefined : restore });
-  return { ...rest, ...kept, members, retired: { ...etcd.retired, [node]: retired } };
+  return restore?.source.node === node ? rest : etcd;
 }
 
 /**

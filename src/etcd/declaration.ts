@@ -206,8 +206,9 @@ export const etcdDeclarationSchema = z
         );
     }
     const restoreNode = etcd.restore?.source.node;
-    if (restoreNode !== undefined && etcd.members[restoreNode] === undefined)
-      refuse(["restore", "source", "node"], "is not a node of members");
+    // A retired node may hold the newest data.
+    if (restoreNode !== undefined && (etcd.members[restoreNode] ?? etcd.retired?.[restoreNode]?.access) === undefined)
+      refuse(["restore", "source", "node"], "is not a node of members, or a retired one with access");
   })
   .meta({ id: "Etcd", description: "The etcd of a control plane. What is left out is as `runner` has it." });
 

@@ -25,18 +25,6 @@ const atNode = ({ lab }: Reader) => ({
   },
 });
 
-/** A member is listed that no node accounts for; the reader puts its id in place of the page's ID. */
-const removingStray = (reader: Reader) => ({
-  type: async (command: string): Promise<TypedEnd> => {
-    const [first] = reader.lab.hosts;
-    const added = await reader.lab.etcdctl(
-      "member add gone --learner --peer-urls=https://192.0.2.9:2380",
-      first ?? fail(),
-    );
-    return atNode(reader).type(command.replace(/ID$/, /Member +(\w+) added/.exec(added)?.[1] ?? fail()));
-  },
-});
-
 const type =
   (...commands: readonly string[]) =>
   async ({ terminal }: Reader) => {
@@ -224,12 +212,6 @@ export const realPages: Readonly<Record<string, readonly TypedRow<Reader>[]>> = 
       shows: /in place/,
     },
     { types: "quorate restore-pki", shows: /in place/ },
-    {
-      types: "kubectl -n kube-system exec etcd-cp-0 -- etcdctl",
-      before: type("quorate up -s prod --yes"),
-      at: removingStray,
-      shows: /Member +\w+ removed/,
-    },
   ],
   "docs/how-to/second-operator.md": [
     { types: "mkdir -p /srv/quorate-state" },

@@ -17,6 +17,8 @@ import {
   openWorldFile,
   readPodFolder,
 } from "../../src/simulator";
+import { addMachine } from "../../src/simulator/add-machine";
+import { etcdDeclarationSchema } from "../../src/etcd/declaration";
 import { Terminal } from "./terminal";
 
 const root = path.resolve(__dirname, "../..");
@@ -63,6 +65,15 @@ export class SimulatedSite {
   async inject(...faults: readonly Fault[]): Promise<void> {
     await openWorldFile(this.world).change((before) => ({
       world: advance(faults.reduce(injectFault, before), 120),
+      result: undefined,
+    }));
+  }
+
+  /** Adds a blank machine that is installed like cp-0. */
+  async addMachine(node: string, address: string): Promise<void> {
+    const etcd = etcdDeclarationSchema.parse(declaration(this.world).etcd);
+    await openWorldFile(this.world).change((before) => ({
+      world: addMachine(before, etcd, { node, address, like: "cp-0" }),
       result: undefined,
     }));
   }

@@ -4,7 +4,6 @@ import { inputError } from "../../core/errors";
 import { type JsonValue, textAt, valueAt } from "../../core/json";
 import { quoteWord } from "../../core/quote";
 import { retireMember } from "../../etcd/change-members";
-import { isRetired } from "../../etcd/retired";
 import type { AccessDeclaration } from "../../nodes/declaration";
 import type { StackEdit } from "./stack-edit";
 
@@ -28,7 +27,7 @@ export function retireNodes(edit: StackEdit, nodes: readonly string[], options: 
       ? [`add a node with \`quorate add-node\`: ${left} members tolerate no more failures than ${left - 1}`]
       : []),
     `take ${nodes.join(", ")} out of the API servers' load balancer and the stack of your backups`,
-    ...(etcd.runner.kind === "monit"
+    ...(etcd.runner.kind === "monit" || options.peerUrl !== undefined
       ? []
       : [`drain what still runs there, and after \`up\` run \`kubectl delete node ${names}\``]),
   ];
@@ -36,15 +35,15 @@ export function retireNodes(edit: StackEdit, nodes: readonly string[], options: 
 
 function retireOne(edit: StackEdit, node: string, { gone = false, peerUrl }: RetireOptions): void {
   const before = edit.etcd();
-  if (peerUrl === undefined && isRetired(before, node)) {
-    if (gone) edit.remove("etcd", ["retired", node, "access"]);
-    return;
-  }
   const declared = edit.read("nodes", node);
   const access = gone ? undefined : (valueAt(declared, "access") as AccessDeclaration | undefined);
   const listed = peerUrl === undefined ? undefined : { name: node, peerUrl };
   const after = retireMember(before, node, { access, listed });
-  if (after === before) return;
+  if (after.restore === undefined) edit.remove("etcd", ["restore"]);
+  if (after.retired === before.retired) {
+    if (gone) edit.remove("etcd", ["retired", node, "access"]);
+    return;
+  }
   if (declared === undefined && Object.hasOwn(before.members, node))
     throw inputError(`${node} is not in quorate:nodes of the stack's file`, {
       hint: "for nodes of an inventory or of fleet.yaml, edit that file",
@@ -56,7 +55,6 @@ function retireOne(edit: StackEdit, node: string, { gone = false, peerUrl }: Ret
   edit.add("etcd", ["retired", node], after.retired?.[node] ?? {});
   edit.remove("etcd", ["members", node]);
   edit.remove("nodes", [node]);
-  if (after.restore === undefined) edit.remove("etcd", ["restore"]);
 }
 
 /** Returns whether an entry of `quorate:nodes` is reached through a BOSH director. */

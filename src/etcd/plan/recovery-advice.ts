@@ -162,7 +162,7 @@ function offerRestore(planning: Planning, source: SurvivorSource | SnapshotSourc
     ? ` of cluster ${clusterId}, which is not the ${identity.origin} one`
     : "";
   const retired = isRetired(planning.input.etcd, source.node)
-    ? " (move it from `retired` back to `members` first)"
+    ? " (it is retired, and is removed again once the declared members have joined)"
     : "";
   const restore: EtcdRestore = { name, source: { kind: "survivor", node: source.node } };
   return { title: `from ${source.node}, ${held}${other}${retired}`, settings: { ...consents, restore } };

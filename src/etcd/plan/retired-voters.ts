@@ -8,8 +8,11 @@ import { retiredNodeOf, withRetiredMembers } from "../retired";
 
 /** Returns the input with the retired members that are still part of the cluster added to `etcd.members` and `views`. */
 export function withRetiredVoters(input: EtcdPlanInput): EtcdPlanInput {
-  const views = observedViews(input.retirement?.views ?? []).filter(
-    (view) => holdsOurCluster(input, view.etcd) && mayBeListed(input, view),
+  // A restore onto a retired node replaces its data, so that node takes part whatever it holds.
+  const views = (input.retirement?.views ?? []).filter(
+    (view) =>
+      view.node === input.etcd.restore?.source.node ||
+      (view.kind === "observed" && holdsOurCluster(input, view.etcd) && mayBeListed(input, view)),
   );
   if (views.length === 0) return input;
   const { etcd } = input;

@@ -3,6 +3,7 @@
 
 import { stepSecondsMax } from "../../etcd/database-size";
 import { isSameId } from "../../etcd/member-id";
+import { isRetired } from "../../etcd/retired";
 import { etcdRunnerKinds } from "../../etcd/runners";
 import type { EtcdChangeStep, EtcdEffectKind } from "../../etcd/steps";
 import { canBumpRevision, hasLearners } from "../../etcd/version";
@@ -115,14 +116,15 @@ export const actCheckers: Readonly<Record<string, (act: Act) => string | undefin
     if (isBlind) return undefined;
     if (index > 0 || !surgery.has(effect) || subject.repairSeveral || !isQuorate(before)) return undefined;
     if (trueCluster(before)?.origin === "restored") return undefined;
-    const down = downNodes(before);
+    const down = downNodes(subject, before);
     return down.length > 1 ? `${step.kind} on ${step.node} while ${down.join(", ")} are down` : undefined;
   },
   // Rule 13: no declared member is taken out while a new one could not take its place.
-  "place-first": ({ before, step }) => {
+  "place-first": ({ subject, before, step }) => {
     if (step.kind !== "etcdRemoveMember") return undefined;
     const node = worldNodes(before).find(({ name }) => name === nodeOfMember(before, step.memberId));
-    const hasPlace = node === undefined || (node.ground === undefined && node.certificates !== "lapsed");
+    if (node === undefined || isRetired(subject.etcd, node.name)) return undefined;
+    const hasPlace = node.ground === undefined && node.certificates !== "lapsed";
     return hasPlace ? undefined : `${node.name} is taken out, and no new member can come up there`;
   },
   // Rule 15: what we leave on a node never fills its disk.
@@ -178,7 +180,7 @@ function findUnadmitted({ subject, firstSeen, before, after, step, isBlind }: Ac
     return isAnnounced ? undefined : `${step.node} is started with no data although nobody has announced it`;
   }
   // While several are down and nobody has asked for their repair, what was found may not be written down on the node.
-  const isRecorded = subject.repairSeveral || downNodes(firstSeen).length <= 1;
+  const isRecorded = subject.repairSeveral || downNodes(subject, firstSeen).length <= 1;
   const atFirst = worldNode(firstSeen, step.node);
   const isSame = isSameId(memberData(atFirst)?.memberId, data.memberId);
   const wasFound = isRecorded && data.isCorrupt && isSame && isFoundCorrupt(firstSeen, atFirst);

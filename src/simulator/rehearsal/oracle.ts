@@ -4,6 +4,7 @@
 import { majorityOf } from "../../core/majority";
 import { roomForDatabase } from "../../etcd/database-size";
 import type { EtcdBlockerReason } from "../../etcd/etcd-plan";
+import { withRetiredMembers } from "../../etcd/retired";
 import { hasLearners, isAtLeast } from "../../etcd/version";
 import { databaseBytes, freeBytesAbove, freeBytesOn, isDiskFull } from "../../etcd/world/disk-space";
 import { type EtcdWorld, memberData, worldNodes } from "../../etcd/world/etcd-world";
@@ -36,7 +37,7 @@ export function reasonsGivenBy(subject: DeclaredCluster, world: EtcdWorld): read
   );
   const distorted = nodes.filter(isDistorted);
   // What runs on a machine that nobody has declared is neither seen nor started.
-  const isMoved = nodes.some(({ name }) => !Object.hasOwn(subject.etcd.members, name));
+  const isMoved = nodes.some(({ name }) => !Object.hasOwn(withRetiredMembers(subject.etcd).members, name));
   const isHindered =
     isMoved || away.length + blind.length + barred.length + cut.length + full.length + distorted.length > 0;
   // Only a person knows which of the two machines is meant.
@@ -80,7 +81,7 @@ export function reasonsGivenBy(subject: DeclaredCluster, world: EtcdWorld): read
   // A restore that cannot be made now says what it wants for.
   if (isHindered && subject.etcd.restore !== undefined)
     add(reasons, "etcd-restore-source", "etcd-restore-node", "etcd-restore-tool", "etcd-quorum-lost");
-  const down = downNodes(world);
+  const down = downNodes(subject, world);
   // One that lists few of the declared members and does not run cannot be told from one that began by itself.
   // Where nobody tells how many they are, all who are declared count.
   if (!isQuorate(world) && (!listsMajority(subject, world) || isUncounted(subject, world)))

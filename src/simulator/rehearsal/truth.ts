@@ -3,6 +3,7 @@
 
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import { isSameId } from "../../etcd/member-id";
+import { isRetired } from "../../etcd/retired";
 import {
   type EtcdWorld,
   type EtcdWorldNode,
@@ -85,10 +86,13 @@ export function isDistorted({ leadsTo, late, slow }: EtcdWorldNode): boolean {
   return leadsTo !== undefined || late !== undefined || slow !== undefined;
 }
 
-/** Declared members that are down: out of reach, or no healthy voter. */
-export function downNodes(world: EtcdWorld): readonly string[] {
+/** Declared members that are down: out of reach, or no healthy voter. A retired node and a machine that has yet to join are no members. */
+export function downNodes({ etcd }: DeclaredCluster, world: EtcdWorld): readonly string[] {
   const sound = soundVoters(world);
+  const isNew = (node: EtcdWorldNode) =>
+    entryOfNode(world, node) === undefined && (memberData(node) === undefined || isOutOfReach(node));
   return worldNodes(world)
+    .filter((node) => !isRetired(etcd, node.name) && !isNew(node))
     .filter((node) => isOutOfReach(node) || !sound.includes(node.name) || node.tools !== "good")
     .map((node) => node.name);
 }

@@ -1,7 +1,7 @@
 // A simulated cluster whose owner changes its members, with a client that writes after every effect.
 
 import { expect } from "chai";
-import { addNodeLike, retireNode } from "../../../src/control-plane/change-members";
+import { addNodeLike, retireNode, withRetiredNodes } from "../../../src/control-plane/change-members";
 import { isSettled, type Plan } from "../../../src/control-plane/control-plane-plan";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../../src/control-plane/declaration";
 import type { RecordedState } from "../../../src/control-plane/plan/history";
@@ -10,7 +10,9 @@ import { createEtcdWorld } from "../../../src/etcd/simulated/create-etcd-world";
 import type { EtcdFault } from "../../../src/etcd/simulated/etcd-fault";
 import { type EtcdWorld, memberData, worldNode } from "../../../src/etcd/world/etcd-world";
 import { hasQuorum, writeOnce } from "../../../src/etcd/world/raft";
-import { injectFault, memoryWorld, type World } from "../../../src/simulator";
+import { injectFault, memoryWorld, observeNode, type World } from "../../../src/simulator";
+import type { RehearsalSummary } from "../../../src/reports/rehearsal";
+import { rehearseLive, summariseLive } from "../../../src/simulator/rehearsal/live-subject";
 import { addMachine } from "../../../src/simulator/add-machine";
 import { worldOfMembers } from "../../../src/simulator/bare-nodes";
 import { controlPlaneOfMembers } from "../../../src/simulator/rehearsal/scenario-subject";
@@ -74,6 +76,15 @@ export class ChangingCluster {
 
   plan(): Plan {
     return planOf({ controlPlane: this.controlPlane, ...this.recorded }, this.world);
+  }
+
+  /** Rehearses the plan as `quorate rehearse` does, on a sample of its cases. */
+  async rehearse(casesMax = 150): Promise<RehearsalSummary> {
+    const { controlPlane, world } = this;
+    const reached = withRetiredNodes(controlPlane);
+    const observations = Object.keys(reached.nodes).map((node) => observeNode(world, node, reached));
+    const input = { controlPlane, observations, history: { ...this.recorded, backups: [] } };
+    return summariseLive("members", "members", await rehearseLive(input, { sample: { casesMax, seed: "members" } }));
   }
 
   /** Runs one `up` and returns its last plan. With `stepsMax` it is killed after that many steps, and records nothing. */

@@ -3,7 +3,8 @@
 import { expect } from "chai";
 import type { Plan } from "../../../src/control-plane/control-plane-plan";
 import { type JsonObject, mapTexts } from "../../../src/core/json";
-import { worldNode } from "../../../src/etcd/world/etcd-world";
+import { settle } from "../../../src/etcd/world/boot";
+import { changeNode, worldNode } from "../../../src/etcd/world/etcd-world";
 import { advance, injectFault } from "../../../src/simulator";
 import { ChangingCluster } from "./member-changes";
 
@@ -197,6 +198,41 @@ describe("changing the members of etcd", () => {
     cluster.expectStopped("cp-1");
   });
 
+  it("restores from a retired node that holds the only data, and retires it afterwards", async () => {
+    const cluster = await ChangingCluster.ofEtcd("systemd", 3);
+    cluster.inject("etcd-stopped", "cp-0", "cp-1");
+    cluster.inject("disk-lost", "cp-0", "cp-1");
+    cluster.retire("cp-2");
+    const restore = { name: "restore-1", source: { kind: "survivor", node: "cp-2" } };
+    const [lost] = (await cluster.up()).blockers;
+    expect(lost?.nextActions).to.deep.include({ kind: "edit-declaration", edits: [{ path: ["etcd", "restore"], value: restore }] });
+    cluster.declareEtcd({ restore });
+    await cluster.expectToBecome("cp-0", "cp-1");
+    expect(worldNode(cluster.etcd, "cp-2")).to.deep.include({ isRunning: false, data: { kind: "none" } });
+  });
+
+  it("leaves a retired machine alone that has joined another cluster", async () => {
+    const cluster = await ChangingCluster.ofEtcd("systemd", 3);
+    cluster.retire("cp-2");
+    await cluster.expectToBecome("cp-0", "cp-1");
+    const peers = ["cp-2", "other"].map((name) => ({ name, peerUrl: `https://${name}.lab:2380` }));
+    const definition = { state: "in-place", cluster: peers, clusterState: "new", token: "other" } as const;
+    const etcd = settle(changeNode(cluster.etcd, "cp-2", { definition, isPaused: false, isDisabled: undefined }));
+    cluster.world = { ...cluster.world, etcd };
+    const { steps, notes } = cluster.plan();
+    expect(steps).to.deep.equal([]);
+    expect(notes.map(({ text }) => text).join()).to.contain("it holds a member of another cluster");
+  });
+
+  for (const { name, count, make } of changes)
+    it(`is rehearsed on a copy of the live nodes: ${name}`, async function () {
+      this.timeout(60_000);
+      const cluster = await ChangingCluster.ofEtcd("systemd", count);
+      make(cluster);
+      const { kind, words } = await cluster.rehearse();
+      expect(kind, words.join("\n")).to.equal("proved");
+    });
+
   it("refuses to grow from 1 where etcd has no learners", async () => {
     const cluster = await ChangingCluster.ofEtcd("monit", 1, "3.3.27");
     cluster.add("cp-1");
@@ -243,6 +279,8 @@ describe("changing whole kubeadm nodes", function () {
     cluster.retire("cp-2");
     cluster.add("cp-3");
     expect(cluster.plan().steps.map(({ kind }) => kind)).to.include("etcdRemoveMember");
+    const { kind, words } = await cluster.rehearse(10);
+    expect(kind, words.join("\n")).to.equal("proved");
     await cluster.expectToBecome("cp-0", "cp-1", "cp-3");
   });
 
