@@ -105,6 +105,12 @@ export const simulatedPages: Readonly<Record<string, readonly TypedRow<Simulated
     { types: "quorate up -s prod", shows: /All 3 nodes are as declared/ },
     { types: "quorate preview -s prod --expect-no-changes" },
   ],
+  "docs/how-to/change-members.md": [
+    { types: "quorate retire -s prod cp-2", before: inject({ kind: "power-lost", node: "cp-2" }) },
+    { types: "quorate add-node -s prod cp-3=10.0.0.13", before: (site) => site.addMachine("cp-3", "10.0.0.13") },
+    { types: "quorate preview -s prod", before: inject(), shows: /take member \w+ \(cp-2\) out of the cluster/ },
+    { types: "quorate up -s prod", shows: /All 3 nodes are as declared/ },
+  ],
   "docs/how-to/changed-address.md": [
     { types: "quorate readdress -s prod cp-1=10.0.0.21", hasOtherDetails: true, shows: /members\.cp-1\.formerPeerUrl/ },
     { types: "quorate config set -s prod" },

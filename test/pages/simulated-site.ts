@@ -7,6 +7,7 @@ import { stringify } from "yaml";
 import { systemClock } from "../../src/adapters/system-clock";
 import { type ServedPractice, servePracticeDirector } from "../../src/bosh/simulated/practice";
 import { writeProject } from "../../src/cli/init";
+import { etcdDeclarationSchema } from "../../src/etcd/declaration";
 import {
   advance,
   createWorld,
@@ -18,7 +19,6 @@ import {
   readPodFolder,
 } from "../../src/simulator";
 import { addMachine } from "../../src/simulator/add-machine";
-import { etcdDeclarationSchema } from "../../src/etcd/declaration";
 import { Terminal } from "./terminal";
 
 const root = path.resolve(__dirname, "../..");

@@ -13,7 +13,7 @@ import { etcdOf, hasNeverJoined, type Planning, runnerOf } from "../planning";
 import { blocker } from "./plan-part";
 
 /** Returns whether a declared node has yet to become a member: the quorum does not list it, and it has no data that was seen. */
-export function isNewMachine(planning: Planning, { node, entry }: AssessedMember): boolean {
+export function hasYetToJoin(planning: Planning, { node, entry }: AssessedMember): boolean {
   const etcd = etcdOf(planning, node);
   return entry === undefined && (etcd === undefined || hasNeverJoined(etcd));
 }
@@ -23,7 +23,7 @@ export function installationBlocker(planning: Planning, member: AssessedMember):
   const { node } = member;
   const etcd = etcdOf(planning, node);
   const { isPod, installing } = runnerOf(planning);
-  if (etcd === undefined || isPod || !isNewMachine(planning, member)) return undefined;
+  if (etcd === undefined || isPod || !hasYetToJoin(planning, member)) return undefined;
   const missing = etcd.certificates.find(({ state }) => state === "missing")?.path;
   if (etcd.definition.state !== "absent" && missing === undefined) return undefined;
   const why = etcd.definition.state === "absent" ? "etcd is not installed there" : `${missing} is missing`;

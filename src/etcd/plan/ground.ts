@@ -7,6 +7,7 @@ import { dataElsewhere, joinObstacle } from "../declared-pod";
 import type { EtcdBlocker } from "../etcd-plan";
 import type { EtcdObstacle } from "../observation";
 import { etcdOf, type Planning, settingsOf } from "../planning";
+import { isRetired } from "../retired";
 import { podNameOf } from "../runners";
 import { lapsedCertificates } from "./certificates";
 import { missingLists } from "./listing";
@@ -85,6 +86,12 @@ function declaredPod({ input }: Planning, node: string): readonly [name: string,
 function undeclaredPod(planning: Planning, node: string): EtcdBlocker | undefined {
   const pod = podNameOf(planning.input.etcd.runner);
   if (pod === undefined || planning.input.pods[node] !== undefined) return undefined;
+  if (isRetired(planning.input.etcd, node)) {
+    const message = `etcd on retired node ${node} is stopped, the quorum needs its vote, and its Pod is no longer declared`;
+    const nextStep = `start the kubelet on ${node} with etcd's manifest in place, or declare the node again`;
+    const nextActions = [{ kind: "fix-node", node, problem: "settings" }] as const;
+    return { ...blocker("etcd-pod-undeclared", node, message, nextStep), nextActions };
+  }
   return blocker(
     "etcd-pod-undeclared",
     node,

@@ -20,7 +20,7 @@ import { disarmAlarms } from "../steps/disarm-alarms";
 import { resumeService } from "../steps/resume-service";
 import { startInQuorum, startMember } from "../steps/start-member";
 import { waitForMember } from "../steps/wait-for-member";
-import { installationBlocker, isNewMachine } from "./add-blockers";
+import { hasYetToJoin, installationBlocker } from "./add-blockers";
 import { type Chain, extendChain } from "./chain";
 import { compareHashes } from "./corruption";
 import { lapsedBlocker, startBlocker } from "./ground";
@@ -194,7 +194,7 @@ function resumePaused(planning: Planning): readonly EtcdStep[] {
 }
 
 function severalDown(planning: QuorumPlanning): EtcdBlocker | undefined {
-  const down = keptMembers(planning).filter((member) => member.state !== "voting" && !isNewMachine(planning, member));
+  const down = keptMembers(planning).filter((member) => member.state !== "voting" && !hasYetToJoin(planning, member));
   const [first] = down;
   // Beside those of whom something was not seen, one that only has to run may be started: that adds a vote and takes none.
   const known = down.filter((member) => isDown(member, etcdOf(planning, member.node)));

@@ -2,6 +2,7 @@
 
 import { majorityOf } from "../../core/majority";
 import { remembered } from "../../core/remembered";
+import type { EtcdDeclaration } from "../../etcd/declaration";
 import { type EtcdFault, injectEtcdFault } from "../../etcd/simulated/etcd-fault";
 import { endProcess, passTime, pausedFields } from "../../etcd/world/boot";
 import { changeNode, type EtcdWorld, votersOf, worldNodes } from "../../etcd/world/etcd-world";
@@ -22,11 +23,15 @@ export interface Struck {
 }
 
 /** No quorum lost, and no harm done, that the faults alone would not have. */
-export function checkFaultAlone(start: World, { struck, end, fault, isBlind }: Struck): readonly Violation[] {
+export function checkFaultAlone(
+  etcd: EtcdDeclaration | undefined,
+  start: World,
+  { struck, end, fault, isBlind }: Struck,
+): readonly Violation[] {
   if (start.etcd === undefined || struck.etcd === undefined || end.etcd === undefined) return [];
   const { stands, harm: known } = faultAlone(start.etcd, etcdFaultOf(fault));
   const found: Violation[] = [];
-  if (stands && !isQuorate(end.etcd))
+  if (stands && !isLossDeclared(etcd, fault) && !isQuorate(end.etcd))
     found.push({ checker: "quorum-kept", text: "the fault alone would have left a quorum, and none is left" });
   // On whole nodes harm is compared with what becomes of the same world from moment to moment.
   if (isWhole(start)) return found;
@@ -37,6 +42,13 @@ export function checkFaultAlone(start: World, { struck, end, fault, isBlind }: S
     if (!known.has(`${harm.kind} ${harm.node}`) && !own.has(`${harm.kind} ${harm.node}`))
       found.push({ checker: harm.kind === "writes-lost" ? "writes-kept" : "one-cluster", text: harm.text });
   return found;
+}
+
+/** A cluster that is shrunk to one or two members tolerates no failure of them, as its owner asked. */
+function isLossDeclared(etcd: EtcdDeclaration | undefined, { node }: Fault): boolean {
+  if (etcd?.retired === undefined || !Object.hasOwn(etcd.members, node)) return false;
+  const count = Object.keys(etcd.members).length;
+  return count - 1 < majorityOf(count);
 }
 
 export function isDiskLost(fault: Fault): boolean {

@@ -4,7 +4,7 @@
 import { majorityOf } from "../../core/majority";
 import { roomForDatabase } from "../../etcd/database-size";
 import type { EtcdBlockerReason } from "../../etcd/etcd-plan";
-import { withRetiredMembers } from "../../etcd/retired";
+import { isRetired, withRetiredMembers } from "../../etcd/retired";
 import { hasLearners, isAtLeast } from "../../etcd/version";
 import { databaseBytes, freeBytesAbove, freeBytesOn, isDiskFull } from "../../etcd/world/disk-space";
 import { type EtcdWorld, memberData, worldNodes } from "../../etcd/world/etcd-world";
@@ -62,7 +62,11 @@ export function reasonsGivenBy(subject: DeclaredCluster, world: EtcdWorld): read
   const isSource = (name: string) => !cramped.some((node) => node.name === name);
   const sound = soundVoters(world);
   if (cramped.some(({ name }) => !sound.includes(name))) add(reasons, "etcd-disk-full", "etcd-voter-silent");
-  if (cramped.length > 0 && !sound.some(isSource)) reasons.add("etcd-no-snapshot");
+  // The last retired member's snapshot has to be on a member that stays.
+  const kept = sound.filter((name) => !isRetired(subject.etcd, name));
+  if (cramped.length > 0 && !kept.some(isSource)) reasons.add("etcd-no-snapshot");
+  // A retired node that cannot be reached is taken to be gone, with its vote.
+  if (away.some(({ name }) => isRetired(subject.etcd, name))) reasons.add("etcd-quorum-lost");
   if (cramped.length > 0 && trueCluster(world)?.isFull === true) reasons.add("etcd-disk-full");
   // While an empty cluster serves and the true one cannot be counted, a human has to say which is which.
   // The same when the true one lists no majority of those who are declared.

@@ -101,7 +101,14 @@ export class Cases {
         if (effects.length === 0 && !isAsked) this.firstSeen = struck;
         const end = await up(struck);
         const isBlind = under !== undefined && !isAsked;
-        violations.push(...checkFaultAlone(this.start, { struck, end: end.world, fault: extra.fault, isBlind }));
+        violations.push(
+          ...checkFaultAlone(this.subject.controlPlane.etcd, this.start, {
+            struck,
+            end: end.world,
+            fault: extra.fault,
+            isBlind,
+          }),
+        );
         return finish(end, extra.heal);
       }
     }

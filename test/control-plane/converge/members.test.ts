@@ -203,9 +203,12 @@ describe("changing the members of etcd", () => {
     cluster.inject("etcd-stopped", "cp-0", "cp-1");
     cluster.inject("disk-lost", "cp-0", "cp-1");
     cluster.retire("cp-2");
-    const restore = { name: "restore-1", source: { kind: "survivor", node: "cp-2" } };
+    const restore = { name: "restore-2df10470-1", source: { kind: "survivor", node: "cp-2" } };
     const [lost] = (await cluster.up()).blockers;
-    expect(lost?.nextActions).to.deep.include({ kind: "edit-declaration", edits: [{ path: ["etcd", "restore"], value: restore }] });
+    expect(lost?.nextActions).to.deep.include({
+      kind: "edit-declaration",
+      edits: [{ path: ["etcd", "restore"], value: restore }],
+    });
     cluster.declareEtcd({ restore });
     await cluster.expectToBecome("cp-0", "cp-1");
     expect(worldNode(cluster.etcd, "cp-2")).to.deep.include({ isRunning: false, data: { kind: "none" } });
@@ -278,6 +281,7 @@ describe("changing whole kubeadm nodes", function () {
     cluster.inject("power-lost", "cp-2");
     cluster.retire("cp-2");
     cluster.add("cp-3");
+    cluster.world = advance(cluster.world, 120);
     expect(cluster.plan().steps.map(({ kind }) => kind)).to.include("etcdRemoveMember");
     const { kind, words } = await cluster.rehearse(10);
     expect(kind, words.join("\n")).to.equal("proved");
