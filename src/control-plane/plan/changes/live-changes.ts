@@ -136,7 +136,10 @@ function isMistake(place: Place, rule: FlagRule, { places }: Comparison): boolea
   if ([place, ...peersOf(place, places)].some(worksWithIt)) return false;
   if (rule.needsProof === true) return true;
   const error = podEvidence(place.node, place.pod) ?? "";
-  return [flag.slice(2), ...live].some((text) => text !== "" && error.includes(text));
+  // Paths and address ranges only: a plain word such as "api" is in many unrelated errors.
+  const declared = flagValues(place.declared, flag);
+  const suspects = live.filter((value) => /\/./.test(value) && !declared.includes(value));
+  return [flag.slice(2), ...suspects].some((text) => error.includes(text));
 }
 
 function liveValues(place: Place, flag: string): readonly string[] {

@@ -133,12 +133,13 @@ describe("a flag that was changed on a node", function () {
     expect(writesOf((await site.settles()).applied)).to.deep.equal([`cp-0 ${apiServer}`]);
   });
 
-  it("is kept if the pod is down for another reason", async () => {
-    const site = await Site.adopted(1);
-    site.inject(added(site, "cp-0", apiServer, "--etcd-prefix=/other"), removed("cp-0", "etcd"));
-    await site.up();
-    expect(site.live("cp-0", apiServer)).to.contain("--etcd-prefix=/other");
-  });
+  for (const flag of ["--etcd-prefix=/other", "--api-audiences=api"])
+    it(`is kept if the pod is down for another reason: ${flag}`, async () => {
+      const site = await Site.adopted(1);
+      site.inject(added(site, "cp-0", apiServer, flag), removed("cp-0", "etcd"));
+      await site.up();
+      expect(site.live("cp-0", apiServer)).to.contain(flag);
+    });
 
   it("is kept if it names another etcd cluster, and restored if it names the same one", async () => {
     const site = await Site.adopted(1);
