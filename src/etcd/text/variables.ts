@@ -20,6 +20,7 @@ export function etcdClientVariables(settings: EtcdMemberSettings, timeoutSeconds
     clientFlags: etcdClientFlags(client, clientTimeouts),
     fileCommand: client.fileCommand,
     hashSeconds: limit(hashSeconds),
+    secondHashWithinSeconds: limit(3),
   };
 }
 

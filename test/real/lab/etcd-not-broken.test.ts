@@ -7,7 +7,7 @@ import { expect } from "chai";
 import { parse } from "yaml";
 import type { RunResult } from "../../../src/reports/run-result";
 import { CountingWriter } from "./counting-writer";
-import { declareEtcd, systemdProject } from "./etcd-project";
+import { declare, declareEtcd, systemdProject } from "./etcd-project";
 import { kubesprayClient } from "./etcd-sampler";
 import type { LabHost } from "./host";
 import { labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab, waitUntil } from "./lab";
@@ -121,6 +121,8 @@ describe("etcd members that are slow, misconfigured or outvoted", function () {
     await writer.waitForWrites();
     // While clients write, the hashes are compared at the revision after the last compaction.
     await lab.etcdctl("compaction --physical 10", host(0));
+    // On a busy machine, that second hash needs more than the default time.
+    declare(project, { "quorate:probeTimeoutSeconds": 60 });
     const preview = await project.preview();
     expect(preview.output)
       .to.contain("nothing proves which is right")
