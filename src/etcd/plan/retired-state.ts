@@ -7,7 +7,7 @@ import { answered, clusterHeldBy, type EtcdMember, type EtcdObservation } from "
 import { canRun, isBlank, type Planning, runnerOf } from "../planning";
 import { retiredNodeOf } from "../retired";
 import { isListedAt } from "../settings";
-import { memberHeldBy } from "./retired-voters";
+import { memberHeldBy } from "./voters";
 
 export interface RetiredMember {
   readonly node: string;

@@ -2,17 +2,18 @@
 
 import { type ObservedView, observedViews } from "../assessment";
 import { isSameId } from "../member-id";
-import { answered, clusterHeldBy, type EtcdObservation } from "../observation";
+import { clusterHeldBy, type EtcdObservation } from "../observation";
 import type { EtcdPlanInput } from "../planning";
 import { retiredNodeOf, withRetiredMembers } from "../retired";
+import { findMembership, memberHeldBy } from "./voters";
 
 /** Returns the input with the retired members that are still part of the cluster added to `etcd.members` and `views`. */
 export function withRetiredVoters(input: EtcdPlanInput): EtcdPlanInput {
+  if (input.retirement === undefined) return input;
+  const listed = stillListed(input, observedViews(input.retirement.views));
   // A restore onto a retired node replaces its data, so that node takes part whatever it holds.
-  const views = (input.retirement?.views ?? []).filter(
-    (view) =>
-      view.node === input.etcd.restore?.source.node ||
-      (view.kind === "observed" && holdsOurCluster(input, view.etcd) && mayBeListed(input, view)),
+  const views = input.retirement.views.filter(
+    ({ node }) => listed.includes(node) || node === input.etcd.restore?.source.node,
   );
   if (views.length === 0) return input;
   const { etcd } = input;
@@ -20,11 +21,6 @@ export function withRetiredVoters(input: EtcdPlanInput): EtcdPlanInput {
     ([node]) => Object.hasOwn(etcd.members, node) || views.some((view) => view.node === node),
   );
   return { ...input, etcd: { ...etcd, members: Object.fromEntries(members) }, views: [...input.views, ...views] };
-}
-
-/** Returns the id of the member that runs on a node, or whose data is stored there. */
-export function memberHeldBy({ status, data }: EtcdObservation) {
-  return answered(status)?.memberId ?? data.identity?.memberId;
 }
 
 /** A retired machine that comes back after a restore holds the old cluster, and must not be counted. */
@@ -38,13 +34,14 @@ function holdsOurCluster({ views, history }: EtcdPlanInput, etcd: EtcdObservatio
   return declared.length === views.length && isSameId(history.lastClusterId ?? cluster, cluster);
 }
 
-function mayBeListed({ etcd: declaration, views }: EtcdPlanInput, { node, etcd }: ObservedView): boolean {
-  const lists = observedViews(views)
-    .filter((view) => isSameId(clusterHeldBy(view.etcd), clusterHeldBy(etcd)))
-    .map((view) => answered(view.etcd.members))
-    .filter((list) => list !== undefined);
-  if (lists.length === 0) return true;
-  return lists
-    .flat()
-    .some((entry) => isSameId(entry.id, memberHeldBy(etcd)) && retiredNodeOf(declaration, entry) === node);
+/** Returns the retired nodes whose member is in the newest member list, or may be because no node has a list. */
+function stillListed(input: EtcdPlanInput, retired: readonly ObservedView[]): readonly string[] {
+  const ours = retired.filter((view) => holdsOurCluster(input, view.etcd));
+  const { members } = findMembership(withRetiredMembers(input.etcd), [...input.views, ...ours], input.history);
+  const isListed = ({ node, etcd }: ObservedView) =>
+    members?.some(
+      ({ id, name = "", peerUrls }) =>
+        isSameId(id, memberHeldBy(etcd)) && retiredNodeOf(input.etcd, { name, peerUrls }) === node,
+    ) ?? true;
+  return ours.filter(isListed).map(({ node }) => node);
 }

@@ -31,7 +31,7 @@ export function checkFaultAlone(
   if (start.etcd === undefined || struck.etcd === undefined || end.etcd === undefined) return [];
   const { stands, harm: known } = faultAlone(start.etcd, etcdFaultOf(fault));
   const found: Violation[] = [];
-  if (stands && !isLossDeclared(etcd, fault) && !isQuorate(end.etcd))
+  if (stands && !isShrunkBelowThree(etcd) && !isQuorate(end.etcd))
     found.push({ checker: "quorum-kept", text: "the fault alone would have left a quorum, and none is left" });
   // On whole nodes harm is compared with what becomes of the same world from moment to moment.
   if (isWhole(start)) return found;
@@ -44,11 +44,9 @@ export function checkFaultAlone(
   return found;
 }
 
-/** A cluster that is shrunk to one or two members tolerates no failure of them, as its owner asked. */
-function isLossDeclared(etcd: EtcdDeclaration | undefined, { node }: Fault): boolean {
-  if (etcd?.retired === undefined || !Object.hasOwn(etcd.members, node)) return false;
-  const count = Object.keys(etcd.members).length;
-  return count - 1 < majorityOf(count);
+/** A cluster that is shrunk below three members has two on the way, and two tolerate no failure. Its owner asked for that. */
+function isShrunkBelowThree(etcd: EtcdDeclaration | undefined): boolean {
+  return etcd?.retired !== undefined && Object.keys(etcd.members).length < 3;
 }
 
 export function isDiskLost(fault: Fault): boolean {
