@@ -37,7 +37,11 @@ export interface NodesToExamine {
 }
 
 /** The nodes to look at. @throws RecoveryError "input" where they are named in several ways, or in none and no stack is selected. */
-export async function nodesToExamine(context: CommandContext, options: DoctorNodeOptions): Promise<NodesToExamine> {
+export async function nodesToExamine(
+  context: CommandContext,
+  options: DoctorNodeOptions,
+  location = locate(context, options),
+): Promise<NodesToExamine> {
   const { local, kubeconfig, stack, service, sshConfig } = options;
   const others = [local === true, kubeconfig !== undefined, stack !== undefined].filter((isGiven) => isGiven).length;
   if (others + (namesNodes(options) ? 1 : 0) > 1)
@@ -49,7 +53,7 @@ export async function nodesToExamine(context: CommandContext, options: DoctorNod
   if (kubeconfig !== undefined)
     return undeclared(controlPlaneOfNodes(mastersOfCluster(resolve(context.cwd, kubeconfig)), service, sshConfig));
   if (stack !== undefined || (!namesNodes(options) && hasStack(context, options)))
-    return nodesOfStack(await openStack(locate(context, options)), service);
+    return nodesOfStack(await openStack(location), service);
   return undeclared(await nodesOf(options, { isMasterless: options.masters === undefined }));
 }
 

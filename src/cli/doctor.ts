@@ -22,7 +22,7 @@ import { oldestBackup } from "../reports/run-record";
 import { type ResultPart, type RunResult, runResult } from "../reports/run-result";
 import { renderResultBody, renderVerdict } from "../reports/text/result-text";
 import { exitCodes, sentence } from "../reports/text/verdict";
-import { type CommandContext, renderResult, runCommand, screenOf, withLocation } from "./context";
+import { type CommandContext, locate, renderResult, runCommand, screenOf, withLocation } from "./context";
 import { judgeDeployment, type SeenDeployment } from "./doctor-deployment";
 import { type DoctorNodeOptions, type NodesToExamine, nodesToExamine } from "./doctor-nodes";
 import { checkWritable } from "./file-fault";
@@ -70,12 +70,19 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
   // A look takes its time, and must not be lost for want of a folder.
   for (const file of [options.report, options.bundle])
     if (file !== undefined) checkWritable(resolve(context.cwd, file));
-  const examined = await nodesToExamine(context, options);
-  const { result, observations, declarable } = await diagnose(
+  const location = locate(context, options);
+  const examined = await nodesToExamine(context, options, location);
+  const {
+    result: diagnosis,
+    observations,
+    declarable,
+  } = await diagnose(
     { ...examined, nodes: overrideProbeTimeout(examined.nodes, options.probeTimeout) },
     options.deployment,
     new SignOfLife(context.stderr),
   );
+  const compare = () => require("./doctor-outdated") as typeof import("./doctor-outdated");
+  const result = examined.isOfStack ? await compare().withOutdated(diagnosis, observations, location) : diagnosis;
   keep(context, options, result, observations);
   if (options.json === true) {
     context.stdout.write(renderResult(result));

@@ -11,7 +11,7 @@ import type { ResourceState } from "../engine/resource-state";
 import type { OpenStack } from "../engine/stack";
 import { parseUrn } from "../engine/urn";
 import type { AccessDeclaration } from "../nodes/declaration";
-import { recordedFloor, storedSnapshotsOf } from "../provider/etcd-history";
+import { recordedState, storedSnapshotsOf } from "../provider/etcd-history";
 import { controlPlanePodPath, type PlanSecrets, planSecrets } from "../provider/plan-secrets";
 import { hasSecretAt, maskSecrets, unwrapProperties } from "../provider/property-value";
 import { podControlPlane } from "../provider/static-pod";
@@ -55,7 +55,7 @@ export function controlPlaneOfResource(state: ResourceState, project: Project): 
     secrets: planSecrets(podPath, (path) => hasSecretAt(inputs, path) || /\.env\[\d+\]/.test(path)),
     mask: (text) => maskSecrets(text, inputs),
     history: () => {
-      const recorded = recordedFloor(renderWireValue(state.outputs, { keepSecrets: false }) as JsonObject);
+      const recorded = recordedState(renderWireValue(state.outputs, { keepSecrets: false }) as JsonObject);
       return { ...recorded, ...storedSnapshotsOf(declared, recorded) };
     },
   };

@@ -19,16 +19,15 @@ import { renderNote, renderStepLine } from "../control-plane/text/plan-text";
 import { renderBlocker } from "../core/blocker";
 import type { Finding } from "../core/finding";
 import { isJsonObject, type JsonObject } from "../core/json";
-import { knownFields } from "../core/known-fields";
 import { isEtcdStep } from "../etcd/steps";
 import { renderEndpoints } from "../etcd/text/etcd-text";
 import { manifestFileName } from "../nodes/declaration";
-import { lastAppliedSchema } from "../nodes/live-change";
 import type { NodeObservation } from "../nodes/observation";
+import { outdatedField } from "../reports/outdated";
 import { renderFindings, renderPlanned } from "../reports/text/result-text";
 import { controlPlaneOutputs, podNamesOf, reasonsOf } from "./control-plane-outputs";
 import { eventEntry, runbookEntry, seenEntry } from "./control-plane-record";
-import { recordedFloor, retireSnapshotsAfterRestore, storedSnapshotsOf } from "./etcd-history";
+import { recordedState, retireSnapshotsAfterRestore, storedSnapshotsOf } from "./etcd-history";
 import { lookAtBackups } from "./newest-backup";
 import { type OpenNodes, withNodes } from "./open-nodes";
 import { lookForCauses } from "./plan-causes";
@@ -74,11 +73,8 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
   const plannerFor = (controlPlane: ControlPlaneDeclaration, context: ResourceContext, more: Partial<PlannerOptions>) =>
     new Planner({
       controlPlane,
-      recorded: {
-        ...recordedFloor(context.recorded),
-        ...knownFields({ lastApplied: lastAppliedSchema.safeParse(context.recorded.lastApplied).data }),
-      },
-      listSnapshots: () => storedSnapshotsOf(controlPlane, recordedFloor(context.recorded)),
+      recorded: recordedState(context.recorded),
+      listSnapshots: () => storedSnapshotsOf(controlPlane, recordedState(context.recorded)),
       declares: part.declares,
       ...more,
     });
@@ -224,12 +220,13 @@ function planEntry(
   causes: readonly Finding[] = [],
 ) {
   const findings = [...causes, ...findingsOf(secrets.mask(plan))];
-  return endEntry({
+  const entry = endEntry({
     blockers: plan.blockers,
     reasons: reasonsOf(plan),
     findings,
     plan: plannedSteps(plan, digestKey),
   });
+  return { ...entry, ...outdatedField(plan.outdated) };
 }
 
 /** A wait is logged this often: enough to see that nothing hangs, and not too much for a log. */

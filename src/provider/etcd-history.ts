@@ -13,6 +13,13 @@ import type { RecordedState, StoredSnapshots } from "../control-plane/plan/histo
 import type { JsonObject } from "../core/json";
 import { knownFields } from "../core/known-fields";
 import { parseHexId } from "../etcd/member-id";
+import { lastAppliedSchema } from "../nodes/live-change";
+
+/** Everything that the last create or update has recorded. */
+export function recordedState(outputs: JsonObject): RecordedState {
+  const lastApplied = lastAppliedSchema.safeParse(outputs.lastApplied).data;
+  return { ...recordedFloor(outputs), ...knownFields({ lastApplied }) };
+}
 
 export function recordedFloor(outputs: JsonObject): RecordedState {
   const {

@@ -7,6 +7,7 @@ import { findingSchema } from "../core/finding";
 import { parsedJson } from "../core/json";
 import { nextActionSchema } from "../core/next-action";
 import { plannedStepSchema } from "../core/planned-step";
+import { outdatedSchema } from "./outdated";
 import { rehearsalSummarySchema } from "./rehearsal";
 import { healthSchema, placeSchema } from "./report";
 
@@ -108,6 +109,7 @@ export const runEntrySchema = z.discriminatedUnion("kind", [
     /** Why it is not as declared, one sentence each. */
     reasons: z.array(z.string()).readonly(),
     findings: z.array(findingSchema).readonly().default([]),
+    outdated: outdatedSchema,
     /** What would be done next. */
     plan: z.array(plannedStepSchema).readonly().default([]),
   }),

@@ -3,6 +3,7 @@
 import { z } from "zod";
 import { findingSchema } from "../core/finding";
 import { plannedStepSchema } from "../core/planned-step";
+import { outdatedSchema } from "./outdated";
 import { healthSchema } from "./report";
 import { blockerSchema, newestBackupSchema } from "./run-record";
 
@@ -46,6 +47,7 @@ export const runResultSchema = z.object({
     .readonly()
     .describe("What is not as it should be, causes before what follows from them."),
   blockers: z.array(blockerSchema).readonly().describe("What is refused, and why."),
+  outdated: outdatedSchema,
   plan: z.array(plannedStepSchema).readonly().describe("What would be done next, in order."),
   steps: z
     .array(

@@ -33,7 +33,7 @@ function changeLines(path: string, declared: JsonValue | undefined, live: JsonVa
 const nextSteps = {
   faulty: "`quorate preview` shows the repair; if the change is intended, fix the pod and run this again",
   unobserved: "run this again when the node can be observed",
-  unproven: "run this again in a minute",
+  unproven: "if the pod is still starting, run this again in a minute; otherwise `quorate preview` shows the repair",
 } as const;
 
 /** One finding for each pod or node that keeps its declaration. */

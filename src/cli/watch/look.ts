@@ -20,6 +20,8 @@ export interface Look {
   readonly clusters: readonly SeenPart[];
   readonly backup?: { readonly takenAtSeconds: number } | undefined;
   readonly findings: readonly { readonly severity: "fault" | "note"; readonly where: string; readonly cause: string }[];
+  /** Set if the declaration is outdated. */
+  readonly outdated?: readonly object[] | undefined;
   readonly blockers: readonly { readonly reason: string; readonly where: string }[];
 }
 

@@ -32,6 +32,10 @@ export function renderMetrics(look: Look, { stack, lookedAtSeconds, backupAtSeco
         ].join("\n");
   return [
     metric("up_to_date", "1 when everything is as the stack declares it.", [{}, look.exitCode === 0 ? 1 : 0]),
+    metric("declaration_outdated", "1 when the nodes have a version or a lasting setting that the stack lacks.", [
+      {},
+      look.outdated === undefined ? 0 : 1,
+    ]),
     metric("exit_code", "Exit code of a preview that expects no changes.", [{}, look.exitCode]),
     metric(
       "nodes",

@@ -5,6 +5,7 @@ import { type JsonObject, mapValues } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
 import { podNameOf } from "../../etcd/runners";
 import { isEtcdStep } from "../../etcd/steps";
+import { changeReasons } from "../../nodes/change-reasons";
 import { isManifestDrift } from "../../nodes/drift";
 import { isEtcdPod } from "../../nodes/etcd-pod";
 import { type ManifestContent, type NodeObservation, observedNode } from "../../nodes/observation";
@@ -121,9 +122,20 @@ export function planUndo(
     // Other files and owners are the declaration's business.
     drifts: plan.drifts.filter(({ kind }) => kind !== "manifest-stray" && kind !== "manifest-owner"),
     steps: refusals.length === 0 ? steps : [],
-    blockers: [...plan.blockers, ...refusals],
+    blockers: [...plan.blockers.map(withUndoAdvice), ...refusals],
     notes: [],
   };
+}
+
+/** The advice of `up` for a refused rollback is about the declaration, and here the archived manifest is the old one. */
+function withUndoAdvice(blocker: Blocker): Blocker {
+  if (!Object.hasOwn(changeReasons, blocker.reason)) return blocker;
+  const nextStep =
+    blocker.reason === "etcd-downgrade"
+      ? "keep this version of etcd, or follow etcd's downgrade procedure; `--file` selects another manifest"
+      : "undo does not force this: put the old settings into the declaration, and `quorate preview` shows what they need";
+  const message = `${blocker.message} (here "declared" means the archived manifest)`;
+  return { ...blocker, message, nextStep, nextActions: [{ kind: "investigate" }] };
 }
 
 /** The members whose manifest is not put back stay as they run, even where that differs from the declaration. */

@@ -1,9 +1,9 @@
 // Decides what `quorate capture --update` adopts: the live manifest of every declared pod that differs and is proven to work.
-// A pod that is broken, or was not observed, keeps its declaration, so that a fault never becomes the intended state.
+// A pod that is broken, or was not observed, keeps its declaration, so that a fault never becomes the intended state. It
+// gets only the settings that `up` refuses to revert, without which `up` could not repair it.
 
 import { type JsonObject, mapValues } from "../../core/json";
 import type { PropertyChange } from "../../core/property-diff";
-import type { EtcdHistory } from "../../etcd/assessment";
 import { dataElsewhere } from "../../etcd/declared-pod";
 import { answered } from "../../etcd/observation";
 import { adoptableRevision } from "../../etcd/plan/adopt";
@@ -19,19 +19,22 @@ import {
   observedNode,
   valueIn,
 } from "../../nodes/observation";
-import { alignPod } from "../../nodes/plan/canonical-pod";
+import { alignPod, canonicalPod } from "../../nodes/plan/canonical-pod";
 import { declaredPods, describeUnreadable, manifestOf, podChanges } from "../../nodes/plan/drift";
 import { judgePod } from "../../nodes/plan/pod-health";
 import { hasProved } from "../../nodes/plan/pod-proof";
 import { podName } from "../../nodes/pod";
 import type { ControlPlaneDeclaration } from "../declaration";
+import { adoptLiveChanges } from "./changes/adopt";
+import { findLiveChanges } from "./changes/guard";
 import { guardEtcd, noHistory } from "./etcd";
+import type { History } from "./history";
 
-/** A live manifest that replaces the declared one. */
+/** A manifest that replaces the declared one. */
 export interface AdoptedPod {
   readonly node: string;
   readonly pod: string;
-  /** The live Pod, without etcd's membership flags. */
+  /** The new declared Pod, without etcd's membership flags. */
   readonly manifest: JsonObject;
   /** `observed` is the new declared value, `desired` the old one. */
   readonly changes: readonly PropertyChange[];
@@ -61,7 +64,7 @@ type Reason = Pick<KeptDeclaration, "kind" | "reason">;
 export function updateDeclaration(
   declared: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
-  history: EtcdHistory = noHistory,
+  history: History = noHistory,
 ): DeclarationUpdate {
   const adopted: AdoptedPod[] = [];
   const kept: KeptDeclaration[] = [];
@@ -93,6 +96,7 @@ export function updateDeclaration(
       else kept.push({ node, pod, ...objection });
     }
   }
+  adopted.push(...adoptLastingSettings(declared, observations, history, kept));
   const nodes = mapValues(declared.nodes, (declaration, name) => {
     const pods = adopted.filter(({ node }) => node === name).map(({ pod, manifest }) => [pod, manifest] as const);
     return { ...declaration, staticPods: { ...declaration.staticPods, ...Object.fromEntries(pods) } };
@@ -102,6 +106,24 @@ export function updateDeclaration(
     return { declaration: { ...declared, nodes }, adopted, kept };
   const etcd = { ...declared.etcd, version: etcdVersion.to };
   return { declaration: { ...declared, nodes, etcd }, adopted, kept, etcdVersion };
+}
+
+/** The kept pods with the live version and lasting flags, such as encryption at rest, and with nothing else of their manifests. */
+function adoptLastingSettings(
+  declared: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+  history: History,
+  kept: readonly KeptDeclaration[],
+): readonly AdoptedPod[] {
+  if (kept.length === 0) return [];
+  const lasting = findLiveChanges(declared, observations, history.lastApplied);
+  const { nodes } = adoptLiveChanges(declared, lasting, observations);
+  return kept.flatMap(({ node, pod }) => {
+    if (pod === undefined) return [];
+    const manifest = nodes[node]?.staticPods[pod] ?? {};
+    const changes = podChanges(manifest, declared.nodes[node]?.staticPods[pod] ?? {});
+    return changes.length === 0 ? [] : [{ node, pod, manifest: canonicalPod(manifest), changes }];
+  });
 }
 
 function whyUnobserved(observations: readonly NodeObservation[], name: string): string {
@@ -143,7 +165,7 @@ function podObjection(
 function memberObjection(
   declared: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
-  history: EtcdHistory,
+  history: History,
   node: string,
   live: JsonObject,
 ): Reason | undefined {

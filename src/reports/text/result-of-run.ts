@@ -1,6 +1,7 @@
 // What a preview or an up came to, made of what the engine told and of the records that the resources left.
 
 import { knownFields } from "../../core/known-fields";
+import { outdatedField } from "../outdated";
 import { oldestBackup } from "../run-record";
 import { type ResultPart, type RunResult, runResult } from "../run-result";
 import type { UpRun } from "../up-run";
@@ -51,7 +52,9 @@ export function resultOfRun({
     ...run.messages.map(({ severity, resource, text }) => ({ severity, resource, text })),
     ...runs.flatMap(failuresOf).filter(({ text }) => !told.some((message) => text.includes(message))),
   ];
+  const outdated = outdatedField(ends.flatMap((end) => end.outdated ?? []));
   const outcome: RunOutcome = {
+    ...outdated,
     noun: runs.some((one) => looksOf(one).some(({ of }) => of === "nodes")) ? "node" : "instance",
     isPreview: command === "preview",
     hasSucceeded: run.hasSucceeded,
@@ -82,6 +85,7 @@ export function resultOfRun({
     ...knownFields({ backup: oldestBackup(runs.flatMap((one) => looksOf(one).at(-1) ?? [])) }),
     findings,
     blockers,
+    ...outdated,
     plan: outcome.plan,
     steps: outcome.steps,
     resources,

@@ -2,6 +2,7 @@
 
 import { countText } from "../../core/count";
 import { isTimeoutCode } from "../../core/probe-timeout";
+import { outdatedVerdict } from "../outdated";
 import type { ReportHealth } from "../report";
 import { isAbsence, type ResultPart, type RunResult } from "../run-result";
 
@@ -19,7 +20,7 @@ export const exitCodes = {
 } as const;
 
 /** A run and all that its resources told of it. */
-export interface RunOutcome extends Pick<RunResult, "nodes" | "findings" | "blockers" | "plan" | "steps"> {
+export interface RunOutcome extends Pick<RunResult, "nodes" | "findings" | "blockers" | "outdated" | "plan" | "steps"> {
   /** What nodes are called here: "node" or "instance". */
   readonly noun: string;
   readonly isPreview: boolean;
@@ -57,9 +58,15 @@ export function verdictOf(outcome: RunOutcome): Pick<RunResult, "verdict" | "exi
   const ofNodes = isUntold ? errors : [...errors, ...nodesSaid(outcome)];
   const nodes = outcome.nodes.length === 0 ? resourcesSaid(outcome) : ofNodes;
   const stopped = outcome.isCancelled ? ["stopped by the operator"] : outcome.isCutOff ? ["cut off"] : [];
-  const text = [...stopped, ...nodes, ...absentSaid(outcome), ...refusedSaid(outcome), ...clustersSaid(outcome)].join(
-    "; ",
-  );
+  const outdated = outcome.outdated === undefined ? [] : [outdatedVerdict];
+  const text = [
+    ...stopped,
+    ...nodes,
+    ...absentSaid(outcome),
+    ...refusedSaid(outcome),
+    ...clustersSaid(outcome),
+    ...outdated,
+  ].join("; ");
   return { verdict: sentence(text), exitCode: exitCodeOf(outcome) };
 }
 

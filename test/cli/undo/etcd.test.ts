@@ -40,4 +40,29 @@ describe("quorate undo of an etcd manifest, on simulated nodes", function () {
     expectExit(await undo(), 0);
     expectExit(await site.project.preview("--expect-no-changes"), 0);
   });
+
+  it("refuses to take encryption at rest away again", async () => {
+    const fileName = "kube-apiserver.yaml";
+    const plain = openWorldFile(site.world).read().nodes["cp-1"]?.manifests[fileName]?.content;
+    await site.inject(...["cp-0", "cp-1", "cp-2"].map((node) => ({ kind: "owner-enabled-encryption", node }) as const));
+    await site.project.succeed("capture", "--update", "-s", "prod", "--yes");
+    await site.inject({ kind: "manifest-content", node: "cp-1", fileName, content: plain ?? { kind: "empty" } });
+    expectExit(await site.project.up(), 0);
+    expect(expectExit(await undo(), 3)).to.include("--encryption-provider-config");
+  });
+
+  it("refuses to put back an older minor version over the data", async () => {
+    const file = path.join(site.project.folder, "stacks/demo/manifests/etcd.yaml");
+    const image = "registry.k8s.io/etcd:3.6.5-0";
+    fs.writeFileSync(file, fs.readFileSync(file, "utf8").replace("registry.k8s.io/etcd:3.5.21-0", image));
+    await site.inject(
+      ...["cp-0", "cp-1", "cp-2"].map((node) => ({ kind: "images-pulled", node, images: [image] }) as const),
+    );
+    expect(expectExit(await site.project.up(), 0)).to.include("restart etcd (image 3.5.21-0 -> 3.6.5-0)");
+    const before = manifest();
+    expect(expectExit(await undo(), 3))
+      .to.include("etcd-downgrade")
+      .and.not.include("capture --update");
+    expect(manifest()).to.equal(before);
+  });
 });

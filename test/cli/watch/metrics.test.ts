@@ -25,6 +25,7 @@ describe("renderMetrics", () => {
     });
     expect(valuesIn(renderMetrics(look, measured))).to.deep.equal({
       'quorate_up_to_date{stack="prod"}': 0,
+      'quorate_declaration_outdated{stack="prod"}': 0,
       'quorate_exit_code{stack="prod"}': 4,
       'quorate_nodes{stack="prod",health="up"}': 2,
       'quorate_nodes{stack="prod",health="partial"}': 0,

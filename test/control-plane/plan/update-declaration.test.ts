@@ -105,3 +105,26 @@ describe("updateDeclaration", () => {
     expect((await updateAfter([{ kind: "power-lost", node: "cp-1" }], { declared })).etcdVersion).to.equal(undefined);
   });
 });
+
+describe("updateDeclaration, for a pod that is broken", () => {
+  const misspelt: Fault = { ...misspeltScheduler("cp-0"), fileName: "kube-apiserver.yaml", value: "kube-apiserverrr" };
+  const encryption = "--encryption-provider-config";
+
+  it("adopts encryption at rest, and not the typo next to it", async () => {
+    const typo = edit("cp-0", "kube-apiserver", "--allow-privileged=", "--allow-privilegd=");
+    const { adopted, keptPods } = await updateAfter([
+      { kind: "owner-enabled-encryption", node: "cp-0" },
+      misspelt,
+      typo,
+    ]);
+    expect(keptPods).to.deep.equal(["cp-0 kube-apiserver faulty"]);
+    expect(JSON.stringify(adopted))
+      .to.include(encryption)
+      .and.not.match(/privilegd|apiserverrr/);
+  });
+
+  it("does not adopt a mistyped, higher image tag", async () => {
+    const { adopted, keptPods } = await updateAfter([edit("cp-0", "kube-scheduler", "v1.33.0", "v1.43.0")]);
+    expect([adopted, keptPods]).to.deep.equal([[], ["cp-0 kube-scheduler faulty"]]);
+  });
+});

@@ -21,12 +21,13 @@ import { findVersionChanges, refuseVersionChanges } from "./version-changes";
 /** What the etcd plan has to respect. */
 export type EtcdLimits = Pick<EtcdPlanInput, "heldStarts" | "upgrade">;
 
-/** Returns the live changes that `up` would refuse to revert. It needs no state. */
+/** Returns the live changes that `up` would refuse to revert. Without `applied` it goes by the nodes alone. */
 export function findLiveChanges(
   controlPlane: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
+  applied?: LastApplied,
 ): readonly LiveChange[] {
-  const comparison = compare(controlPlane, observations, undefined);
+  const comparison = compare(controlPlane, observations, applied);
   return changesOf(refuseReversals(findReversals(comparison), comparison));
 }
 

@@ -1,0 +1,25 @@
+// An outdated declaration, as results report it.
+
+import { z } from "zod";
+
+export const outdatedSchema = z
+  .array(
+    z.object({
+      node: z.string(),
+      pod: z.string(),
+      setting: z.string().describe("`image`, or the name of a flag."),
+    }),
+  )
+  .readonly()
+  .optional()
+  .describe("Live settings that the declaration lacks and that `up` does not revert. Absent: none was found.");
+
+type Outdated = NonNullable<z.infer<typeof outdatedSchema>>;
+
+/** The end of a verdict. */
+export const outdatedVerdict = "the declaration is outdated";
+
+/** Returns the `outdated` field of a result, without the values: a flag may hold a secret. */
+export function outdatedField(changes: Outdated = []): { readonly outdated?: Outdated } {
+  return changes.length === 0 ? {} : { outdated: changes.map(({ node, pod, setting }) => ({ node, pod, setting })) };
+}
