@@ -17,6 +17,7 @@ import { planControlPlane } from "./control-plane";
 import type { EtcdPlanner } from "./etcd";
 import type { History, RecordedState, StoredSnapshots } from "./history";
 import { limitPlan } from "./limit";
+import { withNextActions } from "./next-actions";
 import { type DeclaredPart, narrowPlan } from "./partial-plans";
 import { withoutRetired } from "./retirement";
 import { reportTimeouts } from "./timeouts";
@@ -86,7 +87,7 @@ export class Planner {
     const scoped = onlyNodes.length === 0 ? holdUnproven(own, controlPlane, observations) : limitPlan(own, onlyNodes);
     const { plan, news } = this.agreed.judge(scoped);
     if (news.length > 0) onUnshownSteps?.(news);
-    return dropUnpausedStarts(plan);
+    return withNextActions(dropUnpausedStarts(plan), controlPlane);
   }
 
   /** Returns what to record in the stack's state after the run's last plan. */

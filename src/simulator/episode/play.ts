@@ -2,7 +2,6 @@
 
 import { isSettled, type Plan } from "../../control-plane/control-plane-plan";
 import type { ConvergeEvent, ConvergeResult } from "../../control-plane/converge/round";
-import { withNextActions } from "../../control-plane/plan/next-actions";
 import { inputError } from "../../core/errors";
 import { advance } from "../advance";
 import type { Violation } from "../checkers";
@@ -98,10 +97,7 @@ class Player {
     for (let run = 0; run < runsMax; run += 1) {
       plan = (await this.up())?.plan;
       if (this.isHealthy || this.judge.violations.length > 0) return;
-      const move = followNextSteps(
-        this.site,
-        plan === undefined ? [] : withNextActions(plan, this.site.controlPlane).blockers,
-      );
+      const move = followNextSteps(this.site, plan?.blockers ?? []);
       retries = move === undefined ? retries + 1 : 0;
       if (retries > retriesMax) return this.judge.checkDeadEnd(this.site, plan, "no next step can be followed");
       this.story.push(...(move?.done ?? ["waits"]).map((line) => `operator: ${line}`));
