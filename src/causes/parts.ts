@@ -5,6 +5,8 @@ const needs: Readonly<Record<string, readonly string[]>> = {
   runtime: ["host"],
   kubelet: ["runtime"],
   etcd: ["kubelet"],
+  // The cluster as a whole: no fault of one node explains its loss.
+  quorum: [],
   "kube-apiserver": ["etcd"],
 };
 

@@ -15,20 +15,24 @@ import { originOf } from "./snapshot-origin";
  * The folder for a cluster's snapshots: declared, else below `${XDG_STATE_HOME:-~/.local/state}/quorate/snapshots`, by the
  * members' peer URLs, so that two clusters never share one.
  */
-export function storedSnapshotsFolder(etcd: EtcdDeclaration): string {
+export function storedSnapshotsFolder(etcd: EtcdDeclaration, state: string = stateFolder()): string {
   if (etcd.storedSnapshots !== undefined) return etcd.storedSnapshots;
   const urls = Object.values(etcd.members).map((member) => member.peerUrl);
   const cluster = createHash("sha256").update(urls.sort().join(" ")).digest("hex").slice(0, 16);
-  return join(stateFolder(), "snapshots", cluster);
+  return join(state, "snapshots", cluster);
 }
 
 /**
  * Returns the cluster's snapshots, newest first. The default directory changes with the declared members, so the other default
  * directories are searched too, by the member list inside each snapshot.
  */
-export function findStoredSnapshots(etcd: EtcdDeclaration, recorded: MemberId | undefined): readonly EtcdBackup[] {
-  const own = storedSnapshotsFolder(etcd);
-  const root = join(stateFolder(), "snapshots");
+export function findStoredSnapshots(
+  etcd: EtcdDeclaration,
+  recorded: MemberId | undefined,
+  state: string = stateFolder(),
+): readonly EtcdBackup[] {
+  const own = storedSnapshotsFolder(etcd, state);
+  const root = join(state, "snapshots");
   const names = etcd.storedSnapshots === undefined ? fileNames(root).filter((name) => /^[0-9a-f]{16}$/.test(name)) : [];
   const others = names.map((name) => join(root, name)).filter((folder) => folder !== own);
   const earlier = others.flatMap(listStoredSnapshots).flatMap((backup): readonly EtcdBackup[] => {

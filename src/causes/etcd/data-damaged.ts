@@ -22,7 +22,7 @@ export const etcdDataDamaged: Cause = {
       about: "etcd",
       cause: `the data of this member of etcd is damaged: ${match[1]?.slice(0, 200)}`,
       evidence: line,
-      nextStep: "replace the member while the others vote: `quorate preview` shows how",
+      nextStep: "replace the member if the others have a quorum, or else restore: `quorate preview` shows how",
     }));
   },
 };

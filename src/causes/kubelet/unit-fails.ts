@@ -3,6 +3,7 @@
 import { briefWords } from "../../core/brief-words";
 import { lastError } from "../../core/last-error";
 import { partOfService } from "../../nodes/declaration";
+import { valueIn } from "../../nodes/observation";
 import type { Cause } from "../cause";
 
 export const unitFails: Cause = {
@@ -15,8 +16,10 @@ export const unitFails: Cause = {
   find: (node) =>
     (node.clues.units ?? []).flatMap(({ name, state, restarts }) => {
       const isUp = /^active|^logged/.test(state);
+      // etcd reports to systemd that it is ready only once it has a leader.
+      const isWaiting = name === "etcd" && restarts === 0 && valueIn(node.seen.etcd)?.service.hasProcess === true;
       const line = lastError([...node.unitSaid(name)].reverse());
-      if (isUp || (restarts === 0 && !/^(activating|failed)/.test(state)) || line === undefined) return [];
+      if (isUp || isWaiting || (restarts === 0 && !/^(activating|failed)/.test(state)) || line === undefined) return [];
       return [
         {
           about: partOfService(name),

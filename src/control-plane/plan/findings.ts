@@ -13,7 +13,7 @@ import { canonicalPod } from "../../nodes/plan/canonical-pod";
 import { describeUnreadable } from "../../nodes/plan/drift";
 import { justStarted } from "../../nodes/plan/pod-health";
 import { masterPods, podName } from "../../nodes/pod";
-import type { Drift } from "../control-plane-plan";
+import type { Drift, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { manifestPods } from "./capture";
 import { planControlPlane } from "./control-plane";
@@ -41,9 +41,11 @@ export function findFaults(
       // Whoever looks without a stack has no state that could be kept.
       const nextStep = reason === "node-unreachable" ? "make the node reachable, then look again" : next;
       // What cannot be seen of containers while their runtime does not run follows from that.
-      const about = reason.startsWith("etcd") ? "etcd" : section === "containers" ? "kubelet" : "host";
+      const part = reason.startsWith("etcd") ? "etcd" : section === "containers" ? "kubelet" : "host";
+      const about = reason === "etcd-quorum-lost" ? "quorum" : part;
       return { ...fault(where, about, message, nextStep), ...(isTimeoutCode(reason) ? { code: reason } : {}) };
     }),
+    ...lostQuorum(plan, repairsEtcd),
     ...observed.flatMap(unreadableFiles),
     ...missingPods(controlPlane, observations),
     ...observed.flatMap(endedCertificates),
@@ -69,6 +71,15 @@ export function findFaults(
 
 function fault(node: string, about: string, cause: string, nextStep: string, evidence?: string): Symptom {
   return { severity: "fault", where: node, about, cause, ...(evidence === undefined ? {} : { evidence }), nextStep };
+}
+
+/** Reports a lost quorum that no refusal reports, as when a restore is declared. */
+function lostQuorum({ etcd, blockers }: Plan, nextStep: string): readonly Symptom[] {
+  const state = etcd?.assessment.clusterState;
+  const node = etcd?.assessment.members[0]?.node;
+  if (state?.kind !== "quorum-lost" || state.canBeStarted || node === undefined) return [];
+  if (blockers.some(({ reason }) => reason === "etcd-quorum-lost")) return [];
+  return [fault(node, "quorum", `${state.summary}; the quorum is lost`, nextStep)];
 }
 
 /** A member that does not run says more of its etcd than the pod that does not. */

@@ -70,7 +70,8 @@ export function etcdSeen(controlPlane: ControlPlaneDeclaration, observations: re
     const list = answered(etcd.members);
     return list === undefined ? [] : [list];
   });
-  const found = lists.length === 0 ? byDefinitions(asked, views) : byList(controlPlane, mostCommon(lists), views);
+  const found =
+    lists.length === 0 ? withoutList(controlPlane, asked, views) : byList(controlPlane, mostCommon(lists), views);
   if (found.kind === "unclear") return found;
   const etcd = { ...shared(asked, views), members: found.members };
   const { error } = etcdDeclarationSchema.safeParse(etcd);
@@ -159,6 +160,21 @@ function byList({ nodes }: ControlPlaneDeclaration, list: readonly ListedEntry[]
     return [node, { name: name || node, peerUrl, clientUrl: clientUrls[0] ?? clientUrlOf(peerUrl) }];
   });
   return { kind: "members", members: Object.fromEntries(declared) };
+}
+
+/** A node that is unreachable has no definition to read. Its member is then taken from the others' write-ahead logs. */
+function withoutList(controlPlane: ControlPlaneDeclaration, asked: EtcdDeclaration, views: readonly View[]): Found {
+  const defined = byDefinitions(asked, views);
+  if (defined.kind === "members") return defined;
+  const [newest] = views.map(({ etcd }) => etcd).sort((a, b) => (b.loggedIndex ?? 0) - (a.loggedIndex ?? 0));
+  const named = views.flatMap(({ etcd }) => etcd.definition.initialCluster ?? []);
+  const list = (newest?.loggedMembers ?? []).map(({ id, peerUrls, isLearner = false }) => {
+    const name = named.find(({ peerUrl }) => peerUrls.includes(peerUrl))?.name ?? "";
+    return { id, name, peerUrls, clientUrls: [], isLearner };
+  });
+  if (list.length === 0 || list.some(({ name }) => name === "")) return defined;
+  const logged = byList(controlPlane, list, views);
+  return logged.kind === "members" ? logged : defined;
 }
 
 /** Without a quorum no member shows its list: what each would be started with names them all. */

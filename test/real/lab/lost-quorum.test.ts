@@ -67,6 +67,20 @@ class Outage {
     return title;
   }
 
+  /** Expects `doctor` to report the lost quorum as a fault of its own, with the stack and without. */
+  async expectDoctorSaysLost(): Promise<void> {
+    const named = this.lab.hosts.flatMap(({ name }) => ["--node", `${name}=${name}`]);
+    for (const args of [
+      ["--stack", this.project.stack],
+      [...named, "--ssh-config", this.lab.sshConfig],
+    ]) {
+      const { output } = await this.project.run("doctor", ...args);
+      expect(output)
+        .to.match(/^ {2}node1: no quorum: .*the quorum is lost/m)
+        .and.not.to.contain("(unit-fails)");
+    }
+  }
+
   async up(): Promise<string> {
     return expectExit(await this.project.up(), 0);
   }
@@ -108,7 +122,9 @@ async function returningMachines(outage: Outage): Promise<void> {
   await Promise.all([node2.powerOn(), node3.powerOn()]);
   await lab.waitMembers(3, node2);
   const ahead = Number(await outage.field("revision", node1)) - Number(await outage.field("revision", node2)) + 5;
-  for (let put = 0; put < Math.min(ahead, 2000); put += 1) await lab.etcdctl(`put old-cluster-${put} x`, node2);
+  // From 3.5 on a restore raises the revision by a billion, which the old cluster does not pass.
+  const puts = ahead < 2000 ? ahead : 1;
+  await node2.run(`set -a; . /etc/etcd.env; for put in $(seq ${puts}); do etcdctl put old-cluster-$put x; done`);
   const idsNow = () => Promise.all(lab.hosts.map((host) => outage.field("cluster_id", host)));
   const before = await idsNow();
   outage.declareOnly(...lab.hosts);
@@ -124,18 +140,13 @@ async function returningMachines(outage: Outage): Promise<void> {
 }
 
 async function damagedPages(outage: Outage): Promise<void> {
-  const { lab, project, writer, node1, node2, node3 } = outage;
+  const { lab, writer, node1, node2, node3 } = outage;
   await outage.leadFromNode1();
   await Promise.all([node2.powerOff(), node3.powerOff()]);
   await node1.powerOff();
   for (const { diskDirectory } of [node2, node3]) zeroRootPage(path.join(diskDirectory, "var/lib/etcd/member/snap/db"));
   await Promise.all(lab.hosts.map((host) => host.powerOn()));
-  const named = lab.hosts.flatMap(({ name }) => ["--node", name]);
-  for (const args of [
-    ["--stack", project.stack],
-    [...named, "--ssh-config", lab.sshConfig],
-  ])
-    expect(expectExit(await project.run("doctor", ...args), 2).replace(/\s+/g, " ")).to.contain("the quorum is lost");
+  await outage.expectDoctorSaysLost();
   expect(await outage.followAdvice("etcd-quorum-lost")).to.match(/^from node1/);
   await outage.up();
   await writer.expectNoLoss(lab.etcdctl, lab.hosts);
@@ -176,6 +187,7 @@ async function twoGoneForGood(outage: Outage, timeZone: string): Promise<void> {
     await waitUntil("its log has local times", async () =>
       (await node1.run("journalctl -u etcd -o cat -n 20")).includes(await node1.run(`date -u -d '+9 hours' +%H:%M:`)),
     );
+  if (timeZone === "UTC") await outage.expectDoctorSaysLost();
   outage.declareOnly(node1);
   outage.edit((config) =>
     Object.assign(config["quorate:etcd"], {

@@ -1,0 +1,47 @@
+// `doctor` reports a lost quorum as a fault of its own, whatever else is wrong on the nodes.
+
+import { expect } from "chai";
+import { findCauses } from "../../src/causes";
+import { findFaults } from "../../src/control-plane/plan/findings";
+import { etcdSeen, guessEtcd } from "../../src/control-plane/plan/seen-etcd";
+import type { EtcdFault } from "../../src/etcd/simulated/etcd-fault";
+import { worldOfMembers } from "../../src/simulator/bare-nodes";
+import { observeNode } from "../../src/simulator/observe-node";
+import { controlPlaneOfMembers } from "../../src/simulator/rehearsal/scenario-subject";
+import { declare, nodeNames } from "../etcd/plan/builders";
+import { clusterOf, withFaults } from "../etcd/plan/run-cluster";
+
+function observe(faults: readonly EtcdFault[], declaration: object = {}) {
+  const controlPlane = controlPlaneOfMembers(declare(3, "systemd", declaration), {});
+  const world = worldOfMembers(withFaults(clusterOf("systemd", "3.5.21"), ...faults), "seed");
+  return { controlPlane, observations: nodeNames(3).map((node) => observeNode(world, node, controlPlane)) };
+}
+
+describe("doctor without a quorum", () => {
+  const damaged: readonly EtcdFault[] = [
+    { kind: "etcd-database-damaged", node: "cp-0" },
+    { kind: "etcd-database-damaged", node: "cp-2" },
+    { kind: "etcd-killed", node: "cp-1" },
+  ];
+  const restore = { name: "night-one", source: { kind: "survivor", node: "cp-1" } };
+
+  for (const declaration of [{}, { restore }])
+    it(`says first that the quorum is lost, ${"restore" in declaration ? "with" : "without"} a declared restore`, () => {
+      const { controlPlane, observations } = observe(damaged, declaration);
+      const [first] = findCauses(observations, findFaults(controlPlane, observations), controlPlane.manifestDirectory);
+      expect(first).to.include({ severity: "fault", about: "quorum" });
+      expect(first?.cause).to.contain("the quorum is lost");
+    });
+
+  it("knows the members of unreachable nodes from the survivor's write-ahead log when no etcd is declared", () => {
+    const { controlPlane, observations } = observe([
+      { kind: "power-lost", node: "cp-0" },
+      { kind: "power-lost", node: "cp-2" },
+    ]);
+    const seen = etcdSeen({ ...controlPlane, etcd: guessEtcd(controlPlane, observations) }, observations);
+    expect(seen.kind === "seen" && seen.etcd.members["cp-2"]).to.include({
+      name: "cp-2",
+      peerUrl: "https://cp-2.lab:2380",
+    });
+  });
+});
