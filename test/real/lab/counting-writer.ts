@@ -8,7 +8,7 @@ import { clientOf, type EtcdClientFiles, post } from "./etcd-sampler";
 import type { LabHost } from "./host";
 import { waitUntil } from "./wait-until";
 
-const pauseMs = 50;
+const pauseMs = 150;
 const prefix = "counted-";
 
 export class CountingWriter {
