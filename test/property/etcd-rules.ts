@@ -208,7 +208,8 @@ export const rules: Readonly<Record<string, Rule>> = {
   /** Rule 1: a verdict that is unknown, or a tool or certificates without quorum, changes nothing. */
   "unknown-changes-nothing": (_scene, plan) => {
     const { kind } = plan.assessment.clusterState;
-    const isBlind = ["unknown", "tool-failure", "certificates"].includes(kind) && plan.assessment.quorum === undefined;
+    const isBlind =
+      ["unknown", "timed-out", "tool-failure", "certificates"].includes(kind) && plan.assessment.quorum === undefined;
     return isBlind ? plan.steps.map((step) => `${step.kind} on ${step.node} with verdict ${kind}`) : [];
   },
 

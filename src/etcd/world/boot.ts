@@ -238,7 +238,12 @@ function enter(
   memberId: MemberId,
   listed: readonly EtcdMember[],
 ): EtcdWorld {
-  const started = changeNode(world, node.name, { data: newData(group, memberId, 0, 0, listed), ...running });
+  // A member that joins is sent a snapshot of the leader's database, right or wrong.
+  const leaderData = worldNodes(world)
+    .map(memberData)
+    .find((data) => data?.group === group && isSameId(data.memberId, world.groups[group]?.leader));
+  const data = { ...newData(group, memberId, 0, 0, listed), isCorrupt: leaderData?.isCorrupt ?? false };
+  const started = changeNode(world, node.name, { data, ...running });
   const fragmented = (world.groups[group]?.fragmented ?? []).filter((name) => name !== node.name);
   return changeGroup(started, group, { fragmented });
 }

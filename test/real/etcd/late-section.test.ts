@@ -25,14 +25,18 @@ describe("a voter of real etcd of which a part was not seen", function () {
     const [half = "", broken = ""] = ["cp-0", "cp-1", "cp-2"].filter((name) => name !== leaderOf(lab));
     lab.wipe(broken);
     for (const part of parts) {
-      const lose = (etcd: EtcdObservation): EtcdObservation => ({ ...etcd, [part]: lateMember[part] });
+      const lose = (etcd: EtcdObservation): EtcdObservation => ({
+        ...etcd,
+        [part]: lateMember[part],
+        timedOut: [part],
+      });
       const input = await lab.input();
       const views = input.views.map((view) =>
         view.kind === "observed" && view.node === half ? { ...view, etcd: lose(view.etcd) } : view,
       );
       const { steps, blockers } = planEtcd({ ...input, views, repairSeveral: true });
       expect(steps, part).to.deep.equal([]);
-      expect(blockers.find(({ where }) => where === half)?.reason, part).to.equal("etcd-member-unknown");
+      expect(blockers.find(({ where }) => where === half)?.reason, part).to.equal("etcd-timeout");
     }
     const { ran, plan } = await converge(lab);
     expect(plan.assessment.clusterState.kind, ran.join(", ")).to.equal("healthy");

@@ -17,6 +17,7 @@ import { definitionOf } from "../../../src/etcd/probe/runners/definition";
 import type { ToolOutput } from "../../../src/etcd/probe/tool-output";
 import type { EtcdChangeStep } from "../../../src/etcd/steps";
 import { renderEtcdStep } from "../../../src/etcd/text/step-command";
+import { type EtcdVariant, parseVariantFile } from "../../../src/etcd/variant";
 import { type EtcdBinaries, LoopbackCluster, runTool } from "./loopback-cluster";
 import { describeData } from "./loopback-data";
 import { writeBoshJob, writerName } from "./loopback-job";
@@ -33,6 +34,7 @@ export interface SmallDisk {
 
 export class LoopbackNodes {
   readonly backups: EtcdBackup[] = [];
+  readonly variants: EtcdVariant[] = [];
   /** Node -> the member to which its declared address leads, as by address translation. */
   readonly routes = new Map<string, string>();
   private readonly mounted: string[] = [];
@@ -143,7 +145,7 @@ export class LoopbackNodes {
     return {
       etcd: this.declaration(change),
       views: await Promise.all(names.map((name) => this.view(name))),
-      history: { lastRevision: undefined, backups: this.backups },
+      history: { lastRevision: undefined, backups: this.backups, variants: this.variants },
       repairSeveral: false,
       manifestDirectory: "/nonexistent/manifests",
       archiveDirectory: join(this.cluster.folder, "archive"),
@@ -183,6 +185,11 @@ export class LoopbackNodes {
     });
     if (run.status !== 0) throw new Error(`${step.kind} on ${step.node}: ${run.stderr.toString()}`);
     if (step.kind !== "etcdCollectSnapshot") return;
+    const variant = parseVariantFile(step.localFile ?? "");
+    if (variant !== undefined) {
+      this.variants.push(variant);
+      return;
+    }
     const file = join(this.cluster.folder, "collected.db");
     writeFileSync(file, run.stdout);
     const sha256 = createHash("sha256").update(run.stdout).digest("hex");

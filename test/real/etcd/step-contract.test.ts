@@ -36,8 +36,7 @@ describe("the contract of etcd's steps", function () {
 
       const declared = row.restoreFrom?.(storeSnapshot(lab));
       await row.make(lab);
-      const look = async () =>
-        planEtcd({ ...(await lab.input(declared)), history: { lastRevision: undefined, backups: lab.backups } });
+      const look = async () => planEtcd(await lab.input(declared));
       const until = async (what: string, want: ClusterFacts) => {
         const endMs = Date.now() + untilMs;
         for (;;) {

@@ -91,7 +91,7 @@ const tools = (["is missing", "hangs", "prints garbage", "cannot be executed"] a
         "prints garbage": replaceTool('echo "[{\\"Status\\": nonsense"; exit 0'),
         "cannot be executed": (_lab: SystemdEtcdLab, hosts: readonly LabHost[]) => onEach(hosts, `chmod 0644 ${tool}`),
       }[how],
-      verdicts: ["tool-failure", "unknown"],
+      verdicts: how === "hangs" ? ["timed-out"] : ["tool-failure", "unknown"],
     }),
   ),
 );
@@ -192,11 +192,12 @@ describeEtcd("etcd that is left alone", function () {
         },
         { deadlineMs: 120_000 },
       );
-      expect(preview.exitCode, preview.output).to.be.oneOf([3, 4]);
+      const exitCodes = verdicts.includes("timed-out") ? [5] : [3, 4];
+      expect(preview.exitCode, preview.output).to.be.oneOf(exitCodes);
       expect(preview.output).to.match(/\([a-z]+(-[a-z]+)+\)\n +next: /);
       const before = await looks();
       const up = await project.up("--diff");
-      expect(up.exitCode, up.output).to.be.oneOf([3, 4]);
+      expect(up.exitCode, up.output).to.be.oneOf(exitCodes);
       expect(up.output, up.output).to.match(said);
       expect(await looks()).to.deep.equal(before);
     });
