@@ -261,10 +261,13 @@ function judgePresent(
 
 /** Judges a member that does not stay up over its own data; undefined when it may be starting or was stopped. */
 function judgeFailedStart(etcd: EtcdObservation, evidence: readonly string[]): Finding | undefined {
-  const { isPaused, restarts = 0, state } = etcd.service;
+  const { isPaused, isRestarting, restarts = 0, state } = etcd.service;
   // The count of restarts stays high long after a crash loop has ended.
-  if (isPaused || isLongRunning(etcd) || (restarts < restartsMax && state !== "failed")) return undefined;
+  if (isPaused || isLongRunning(etcd)) return undefined;
   const startFailure = findStartFailure(etcd);
+  // monit counts no restarts, so a known cause has to stand in for them.
+  const failsAgain = isRestarting === true && startFailure.kind === "environment";
+  if (restarts < restartsMax && state !== "failed" && !failsAgain) return undefined;
   return startFailure.kind === "data"
     ? { state: "crash-looping", evidence }
     : { state: "start-failed", evidence, startFailure };

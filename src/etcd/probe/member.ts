@@ -97,10 +97,9 @@ function hasProcess(service: string): boolean | undefined {
 function readService(look: MemberLook, definition: EtcdDefinition, output: ToolOutput | undefined): EtcdService {
   if (output?.exitCode !== 0)
     return { state: "unknown", isPaused: false, hasProcess: false, detail: whyUnknown(output) };
-  const { state, isPaused, isDisabled, detail, restarts } = runnerLookOf(look.settings.runner).readService(
-    look,
-    definition,
-  );
+  const { state, isPaused, isDisabled, detail, restarts, isRestarting } = runnerLookOf(
+    look.settings.runner,
+  ).readService(look, definition);
   const [[quota = "0"] = []] = valuesOf(recordsOf(look.service), "quota");
   const [[age = ""] = []] = valuesOf(recordsOf(look.service), "age");
   return {
@@ -112,6 +111,7 @@ function readService(look: MemberLook, definition: EtcdDefinition, output: ToolO
     detail: detail.replace(/[\r\n]+/g, " ").trim(),
     ...knownFields({
       restarts,
+      isRestarting,
       processAgeSeconds: /^[0-9]{1,12}$/.test(age) ? Number(age) : undefined,
       quotaBytes: /^[0-9]{1,15}$/.test(quota) && Number(quota) > 0 ? Number(quota) : undefined,
     }),

@@ -94,6 +94,14 @@ describe("planEtcd for a member that does not stay up", () => {
     expect(kinds(plan((etcd) => etcd, { replaceMemberIds }))).to.deep.equal([]);
   });
 
+  it("reports a known cause between two restarts by monit, which counts none", () => {
+    const { steps, blockers } = plan((etcd) =>
+      service({ state: "stopped", restarts: 0, isRestarting: true })(exits(invalidSetting)(etcd)),
+    );
+    expect(steps).to.deep.equal([]);
+    expect(blockers.map(({ reason }) => reason)).to.deep.equal(["etcd-start-failed"]);
+  });
+
   it("starts it again when its service manager has given up", () => {
     const { steps } = plan((etcd) => service({ state: "failed" })(exits(invalidSetting)(etcd)));
     expect(steps.map(({ kind, node, isRetry }) => [kind, node, isRetry])).to.deep.equal([

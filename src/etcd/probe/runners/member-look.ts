@@ -27,7 +27,10 @@ export type RunnerOf<K extends EtcdMemberSettings["runner"]["kind"]> = Extract<
 >;
 
 /** What a runner says of the state of its member. */
-export type ServiceState = Pick<EtcdService, "state" | "isPaused" | "isDisabled" | "detail" | "restarts">;
+export type ServiceState = Pick<
+  EtcdService,
+  "state" | "isPaused" | "isDisabled" | "detail" | "restarts" | "isRestarting"
+>;
 
 /** One way of running etcd, as a probe sees it. */
 export interface RunnerLook {

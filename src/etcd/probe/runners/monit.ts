@@ -21,7 +21,8 @@ export function lookAtMonit(runner: RunnerOf<"monit">): RunnerLook {
       const { state, paused, detail } = readManaged(service, "monit", runner.process);
       // monit says so between a process's end and its next start; that alone is no failure to start.
       const isAbsent = state === "failed" && /^does not exist/i.test(detail);
-      return { state: isAbsent ? "stopped" : state, isPaused: paused, detail };
+      if (isAbsent) return { state: "stopped", isPaused: paused, isRestarting: true, detail };
+      return { state, isPaused: paused, detail };
     },
   };
 }

@@ -1,0 +1,42 @@
+// A slow node as the commands report it, on simulated nodes.
+
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { expect } from "chai";
+import { expectExit } from "../real/lab/project";
+import { createSimulatedControlPlane, type SimulatedControlPlane } from "../scenarios/simulated-control-plane";
+
+describe("a node that needs a probe timeout of 60 s", function () {
+  this.timeout(300_000);
+  let site: SimulatedControlPlane;
+  const run = (...words: readonly string[]) => site.project.run(...words, "--stack", "prod");
+
+  before(async () => {
+    site = createSimulatedControlPlane("prod");
+    await site.project.succeed("stack", "init", "prod");
+    expectExit(await site.project.up(), 0);
+    await site.inject({ kind: "member-fault", node: "cp-1", fault: { kind: "node-slow", node: "cp-1", seconds: 60 } });
+  });
+  after(() => site?.project.remove());
+
+  for (const command of [["preview", "--expect-no-changes"], ["doctor"], ["watch", "--once"]])
+    it(`is a timeout to ${command[0]}, and healthy with --probe-timeout`, async () => {
+      const output = expectExit(await run(...command), 5);
+      expect(output)
+        .to.contain("cp-1 timed out")
+        .and.not.to.match(/cannot be reached|not as declared/);
+      expectExit(await run(...command, "--probe-timeout", "60"), 0);
+    });
+
+  it("refuses a timeout that is out of range", async () => {
+    expect(expectExit(await run("preview", "--probe-timeout", "0"), 1)).to.contain("from 5 to 600");
+  });
+
+  it("is a timeout to up, until the stack key brings it within reach of the retries", async () => {
+    expect(expectExit(await site.project.up(), 5)).to.contain("observation-timeout");
+    const file = path.join(site.project.folder, "stacks/Pulumi.prod.yaml");
+    const text = fs.readFileSync(file, "utf8");
+    fs.writeFileSync(file, text.replace("config:\n", "config:\n  quorate:probeTimeoutSeconds: 15\n"));
+    expect(expectExit(await site.project.up(), 0)).to.contain("retrying with a probe timeout of 60 s");
+  });
+});
