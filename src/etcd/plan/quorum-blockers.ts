@@ -40,12 +40,12 @@ export function countMissingVoters({ input: { etcd, views, history } }: Planning
 
 export function forkBlocker(planning: Planning): EtcdBlocker {
   const { summary } = planning.assessment.clusterState;
-  return advisedBlocker(
-    "etcd-forked",
-    survivorNode(planning),
-    summary,
-    adviseOwnMembers(planning) ?? adviseRecovery(planning),
-  );
+  const { text, actions } = adviseOwnMembers(planning) ?? adviseRecovery(planning);
+  const lastResort =
+    restoreSources(planning).length > 0
+      ? ""
+      : "; to start over with the empty cluster instead, declare etcd.acceptRevision: 1";
+  return advisedBlocker("etcd-forked", survivorNode(planning), summary, { text: `${text}${lastResort}`, actions });
 }
 
 /** Another cluster serves while enough members of the declared one only have to be started: no restore is needed. */

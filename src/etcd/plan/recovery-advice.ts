@@ -9,7 +9,6 @@ import type { EtcdBlocker, EtcdBlockerReason } from "../etcd-plan";
 import { isSameId, type MemberId } from "../member-id";
 import { answered, clusterHeldBy } from "../observation";
 import type { Planning } from "../planning";
-import { isRetired } from "../retired";
 import { isClusterInUse, isForeign } from "./cluster-identity";
 import { floorOf } from "./quorum";
 import {
@@ -161,11 +160,8 @@ function offerRestore(planning: Planning, source: SurvivorSource | SnapshotSourc
   const other = isForeign(identity, clusterId)
     ? ` of cluster ${clusterId}, which is not the ${identity.origin} one`
     : "";
-  const retired = isRetired(planning.input.etcd, source.node)
-    ? " (it is retired, and is removed again once the declared members have joined)"
-    : "";
   const restore: EtcdRestore = { name, source: { kind: "survivor", node: source.node } };
-  return { title: `from ${source.node}, ${held}${other}${retired}`, settings: { ...consents, restore } };
+  return { title: `from ${source.node}, ${held}${other}`, settings: { ...consents, restore } };
 }
 
 /** Returns a restore name of which neither the declaration, the stack's state nor any node shows a trace. */

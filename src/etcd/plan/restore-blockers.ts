@@ -5,7 +5,6 @@ import { isSameId } from "../member-id";
 import { answered } from "../observation";
 import { databaseBytes, etcdOf, isBlank, type Planning, settingsOf, versionOn } from "../planning";
 import { fileToolFor } from "../version";
-import { isRestoreLeftOver } from "./cluster-identity";
 import { groundBlocker } from "./ground";
 import { type Advice, adviseBringBack, advisedBlocker, adviseRecovery } from "./recovery-advice";
 import { isRestoredData, type RestoreGoal, snapshotOn } from "./restore-goal";
@@ -128,7 +127,6 @@ function ledBlocker(planning: Planning, goal: RestoreGoal, node: string): EtcdBl
 
 /** A name makes the token: used twice, the old members could not be told from the new. */
 function usedBlocker(planning: Planning, goal: RestoreGoal): EtcdBlocker | undefined {
-  const { etcd: declared, history } = planning.input;
   const holder = planning.assessment.members.find(({ node, state }) => {
     const etcd = etcdOf(planning, node);
     if (etcd === undefined) return false;
@@ -138,7 +136,7 @@ function usedBlocker(planning: Planning, goal: RestoreGoal): EtcdBlocker | undef
     if (goal.nodes.length > 1) return false;
     return !goal.nodes.includes(node) || (answered(etcd.members) ?? etcd.loggedMembers ?? []).length > 1;
   });
-  const isRecorded = isRestoreLeftOver(declared, history) && isSameId(history.lastClusterId, goal.clusterId);
+  const isRecorded = isSameId(planning.input.history.lastClusterId, goal.clusterId);
   if (holder === undefined && !isRecorded) return undefined;
   const evidence =
     holder === undefined ? "the stack's state records its cluster" : `${holder.name} holds data of its cluster`;

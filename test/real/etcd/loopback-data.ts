@@ -2,6 +2,8 @@
 
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { renderTemplate } from "../../../src/core/template";
+import type { ToolOutput } from "../../../src/etcd/probe/tool-output";
 import { sectionLine } from "../../readers/probe-text";
 import { runTool } from "./loopback-cluster";
 
@@ -34,4 +36,16 @@ export function describeData(
     head === "" ? "" : `wal-head ${head}\n`,
     isOffline ? sectionLine("offline", runTool(util, ["snapshot", "status", database, "-w", "json"]).stdout) : "",
   ].join("");
+}
+
+/** Adds the member list in a data directory's files to a failed `member list`, as the probe does. */
+export function withLoggedMembers(directory: string, listed: ToolOutput | undefined): ToolOutput | undefined {
+  if (listed === undefined || listed.exitCode === 0) return listed;
+  return { ...listed, stdout: readLoggedMembers(directory).stdout };
+}
+
+/** Runs the probe's reader of raft snapshots and write-ahead logs. */
+export function readLoggedMembers(directory: string): ToolOutput {
+  const script = `data=$1\n${renderTemplate("etcd/parts/logged-members", {})}\nlogged_members`;
+  return runTool("sh", ["-c", script, "sh", directory], 60_000);
 }

@@ -19,7 +19,7 @@ import type { EtcdChangeStep } from "../../../src/etcd/steps";
 import { renderEtcdStep } from "../../../src/etcd/text/step-command";
 import { type EtcdVariant, parseVariantFile } from "../../../src/etcd/variant";
 import { type EtcdBinaries, LoopbackCluster, runTool } from "./loopback-cluster";
-import { describeData } from "./loopback-data";
+import { describeData, withLoggedMembers } from "./loopback-data";
 import { writeBoshJob, writerName } from "./loopback-job";
 
 const names = ["cp-0", "cp-1", "cp-2"];
@@ -240,7 +240,7 @@ export class LoopbackNodes {
     const sections = parseMemberSections({
       tool: this.said(this.versions),
       status,
-      members,
+      members: withLoggedMembers(this.data(name), members),
       alarms,
       read,
       keys,

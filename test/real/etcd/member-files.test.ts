@@ -1,14 +1,13 @@
 // The member list as real etcd writes it to its snapshots and its write-ahead log, after members have come and gone.
 
-import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { expect } from "chai";
 import { readSnapshotMembers } from "../../../src/backup/store/snapshot-members";
-import { renderTemplate } from "../../../src/core/template";
 import { answered } from "../../../src/etcd/observation";
 import { parseMemberList } from "../../../src/etcd/probe/answers";
 import { parseLoggedMembers } from "../../../src/etcd/probe/logged-members";
 import { LoopbackCluster } from "./loopback-cluster";
+import { readLoggedMembers } from "./loopback-data";
 import { useEtcd } from "./use-etcd";
 
 for (const minor of ["3.3", "3.4", "3.5", "3.6"] as const)
@@ -37,11 +36,7 @@ for (const minor of ["3.3", "3.4", "3.5", "3.6"] as const)
         expect(lab.etcdctl(["cp-0"], "snapshot", "save", file).exitCode).to.equal(0);
         await lab.stop("cp-0");
 
-        const script = `data=$1\n${renderTemplate("etcd/parts/logged-members", {})}\nlogged_members`;
-        const { stdout } = spawnSync("sh", ["-c", script, "sh", lab.member("cp-0").dataDirectory], {
-          encoding: "utf8",
-        });
-        const { loggedMembers } = parseLoggedMembers({ stdout, stderr: "", exitCode: 1, timedOut: false });
+        const { loggedMembers } = parseLoggedMembers(readLoggedMembers(lab.member("cp-0").dataDirectory));
         expect(shown).to.have.length(minor === "3.3" ? 1 : 2);
         expect(loggedMembers).to.have.deep.members(
           shown.map(({ id, peerUrls, isLearner }) => ({ id, peerUrls, ...(isLearner ? { isLearner } : {}) })),
