@@ -81,6 +81,8 @@ const nodeFaults = {
     isPaused: true,
     ...(etcdRunnerKinds[runner].canPause ? {} : { definition: { ...node.definition, state: "paused" } }),
   }),
+  // It runs, and its unit is masked or its job unmonitored: nothing would start it again.
+  "etcd-left-paused": (_node, { runner }) => (etcdRunnerKinds[runner].canPause ? { isPaused: true } : {}),
   // Its unit starts etcd with flags of its own: without data it begins a cluster of one, whatever is written for it.
   "etcd-flag-wins": ({ memberName, peerUrl, definition }, { runner }) => {
     if (etcdRunnerKinds[runner].membershipPlace === undefined) return {};

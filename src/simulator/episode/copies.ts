@@ -69,6 +69,9 @@ export function soundCopies(world: EtcdWorld, nodes: readonly EtcdWorldNode[]): 
       .map((group) => ({ where, group, revision }));
   return [
     ...nodes.flatMap(soundData),
+    ...nodes.flatMap(({ name, snapshots }) =>
+      snapshots.flatMap((file) => soundSnapshot(`${file.path} on ${name}`, file)),
+    ),
     ...world.backups.flatMap((backup) => soundSnapshot(`the stored snapshot ${backup.file}`, backup)),
   ];
 }

@@ -67,22 +67,47 @@ function drawAnyEvent(prng: Prng, { nodes, spares }: Cast): EpisodeEvent {
   ]);
 }
 
-/** What keeps a lost member from being replaced until the operator has fixed it. */
-function drawObstacle(prng: Prng, node: string, others: readonly string[]): readonly EpisodeEvent[] {
-  const [other = node] = others;
-  const faults = prng.pick<readonly EtcdFault[]>([
-    others.map((name) => ({ kind: "disk-tight", node: name })),
-    [{ kind: "disk-full", node }],
-    [{ kind: "etcd-data-stays", node }],
-    [{ kind: "etcd-flag-wins", node }],
-    [{ kind: "certificates", node, state: prng.pick(["expired", "foreign"]) }],
-    [{ kind: "tools", node: other, state: prng.pick(["missing", "garbage"]) }],
-    [{ kind: "links-cut", node: other, peers: [node, ...others.slice(1)] }],
-    [{ kind: "address-misrouted", node: other, to: node }],
-    [{ kind: "power-lost", node: other }],
-    [{ kind: "parts-late", node: other, parts: [prng.pick(lateParts)] }],
-  ]);
-  return faults.map(fault);
+type Obstacle = (prng: Prng, node: string, other: string, rest: readonly string[]) => readonly EtcdFault[];
+
+/** What keeps a node from being repaired until the operator has fixed it. `other` and `rest` are its peers. */
+const obstacles: Readonly<Record<string, Obstacle>> = {
+  "no-room-for-a-snapshot": (_prng, _node, other, rest) =>
+    [other, ...rest].map((node) => ({ kind: "disk-tight", node })),
+  "a-full-disk": (_prng, node) => [{ kind: "disk-full", node }],
+  "its-set-up": (prng, node) => [
+    { kind: prng.pick(["etcd-data-stays", "etcd-data-stays", "etcd-flag-wins"] as const), node },
+  ],
+  certificates: (prng, node) => [{ kind: "certificates", node, state: prng.pick(["expired", "foreign"]) }],
+  "broken-tools": (prng, node, other) => [
+    { kind: "tools", node: prng.pick([node, other]), state: prng.pick(["missing", "garbage"]) },
+  ],
+  "cut-links": (_prng, node, other, rest) => [{ kind: "links-cut", node: other, peers: [node, ...rest] }],
+  "a-misrouted-address": (_prng, node, other, [to = node]) => [{ kind: "address-misrouted", node: other, to }],
+  "a-node-that-is-off": (_prng, _node, other) => [{ kind: "power-lost", node: other }],
+  "late-answers": (prng, _node, other) => [{ kind: "parts-late", node: other, parts: [prng.pick(lateParts)] }],
+};
+
+/** Each obstacle is a situation of its own, so that each of their refusals is reached as often as any other. */
+const hindered = Object.entries(obstacles).map(([name, obstacle]): readonly [string, EtcdSituation] => [
+  `hindered-by-${name}`,
+  { draw: (prng, cast) => (prng.chance(2, 3) ? hinderReplacement : hinderRestore)(prng, cast, obstacle) },
+]);
+
+function hinderReplacement(prng: Prng, { nodes }: Cast, obstacle: Obstacle): readonly EpisodeEvent[] {
+  const [node = "cp-0", other = "cp-1", ...rest] = nodes;
+  return [...obstacle(prng, node, other, rest).map(fault), loseData(prng, node)];
+}
+
+function hinderRestore(prng: Prng, { nodes }: Cast, obstacle: Obstacle): readonly EpisodeEvent[] {
+  const { most, rest } = split(nodes);
+  const [survivor = "cp-0"] = rest;
+  const [other = survivor, ...others] = most;
+  const [named = survivor] = prng.shuffle(nodes);
+  return [
+    ...most.map((node) => fault({ kind: "etcd-data-damaged", node })),
+    ...obstacle(prng, survivor, other, others).map(fault),
+    ...maybe(prng, { kind: "declare-restore", node: named, name: "by-hand" }),
+  ];
 }
 
 export const etcdSituations: Readonly<Record<string, EtcdSituation>> = {
@@ -193,19 +218,14 @@ export const etcdSituations: Readonly<Record<string, EtcdSituation>> = {
       ...maybe(prng, { kind: "up", until: prng.pick(["etcdRemoveMember", "etcdStopMember"]) }),
     ],
   },
-  "replacement-hindered": {
-    draw: (prng, { nodes: [node = "cp-0", ...others] }) => [...drawObstacle(prng, node, others), loseData(prng, node)],
+  ...Object.fromEntries(hindered),
+  "member-left-paused": {
+    draw: (_prng, { nodes: [node = "cp-0"] }) => [fault({ kind: "etcd-left-paused", node })],
   },
-  "restore-hindered": {
+  "restored-cluster-is-lost": {
     draw: (prng, { nodes }) => {
-      const { most, rest } = split(nodes);
-      const [survivor = "cp-0"] = rest;
-      const [named = survivor] = prng.shuffle(nodes);
-      return [
-        ...most.map((node) => fault({ kind: "etcd-data-damaged", node })),
-        ...drawObstacle(prng, survivor, most),
-        ...maybe(prng, { kind: "declare-restore", node: named, name: "by-hand" }),
-      ];
+      const damage = (names: readonly string[]) => names.map((node) => fault({ kind: "etcd-data-damaged", node }));
+      return [...damage(split(nodes).most), recover, write(5), ...damage(split(prng.shuffle(nodes)).most)];
     },
   },
   "member-cannot-start": {

@@ -5,7 +5,11 @@ import { masterPods } from "../../nodes/pod";
 import type { EpisodeEvent } from "./script";
 
 type NodeFault = Extract<EpisodeEvent, { kind: "node-fault" }>["fault"];
-export type KubeadmSituation = (prng: Prng, nodes: readonly string[]) => readonly EpisodeEvent[];
+export type KubeadmSituation = (
+  prng: Prng,
+  nodes: readonly string[],
+  spares: readonly string[],
+) => readonly EpisodeEvent[];
 
 const fault = (nodeFault: NodeFault): EpisodeEvent => ({ kind: "node-fault", fault: nodeFault });
 /** Long enough for a kubelet to act on a changed manifest. */
@@ -86,7 +90,7 @@ export const kubeadmSituations: Readonly<Record<string, KubeadmSituation>> = {
     drawOwnerChange(prng, nodes, (node) => ({ kind: "owner-enabled-encryption", node })),
   "declared-upgrade": (prng, nodes) => [
     ...declareVersions(nodes, {
-      kubernetes: prng.pick(["v1.33.13", "v1.34.3", "v1.34.3", "v1.35.0"]),
+      kubernetes: prng.pick(["v1.33.13", "v1.34.3", "v1.34.3"]),
       etcd: prng.pick([declared.etcd, "3.5.24-0", "3.6.5-0"]),
     }),
     ...prng.pick<readonly EpisodeEvent[]>([
@@ -104,6 +108,31 @@ export const kubeadmSituations: Readonly<Record<string, KubeadmSituation>> = {
       { kind: "recover" },
       { kind: "edit-manifests", from: newer[part], to: declared[part] },
     ];
+  },
+  "declared-upgrade-skips-a-minor": (_prng, nodes) => declareVersions(nodes, { ...declared, kubernetes: "v1.35.0" }),
+  "nodes-change": (prng, nodes, spares) => {
+    const leaving = nodes.slice(0, nodes.length === 1 ? 1 : prng.integer(1, 2));
+    const isDead = nodes.length > 1 && prng.chance(1, 2);
+    return [
+      ...spares
+        .slice(0, nodes.length === 1 ? 2 : leaving.length)
+        .map((node) => ({ kind: "declare-node", node }) as const),
+      ...leaving.map((node) => ({ kind: isDead ? "machine-dies" : "retire-node", node }) as const),
+    ];
+  },
+  "node-is-busy": (prng, [node = "cp-0"]) => [
+    fault({ kind: "manifest-owned", node, fileName: "kube-scheduler.yaml", owner: "ops:ops" }),
+    ...prng.pick([
+      [fault({ kind: "locked", node, holder: "second", host: "jump", seconds: 600 })],
+      [fault({ kind: "power-lost", node }), fault({ kind: "power-back", node })],
+    ]),
+  ],
+  "certificates-in-doubt": (prng, [node = "cp-0", other]) => {
+    if (other === undefined) return [fault({ kind: "service-stopped", node, service: "kubelet" })];
+    return prng.pick([
+      [fault({ kind: "certificates-expired", node }), fault({ kind: "clock-skewed", node, seconds: 3600 })],
+      [fault({ kind: "authorities-made-anew", node }), fault({ kind: "power-lost", node: other })],
+    ]);
   },
   "declared-typo": (prng) => [
     {

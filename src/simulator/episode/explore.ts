@@ -35,7 +35,7 @@ export interface EpisodeOptions {
 }
 
 const situations = [...Object.keys(etcdSituations), ...Object.keys(kubeadmSituations)];
-const sparesCount = 4;
+const sparesMax = 4;
 
 /** Plays random episodes. The same seed gives the same episodes. */
 export async function exploreEpisodes({
@@ -80,25 +80,23 @@ export function drawEpisode(seed: string, run: number): Episode {
 }
 
 function drawSituation(prng: Prng, name: string): object {
-  const namesFrom = (first: number, count: number) =>
-    Array.from({ length: count }, (_, index) => `cp-${first + index}`);
   const ofEtcd = etcdSituations[name];
-  if (ofEtcd === undefined) {
-    const nodes = prng.pick([1, 3]);
-    const events = kubeadmSituations[name]?.(prng, prng.shuffle(namesFrom(0, nodes)));
-    return { topology: { kind: "kubeadm", nodes, declaresEtcd: true }, events };
-  }
-  const members = prng.pick(ofEtcd.sizes ?? [3, 3, 5]);
-  const topology = {
-    kind: "etcd",
-    runner: prng.pick(etcdRunnerNames),
-    members,
-    version: prng.pick(ofEtcd.versions ?? versions),
-  };
-  const cast = { nodes: prng.shuffle(namesFrom(0, members)), spares: namesFrom(members, sparesCount) };
-  const events = ofEtcd.draw(prng, cast);
-  const usesSpares = events.some((event) => "node" in event && cast.spares.includes(event.node ?? ""));
-  return { topology, spares: usesSpares ? sparesCount : 0, events };
+  const size = prng.pick(ofEtcd === undefined ? [1, 3, 3] : (ofEtcd.sizes ?? [3, 3, 5]));
+  const names = Array.from({ length: size + sparesMax }, (_, index) => `cp-${index}`);
+  const nodes = prng.shuffle(names.slice(0, size));
+  const spares = names.slice(size);
+  const events = ofEtcd?.draw(prng, { nodes, spares }) ?? kubeadmSituations[name]?.(prng, nodes, spares) ?? [];
+  const topology =
+    ofEtcd === undefined
+      ? { kind: "kubeadm", nodes: size, declaresEtcd: true }
+      : {
+          kind: "etcd",
+          runner: prng.pick(etcdRunnerNames),
+          members: size,
+          version: prng.pick(ofEtcd.versions ?? versions),
+        };
+  const isUsed = (spare: string) => events.some((event) => "node" in event && event.node === spare);
+  return { topology, spares: spares.findLastIndex(isUsed) + 1, events };
 }
 
 /** Leaves out one event after another while the same checker still fails. */

@@ -10,9 +10,10 @@ import type { NextAction } from "../../core/next-action";
 import type { EtcdFault } from "../../etcd/simulated/etcd-fault";
 import { changeNode, type EtcdWorldNode } from "../../etcd/world/etcd-world";
 import { memberOn, withEtcd } from "../etcd-on-nodes";
+import { injectFault } from "../faults";
 import { observeNode } from "../observe-node";
 import { whyAway } from "../power";
-import { type World, without } from "../world";
+import { nodeOf, type World, without } from "../world";
 import { type Site, withEtcdFault } from "./site";
 
 /** What the operator did between two runs of `up`. */
@@ -116,6 +117,8 @@ function bringBack(world: World, node: string): World | undefined {
 
 /** Fixes the problem if the node really has it. Wrong advice changes nothing. */
 function fix(world: World, node: string, problem: Problem): World | undefined {
+  if (problem === "settings" && nodeOf(world, node).clockSkewMs !== 0)
+    return injectFault(world, { kind: "clock-skewed", node, seconds: 0 });
   const member = memberOn(world, node);
   if (world.etcd === undefined || member === undefined) return undefined;
   const isGroundFixed =

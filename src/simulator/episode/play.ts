@@ -2,6 +2,7 @@
 
 import { isSettled, type Plan } from "../../control-plane/control-plane-plan";
 import type { ConvergeEvent, ConvergeResult } from "../../control-plane/converge/round";
+import { isWait } from "../../control-plane/step";
 import { inputError } from "../../core/errors";
 import { advance } from "../advance";
 import type { Violation } from "../checkers";
@@ -140,10 +141,12 @@ class Player {
 
   private note(event: ConvergeEvent): void {
     if (event.kind === "planned") {
-      const { etcd, blockers } = event.plan;
+      const { etcd, blockers, steps } = event.plan;
       this.plans += 1;
       if (etcd !== undefined) this.verdicts.add(etcd.assessment.clusterState.kind);
       for (const { reason } of blockers) this.reasons.add(reason);
+      // Simulated nodes are quick, so a planned wait may be over before its turn.
+      for (const { kind } of steps.filter(isWait)) this.steps.add(kind);
     }
     if (event.kind === "step-started" || event.kind === "waiting") this.steps.add(event.step.kind);
     if (event.kind !== "step-ended") return;

@@ -18,6 +18,14 @@ const nodeFaultSchema = z.discriminatedUnion("kind", [
   }),
   z.strictObject({ kind: z.literal("owner-enabled-encryption"), node }),
   z.strictObject({ kind: z.literal("images-pulled"), node, images: z.array(z.string().min(1)).min(1) }),
+  z.strictObject({ kind: z.literal("clock-skewed"), node, seconds: z.number().int() }),
+  z.strictObject({
+    kind: z.literal("locked"),
+    node,
+    holder: z.string(),
+    host: z.string(),
+    seconds: z.number().int().min(1),
+  }),
   z.strictObject({ kind: z.literal("authorities-made-anew"), node }),
   z.strictObject({ kind: z.literal("manifest-owned"), node, fileName: z.string().min(1), owner: z.string().min(1) }),
   z.strictObject({ kind: z.literal("manifest-copied"), node, fileName: z.string().min(1), to: z.string().min(1) }),
@@ -64,7 +72,7 @@ const eventSchema = z.discriminatedUnion("kind", [...machineEvents, ...declarati
 export const episodeSchema = scenarioSchema
   .pick({ version: true, name: true, title: true, source: true, seed: true, topology: true })
   .extend({
-    spares: z.number().int().min(0).max(8).default(0).describe("Blank machines that are not declared yet (etcd only)."),
+    spares: z.number().int().min(0).max(8).default(0).describe("Blank machines that are not declared yet."),
     events: z.array(eventSchema).max(200).describe("In order. A first up comes before them, and `recover` after them."),
   });
 

@@ -1,6 +1,6 @@
 // The state of an episode: the machines, the declaration and the stack's state, and how events change them.
 
-import { retireNode } from "../../control-plane/change-members";
+import { addNodeLike, retireNode } from "../../control-plane/change-members";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../control-plane/declaration";
 import type { RecordedState } from "../../control-plane/plan/history";
 import { inputError, unreachable } from "../../core/errors";
@@ -8,6 +8,7 @@ import { type JsonObject, mapTexts, mapValues } from "../../core/json";
 import type { EtcdFault } from "../../etcd/simulated/etcd-fault";
 import { changeGroup, memberData, worldNode } from "../../etcd/world/etcd-world";
 import { agree, hasQuorum } from "../../etcd/world/raft";
+import { addMachine } from "../add-machine";
 import { advance } from "../advance";
 import { createWorld, kubeadmTopology } from "../create-world";
 import { declarationOf } from "../drill/kubeadm-drill";
@@ -34,13 +35,26 @@ export function createSite({ name, title, seed, topology, spares }: Episode): Si
   const blank = { recorded: { lastRevision: undefined }, dead: [] };
   if (topology.kind === "kubeadm") {
     const { world, controlPlane } = kubeadmSite(topology.nodes, topology.declaresEtcd);
-    return { ...blank, world: { ...world, seed }, controlPlane, inventory: controlPlane };
+    const indexes = Array.from({ length: spares }, (_, spare) => topology.nodes + spare);
+    return indexes.reduce<Site>(addSpare, {
+      ...blank,
+      world: { ...world, seed },
+      controlPlane,
+      inventory: controlPlane,
+    });
   }
   const all = { ...topology, joining: topology.joining + spares };
   const { subject, world } = sceneOf(scenarioSchema.parse({ version: 1, name, title, seed, topology: all }));
   const inventory = subject.controlPlane;
   const undeclared = Object.keys(inventory.nodes).slice(topology.members + topology.joining);
   return { ...blank, world, inventory, controlPlane: undeclared.reduce(deleteNode, inventory) };
+}
+
+function addSpare(site: Site, index: number): Site {
+  const added = { node: `cp-${index}`, address: `10.0.0.${11 + index}`, like: "cp-0" };
+  const inventory = addNodeLike(site.inventory, added);
+  const { etcd } = site.inventory;
+  return { ...site, inventory, world: etcd === undefined ? site.world : addMachine(site.world, etcd, added) };
 }
 
 // Booting a kubeadm world takes longer than most episodes, and worlds are immutable.
