@@ -7,7 +7,7 @@ import { containersIn, masterPods } from "../nodes/pod";
 import { writeManifest } from "../nodes/world/manifest-files";
 import { commandOf, flagOf, programOf } from "./container-fate";
 import { hasPath } from "./paths";
-import { nodeOf, recordIncident, type World, withNode } from "./world";
+import { nodeNames, nodeOf, recordIncident, type World, withNode } from "./world";
 
 export type OwnerChange = { readonly node: string } & (
   | /** As `kubeadm upgrade` does it. The values are image tags, such as v1.34.3 and 3.6.5-0. */
@@ -76,8 +76,12 @@ function enableEncryption(world: World, node: string): World {
   const volume = { name: "enc", hostPath: { path: encryptionDirectory, type: "DirectoryOrCreate" } };
   const spec = { ...objectAt(edited, "spec"), volumes: [...objectsAt(pod, "spec", "volumes"), volume] };
   const file = { kind: "file", isEmpty: false } as const;
-  const files = { ...nodeOf(world, node).files, [encryptionFile]: file, [inUseMark]: file };
-  return writePod(withNode(world, node, { files }), node, "kube-apiserver", { ...edited, spec });
+  // That page copies the configuration to every control-plane node before the first API server gets the flag.
+  const withFile = (next: World, name: string) =>
+    withNode(next, name, { files: { ...nodeOf(next, name).files, [encryptionFile]: file } });
+  const copied = nodeNames(world).reduce(withFile, world);
+  const files = { ...nodeOf(copied, node).files, [inUseMark]: file };
+  return writePod(withNode(copied, node, { files }), node, "kube-apiserver", { ...edited, spec });
 }
 
 function podOn(world: World, node: string, name: string): JsonObject | undefined {
