@@ -1,5 +1,6 @@
 // The refusals of a cluster without a quorum when no restore is carried out. Each one names the way out.
 
+import type { NextAction } from "../../core/next-action";
 import type { EtcdUnknownReason } from "../assessment";
 import type { EtcdBlocker } from "../etcd-plan";
 import { answered, clusterHeldBy } from "../observation";
@@ -79,6 +80,14 @@ export function unknownBlockers(planning: Planning, why: EtcdUnknownReason): rea
   if (away.length > 0) return [advisedBlocker("etcd-unknown", node, message, adviseBringBack(planning, away))];
   if (why === "too-few-declared-members" && planning.assessment.members.every(({ state }) => state !== "tool-failure"))
     return [advisedBlocker("etcd-unknown", node, message, adviseRecovery(planning))];
+  const retired = (planning.input.retirement?.views ?? [])
+    .filter(({ kind }) => kind === "unreachable")
+    .map((view) => view.node);
+  if (retired.length > 0) {
+    const text = `a retired member may still vote: make ${retired.join(" and ")} reachable, or switch it off`;
+    const actions = retired.map((name): NextAction => ({ kind: "bring-back", node: name }));
+    return [advisedBlocker("etcd-unknown", node, message, { text, actions })];
+  }
   if (countMissingVoters(planning) > 0) {
     const text =
       "etcd lists voters that are not declared: declare their nodes again, and remove a member with `quorate retire`";

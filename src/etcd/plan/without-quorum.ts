@@ -133,7 +133,10 @@ function startWhole(planning: Planning, wholeNodes: readonly string[]): PlanPart
       ? []
       : [waitForMember(planning, awaited.node, true, "the members that run have to find each other")]),
   ];
-  return { steps, blockers: [...barred, ...memberBlockers(planning, uncounted)] };
+  // They all answer and elect no leader. The wait covers an election; if it times out, this is the reason.
+  const areCutOff = free.length > 1 && free.every(({ state }) => state === "isolated");
+  const refusals = memberBlockers(planning, areCutOff ? [...uncounted, "isolated"] : uncounted);
+  return { steps, blockers: [...barred, ...refusals] };
 }
 
 /** Would it come up with nothing under its old id, or does it try to already? */

@@ -218,6 +218,17 @@ for (const runner of etcdRunnerNames)
         expect(site.ran.map((step) => step.split(" ")[0])).to.have.members(nodeNames(3).map(() => "etcdStartMember"));
       });
 
+      it("names the network when the voters that are left cannot reach each other", () => {
+        const site = new Site(runner, version);
+        site.inject("power-lost", "cp-1");
+        site.world = withFaults(site.world, { kind: "links-cut", node: "cp-2", peers: ["cp-0"] });
+        const { steps, blockers } = site.plan();
+        expect(steps.map(({ kind }) => kind)).to.deep.equal(["etcdWaitForMember"]);
+        expect(
+          blockers.filter(({ reason }) => reason === "etcd-member-isolated").map(({ where }) => where),
+        ).to.deep.equal(["cp-0", "cp-2"]);
+      });
+
       it("leads out of a cluster that went back in time", () => {
         const site = new Site(runner, version);
         site.inject("power-lost", ...nodeNames(3));
