@@ -167,9 +167,15 @@ describe("source files", () => {
   });
 
   it("plan a control plane through the one planner, so that a rehearsal proves the plan that up runs", () => {
-    const policies = ["agreed-plan", "boot-order", "control-plane", "limit", "partial-plans", "unproven"].map(
-      (name) => `control-plane/plan/${name}`,
-    );
+    const policies = [
+      "agreed-plan",
+      "boot-order",
+      "changes/guard",
+      "control-plane",
+      "limit",
+      "partial-plans",
+      "unproven",
+    ].map((name) => `control-plane/plan/${name}`);
     const inner = [...policies, "control-plane/converge/obstacle-finder", "etcd/plan/plan"];
     const bypasses = imports.filter(({ from, to }) => inner.includes(to) && featureOf(from) !== "control-plane");
     expect(bypasses).to.deep.equal([]);

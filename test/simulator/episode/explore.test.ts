@@ -1,0 +1,99 @@
+// Random episodes: the operator who follows the next steps meets no harm and no dead end, and each old defect is found.
+
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect } from "chai";
+import { stringify } from "yaml";
+import { type EpisodeExploration, exploreEpisodes } from "../../../src/simulator/episode/explore";
+import { type PlayedEpisode, playEpisode } from "../../../src/simulator/episode/play";
+import { episodeSchema } from "../../../src/simulator/episode/script";
+import { describeEpisode, describeEpisodes } from "../../../src/simulator/episode/summary";
+import type { PartsUnderTest } from "../../../src/simulator/rehearsal/subject";
+import { parseScenario } from "../../../src/simulator/scenario";
+import { testSeed } from "../../matrix";
+import * as defects from "./old-defects";
+
+/** What `quorate rehearse --runs 400` plays. */
+const defaults = { seed: "quorate", runs: 400 };
+
+const oldDefects: readonly (readonly [string, string, PartsUnderTest])[] = [
+  ["downgrades an upgraded cluster", "no-harm", defects.downgrades],
+  ["starts a kubelet before etcd is paused", "no-harm", defects.startsEmptyEtcd],
+  ["discards a restored cluster for the old one", "newest-data", defects.forgetsClusterId],
+  ["starts damaged members instead of restoring", "no-dead-end", defects.trustsStoppedMembers],
+  ["counts the declared members as the voters", "no-dead-end", defects.countsDeclaredVoters],
+  ["believes a learner that names its old leader", "no-dead-end", defects.believesLearner],
+];
+
+describe("random episodes", function () {
+  this.timeout(300_000);
+  let found: EpisodeExploration;
+
+  before(async () => {
+    found = await exploreEpisodes(defaults);
+  });
+
+  it("end with no harm and no dead end", () => {
+    expect(found.failures.length, describeEpisodes(found).join("\n")).to.equal(0);
+    expect(found.healthy).to.be.above(0.9 * defaults.runs);
+  });
+
+  it("end so with the commit's seed too", async () => {
+    const fresh = await exploreEpisodes({ seed: testSeed, runs: 60 });
+    expect(fresh.failures.length, describeEpisodes(fresh).join("\n")).to.equal(0);
+  });
+
+  it("reach every kind of step in at least one run of a hundred", () => {
+    const { coverage } = found;
+    const rare = [...coverage.steps].filter(([, runs]) => runs < defaults.runs / 100).map(([kind]) => kind);
+    expect([...coverage.neverReached().steps, ...rare]).to.deep.equal([]);
+  });
+
+  for (const [title, checker, parts] of oldDefects)
+    it(`find a planner that ${title}, by ${checker}`, async () => {
+      const breaks = ({ violations }: PlayedEpisode) => violations.some((violation) => violation.checker === checker);
+      const { failures } = await exploreEpisodes({ ...defaults, parts, until: breaks });
+      expect(failures.map(({ played }) => breaks(played))).to.include(true);
+    });
+
+  it("shrink a failing episode, which fails again from its file", async () => {
+    const parts = defects.startsEmptyEtcd;
+    const { failures } = await exploreEpisodes({ seed: "shrink", runs: 60, parts });
+    const { episode } = failures[0] ?? expect.fail("no episode failed");
+    const again = parseScenario(stringify(episode), episode.name, episodeSchema);
+    expect((await playEpisode(again, parts)).violations).not.to.deep.equal([]);
+    for (const [index] of again.events.entries()) {
+      const events = again.events.filter((_, other) => other !== index);
+      expect((await playEpisode({ ...again, events }, parts)).violations, `without event ${index}`).to.deep.equal([]);
+    }
+  });
+});
+
+describe("saved episodes", () => {
+  const folder = join(__dirname, "../../scenarios/episodes");
+
+  for (const file of readdirSync(folder)) {
+    const episode = parseScenario(readFileSync(join(folder, file), "utf8"), file, episodeSchema);
+    it(`end healthy: ${episode.title}`, async () => {
+      const played = await playEpisode(episode);
+      expect(played.violations, describeEpisode(played).join("\n")).to.deep.equal([]);
+      expect(played.isHealthy, describeEpisode(played).join("\n")).to.equal(true);
+    });
+  }
+
+  it("are refused when an event names a node that does not exist", async () => {
+    const events = [{ kind: "machine-dies", node: "cp-9" }];
+    const episode = episodeSchema.parse({
+      version: 1,
+      name: "typo",
+      title: "A typo.",
+      topology: { kind: "etcd" },
+      events,
+    });
+    const error = await playEpisode(episode).catch((thrown: unknown) => thrown);
+    expect(error).to.include({
+      code: "input",
+      message: "the event machine-dies names cp-9, and there is no such node",
+    });
+  });
+});

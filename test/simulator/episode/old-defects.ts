@@ -1,0 +1,72 @@
+// Defects that harmed real clusters, put back into the planner by hiding from it what it needs to avoid them.
+
+import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
+import type { EtcdObservation } from "../../../src/etcd/observation";
+import { planEtcd } from "../../../src/etcd/plan/plan";
+import type { EtcdPlanInput } from "../../../src/etcd/planning";
+import type { PartsUnderTest } from "../../../src/simulator/rehearsal/subject";
+
+function seeing(input: EtcdPlanInput, alter: (etcd: EtcdObservation) => EtcdObservation): EtcdPlanInput {
+  const views = input.views.map((view) => (view.kind === "observed" ? { ...view, etcd: alter(view.etcd) } : view));
+  return { ...input, views };
+}
+
+/** Takes a newer live version for ordinary drift: it compares only declared and live. */
+export const downgrades: PartsUnderTest = { planner: planControlPlane };
+
+/** Sorts a renewal, which restarts the kubelet, ahead of the pause of etcd. */
+export const startsEmptyEtcd: PartsUnderTest = {
+  planner: (controlPlane, observations, history) => {
+    const plan = planControlPlane(controlPlane, observations, history);
+    const renewals = plan.steps.filter(({ kind }) => kind === "renewCertificates");
+    if (plan.etcd === undefined || renewals.length === 0) return plan;
+    const steps = [...renewals, ...plan.steps.filter((step) => !renewals.includes(step))];
+    return { ...plan, steps, etcd: { ...plan.etcd, boot: { ...plan.etcd.boot, pauses: {} } } };
+  },
+};
+
+/** Compares revisions across clusters, so the old cluster wins once it has passed the restored one. */
+export const forgetsClusterId: PartsUnderTest = {
+  planEtcd: (input) => {
+    const { lastRevision, backups } = input.history;
+    return planEtcd({ ...input, history: { lastRevision, backups } });
+  },
+};
+
+/** Takes damaged members that it has stopped for whole ones, and starts them instead of restoring. */
+export const trustsStoppedMembers: PartsUnderTest = {
+  planEtcd: (input) => {
+    const blind = seeing(input, ({ data: { damage: _damage, ...data }, ...etcd }) => ({
+      ...etcd,
+      data: { ...data, isQuarantined: false },
+    }));
+    const lastRestore = input.etcd.restore?.name;
+    return planEtcd(lastRestore === undefined ? blind : { ...blind, history: { ...input.history, lastRestore } });
+  },
+};
+
+/** Counts the declared members as the voters. */
+export const countsDeclaredVoters: PartsUnderTest = {
+  planEtcd: (input) => {
+    const { lastPeerUrls: _urls, ...history } = input.history;
+    const blind = seeing({ ...input, history }, ({ loggedMembers: _logged, ...etcd }) => {
+      const hasLeader = etcd.status.kind === "seen" && etcd.status.value.leaderId !== undefined;
+      return hasLeader ? etcd : { ...etcd, members: { kind: "failed", failure: "no-leader", message: "no leader" } };
+    });
+    return planEtcd(blind);
+  },
+};
+
+/** Believes a learner that still names its old leader. */
+export const believesLearner: PartsUnderTest = {
+  planEtcd: (input) => {
+    const serves = input.views.some((view) => view.kind === "observed" && view.etcd.read.kind === "seen");
+    if (serves || input.etcd.restore === undefined) return planEtcd(input);
+    return planEtcd(
+      seeing(input, ({ status, ...etcd }) => ({
+        ...etcd,
+        status: status.kind === "seen" ? { ...status, value: { ...status.value, isLearner: false } } : status,
+      })),
+    );
+  },
+};
