@@ -23,7 +23,9 @@ import { type MembersPlan, planWithoutQuorum } from "./without-quorum";
 export function planEtcd(given: EtcdPlanInput): EtcdPlan {
   const repairSeveral = given.repairSeveral || isRejoinAccepted(given);
   const whole = withRetiredVoters(given);
-  const input = { ...whole, repairSeveral, views: routeAnswers(whole.etcd, whole.views) };
+  // Ties between nodes are broken by name, whatever order the probes finished in.
+  const views = [...whole.views].sort((a, b) => (a.node < b.node ? -1 : 1));
+  const input = { ...whole, repairSeveral, views: routeAnswers(whole.etcd, views) };
   const assessment = assessEtcd(input.etcd, input.views, input.history, input.definitionDrifts);
   const planning = planningOf(input, assessment);
   const { clusterState, quorum } = assessment;

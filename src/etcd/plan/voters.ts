@@ -25,7 +25,7 @@ export function findMembership(
   all: readonly EtcdNodeView[],
   history: EtcdHistory,
 ): KnownMembership {
-  const views = observedViews(all);
+  const views = [...observedViews(all)].sort((a, b) => (a.node < b.node ? -1 : 1));
   const identity = identifyCluster(etcd, views, history);
   const holdersOf = (id: MemberId | undefined): number =>
     views.filter((view) => isSameId(clusterHeldBy(view.etcd), id)).length;
