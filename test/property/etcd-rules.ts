@@ -1,6 +1,7 @@
 // The safety rules, checked on a whole plan from outside: written from the rules and the truth of the scene, not from the
 // planner's own projection.
 
+import type { AssessedMember } from "../../src/etcd/assessment";
 import type { EtcdPlan } from "../../src/etcd/etcd-plan";
 import { isSameId } from "../../src/etcd/member-id";
 import type { EtcdStep } from "../../src/etcd/steps";
@@ -194,7 +195,9 @@ export const rules: Readonly<Record<string, Rule>> = {
 
   /** Rule 8: with more than one down and no word for it, no etcd step but putting a pause back. */
   "several-need-a-word": (scene, plan) => {
-    const down = plan.assessment.members.filter((member) => member.state !== "voting").length;
+    // A machine that the cluster does not list, and that shows no data, has yet to join.
+    const isNew = ({ entry, state }: AssessedMember) => entry === undefined && ["empty", "unreachable"].includes(state);
+    const down = plan.assessment.members.filter((member) => member.state !== "voting" && !isNew(member)).length;
     if (scene.voting.size === 0 || down < 2 || scene.spec.repairSeveral || plan.assessment.quorum?.isRestored !== false)
       return [];
     const isNamed = plan.blockers.some((blocker) => blocker.reason === "several-nodes-down");

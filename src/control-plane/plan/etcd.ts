@@ -26,7 +26,7 @@ import { mayBootMember } from "./boot-condition";
 import { insertPauses } from "./boot-order";
 import { describeEnd, isAboutToEnd } from "./ending-etcd";
 import { putsBackApiServer } from "./nothing-lost";
-import { retirementOf } from "./retirement";
+import { retiredPods, retirementOf } from "./retirement";
 
 export const noHistory: EtcdHistory = { lastRevision: undefined, backups: [] };
 
@@ -117,7 +117,10 @@ export function etcdInputOf(
     probeTimeoutSeconds: controlPlane.probeTimeoutSeconds,
     manifestDirectory: controlPlane.manifestDirectory,
     archiveDirectory: controlPlane.archiveDirectory,
-    pods: ofPod((node, pod) => controlPlane.nodes[node]?.staticPods[pod]),
+    pods: {
+      ...retiredPods(controlPlane, observations),
+      ...ofPod((node, pod) => controlPlane.nodes[node]?.staticPods[pod]),
+    },
     definitionDrifts: ofPod((node, pod) => {
       const drift = driftsOn(node)
         .filter(isManifestDrift)

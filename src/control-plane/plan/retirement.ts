@@ -1,11 +1,14 @@
 // What the etcd planner needs to know about retired nodes from outside etcd: their API servers, and the clients that still use them.
 
+import type { JsonObject } from "../../core/json";
 import { hostOfUrl } from "../../core/url";
+import { adaptToNode } from "../../etcd/change-members";
 import type { EtcdRetiredMember } from "../../etcd/declaration";
 import type { EtcdBlocker } from "../../etcd/etcd-plan";
 import { viewOf } from "../../etcd/plan/views";
 import type { EtcdPlanInput } from "../../etcd/planning";
 import { isRetired } from "../../etcd/retired";
+import { podNameOf } from "../../etcd/runners";
 import { writersOf } from "../../etcd/settings";
 import type { Note } from "../../nodes/drift";
 import { containersOf, type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
@@ -48,6 +51,28 @@ export function retirementOf(
     return blocker === undefined ? [] : [[node, blocker] as const];
   });
   return { views: retired.map(viewOf), withWriterManifest, inUse: Object.fromEntries(inUse) };
+}
+
+/**
+ * Returns an etcd Pod for each retired node, whose own is no longer declared: the one on the node, or else a copy of a peer's. It is
+ * started only if the quorum needs its vote or a restore needs its data.
+ */
+export function retiredPods(
+  { etcd, nodes }: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+): Readonly<Record<string, JsonObject>> {
+  const name = etcd && podNameOf(etcd.runner);
+  if (etcd?.retired === undefined || name === undefined) return {};
+  const [like = ""] = Object.keys(etcd.members).sort();
+  const likeAddress = hostOfUrl(etcd.members[like]?.peerUrl ?? "");
+  const pods = Object.entries(etcd.retired).flatMap(([node, { peerUrl }]) => {
+    const observed = observedNode(observations, node);
+    const content = observed && manifestOf(observed, name)?.content;
+    const added = { node, like, address: hostOfUrl(peerUrl) ?? "" };
+    const pod = content?.kind === "pod" ? content.pod : adaptToNode(nodes[like]?.staticPods[name], added, likeAddress);
+    return pod === undefined ? [] : [[node, pod] as const];
+  });
+  return Object.fromEntries(pods);
 }
 
 /** Returns a note for each setting of a declared node that still names a retired one. */

@@ -3,6 +3,7 @@
 
 import { majorityOf } from "../../core/majority";
 import type { Ballot } from "../ballot";
+import { retireCommand } from "../change-members";
 import type { EtcdBlocker } from "../etcd-plan";
 import type { QuorumPlanning } from "../planning";
 import type { EtcdStep } from "../steps";
@@ -34,19 +35,22 @@ export function extendChain(planning: QuorumPlanning, start: Chain, parts: reado
   return { steps, blockers, ballot };
 }
 
-function refuseLoss({ quorum }: QuorumPlanning, { loss }: ReturnType<typeof project>): EtcdBlocker | undefined {
+function refuseLoss(
+  { quorum, settings }: QuorumPlanning,
+  { loss }: ReturnType<typeof project>,
+): EtcdBlocker | undefined {
   // The only member has no peer to fall back on: restarting it interrupts it, and loses nothing.
   if (loss === undefined || (quorum.members.length === 1 && loss.step.kind === "etcdStartMember")) return undefined;
   const { kind, node, subject } = loss.step;
   const { voters, voting } = loss.ballot;
   const counts = `${voting.size} of ${voters} voters would be left, and ${majorityOf(voters)} are needed`;
-  if (kind === "etcdAddMember")
-    return blocker(
-      "etcd-growth-needs-learners",
-      subject,
-      `${subject} is not added: etcd ${quorum.version} has no learners, and until it votes ${counts}`,
-      "upgrade etcd to 3.4 first, or restore all members from one snapshot",
-    );
+  if (kind === "etcdAddMember") {
+    const added = settings.find(({ name }) => name === subject)?.node ?? subject;
+    const message = `${subject} is not added: etcd ${quorum.version} has no learners, and until it votes ${counts}`;
+    const nextStep = `upgrade etcd to 3.4 first; to keep the smaller cluster until then, run \`${retireCommand([added])}\``;
+    const nextActions = [{ kind: "retire-node", node: added }] as const;
+    return { ...blocker("etcd-growth-needs-learners", subject, message, nextStep), nextActions };
+  }
   return blocker(
     "etcd-quorum-would-be-lost",
     node,

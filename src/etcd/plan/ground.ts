@@ -29,7 +29,7 @@ export function startBlocker(planning: Planning, node: string): EtcdBlocker | un
   const elsewhere = pod && dataElsewhere(pod, settingsOf(planning, node).dataDirectory);
   const isForced = definition?.isForcingNewCluster === true && definition.obstacle !== undefined;
   return (
-    planning.input.heldStarts?.[node] ??
+    heldStart(planning, node) ??
     lapsedBlocker(planning, node) ??
     undeclaredPod(planning, node) ??
     strangeAddress(planning, node) ??
@@ -71,6 +71,11 @@ export function listBlocker(planning: Planning, node: string): EtcdBlocker | und
   );
 }
 
+/** A retired member may be started with a peer's Pod, so whatever holds a peer holds it too. */
+function heldStart({ input: { etcd, heldStarts = {} } }: Planning, node: string): EtcdBlocker | undefined {
+  return isRetired(etcd, node) ? Object.values(heldStarts)[0] : heldStarts[node];
+}
+
 function unready(node: string, { detail, nextStep }: EtcdObstacle): EtcdBlocker {
   const what = `the member on ${node} is left as it is, because a new one could not take its place: ${detail}`;
   return blocker("etcd-node-unready", node, what, nextStep);
@@ -86,12 +91,6 @@ function declaredPod({ input }: Planning, node: string): readonly [name: string,
 function undeclaredPod(planning: Planning, node: string): EtcdBlocker | undefined {
   const pod = podNameOf(planning.input.etcd.runner);
   if (pod === undefined || planning.input.pods[node] !== undefined) return undefined;
-  if (isRetired(planning.input.etcd, node)) {
-    const message = `etcd on retired node ${node} is stopped, the quorum needs its vote, and its Pod is no longer declared`;
-    const nextStep = `start the kubelet on ${node} with etcd's manifest in place, or declare the node again`;
-    const nextActions = [{ kind: "fix-node", node, problem: "settings" }] as const;
-    return { ...blocker("etcd-pod-undeclared", node, message, nextStep), nextActions };
-  }
   return blocker(
     "etcd-pod-undeclared",
     node,

@@ -16,6 +16,7 @@ import { makeMemberDirectory } from "../steps/make-member-directory";
 import { removeMember } from "../steps/remove-member";
 import { stopMemberPermanently } from "../steps/stop-member";
 import { stopWriters } from "../steps/stop-writers";
+import { lapsedBlocker } from "./ground";
 import { isRefused } from "./member-blockers";
 import { act, blocker, nothing, type PlanPart, refuse } from "./plan-part";
 import { preserveFirst } from "./preserve";
@@ -68,7 +69,9 @@ function inUseBlocker({ input }: Planning, { node, entry }: RetiredMember): Etcd
 }
 
 function retireVoter(planning: QuorumPlanning, retired: RetiredMember): PlanPart {
-  const transfer = retired.assessed?.isLeader === true ? handOver(planning, retired.assessed) : undefined;
+  // Only the leader can transfer its leadership, and one with an expired certificate accepts no request. Its removal starts an election.
+  const canTransfer = retired.assessed?.isLeader === true && lapsedBlocker(planning, retired.node) === undefined;
+  const transfer = canTransfer ? handOver(planning, retired.assessed) : undefined;
   const before = [...stopApiServer(planning, retired), ...(transfer === undefined ? [] : [transfer])];
   return withRemoval(planning, retired, before, [...stopEtcd(planning, retired), ...archive(planning, retired)]);
 }

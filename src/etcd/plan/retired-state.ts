@@ -1,5 +1,6 @@
 // What is left of each retired member: its entry in the member list, and what still runs or is stored on its machine.
 
+import { unreachable } from "../../core/errors";
 import type { AssessedMember, EtcdNodeView } from "../assessment";
 import type { EtcdDrift, EtcdNote } from "../etcd-plan";
 import { isSameId } from "../member-id";
@@ -26,7 +27,10 @@ type RetiredMachine =
       readonly canWrite: boolean;
       /** etcd runs, or would be started now or after a reboot. */
       readonly canStart: boolean;
+      /** It has data that can be archived. */
       readonly hasData: boolean;
+      /** Why its data stays where it is. */
+      readonly immovable: string | undefined;
       /** A BOSH job without a member directory would add itself again or start a new cluster. */
       readonly needsMemberDirectory: boolean;
     };
@@ -62,14 +66,17 @@ function judgeMachine(
   const foreign = describeForeign(planning, etcd, entry);
   if (foreign !== undefined) return { kind: "foreign", reason: foreign };
   const { keepsPause, joinsByMemberDirectory } = runnerOf(planning);
+  const immovable = isBlank(etcd) ? undefined : data.obstacle?.detail;
   const isInstalled = definition.state === "in-place";
   const hasWriterManifest = planning.input.retirement?.withWriterManifest.includes(node) === true;
   return {
     kind: "observed",
     canWrite: hasWriterManifest || writers.some((writer) => writer.isRunning),
     canStart: canRun(etcd) || (isInstalled && !keepsPause && service.isDisabled !== true),
-    hasData: !isBlank(etcd),
-    needsMemberDirectory: isInstalled && joinsByMemberDirectory && data.state !== "member-directory-only",
+    hasData: !isBlank(etcd) && immovable === undefined,
+    immovable,
+    needsMemberDirectory:
+      isInstalled && joinsByMemberDirectory && data.state !== "member-directory-only" && data.obstacle === undefined,
   };
 }
 
@@ -112,17 +119,27 @@ function describeRemains({ entry, assessed, machine }: RetiredMember): string | 
   return machine.hasData || machine.needsMemberDirectory ? "its data directory is not archived yet" : undefined;
 }
 
-/** Returns a note for each removed member whose machine was left alone. */
+/** Returns a note for each removed member whose machine could not be cleaned up. */
 export function retirementNotes(planning: Planning): readonly EtcdNote[] {
   if (planning.assessment.quorum === undefined) return [];
   return retiredMembers(planning).flatMap(({ node, entry, machine }) => {
     const isContacted = planning.input.etcd.retired?.[node]?.access !== undefined;
-    if (entry !== undefined || !isContacted || (machine.kind !== "foreign" && machine.kind !== "not-reached"))
-      return [];
-    const text =
-      machine.kind === "foreign"
-        ? `retired, and left alone because ${machine.reason}; correct or delete etcd.retired.${node}`
-        : `retired and unreachable; if it comes back, \`quorate up\` stops its etcd. Delete etcd.retired.${node} once the machine is wiped`;
-    return [{ node, text }];
+    const text = entry === undefined && isContacted ? describeLeftover(node, machine) : undefined;
+    return text === undefined ? [] : [{ node, text }];
   });
+}
+
+function describeLeftover(node: string, machine: RetiredMachine): string | undefined {
+  switch (machine.kind) {
+    case "foreign":
+      return `retired, and left alone because ${machine.reason}; correct or delete etcd.retired.${node}`;
+    case "not-reached":
+      return `retired and unreachable; if it comes back, \`quorate up\` stops its etcd. Delete etcd.retired.${node} once the machine is wiped`;
+    case "observed":
+      return machine.immovable && `retired, and its data is not archived: ${machine.immovable}`;
+    case "unknown":
+      return undefined;
+    default:
+      return unreachable(machine);
+  }
 }

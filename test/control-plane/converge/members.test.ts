@@ -3,6 +3,7 @@
 import { expect } from "chai";
 import type { Plan } from "../../../src/control-plane/control-plane-plan";
 import { type JsonObject, mapTexts } from "../../../src/core/json";
+import type { EtcdFault } from "../../../src/etcd/simulated/etcd-fault";
 import { settle } from "../../../src/etcd/world/boot";
 import { changeNode, worldNode } from "../../../src/etcd/world/etcd-world";
 import { advance, injectFault } from "../../../src/simulator";
@@ -198,21 +199,38 @@ describe("changing the members of etcd", () => {
     cluster.expectStopped("cp-1");
   });
 
-  it("restores from a retired node that holds the only data, and retires it afterwards", async () => {
-    const cluster = await ChangingCluster.ofEtcd("systemd", 3);
-    cluster.inject("etcd-stopped", "cp-0", "cp-1");
-    cluster.inject("disk-lost", "cp-0", "cp-1");
-    cluster.retire("cp-2");
-    const restore = { name: "restore-2df10470-1", source: { kind: "survivor", node: "cp-2" } };
-    const [lost] = (await cluster.up()).blockers;
-    expect(lost?.nextActions).to.deep.include({
-      kind: "edit-declaration",
-      edits: [{ path: ["etcd", "restore"], value: restore }],
+  for (const runner of ["static-pod", "systemd"] as const)
+    it(`restores from a retired node that holds the only data, and retires it afterwards (${runner})`, async () => {
+      const cluster = await ChangingCluster.ofEtcd(runner, 3);
+      cluster.inject("etcd-stopped", "cp-0", "cp-1");
+      cluster.inject("disk-lost", "cp-0", "cp-1");
+      cluster.retire("cp-2");
+      const [clusterId = ""] = Object.keys(cluster.etcd.groups);
+      const restore = { name: `restore-${clusterId.slice(0, 8)}-1`, source: { kind: "survivor", node: "cp-2" } };
+      const [lost] = (await cluster.up()).blockers;
+      expect(lost?.nextActions).to.deep.include({
+        kind: "edit-declaration",
+        edits: [{ path: ["etcd", "restore"], value: restore }],
+      });
+      cluster.declareEtcd({ restore });
+      await cluster.expectToBecome("cp-0", "cp-1");
+      expect(worldNode(cluster.etcd, "cp-2")).to.deep.include({ isRunning: false, data: { kind: "none" } });
     });
-    cluster.declareEtcd({ restore });
-    await cluster.expectToBecome("cp-0", "cp-1");
-    expect(worldNode(cluster.etcd, "cp-2")).to.deep.include({ isRunning: false, data: { kind: "none" } });
-  });
+
+  const hindrances: readonly (readonly [string, EtcdFault])[] = [
+    ["is cut off from its peers", { kind: "links-cut", node: "cp-0", peers: ["cp-1", "cp-2"] }],
+    ["leads with an expired certificate", { kind: "certificates", node: "cp-0", state: "lapsed" }],
+    ["has a certificate that its peers reject", { kind: "certificates", node: "cp-0", state: "not-yet-valid" }],
+    ["has data that cannot be moved", { kind: "etcd-data-stays", node: "cp-0" }],
+  ];
+  for (const [name, fault] of hindrances)
+    it(`retires a member that ${name}`, async () => {
+      const cluster = await ChangingCluster.ofEtcd("systemd", 3);
+      cluster.world = injectFault(cluster.world, { kind: "member-fault", node: "cp-0", fault });
+      cluster.retire("cp-0");
+      await cluster.expectToBecome("cp-1", "cp-2");
+      expect(worldNode(cluster.etcd, "cp-0")).to.include({ isRunning: false, isDisabled: true });
+    });
 
   it("leaves a retired machine alone that has joined another cluster", async () => {
     const cluster = await ChangingCluster.ofEtcd("systemd", 3);

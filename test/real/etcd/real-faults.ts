@@ -205,10 +205,10 @@ const memberships: readonly RealFault[] = [
     lastRevision: 2,
   },
   {
-    name: "two of three were removed and wiped, and nobody allowed to repair several",
+    name: "two of three were removed and wiped: they are new machines, and need no repairSeveral",
     make: shrinkToOne,
     verdict: "minority-lost",
-    outcome: "several-nodes-down",
+    outcome: "repaired",
     lastRevision: 2,
   },
   {
