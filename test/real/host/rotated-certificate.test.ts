@@ -1,10 +1,10 @@
 // A kubelet rotates its certificate while the probe reads it.
 
 import { execFileSync } from "node:child_process";
+import { createPublicKey, X509Certificate } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
-import { describeCertificates } from "../../../src/certificates/probe/certificates";
 import { renderTemplate } from "../../../src/core/template";
 import { parseCertificates } from "../../../src/nodes/probe/clues/certificates";
 import { Authority } from "../lab/certificates";
@@ -32,12 +32,10 @@ describe("the certificates probe", () => {
 
     const input = renderTemplate("nodes/clues/certificates", { manifestDirectory: file("manifests") });
     const env = { PATH: `${file("bin")}:${process.env.PATH}` };
-    const { certificates } = describeCertificates(
-      parseCertificates(execFileSync("sh", { input, env, encoding: "utf8" })),
-    );
-    expect(certificates.find((each) => each.path === file("current.pem"))).to.include({
-      subject: "/CN=next",
-      isPair: true,
-    });
+    const { certificates, keys } = parseCertificates(execFileSync("sh", { input, env, encoding: "utf8" }));
+    const isBundle = (each: { readonly path: string }) => each.path === file("current.pem");
+    const { subject, publicKey } = new X509Certificate(certificates.find(isBundle)?.pem ?? "");
+    expect(subject).to.equal("CN=next");
+    expect(publicKey.equals(createPublicKey(keys.find(isBundle)?.publicKey ?? ""))).to.equal(true);
   });
 });
