@@ -92,7 +92,7 @@ export function adviseSources(
     sources.find(({ kind, clusterId }) => kind === source.kind && clusterId === source.clusterId) === source;
   const offers = sources
     .filter(isFirstOfItsKind)
-    .slice(0, offersMax)
+    .filter((source, index) => index < offersMax || source.kind === "serving")
     .map((source) => (source.kind === "serving" ? offerServing(planning, source) : offerRestore(planning, source)));
   if (offers.length === 0) {
     const text = "declare etcd.restore with a snapshot: HOW-TO-OPEN.txt beside a backup has the lines";
@@ -122,9 +122,10 @@ function offerServing(planning: Planning, { quorum }: ServingSource): Offer {
   const isBehind = revision < (floorOf(etcd, history) ?? 0);
   const needsRevision = isSameId(history.lastClusterId, clusterId) && (isBehind || !hasRival);
   const which = isOwn ? `the ${identity.origin} cluster` : "the cluster";
-  const cost = hasRival ? "; the other nodes' data is archived and they rejoin it" : "";
+  const when = isForeign(identity, clusterId) ? ", if it was restored by hand or by kubespray" : "";
+  const cost = "; the other nodes' data is archived and they rejoin it";
   return {
-    title: `keep ${which} that serves on ${nodes.join(", ")}, revision ${revision}${cost}`,
+    title: `keep ${which} that serves on ${nodes.join(", ")}, revision ${revision}${hasRival ? cost : when}`,
     settings: {
       acceptCluster: clusterId,
       ...(needsRevision ? { acceptRevision: revision } : {}),

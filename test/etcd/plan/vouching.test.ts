@@ -89,7 +89,41 @@ const damaged: Change = (etcd) => {
   return { ...stopped(etcd), data: { ...rest, state: "incomplete" } };
 };
 
+const byHand = healthyViews(membership(nodeNames(3), { clusterId: id(88), revision: 900 }), nodeNames(3));
+
 const cases: readonly Case[] = [
+  ...[{ acceptRevision: 900 }, { acceptCluster: id(88) }].map((declaration) => ({
+    title: `a cluster that was restored by hand under a new id, with ${Object.keys(declaration)}`,
+    views: byHand,
+    history: recorded(1000, { lastClusterId: id(77) }),
+    declaration,
+    size: 3,
+    isFound: true,
+  })),
+  {
+    title: "a cluster under a new id that is ahead of the recorded revision, with no consent",
+    views: byHand,
+    history: recorded(800, { lastClusterId: id(77) }),
+    declaration: {},
+    size: 3,
+    isFound: false,
+  },
+  {
+    title: "a cluster under a new id beside data of the recorded one, with acceptRevision alone",
+    views: change(byHand, "cp-2", stopped, data({ identity: { clusterId: id(77), memberId: id(8) } })),
+    history: recorded(1000, { lastClusterId: id(77) }),
+    declaration: { acceptRevision: 900 },
+    size: 3,
+    isFound: false,
+  },
+  {
+    title: "a cluster whose id was accepted before, and that has been replaced since",
+    views: byHand,
+    history: recorded(800, { lastClusterId: id(77), acceptedCluster: id(88) }),
+    declaration: { acceptCluster: id(88) },
+    size: 3,
+    isFound: false,
+  },
   ...[true, false].map((isFound) => ({
     title: `a rebuilt cluster ${isFound ? "at" : "below"} the revision that was recorded of it`,
     views: rebuiltViews(),
