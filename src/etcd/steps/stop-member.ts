@@ -17,7 +17,7 @@ export function stopMember(planning: Planning, node: string, reason: string) {
 
 type StopMemberStep = ReturnType<typeof stopMember> & { readonly isPermanent?: true };
 
-/** Stops a member so that it also stays stopped after a reboot. */
+/** Stops a retired member. A unit or static pod also stays stopped after a reboot; monit may start its job again. */
 export function stopMemberPermanently(planning: Planning, node: string, reason: string): StopMemberStep {
   return { ...stopMember(planning, node, reason), isPermanent: true };
 }
@@ -26,7 +26,7 @@ export const stoppingMember: EtcdStepKind<StopMemberStep, "pauseEtcdService" | "
   kind: "etcdStopMember",
   effects: ["pauseEtcdService", "stopEtcdService"],
   describe: ({ isPermanent }) =>
-    `stop etcd so that nothing starts it again${isPermanent ? ", even after a reboot" : ""}`,
+    `stop etcd so that nothing starts it again${isPermanent ? ", as the node is retired" : ""}`,
   variables: ({ timeoutSeconds, isPermanent = false }) => ({ timeoutSeconds, isPermanent }),
   guide: (step) => ({
     title: `Stop the member ${step.at.name}`,

@@ -17,6 +17,7 @@ import {
   openTimeoutMs,
   type PksLab,
   type SystemdEtcdLab,
+  waitUntil,
 } from "./lab";
 import { expectExit, type Project } from "./project";
 
@@ -176,7 +177,12 @@ describe("changing the members of etcd under real monit", function () {
     await quorate("retire", first.name);
     expectExit(await project.up(), 0);
     await reboot(first);
-    expect(fs.readdirSync(path.join(first.diskDirectory, "var/vcap/store/etcd/member"))).to.deep.equal([]);
+    // monit starts every process again after a reboot. The job then tries to join, fails, and writes no log.
+    const memberFiles = () => fs.readdirSync(path.join(first.diskDirectory, "var/vcap/store/etcd/member"));
+    await waitUntil("the job has tried to start", async () => memberFiles().length > 0);
+    expect(memberFiles()).to.deep.equal(["snap"]);
+    expectExit(await project.up(), 0);
+    expect(memberFiles()).to.deep.equal([]);
     await expectCluster(lab, ...others);
     await first.run("! pgrep -x etcd");
 
