@@ -1,6 +1,6 @@
 // Compares what `quorate doctor` has observed with the stack's current declaration.
 
-import { findLiveChanges } from "../control-plane/plan/changes/guard";
+import { findLiveChanges } from "../control-plane/plan/changes/outdated";
 import { isRecoveryError } from "../core/errors";
 import type { Finding } from "../core/finding";
 import type { StackLocation } from "../engine/stack";
@@ -11,7 +11,7 @@ import type { RunResult } from "../reports/run-result";
 import { declaredControlPlanes } from "./declared-control-planes";
 
 /** Returns the result with a note for each outdated setting. That is no fault, so the exit code stays. */
-export async function withOutdated(
+async function withOutdated(
   result: RunResult,
   observations: readonly NodeObservation[],
   location: StackLocation,

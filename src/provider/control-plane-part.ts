@@ -6,7 +6,7 @@ import type { Plan } from "../control-plane/control-plane-plan";
 import { type ConvergeEvent, converge, observeAll } from "../control-plane/converge/round";
 import { type ControlPlaneDeclaration, controlPlaneSchema, overrideProbeTimeout } from "../control-plane/declaration";
 import { liveCertificates } from "../control-plane/plan/certificates";
-import { withoutChangeRefusals } from "../control-plane/plan/changes/guard";
+import { withoutChangeRefusals } from "../control-plane/plan/changes/outdated";
 import { declaredOnly } from "../control-plane/plan/declared-inputs";
 import type { RecordedState } from "../control-plane/plan/history";
 import { liveEtcd } from "../control-plane/plan/live-etcd";

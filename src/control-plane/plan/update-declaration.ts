@@ -26,7 +26,7 @@ import { hasProved } from "../../nodes/plan/pod-proof";
 import { podName } from "../../nodes/pod";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { adoptLiveChanges } from "./changes/adopt";
-import { findLiveChanges } from "./changes/guard";
+import { findLiveChanges } from "./changes/outdated";
 import { guardEtcd, noHistory } from "./etcd";
 import type { History } from "./history";
 

@@ -158,7 +158,7 @@ function deleteNode(controlPlane: ControlPlaneDeclaration, node: string): Contro
 }
 
 /** Returns the declaration with a machine of the inventory as a member. */
-export function declareNode({ controlPlane, inventory }: Site, name: string): ControlPlaneDeclaration {
+function declareNode({ controlPlane, inventory }: Site, name: string): ControlPlaneDeclaration {
   const { etcd, nodes } = controlPlane;
   const node = inventory.nodes[name];
   const member = inventory.etcd?.members[name];

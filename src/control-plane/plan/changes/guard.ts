@@ -3,7 +3,7 @@
 
 import type { JsonObject } from "../../../core/json";
 import type { EtcdPlanInput } from "../../../etcd/planning";
-import { type ChangeBlocker, changeReasons } from "../../../nodes/change-reasons";
+import type { ChangeBlocker } from "../../../nodes/change-reasons";
 import { isEtcdPod } from "../../../nodes/etcd-pod";
 import { imageSetting, type LastApplied, type LiveChange } from "../../../nodes/live-change";
 import type { NodeObservation } from "../../../nodes/observation";
@@ -20,16 +20,6 @@ import { findVersionChanges, refuseVersionChanges } from "./version-changes";
 
 /** What the etcd plan has to respect. */
 export type EtcdLimits = Pick<EtcdPlanInput, "heldStarts" | "upgrade">;
-
-/** Returns the live changes that `up` would refuse to revert. Without `applied` it goes by the nodes alone. */
-export function findLiveChanges(
-  controlPlane: ControlPlaneDeclaration,
-  observations: readonly NodeObservation[],
-  applied?: LastApplied,
-): readonly LiveChange[] {
-  const comparison = compare(controlPlane, observations, applied);
-  return changesOf(refuseReversals(findReversals(comparison), comparison));
-}
 
 /** Calls `makePlan` with the declaration that may be applied, and adds the refusals to its plan. */
 export function guardChanges(
@@ -59,12 +49,7 @@ export function guardChanges(
   return { ...plan, notes: [...plan.notes, ...noteUnusedConsents(reversals, comparison)] };
 }
 
-/** Returns the plan of a refresh. Its inputs are the recorded ones, so it cannot say whether the declaration is outdated. */
-export function withoutChangeRefusals({ outdated: _outdated, ...plan }: Plan): Plan {
-  return { ...plan, blockers: plan.blockers.filter(({ reason }) => !Object.hasOwn(changeReasons, reason)) };
-}
-
-function compare(
+export function compare(
   controlPlane: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
   applied: LastApplied | undefined,
@@ -126,7 +111,7 @@ function withRefusals(plan: Plan, refusals: readonly Refusal[]): Plan {
   };
 }
 
-function changesOf(refusals: readonly Refusal[]): readonly LiveChange[] {
+export function changesOf(refusals: readonly Refusal[]): readonly LiveChange[] {
   return refusals.flatMap(({ change }) => change ?? []);
 }
 
