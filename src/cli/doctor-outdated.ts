@@ -11,7 +11,7 @@ import type { RunResult } from "../reports/run-result";
 import { declaredControlPlanes } from "./declared-control-planes";
 
 /** Returns the result with a note for each outdated setting. That is no fault, so the exit code stays. */
-async function withOutdated(
+export async function withOutdated(
   result: RunResult,
   observations: readonly NodeObservation[],
   location: StackLocation,
