@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
 import { stringify } from "yaml";
-import { type EpisodeExploration, exploreEpisodes } from "../../../src/simulator/episode/explore";
+import { drawEpisode, type EpisodeExploration, exploreEpisodes } from "../../../src/simulator/episode/explore";
 import { type PlayedEpisode, playEpisode } from "../../../src/simulator/episode/play";
 import { episodeSchema } from "../../../src/simulator/episode/script";
 import { describeEpisode, describeEpisodes } from "../../../src/simulator/episode/summary";
@@ -41,6 +41,11 @@ describe("random episodes", function () {
   it("end so with the commit's seed too", async () => {
     const fresh = await exploreEpisodes({ seed: testSeed, runs: 60 });
     expect(fresh.failures.length, describeEpisodes(fresh).join("\n")).to.equal(0);
+  });
+
+  it("are the same for the same seed, and others for another", () => {
+    expect(drawEpisode("one", 7)).to.deep.equal(drawEpisode("one", 7));
+    expect(drawEpisode("one", 7).events).not.to.deep.equal(drawEpisode("two", 7).events);
   });
 
   it("reach every kind of step in at least one run of a hundred", () => {
