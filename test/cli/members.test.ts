@@ -70,6 +70,16 @@ describe("changing members by command", () => {
     expect(text()).to.equal(written);
   });
 
+  it("names a node once that is given twice", async () => {
+    expect((await quorate("retire", "cp-1", "cp-1")).out).to.contain("`kubectl delete node cp-1`");
+  });
+
+  it("says that a stack has no file, and creates none", async () => {
+    fs.rmSync(file);
+    expect((await quorate("retire", "cp-1")).err).to.match(/Pulumi\.prod\.yaml does not exist[\s\S]*--stack/);
+    expect(fs.existsSync(file)).to.equal(false);
+  });
+
   it("drops the access of a retired node with --gone", async () => {
     await quorate("retire", "cp-1");
     await quorate("retire", "cp-1", "--gone");

@@ -23,7 +23,7 @@ export function register(program: Command, context: CommandContext): void {
     .option("-j, --json", "print JSON")
     .addHelpText("after", "\nExample:\n  quorate retire -s prod cp-2")
     .action((nodes: readonly string[], options: CommonOptions & RetireOptions) =>
-      editStack(context, options, (edit) => retireNodes(edit, nodes, options)),
+      editStack(context, options, (edit) => retireNodes(edit, [...new Set(nodes)], options)),
     );
   withLocation(
     program

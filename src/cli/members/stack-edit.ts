@@ -32,6 +32,8 @@ export class StackEdit {
 
   /** Returns the declared etcd. @throws RecoveryError "input" if there is none or it is invalid. */
   etcd(): EtcdDeclaration {
+    if (!this.config.isFile)
+      throw inputError(`${this.config.path} does not exist`, { hint: "check the name given with --stack" });
     const declared = this.read("etcd");
     if (declared === undefined)
       throw inputError(`${this.config.path} declares no quorate:etcd, so its members cannot be changed`, {
