@@ -27,6 +27,8 @@ type RetiredMachine =
       readonly canWrite: boolean;
       /** etcd runs, or would be started now or after a reboot. */
       readonly canStart: boolean;
+      /** The cluster that its etcd is running, if that is not the one with the quorum. */
+      readonly otherCluster: string | undefined;
       /** It has data that can be archived. */
       readonly hasData: boolean;
       /** Why its data stays where it is. */
@@ -69,10 +71,12 @@ function judgeMachine(
   const immovable = isBlank(etcd) ? undefined : data.obstacle?.detail;
   const isInstalled = definition.state === "in-place";
   const hasWriterManifest = planning.input.retirement?.withWriterManifest.includes(node) === true;
+  const running = service.hasProcess ? clusterHeldBy(etcd) : undefined;
   return {
     kind: "observed",
     canWrite: hasWriterManifest || writers.some((writer) => writer.isRunning),
     canStart: canRun(etcd) || (isInstalled && !keepsPause && service.isDisabled !== true),
+    otherCluster: isSameId(running, planning.assessment.quorum?.clusterId) ? undefined : running,
     hasData: !isBlank(etcd) && immovable === undefined,
     immovable,
     needsMemberDirectory:
@@ -114,6 +118,8 @@ function describeRemains({ entry, assessed, machine }: RetiredMember): string | 
     return "it still votes, and is removed once all declared members are healthy voters";
   if (entry !== undefined) return "it is still in the member list";
   if (machine.kind !== "observed") return undefined;
+  if (machine.otherCluster !== undefined)
+    return `its etcd runs another cluster (${machine.otherCluster}); writes that it accepts will remain only in the archive`;
   if (machine.canStart) return "its etcd can still start";
   if (machine.canWrite) return "its API server can still start";
   return machine.hasData || machine.needsMemberDirectory ? "its data directory is not archived yet" : undefined;

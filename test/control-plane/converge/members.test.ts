@@ -284,6 +284,8 @@ describe("changing the members of etcd", () => {
       await cluster.expectToBecome("cp-0", "cp-3", "cp-4");
       const restored = worldNode(cluster.etcd, "cp-0").archive;
       cluster.inject("power-back", "cp-1", "cp-2");
+      const details = cluster.plan().drifts.map((drift) => ("detail" in drift ? drift.detail : drift.kind));
+      expect(details.filter((detail) => detail?.includes("runs another cluster"))).to.have.length(2);
       await cluster.expectToBecome("cp-0", "cp-3", "cp-4");
       expect(worldNode(cluster.etcd, "cp-0").archive).to.deep.equal(restored);
       for (const node of ["cp-1", "cp-2"]) cluster.expectStopped(node);
