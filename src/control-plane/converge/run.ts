@@ -56,6 +56,8 @@ export class Run {
   private readonly locks: LockWaits;
   private readonly joiners = new Joiners();
   private etcdChangedAtMs = Number.NEGATIVE_INFINITY;
+  /** Node -> when the manifest of its API server was written. */
+  private readonly apiServerWrittenAtMs = new Map<string, number>();
   private readonly waits: Waits;
   private readonly passing: PassingWaits;
   readonly retries: ProbeRetries;
@@ -177,18 +179,22 @@ export class Run {
   private waitForRevival(plan: Plan) {
     const { controlPlane, clock } = this.options;
     const usual = controlPlane.containerStartTimeoutSeconds;
-    const changedForSeconds = (clock.nowMs() - this.etcdChangedAtMs) / 1000;
+    // The controller manager and the scheduler also crash while the API server of their node is down.
+    const repairedAtMs = ({ node, subject, isRetried }: Plan["problems"][number]) => {
+      const isClient = isRetried === true && ["kube-controller-manager", "kube-scheduler"].includes(subject);
+      return Math.max(this.etcdChangedAtMs, (isClient ? this.apiServerWrittenAtMs.get(node) : undefined) ?? -Infinity);
+    };
     const secondsFor = ({ isRetried }: Plan["problems"][number]) =>
       isRetried === true ? Math.max(usual, restartedWithinSeconds) : usual;
     const problem = plan.problems.find(
       (one) =>
         !this.givenUp.has(one.node) &&
         controlPlane.nodes[one.node]?.staticPods[one.subject] !== undefined &&
-        changedForSeconds <= secondsFor(one),
+        clock.nowMs() - repairedAtMs(one) <= secondsFor(one) * 1000,
     );
     if (problem === undefined) return undefined;
     const { node, subject } = problem;
-    const reason = `${subject} has to run again after the change of etcd`;
+    const reason = `${subject} has to run again after the change of ${repairedAtMs(problem) === this.etcdChangedAtMs ? "etcd" : "its API server"}`;
     return podWait(controlPlane, node, subject, secondsFor(problem), reason);
   }
 
@@ -222,6 +228,8 @@ export class Run {
         this.applied.push(step);
         this.passing.reset();
         if (step.kind === "etcdStartMember") this.retries.noteMemberStart(step.node);
+        if (step.kind === "writeManifest" && step.pod === "kube-apiserver")
+          this.apiServerWrittenAtMs.set(step.node, this.options.clock.nowMs());
         if (isEtcdStep(step)) {
           this.joiners.note(step);
           this.etcdChangedAtMs = this.options.clock.nowMs();
