@@ -40,6 +40,8 @@ export interface EtcdPlanInput {
   readonly upgrade?: { readonly members: readonly string[] };
   /** Node -> what writing the declared Pod changes, in a few words; only nodes whose manifest holds another Pod. */
   readonly manifestChanges?: Readonly<Record<string, string>>;
+  /** The nodes whose kubelet is expected to replace the container of etcd, because its manifest has just changed. */
+  readonly pendingRestarts?: readonly string[];
   /** Absent if no node is retired. */
   readonly retirement?: Retirement | undefined;
 }

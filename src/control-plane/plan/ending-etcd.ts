@@ -48,6 +48,18 @@ export function isAboutToEnd(node: ObservedNode, runner: EtcdRunner): boolean {
   return pod !== undefined && isUp && manifestOf(node, pod) !== undefined && !isKept(node, pod);
 }
 
+/** The same, only while the kubelet still has time to act: a manifest that was merely touched restarts nothing. */
+export function isRestartPending(node: ObservedNode, runner: EtcdRunner, timeoutSeconds: number): boolean {
+  const pod = podNameOf(runner);
+  const file = pod === undefined ? undefined : manifestOf(node, pod);
+  const nowSeconds = valueIn(node.host)?.timeSeconds;
+  if (file === undefined || nowSeconds === undefined || !isAboutToEnd(node, runner)) return false;
+  // The node's clock is read before its files, so a time may lie slightly in the future.
+  return [file.modifiedAtSeconds, kubeletOf(node)?.startedAtSeconds].some(
+    (seconds) => seconds !== undefined && Math.abs(nowSeconds - seconds) <= timeoutSeconds,
+  );
+}
+
 function isKept(node: ObservedNode, pod: string): boolean {
   const file = manifestOf(node, pod);
   return file !== undefined && isMadeFrom(node, file) && strayEtcd(node, pod).length === 0;

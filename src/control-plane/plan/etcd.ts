@@ -24,7 +24,7 @@ import type { ControlPlaneDeclaration } from "../declaration";
 import { isAboutServer, isWaitForServer, type Step } from "../step";
 import { mayBootMember } from "./boot-condition";
 import { insertPauses } from "./boot-order";
-import { describeEnd, isAboutToEnd } from "./ending-etcd";
+import { describeEnd, isAboutToEnd, isRestartPending } from "./ending-etcd";
 import { putsBackApiServer } from "./nothing-lost";
 import { retiredPods, retirementOf } from "./retirement";
 
@@ -126,6 +126,10 @@ export function etcdInputOf(
         .filter(isManifestDrift)
         .find((one) => one.pod === pod);
       return drift && describeManifestDrift(drift);
+    }),
+    pendingRestarts: nodes.filter((node) => {
+      const seen = observedNode(observations, node);
+      return seen !== undefined && isRestartPending(seen, etcd.runner, controlPlane.containerStartTimeoutSeconds);
     }),
     manifestChanges: ofPod((node, pod) => {
       const drift = driftsOn(node).find((one) => one.kind === "manifest-differs" && one.pod === pod);

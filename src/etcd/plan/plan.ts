@@ -11,6 +11,7 @@ import { driftsOf, notesOf } from "./findings";
 import { lapsedBlocker } from "./ground";
 import { memberBlockers, timeoutBlocker } from "./member-blockers";
 import { pauseBlocker, planPauses } from "./pause-before-start";
+import { awaitPendingRestarts } from "./pending-restarts";
 import { type PlanPart, refuse } from "./plan-part";
 import { withRetiredVoters } from "./retired-voters";
 import { routeAnswers } from "./routes";
@@ -48,7 +49,10 @@ export function planEtcd(given: EtcdPlanInput): EtcdPlan {
 
 function planMembers(planning: Planning): MembersPlan {
   const { clusterState, quorum } = planning.assessment;
-  if (quorum !== undefined) return afterUpgradeSnapshot({ ...planning, quorum }, planWithQuorum);
+  if (quorum !== undefined) {
+    const withQuorum = { ...planning, quorum };
+    return awaitPendingRestarts(withQuorum, afterUpgradeSnapshot(withQuorum, planWithQuorum));
+  }
   if (clusterState.kind !== "timed-out") return planWithoutQuorum(planning);
   return refuse(...memberBlockers(planning, ["unreachable", "moved", "certificates", "tool-failure", "misrouted"]));
 }
