@@ -34,6 +34,12 @@ export const etcdReasons = {
     act: "Allow more time with `--probe-timeout` or `quorate:probeTimeoutSeconds`. If that does not help, check the node's load, its disk and the peer port.",
     avoid: "Do not restore, and do not remove the member: it may hold the newest data.",
   },
+  "etcd-join-failed": {
+    meaning: "`quorate up` started a member or waited for it, and it did not come up.",
+    cause: "It cannot reach its peers, its declared URLs lead elsewhere, or one of its settings is wrong.",
+    act: "Read etcd's log on the node and check the peer and client ports. Then run `quorate up`, which starts it again.",
+    avoid: "Do not remove the member and add it again: the new one would fail in the same way.",
+  },
   "etcd-start-failed": {
     meaning: "etcd exits on this node, and nothing shows that its data is the cause. The member keeps its data.",
     cause: "An invalid setting, a port that is in use, a missing file, wrong permissions, or too little memory.",

@@ -124,7 +124,7 @@ const serviceSchema = z.object({
   isDisabled: z.boolean().optional().describe("A retired member's unit: it does not start after a reboot either."),
   restarts: count.optional(),
   hasProcess: z.boolean(),
-  isRestarting: z.boolean().optional().describe("True: monit has found the process gone, and will start it again."),
+  isRestarting: z.boolean().optional().describe("True: no process runs, and monit is about to start one."),
   processAgeSeconds: count.optional().describe("How long its process has been running."),
   quotaBytes: count.optional(),
   detail: z.string(),

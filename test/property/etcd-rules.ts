@@ -201,7 +201,9 @@ export const rules: Readonly<Record<string, Rule>> = {
     if (scene.voting.size === 0 || down < 2 || scene.spec.repairSeveral || plan.assessment.quorum?.isRestored !== false)
       return [];
     const isNamed = plan.blockers.some((blocker) => blocker.reason === "several-nodes-down");
-    const steps = plan.steps.filter((step) => step.kind !== "etcdResumeService");
+    // Copying the variants of differing data changes no member.
+    const isCopy = (step: EtcdStep) => "path" in step && step.path.includes("/variant-");
+    const steps = plan.steps.filter((step) => step.kind !== "etcdResumeService" && !isCopy(step));
     return [
       ...(isNamed ? [] : ["no blocker says that several are down"]),
       ...steps.map((step) => `${step.kind} on ${step.node}`),

@@ -15,8 +15,8 @@ const unseenReasons: ReadonlySet<BlockerReason> = new Set(["observation-unknown"
 /** How long those are waited for after each change, seconds. */
 const unseenWaitSeconds = 30;
 
-/** How long a member gets to be restarted after its cause was fixed. kubespray's unit and monit restart it within 10 s. */
-const restartWaitSeconds = 15;
+/** How long a member gets to be restarted after its cause was fixed. kubespray's unit retries after 10 s, monit after 30 s. */
+const restartWaitSeconds = 32;
 
 export class PassingWaits {
   private rounds = 0;

@@ -67,6 +67,7 @@ export function planWithQuorum(planning: QuorumPlanning): PlanPart {
     // A start that only adds a vote waits for nothing; the mark comes before anything is taken apart.
     ...targets.filter((member) => rank(member) === 0).map((member) => mend(planning, member)),
     quarantineCorrupt(planning, hashes.corrupt),
+    relieveBadLeader(planning),
     ...retiring,
     ...targets.filter((member) => rank(member) > 0 && canAdd).map((member) => mend(planning, member)),
     rewriteDefinitions(planning),
@@ -166,6 +167,17 @@ function quarantineCorrupt(planning: QuorumPlanning, corrupt: readonly string[])
   if (down.length < 2) return nothing;
   const known = down.filter(({ node }) => corrupt.includes(node));
   return act(known.flatMap((member) => quarantineOwnData(planning, member)));
+}
+
+/** A member that joins gets the leader's data, so a leader whose data differs hands over before another member is replaced. */
+function relieveBadLeader(planning: QuorumPlanning): PlanPart {
+  const { members } = planning.assessment;
+  const leader = members.find(({ isLeader, state }) => isLeader && (state === "corrupt" || state === "quarantined"));
+  const hasOthers = members.some(
+    (member) => member !== leader && member.state !== "voting" && !isRefused(member.state),
+  );
+  const step = leader !== undefined && hasOthers ? handOver(planning, leader) : undefined;
+  return step === undefined ? nothing : act([step]);
 }
 
 // What only has to run is brought back first, because etcd adds nobody while a voter is silent; then a member whose surgery

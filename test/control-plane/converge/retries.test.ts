@@ -80,6 +80,15 @@ describe("up on slow nodes", () => {
 });
 
 describe("up on a member that fails to start", () => {
+  it("ends with a refusal and a next step when a new member does not come up", async () => {
+    const { refusals, plan } = await clusterWith([
+      { kind: "etcd-data-damaged", node: "cp-2" },
+      { kind: "etcd-start-fails", node: "cp-2" },
+    ]).up();
+    expect(refusals).to.deep.equal(["etcd-join-failed cp-2"]);
+    expect(plan.blockers[0]?.nextActions).to.deep.include({ kind: "fix-node", node: "cp-2", problem: "settings" });
+  });
+
   it("tries each of two such members once", async () => {
     const failing = ["cp-1", "cp-2"].map((node) => ({ kind: "etcd-misconfigured", node }) as const);
     const { applied, refusals } = await clusterWith(failing).up();

@@ -48,6 +48,15 @@ describe("planEtcd for a member whose data differs from the majority's", () => {
     expect(plan.assessment.clusterState.kind).to.equal("healthy");
   });
 
+  it("seeds no new member from a leader whose data differs", () => {
+    const faults = ["cp-0", "cp-4"].map((node) => ({ ...corrupt, node }));
+    const { plan, refusals } = runCluster(withFaults(clusterOf("systemd", "3.5.21", 5), ...faults), {
+      repairSeveral: true,
+    });
+    expect(refusals).to.deep.equal([]);
+    expect(plan.assessment.clusterState.kind).to.equal("healthy");
+  });
+
   it("does not replace a second time when the rebuilt member differs again", () => {
     const again = runCluster(withFaults(runCluster(differing).world, corrupt));
     expect(again.effects).to.deep.equal([]);

@@ -7,10 +7,10 @@ import { expect } from "chai";
 import { parse } from "yaml";
 import type { RunResult } from "../../../src/reports/run-result";
 import { CountingWriter } from "./counting-writer";
-import { declare, declareEtcd, systemdProject } from "./etcd-project";
-import { kubesprayClient } from "./etcd-sampler";
+import { declare, declareEtcd, pksProject, systemdProject } from "./etcd-project";
+import { kubesprayClient, pksClient } from "./etcd-sampler";
 import type { LabHost } from "./host";
-import { labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab, waitUntil } from "./lab";
+import { labOrSkip, openPksLab, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab, waitUntil } from "./lab";
 import { type CommandEnd, expectExit, type Project } from "./project";
 
 const wipe = "systemctl stop etcd; rm -rf /var/lib/etcd/member";
@@ -207,5 +207,35 @@ describe("etcd members that are slow, misconfigured or outvoted", function () {
     await host(2).run("systemctl stop resetter");
     expectExit(await project.up(), 0);
     await writer.expectNoLoss(lab.etcdctl, lab.hosts);
+  });
+});
+
+describe("a misconfigured member under real monit", function () {
+  this.timeout(openTimeoutMs);
+
+  it("is refused with its cause, and votes again with its own data after the fix", async function () {
+    const lab = labOrSkip(this, await openPksLab({ etcdVersion: "3.4" }));
+    const project = await pksProject({ ...lab, hostNames: lab.hosts.map(({ name }) => name) });
+    const writer = new CountingWriter(lab.hosts, pksClient);
+    try {
+      const [healthy, , failing] = lab.hosts;
+      if (healthy === undefined || failing === undefined) return expect.fail("the lab has too few hosts");
+      expectExit(await project.up(), 0);
+      const members = await lab.etcdctl("member list", healthy);
+      const job = "/var/vcap/jobs/etcd/bin/etcd";
+      await failing.run(
+        `sed -i 's/ --name=/ --heartbeat-interval=500&/' ${job}; kill "$(cat /var/vcap/sys/run/bpm/etcd/etcd.pid)"`,
+      );
+      const refused = expectExit(await project.up(), 3);
+      expect(refused).to.contain("etcd-start-failed").and.to.contain("--heartbeat-interval[500ms]");
+      await failing.run(`sed -i 's/ --heartbeat-interval=500//' ${job}`);
+      expectExit(await project.up(), 0);
+      expect(await lab.etcdctl("member list", healthy)).to.equal(members);
+      await writer.expectNoLoss(lab.etcdctl, lab.hosts);
+    } finally {
+      await writer.stop();
+      project.remove();
+      await lab.close();
+    }
   });
 });

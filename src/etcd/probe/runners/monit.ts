@@ -17,11 +17,13 @@ export function lookAtMonit(runner: RunnerOf<"monit">): RunnerLook {
       };
       return definitionOf(peers === undefined ? "absent" : "in-place", (flag) => settings[flag]);
     },
-    readService: ({ service }) => {
+    readService: ({ service, hasProcess }) => {
       const { state, paused, detail } = readManaged(service, "monit", runner.process);
       // monit says so between a process's end and its next start; that alone is no failure to start.
       const isAbsent = state === "failed" && /^does not exist/i.test(detail);
       if (isAbsent) return { state: "stopped", isPaused: paused, isRestarting: true, detail };
+      // It shows "Initializing" for as long as every start fails.
+      if (state === "starting" && hasProcess === false) return { state, isPaused: paused, isRestarting: true, detail };
       return { state, isPaused: paused, detail };
     },
   };
