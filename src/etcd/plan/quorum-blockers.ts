@@ -5,6 +5,7 @@ import type { EtcdUnknownReason } from "../assessment";
 import type { EtcdBlocker } from "../etcd-plan";
 import { answered, clusterHeldBy } from "../observation";
 import { etcdOf, type Planning } from "../planning";
+import { retiredNodeOf } from "../retired";
 import { isEmptyStore } from "./adopt";
 import { isForeign } from "./cluster-identity";
 import { firstNode } from "./plan-part";
@@ -37,6 +38,14 @@ export function lostBlocker(planning: Planning): EtcdBlocker {
 export function countMissingVoters({ input: { etcd, views, history } }: Planning): number {
   const undeclared = undeclaredVoters(etcd, views, findMembership(etcd, views, history));
   return undeclared.filter((voter) => !isRetiredVoter(etcd, voter)).length;
+}
+
+/** Returns the retired members that etcd still lists and that are never contacted. */
+function listedWithoutAccess({ input: { etcd, views, history } }: Planning): readonly string[] {
+  return (findMembership(etcd, views, history).members ?? [])
+    .flatMap(({ name = "", peerUrls }) => retiredNodeOf(etcd, { name, peerUrls }) ?? [])
+    .filter((node) => etcd.retired?.[node]?.access === undefined)
+    .sort();
 }
 
 export function forkBlocker(planning: Planning): EtcdBlocker {
@@ -83,9 +92,15 @@ export function unknownBlockers(planning: Planning, why: EtcdUnknownReason): rea
   const retired = (planning.input.retirement?.views ?? [])
     .filter(({ kind }) => kind === "unreachable")
     .map((view) => view.node);
-  if (retired.length > 0) {
-    const text = `a retired member may still vote: make ${retired.join(" and ")} reachable, or switch it off`;
-    const actions = retired.map((name): NextAction => ({ kind: "bring-back", node: name }));
+  const gone = listedWithoutAccess(planning);
+  if (retired.length + gone.length > 0) {
+    const remedies = [
+      ...(retired.length > 0 ? [`make ${retired.join(" and ")} reachable`] : []),
+      ...gone.map((name) => `put \`access\` back into etcd.retired.${name}`),
+    ];
+    const text = `a retired member may still vote: ${remedies.join(", or ")}, or switch it off`;
+    const actions: NextAction[] = retired.map((name) => ({ kind: "bring-back", node: name }));
+    if (gone.length > 0) actions.push({ kind: "investigate" });
     return [advisedBlocker("etcd-unknown", node, message, { text, actions })];
   }
   if (countMissingVoters(planning) > 0) {
