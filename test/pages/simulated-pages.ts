@@ -131,13 +131,6 @@ export const simulatedPages: Readonly<Record<string, readonly TypedRow<Simulated
     },
     { types: "quorate preview -s cf" },
     { types: "quorate up -s cf" },
-    { types: "quorate rehearse --episodes 100", shows: /^episodes: 100 played, .*, 0 failed$/m },
-    {
-      types: "quorate rehearse two-masters-gone.yaml",
-      before: ({ folder }) =>
-        copyFileSync("test/scenarios/episodes/two-masters-gone.yaml", join(folder, "two-masters-gone.yaml")),
-      shows: /^The next steps lead to a healthy cluster/m,
-    },
     { types: "quorate drill seed-004-outage-2 --report drill.html", shows: /drill.html/ },
     { types: "quorate drill seed-004-outage-2 --serve-director 25555", answers: [interruptOnceServed] },
   ],
@@ -208,6 +201,13 @@ export const simulatedPages: Readonly<Record<string, readonly TypedRow<Simulated
       shows: /^proved:$/m,
     },
     { types: "quorate rehearse --runs 500", shows: /no rule was broken/ },
+    { types: "quorate rehearse --episodes 100", shows: /^episodes: 100 played, .*, 0 failed$/m },
+    {
+      types: "quorate rehearse two-masters-gone.yaml",
+      before: ({ folder }) =>
+        copyFileSync("test/scenarios/episodes/two-masters-gone.yaml", join(folder, "two-masters-gone.yaml")),
+      shows: /^The next steps lead to a healthy cluster/m,
+    },
     { types: "quorate drill seed-004-outage-2 --report drill.html" },
   ],
   "docs/how-to/second-operator.md": [

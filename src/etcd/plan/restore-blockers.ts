@@ -6,6 +6,7 @@ import { answered } from "../observation";
 import { databaseBytes, etcdOf, isBlank, type Planning, settingsOf, versionOn } from "../planning";
 import { fileToolFor } from "../version";
 import { groundBlocker } from "./ground";
+import { memberBlockers } from "./member-blockers";
 import { type Advice, adviseBringBack, advisedBlocker, adviseRecovery } from "./recovery-advice";
 import { isRestoredData, type RestoreGoal, snapshotOn } from "./restore-goal";
 import { sourceBlockers } from "./restore-source-blockers";
@@ -22,6 +23,8 @@ export function restoreBlockers(planning: Planning, goal: RestoreGoal): readonly
     ...all.map((node) => nodeBlocker(planning, node)),
     ...all.map((node) => groundBlocker(planning, node)),
     ...goal.nodes.map((node) => toolBlocker(planning, node)),
+    // A member that is restored with bad certificates would serve no client and accept no peer.
+    ...memberBlockers(planning, ["certificates"]).filter(({ where }) => goal.nodes.includes(where)),
     ...[...holders].map((node) => snapshotBlocker(planning, node)),
     ...goal.nodes.map((node) => spaceBlocker(planning, goal, node)),
     ...all.map((node) => ledBlocker(planning, goal, node)),

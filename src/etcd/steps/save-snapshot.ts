@@ -59,7 +59,7 @@ export const savingSnapshot: EtcdStepKind<
     const data = memberData(node);
     if (isOfFiles === true ? hasProcess(node) : !node.isRunning) return "connection refused";
     if (data === undefined) return "there is no database";
-    if (node.certificates !== "good") return "x509: certificate is not valid";
+    if (isOfFiles !== true && node.certificates !== "good") return "x509: certificate is not valid";
     if (freeBytesAbove(node) < roomForDatabase(databaseBytes)) return "refused: a snapshot has no room";
     const { memberId, group, revision, isCorrupt, damage } = data;
     const isLearner = world.groups[group]?.members.some((member) => member.isLearner && isSameId(member.id, memberId));
