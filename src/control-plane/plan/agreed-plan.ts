@@ -20,6 +20,8 @@ export interface Agreement {
 /** Compares the plans of one repair with what was shown before it. */
 export class AgreedPlan {
   private hasBegun = false;
+  /** The preview names them as retired. Their steps may come up only later, once the new members can join. */
+  private retiring: readonly string[] = [];
 
   constructor(private readonly order: Agreement | undefined) {}
 
@@ -30,9 +32,11 @@ export class AgreedPlan {
   judge(plan: Plan): { readonly plan: Plan; readonly news: readonly string[] } {
     const { shown, shownNodes = [], digestKey, isAgreed = false } = this.order ?? {};
     if (shown === undefined) return { plan, news: [] };
-    const limited = () => limitPlan(plan, ["", ...shownNodes], "which nobody has agreed to: run up again");
+    const limited = () =>
+      limitPlan(plan, ["", ...shownNodes, ...this.retiring], "which nobody has agreed to: run up again");
     if (this.hasBegun) return { plan: isAgreed ? limited() : plan, news: [] };
     this.hasBegun = true;
+    this.retiring = plan.drifts.filter(({ kind }) => kind === "etcd-retired-member").map(({ node }) => node);
     const changes = plan.steps.filter((step) => !isWait(step));
     const planned = plannedSteps({ steps: changes, drifts: plan.drifts }, digestKey);
     const news = planned.filter((step) => !shown.includes(stepKey(step)));
