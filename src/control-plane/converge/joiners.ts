@@ -7,8 +7,7 @@ import type { AssessedMember } from "../../etcd/assessment";
 import { isSameId } from "../../etcd/member-id";
 import type { EtcdStep } from "../../etcd/steps";
 import { type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
-import type { Blocker, Plan } from "../control-plane-plan";
-import type { ChangeStep } from "../step";
+import type { Plan } from "../control-plane-plan";
 
 /** Members on their way into the cluster, by node. */
 export class Joiners {
@@ -45,28 +44,6 @@ export class Joiners {
     this.started.set(node, message);
     return message;
   }
-}
-
-/** Returns the last plan of a run that gave up, with a refusal if what is left is a member that did not come up. */
-export function withJoinRefusal(plan: Plan, applied: readonly ChangeStep[]): Plan {
-  const [next] = plan.etcd?.chain ?? [];
-  if (next === undefined || plan.blockers.some(({ where }) => where === next.node)) return plan;
-  const { node } = next;
-  const isUnstarted = plan.etcd?.assessment.members.some((member) => member.node === node && member.entry?.name === "");
-  const wasStarted = applied.some((step) => step.kind === "etcdStartMember" && step.node === node);
-  if (next.kind !== "etcdWaitForMember" && !(wasStarted && isUnstarted)) return plan;
-  const blocker: Blocker = {
-    reason: "etcd-join-failed",
-    where: node,
-    message: `the etcd member on ${node} did not come up`,
-    nextStep: `check that ${node} and its peers reach each other at their declared URLs, and read etcd's log there for a wrong setting or certificate; then run \`quorate up\``,
-    nextActions: (["network", "settings", "certificates"] as const).map((problem) => ({
-      kind: "fix-node",
-      node,
-      problem,
-    })),
-  };
-  return { ...plan, blockers: [...plan.blockers, blocker] };
 }
 
 function isAbout(step: EtcdStep, { node, name, entry }: AssessedMember): boolean {

@@ -12,7 +12,7 @@ import type { ControlPlaneDeclaration } from "../declaration";
 import type { LookWish, NodeAccess } from "../node-access";
 import { withoutRetired } from "../plan/retirement";
 import { type ChangeStep, isWait, type Step } from "../step";
-import { withJoinRefusal } from "./joiners";
+import { withGiveUpRefusal } from "./given-up";
 import { skippingAbsentRetired } from "./observe-retired";
 import { obstacleFinder } from "./obstacle-finder";
 import { Obstacles } from "./obstacles";
@@ -121,6 +121,6 @@ export async function converge(options: ConvergeOptions): Promise<ConvergeResult
   });
   const observations = withoutRetired(controlPlane, last);
   const hasGivenUp = run.failures.length > 0 && !run.isCancelled();
-  const ended = hasGivenUp ? withJoinRefusal(plan, run.applied) : plan;
+  const ended = hasGivenUp ? withGiveUpRefusal(plan, controlPlane, run.applied) : plan;
   return { observations, plan: ended, applied: run.applied, failures: run.failures, isCancelled: run.isCancelled() };
 }

@@ -5,9 +5,10 @@ import type { AssessedMember, EtcdNodeView } from "../assessment";
 import type { EtcdDrift, EtcdNote } from "../etcd-plan";
 import { isSameId } from "../member-id";
 import { answered, clusterHeldBy, type EtcdMember, type EtcdObservation } from "../observation";
-import { canRun, isBlank, type Planning, runnerOf } from "../planning";
+import { canRun, isBlank, type Planning, runnerOf, settingsOf } from "../planning";
 import { retiredNodeOf } from "../retired";
 import { isListedAt } from "../settings";
+import { certificateFaults } from "./certificates";
 import { memberHeldBy } from "./voters";
 
 export interface RetiredMember {
@@ -68,7 +69,9 @@ function judgeMachine(
   const foreign = describeForeign(planning, etcd, entry);
   if (foreign !== undefined) return { kind: "foreign", reason: foreign };
   const { keepsPause, joinsByMemberDirectory } = runnerOf(planning);
-  const immovable = isBlank(etcd) ? undefined : data.obstacle?.detail;
+  // Before it archives data, the node asks the voters whether the quorum still stands. That needs valid certificates.
+  const [rejected] = certificateFaults(etcd, view.timeSeconds, settingsOf(planning, node));
+  const immovable = isBlank(etcd) ? undefined : (data.obstacle?.detail ?? rejected);
   const isInstalled = definition.state === "in-place";
   const hasWriterManifest = planning.input.retirement?.withWriterManifest.includes(node) === true;
   const running = service.hasProcess ? clusterHeldBy(etcd) : undefined;

@@ -6,7 +6,6 @@ import type { EtcdQuorum } from "../assessment";
 import { ballotOf, isQuorate, spareVotes } from "../ballot";
 import { answered } from "../observation";
 import { etcdOf, isBlank, type Planning, runnerOf, settingsOf } from "../planning";
-import { isRetired } from "../retired";
 import type { EtcdDataCondition, EtcdVotersCondition, StepCondition } from "../step-condition";
 import { type EtcdStep, etcdStepKind } from "../steps";
 
@@ -57,8 +56,6 @@ function dataCondition(planning: Planning, step: EtcdStep): EtcdDataCondition | 
 /** The voters that are left to the quorum by a step that takes a vote away or asks for one more. */
 function votersCondition(planning: Planning, quorum: EtcdQuorum, step: EtcdStep): EtcdVotersCondition | undefined {
   const { members } = planning.assessment;
-  // A retired node without a vote may be cut off from the voters, or have certificates that they reject.
-  if (isRetired(planning.input.etcd, step.node) && !quorum.nodes.includes(step.node)) return undefined;
   const kind = etcdStepKind(step);
   const before = ballotOf(quorum, members);
   const left = kind.ballotMeanwhile?.(before, step) ?? kind.ballotAfter(before, step, quorum, members);

@@ -217,8 +217,22 @@ describe("changing the members of etcd", () => {
       expect(worldNode(cluster.etcd, "cp-2")).to.deep.include({ isRunning: false, data: { kind: "none" } });
     });
 
+  it("removes and stops a member that is cut off, and keeps its data while it cannot ask the voters", async () => {
+    const cluster = await ChangingCluster.ofEtcd("systemd", 3);
+    const fault = { kind: "links-cut", node: "cp-0", peers: ["cp-1", "cp-2"] } satisfies EtcdFault;
+    cluster.world = injectFault(cluster.world, { kind: "member-fault", node: "cp-0", fault });
+    cluster.retire("cp-0");
+    const { blockers } = await cluster.up();
+    expect(blockers.map(({ reason, where }) => `${reason} ${where}`)).to.deep.equal(["etcd-member-isolated cp-0"]);
+    expect(cluster.listedOn("cp-1")).to.have.length(2);
+    expect(worldNode(cluster.etcd, "cp-0")).to.include({ isRunning: false, isDisabled: true });
+    expect(worldNode(cluster.etcd, "cp-0").data.kind).to.equal("present");
+    cluster.inject("links-mended", "cp-0");
+    expect((await cluster.up()).blockers).to.deep.equal([]);
+    expect(worldNode(cluster.etcd, "cp-0").data.kind).to.equal("none");
+  });
+
   const hindrances: readonly (readonly [string, EtcdFault])[] = [
-    ["is cut off from its peers", { kind: "links-cut", node: "cp-0", peers: ["cp-1", "cp-2"] }],
     ["leads with an expired certificate", { kind: "certificates", node: "cp-0", state: "lapsed" }],
     ["has a certificate that its peers reject", { kind: "certificates", node: "cp-0", state: "not-yet-valid" }],
     ["has data that cannot be moved", { kind: "etcd-data-stays", node: "cp-0" }],
