@@ -42,6 +42,17 @@ export class Judge {
     this.checkQuorum(site, before.etcd, after.etcd, `${effect} on ${step.node}`);
   }
 
+  /** A kubelet ends a member some time after its manifest was written, so a quorum can also be lost between two steps. */
+  duringUp({ world: start, controlPlane }: Site, now: World): void {
+    const group = this.newest?.group;
+    if (group === undefined || start.etcd === undefined || now.etcd === undefined || !isWhole(now)) return;
+    if (!hasQuorum(start.etcd, group) || hasQuorum(now.etcd, group)) return;
+    if (now.etcd.groups[group]?.members.length === 1 || controlPlane.etcd?.restore !== undefined) return;
+    const { etcd: control } = advance(start, (now.timeMs - start.timeMs) / 1000);
+    if (control !== undefined && hasQuorum(control, group))
+      this.report("quorum-kept", "the quorum was lost between two steps");
+  }
+
   /** No harm that the faults alone would not have done. */
   afterUp(before: World, ended: World): void {
     const after = isWhole(ended) ? advance(ended, aftermathSeconds) : ended;

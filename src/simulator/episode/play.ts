@@ -120,6 +120,7 @@ class Player {
       onEffect: (effect) => judge.onEffect(site, effect),
       onEvent: (event) => {
         this.note(event);
+        if (event.kind === "planned") judge.duringUp(site, holder.read());
         isCancelled ||= event.kind === "step-ended" && event.step.kind === until;
       },
     });

@@ -19,6 +19,7 @@ const defaults = { seed: "quorate", runs: 400 };
 const oldDefects: readonly (readonly [string, string, PartsUnderTest])[] = [
   ["downgrades an upgraded cluster", "no-harm", defects.downgrades],
   ["starts a kubelet before etcd is paused", "no-harm", defects.startsEmptyEtcd],
+  ["restarts two members at once", "quorum-kept", defects.restartsTwoMembers],
   ["discards a restored cluster for the old one", "newest-data", defects.forgetsClusterId],
   ["starts damaged members instead of restoring", "no-dead-end", defects.trustsStoppedMembers],
   ["counts the declared members as the voters", "no-dead-end", defects.countsDeclaredVoters],

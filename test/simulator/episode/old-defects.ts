@@ -70,3 +70,8 @@ export const believesLearner: PartsUnderTest = {
     );
   },
 };
+
+/** Takes a member whose manifest was just rewritten for restarted, and goes on to the next. */
+export const restartsTwoMembers: PartsUnderTest = {
+  planEtcd: ({ pendingRestarts: _pending, ...input }) => planEtcd(input),
+};
