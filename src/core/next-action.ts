@@ -33,6 +33,9 @@ export const nextActionSchema = z.discriminatedUnion("kind", [
         .describe("Identifies a member that is not declared."),
     })
     .describe("Retire the node in the declaration."),
+  z
+    .object({ kind: z.literal("choose-survivor") })
+    .describe("Find out whose data is right, stop etcd on every member, and declare a restore from that node."),
   z.object({ kind: z.literal("investigate") }).describe("A person has to decide; `nextStep` says what."),
 ]);
 

@@ -1,21 +1,51 @@
 // The refusal of a run that gave up on a step of the etcd plan, so that the operator has a next step.
 
 import type { NextAction } from "../../core/next-action";
+import type { StepOutcome } from "../../core/step";
+import { certificateError } from "../../etcd/certificate-error";
 import { isRetired } from "../../etcd/retired";
 import type { Blocker, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import type { ChangeStep } from "../step";
 
+export interface EndedStep {
+  readonly step: ChangeStep;
+  readonly outcome: StepOutcome;
+}
+
+interface EndedRun {
+  readonly applied: readonly ChangeStep[];
+  readonly lastOfEtcd: EndedStep | undefined;
+}
+
 /** Returns the last plan of a run that gave up, with a refusal for the step that is left if its likely causes are known. */
-export function withGiveUpRefusal(plan: Plan, { etcd }: ControlPlaneDeclaration, applied: readonly ChangeStep[]): Plan {
+export function withGiveUpRefusal(
+  plan: Plan,
+  { etcd }: ControlPlaneDeclaration,
+  { applied, lastOfEtcd }: EndedRun,
+): Plan {
   const [next] = plan.etcd?.chain ?? [];
   if (etcd === undefined || next === undefined || plan.blockers.some(({ where }) => where === next.node)) return plan;
   const { node } = next;
   const refuse = (blocker: Blocker): Plan => ({ ...plan, blockers: [...plan.blockers, blocker] });
-  if (next.kind === "etcdArchiveData" && isRetired(etcd, node)) return refuse(archiveRefusal(node));
+  const outcome = lastOfEtcd?.step.kind === next.kind && lastOfEtcd.step.node === node ? lastOfEtcd.outcome : undefined;
+  if (outcome?.kind === "failed" && certificateError.test(outcome.message)) return refuse(certificateRefusal(node));
+  // Every observation finds the voters, and the step's script on the node does not.
+  const isCutOff = outcome?.kind === "changed" && next.condition?.voters !== undefined;
+  if (isCutOff) return refuse(cutOffRefusal(node, next.kind === "etcdArchiveData" && isRetired(etcd, node)));
   const isUnstarted = plan.etcd?.assessment.members.some((member) => member.node === node && member.entry?.name === "");
   const wasStarted = applied.some((step) => step.kind === "etcdStartMember" && step.node === node);
   return next.kind === "etcdWaitForMember" || (wasStarted && isUnstarted) ? refuse(joinRefusal(node)) : plan;
+}
+
+function certificateRefusal(node: string): Blocker {
+  return {
+    reason: "etcd-certificates",
+    where: node,
+    message: `a request to etcd on ${node} failed with a certificate error`,
+    nextStep: `renew etcd's certificates on ${node}, then run \`quorate up\``,
+    nextActions: [{ kind: "fix-node", node, problem: "certificates" }],
+  };
 }
 
 function joinRefusal(node: string): Blocker {
@@ -29,16 +59,20 @@ function joinRefusal(node: string): Blocker {
   };
 }
 
-/** The node asks the voters before it archives its data, because that may be the last copy if the quorum has just been lost. */
-function archiveRefusal(node: string): Blocker {
-  return {
+/** A retired node asks the voters too, because its data may be the last copy if the quorum has just been lost. */
+function cutOffRefusal(node: string, isOnlyArchiveLeft: boolean): Blocker {
+  const refusal = {
     reason: "etcd-member-isolated",
     where: node,
-    message: `${node} is retired and its etcd is stopped, but its data could not be archived`,
-    nextStep: `let ${node} reach the voters' client URLs; to leave its data where it is, delete etcd.retired.${node}.access`,
-    nextActions: [
-      { kind: "fix-node", node, problem: "network" },
-      { kind: "edit-declaration", edits: [{ path: ["etcd", "retired", node, "access"] }] },
-    ],
+    message: `${node} cannot reach enough voters to confirm the quorum before its next step`,
+    nextStep: `let ${node} reach the client URLs of the other members`,
+    nextActions: [{ kind: "fix-node", node, problem: "network" }],
+  } satisfies Blocker;
+  if (!isOnlyArchiveLeft) return refusal;
+  const edits = [{ path: ["etcd", "retired", node, "access"] }];
+  return {
+    ...refusal,
+    nextStep: `${refusal.nextStep}; to leave its data where it is, delete etcd.retired.${node}.access`,
+    nextActions: [...refusal.nextActions, { kind: "edit-declaration", edits }],
   };
 }

@@ -5,6 +5,7 @@ import type { Clock } from "../../core/clock";
 import { invariantError } from "../../core/errors";
 import { repair } from "../../core/repair-loop";
 import type { StepOutcome } from "../../core/step";
+import { isEtcdStep } from "../../etcd/steps";
 import type { NodeObservation } from "../../nodes/observation";
 import { withRetiredNodes } from "../change-members";
 import type { Plan } from "../control-plane-plan";
@@ -12,7 +13,7 @@ import type { ControlPlaneDeclaration } from "../declaration";
 import type { LookWish, NodeAccess } from "../node-access";
 import { withoutRetired } from "../plan/retirement";
 import { type ChangeStep, isWait, type Step } from "../step";
-import { withGiveUpRefusal } from "./given-up";
+import { type EndedStep, withGiveUpRefusal } from "./given-up";
 import { skippingAbsentRetired } from "./observe-retired";
 import { obstacleFinder } from "./obstacle-finder";
 import { Obstacles } from "./obstacles";
@@ -92,6 +93,7 @@ export async function converge(options: ConvergeOptions): Promise<ConvergeResult
   const observe = skippingAbsentRetired(controlPlane, clock, (node) =>
     nodes.observe(node, { timeoutSeconds: run.retries.timeoutFor(node) }),
   );
+  let lastOfEtcd: EndedStep | undefined;
   const { seen: last, plan } = await repair({
     look: () => observeAll(withRetiredNodes(controlPlane), { observe }),
     plan: async (seen: readonly NodeObservation[]) => {
@@ -116,11 +118,12 @@ export async function converge(options: ConvergeOptions): Promise<ConvergeResult
       const outcome = await applyStep(nodes, run.retries.allowTime(step));
       onEvent?.({ kind: "step-ended", step, outcome });
       run.record(step, outcome);
+      if (isEtcdStep(step)) lastOfEtcd = { step, outcome };
       if (outcome.kind === "locked" || outcome.kind === "changed") await clock.sleep(run.pollMs);
     },
   });
   const observations = withoutRetired(controlPlane, last);
   const hasGivenUp = run.failures.length > 0 && !run.isCancelled();
-  const ended = hasGivenUp ? withGiveUpRefusal(plan, controlPlane, run.applied) : plan;
+  const ended = hasGivenUp ? withGiveUpRefusal(plan, controlPlane, { applied: run.applied, lastOfEtcd }) : plan;
   return { observations, plan: ended, applied: run.applied, failures: run.failures, isCancelled: run.isCancelled() };
 }

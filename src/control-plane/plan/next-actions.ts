@@ -45,6 +45,7 @@ const advice: Readonly<Partial<Record<BlockerReason, Advice>>> = {
   "etcd-member-isolated": fix("network"),
   "etcd-disk-full": fix("disk-space"),
   "etcd-no-snapshot": fix("disk-space"),
+  "etcd-corrupt-no-majority": () => [{ kind: "choose-survivor" }],
   "etcd-node-unready": fix("settings", "storage"),
   "etcd-pod-undeclared": () => [{ kind: "update-declaration" }],
   "several-nodes-down": () => [{ kind: "edit-declaration", edits: [{ path: ["repairSeveral"], value: true }] }],

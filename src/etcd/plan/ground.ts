@@ -9,10 +9,10 @@ import type { EtcdObstacle } from "../observation";
 import { etcdOf, type Planning, settingsOf } from "../planning";
 import { isRetired } from "../retired";
 import { podNameOf } from "../runners";
-import { lapsedCertificates } from "./certificates";
 import { missingLists } from "./listing";
 import { certificateAdvice } from "./member-blockers";
 import { blocker } from "./plan-part";
+import { expiredOn } from "./room";
 
 /** Why no member is replaced or rebuilt on this node; undefined when nothing that was seen stands in the way. */
 export function groundBlocker(planning: Planning, node: string): EtcdBlocker | undefined {
@@ -40,8 +40,7 @@ export function startBlocker(planning: Planning, node: string): EtcdBlocker | un
 
 /** Why the member on this node is not restarted; undefined while its certificates would let it in again. */
 export function lapsedBlocker(planning: Planning, node: string): EtcdBlocker | undefined {
-  const view = planning.input.views.find((candidate) => candidate.node === node);
-  const faults = view?.kind === "observed" ? lapsedCertificates(view.etcd, view.timeSeconds) : [];
+  const faults = expiredOn(planning, node);
   if (faults.length === 0) return undefined;
   const what = `nothing restarts or replaces the member on ${node}, because its peers would not let it in again: ${faults.join("; ")}`;
   return blocker("etcd-certificates", node, what, certificateAdvice(planning));

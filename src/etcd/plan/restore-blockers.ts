@@ -23,8 +23,7 @@ export function restoreBlockers(planning: Planning, goal: RestoreGoal): readonly
     ...all.map((node) => nodeBlocker(planning, node)),
     ...all.map((node) => groundBlocker(planning, node)),
     ...goal.nodes.map((node) => toolBlocker(planning, node)),
-    // A member that is restored with bad certificates would serve no client and accept no peer.
-    ...memberBlockers(planning, ["certificates"]).filter(({ where }) => goal.nodes.includes(where)),
+    ...unusableNodeBlockers(planning, holders),
     ...[...holders].map((node) => snapshotBlocker(planning, node)),
     ...goal.nodes.map((node) => spaceBlocker(planning, goal, node)),
     ...all.map((node) => ledBlocker(planning, goal, node)),
@@ -32,6 +31,16 @@ export function restoreBlockers(planning: Planning, goal: RestoreGoal): readonly
     usedBlocker(planning, goal),
   ];
   return found.filter((blocker) => blocker !== undefined);
+}
+
+/** A member restored with bad certificates would serve no client, and a tool that prints garbage cannot verify a snapshot. */
+function unusableNodeBlockers(planning: Planning, nodes: ReadonlySet<string>): readonly EtcdBlocker[] {
+  const hasBrokenTool = (node: string): boolean => {
+    const status = etcdOf(planning, node)?.status;
+    return status?.kind === "failed" && status.failure === "garbage";
+  };
+  const broken = memberBlockers(planning, ["tool-failure"]).filter(({ where }) => hasBrokenTool(where));
+  return [...memberBlockers(planning, ["certificates"]), ...broken].filter(({ where }) => nodes.has(where));
 }
 
 /** Returns the nodes that the restore depends on. A new machine without data is needed only when it joins. */

@@ -2,11 +2,13 @@
 // So space is asked for before a snapshot is put beside a healthy member, and before a member is taken out whose successor
 // gets the whole database anew.
 
+import type { NextAction } from "../../core/next-action";
 import type { AssessedMember } from "../assessment";
 import { roomForDatabase, sizeInWords } from "../database-size";
 import type { EtcdBlocker } from "../etcd-plan";
 import { answered } from "../observation";
 import { databaseBytes, databaseBytesOn, etcdOf, type Planning, settingsOf } from "../planning";
+import { lapsedCertificates } from "./certificates";
 import { blocker, firstNode } from "./plan-part";
 
 /** etcd reserves this much for each file of its log before it writes. Source: etcd server/storage/wal SegmentSizeBytes. */
@@ -64,21 +66,35 @@ export function snapshotSource(planning: Planning, sources: readonly AssessedMem
   if (found !== undefined) return { kind: "found", node: found.node };
   const [first] = voters;
   const why = voters.map(({ node, obstacle }) => `${node}: ${obstacle}`).join("; ") || "no healthy voter answers";
+  const hasExpired = (node: string): boolean => expiredOn(planning, node).length > 0;
+  const renewal = voters.some(({ node }) => hasExpired(node)) ? "renew the expired certificates, or " : "";
+  const refusal = blocker(
+    "etcd-no-snapshot",
+    first?.node ?? firstNode(planning),
+    `no healthy voter can keep a snapshot of etcd, without which nothing is taken away: ${why}`,
+    `${renewal}free space on one of them, or declare etcd.snapshotDirectory on a disk that has it, then look again`,
+  );
+  const nextActions = voters.map(
+    ({ node }): NextAction => ({ kind: "fix-node", node, problem: hasExpired(node) ? "certificates" : "disk-space" }),
+  );
   return {
     kind: "blocked",
-    blocker: blocker(
-      "etcd-no-snapshot",
-      first?.node ?? firstNode(planning),
-      `no healthy voter can keep a snapshot of etcd, without which nothing is taken away: ${why}`,
-      "free space on one of them, or declare etcd.snapshotDirectory on a disk that has it, then look again",
-    ),
+    blocker: { ...refusal, nextActions: first === undefined ? [{ kind: "retry" }] : nextActions },
   };
+}
+
+/** A member with an expired certificate keeps voting over its open connections, and rejects a new one for a snapshot. */
+export function expiredOn({ input }: Planning, node: string): readonly string[] {
+  const view = input.views.find((candidate) => candidate.node === node);
+  return view?.kind === "observed" ? lapsedCertificates(view.etcd, view.timeSeconds) : [];
 }
 
 /** Why no snapshot is put on a node; undefined when it can take one. */
 export function snapshotObstacle(planning: Planning, node: string): string | undefined {
   const snapshots = etcdOf(planning, node)?.snapshots;
   const { snapshotDirectory } = settingsOf(planning, node);
+  const [expired] = expiredOn(planning, node);
+  if (expired !== undefined) return expired;
   // Where it is not known what lies there, each look would ask for one more.
   if (snapshots?.kind !== "seen")
     return `what lies in ${snapshotDirectory} is not known (${snapshots?.message ?? "it was not looked at"})`;

@@ -65,7 +65,7 @@ function suspectMajority(planning: QuorumPlanning, node: string): EtcdBlocker {
     where: node,
     message: `the member on ${node} was rebuilt and differs from the majority again, so the majority's data may be the damaged one; it is not replaced a second time`,
     nextStep: `compare the copies ${planning.input.history.directory ?? "."}/variant-*.db, stop etcd on every member, then declare etcd.restore with a survivor whose data is right`,
-    nextActions: [{ kind: "investigate" }],
+    nextActions: [{ kind: "choose-survivor" }],
   };
 }
 

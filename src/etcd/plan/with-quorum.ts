@@ -281,5 +281,5 @@ function clearCorruptAlarm(planning: QuorumPlanning, isProvenEqual: boolean): Pl
   const what =
     "a CORRUPT alarm is active and the voters' hashes could not be compared at one revision, so that it is not cleared";
   const next = "look again; while the alarm stands nothing writes, so that the revisions come together";
-  return refuse(blocker("etcd-corrupt-no-majority", first.node, what, next));
+  return refuse({ ...blocker("etcd-corrupt-no-majority", first.node, what, next), nextActions: [{ kind: "retry" }] });
 }

@@ -33,8 +33,12 @@ export function planWithoutQuorum(planning: Planning): MembersPlan {
   switch (clusterState.kind) {
     case "quorum-lost":
       return planLost(planning, clusterState);
-    case "forked":
-      return planRestoreOverServing(planning, restore) ?? refuse(forkBlocker(planning));
+    case "forked": {
+      const part = planRestoreOverServing(planning, restore) ?? refuse(forkBlocker(planning));
+      // The declared cluster may have a quorum that shows only once these members can be asked.
+      const unasked = part.steps.length > 0 ? [] : memberBlockers(planning, ["misrouted"]);
+      return { ...part, blockers: [...unasked, ...part.blockers] };
+    }
     case "unknown": {
       const { reason } = clusterState;
       const restored = reason === "revision-went-back" ? planRestoreOverServing(planning, restore) : undefined;

@@ -1,6 +1,7 @@
 // What one section of the probe printed, and why a call of etcd's tools in it failed. The texts are etcd's own, 3.3 to 3.6;
 // anything else is "other", which no decision is built on.
 
+import { certificateError } from "../certificate-error";
 import type { EtcdAnswer, EtcdCallFailure, FailedAnswer } from "../observation";
 
 /** The outcome of one section, with its two streams kept apart: etcdctl 3.4 answers on stderr what 3.5 answers on stdout. */
@@ -24,7 +25,7 @@ export function whyUnknown(output: ToolOutput | undefined): string {
 // In this order: a refused connection also says "context deadline exceeded", a bad certificate also "connection error".
 const texts: readonly (readonly [EtcdCallFailure, RegExp])[] = [
   // A handshake also fails when the server is slow or crashes: only Go's own TLS and X.509 errors prove a certificate fault.
-  ["certificate", /x509:|tls: (?!use of closed connection|DialWithDialer timed out)/],
+  ["certificate", certificateError],
   // The store answered, after a quorum let it, that it does not trust its data.
   ["corrupt", /corrupt cluster/],
   ["learner", /rpc not supported for learner/],

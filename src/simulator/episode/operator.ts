@@ -14,7 +14,7 @@ import { injectFault } from "../faults";
 import { observeNode } from "../observe-node";
 import { whyAway } from "../power";
 import { nodeOf, type World, without } from "../world";
-import { type Site, withEtcdFault } from "./site";
+import { applyDeclarationEvent, type Site, withEtcdFault } from "./site";
 
 /** What the operator did between two runs of `up`. */
 export interface Move {
@@ -79,6 +79,8 @@ function take(site: Site, action: NextAction): Site | undefined {
       const history = { ...site.recorded, backups: world.etcd?.backups ?? [] };
       return declare(site, updateDeclaration(controlPlane, observations, history).declaration);
     }
+    case "choose-survivor":
+      return chooseSurvivor(site);
     case "retire-node":
       return retire(site, action);
     default:
@@ -89,6 +91,24 @@ function take(site: Site, action: NextAction): Site | undefined {
 function declare(site: Site, controlPlane: ControlPlaneDeclaration): Site | undefined {
   const textOf = (declaration: ControlPlaneDeclaration) => JSON.stringify(controlPlaneSchema.parse(declaration));
   return textOf(controlPlane) === textOf(site.controlPlane) ? undefined : { ...site, controlPlane };
+}
+
+/** Only a person can tell whose data is right. This is the one decision for which the operator reads the truth of the world. */
+function chooseSurvivor(site: Site): Site | undefined {
+  const { world, controlPlane, dead } = site;
+  const members = Object.keys(controlPlane.etcd?.members ?? {}).filter((node) => !dead.includes(node));
+  const node = members.find((name) => {
+    const data = memberOn(world, name)?.data;
+    return data?.kind === "present" && !data.isCorrupt;
+  });
+  if (node === undefined) return undefined;
+  const stopped = members.reduce((next, name) => withEtcdFault(next, { kind: "etcd-stopped", node: name }), world);
+  const name = `chosen-${Object.keys(world.etcd?.groups ?? {}).length}`;
+  return {
+    ...site,
+    world: stopped,
+    controlPlane: applyDeclarationEvent(site, { kind: "declare-restore", node, name }),
+  };
 }
 
 function retire(site: Site, action: Extract<NextAction, { kind: "retire-node" }>): Site | undefined {

@@ -177,10 +177,13 @@ describe("changing the members of etcd under real monit", function () {
     await quorate("retire", first.name);
     expectExit(await project.up(), 0);
     await reboot(first);
-    // monit starts every process again after a reboot. The job then tries to join, fails, and writes no log.
+    // monit may forget over a power cut that the job is unmonitored. The job then tries to join, fails, and writes no log.
     const memberFiles = () => fs.readdirSync(path.join(first.diskDirectory, "var/vcap/store/etcd/member"));
-    await waitUntil("the job has tried to start", async () => memberFiles().length > 0);
-    expect(memberFiles()).to.deep.equal(["snap"]);
+    await waitUntil("monit has started the job or left it alone", async () => {
+      const summary = await first.run("/var/vcap/bosh/bin/monit summary");
+      return memberFiles().length > 0 || /Not monitored/.test(summary);
+    });
+    expect(memberFiles()).not.to.include("wal");
     expectExit(await project.up(), 0);
     expect(memberFiles()).to.deep.equal([]);
     await expectCluster(lab, ...others);
