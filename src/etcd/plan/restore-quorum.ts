@@ -2,7 +2,8 @@
 // node, stop and archive all others, restore one member with a new token, start it. Growing back is the ordinary replacement
 // by learners. Whose data lies on a node is known by its cluster id, which follows from the restore's name.
 
-import { backupFileName } from "../assessment";
+import { basename } from "node:path";
+import { backupFileName, parseBackupFileName } from "../assessment";
 import { restoreFileName } from "../cluster-id";
 import type { EtcdRestore } from "../declaration";
 import type { EtcdBlocker } from "../etcd-plan";
@@ -79,7 +80,12 @@ function storeSource(planning: Planning, goal: RestoreGoal): readonly EtcdStep[]
   if (source.kind === "snapshot") {
     const { file: localFile, sha256 } = source;
     const deliveries = pending.flatMap((node) => deliver(planning, goal, node, localFile, sha256));
-    const onNode = snapshotsOnNodes(planning).find(({ backup }) => backup.file === localFile)?.onNode;
+    // Only a file that was offered is collected, never one at a path of the operator's own.
+    const named = parseBackupFileName(basename(localFile));
+    const isOffered = named && localFile === `${planning.input.history.directory ?? "."}/${backupFileName(named)}`;
+    const onNode = isOffered
+      ? snapshotsOnNodes(planning).find(({ backup }) => backup.sha256 === sha256)?.onNode
+      : undefined;
     if (onNode === undefined || deliveries.length === 0) return deliveries;
     const reason = "the declared snapshot is stored only on this node";
     return [collectSnapshot(planning, onNode.node, { path: onNode.path, sha256, localFile }, reason), ...deliveries];

@@ -73,7 +73,11 @@ function retireVoter(planning: QuorumPlanning, retired: RetiredMember): PlanPart
   const canTransfer = retired.assessed?.isLeader === true && lapsedBlocker(planning, retired.node) === undefined;
   const transfer = canTransfer ? handOver(planning, retired.assessed) : undefined;
   const before = [...stopApiServer(planning, retired), ...(transfer === undefined ? [] : [transfer])];
-  return withRemoval(planning, retired, before, [...stopEtcd(planning, retired), ...archive(planning, retired)]);
+  const stop = stopEtcd(planning, retired);
+  // A removed member exits and is restarted. Without its files it would then start an empty cluster.
+  if (retired.assessed?.state === "wiped-running")
+    return withRemoval(planning, retired, [...before, ...stop], archive(planning, retired));
+  return withRemoval(planning, retired, before, [...stop, ...archive(planning, retired)]);
 }
 
 /** Returns the steps around the member's removal, behind a snapshot on another node. */

@@ -83,7 +83,11 @@ function judgeMachine(
     hasData: !isBlank(etcd) && immovable === undefined,
     immovable,
     needsMemberDirectory:
-      isInstalled && joinsByMemberDirectory && data.state !== "member-directory-only" && data.obstacle === undefined,
+      isInstalled &&
+      joinsByMemberDirectory &&
+      data.state !== "member-directory-only" &&
+      immovable === undefined &&
+      data.obstacle === undefined,
   };
 }
 

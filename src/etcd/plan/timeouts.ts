@@ -1,8 +1,15 @@
 // Slow is not broken: what timed out on a member, and when that leaves the state of the cluster open.
 
 import { majorityOf } from "../../core/majority";
-import { type AssessedMember, type EtcdClusterState, type EtcdNodeView, observedViews } from "../assessment";
+import {
+  type AssessedMember,
+  type EtcdClusterState,
+  type EtcdNodeView,
+  type ObservedView,
+  observedViews,
+} from "../assessment";
 import type { EtcdDeclaration } from "../declaration";
+import { isSameId } from "../member-id";
 import { answered, type EtcdAnswer, type EtcdObservation } from "../observation";
 
 /** A process that has been running this long is not between two crashes, and has had time to open a usual database. */
@@ -112,8 +119,20 @@ function mayHaveQuorum(
   if (clusterState.kind === "certificates") return false;
   const isUncountable = clusterState.kind === "unknown" && clusterState.reason === "votes-not-countable";
   if (isUncountable && observedViews(views).some(({ etcd }) => etcd.read.kind === "seen")) return true;
+  if (uncountedServers(views).length > 0) return true;
   // A member that serves a cluster of its own, such as a wiped first member, says nothing about the quorum of the others.
   return running.length >= majorityOf(members.length);
+}
+
+/** Returns the members that answer a read, and so have a quorum behind them, while too few of their voters answer to count it. */
+export function uncountedServers(views: readonly EtcdNodeView[]): readonly ObservedView[] {
+  const seen = observedViews(views);
+  return seen.filter(({ etcd }) => {
+    const voters = (answered(etcd.members) ?? []).filter(({ isLearner }) => !isLearner);
+    const cluster = answered(etcd.status)?.clusterId;
+    const answering = seen.filter((other) => isSameId(answered(other.etcd.status)?.clusterId, cluster));
+    return etcd.read.kind === "seen" && voters.length > 1 && answering.length < majorityOf(voters.length);
+  });
 }
 
 /** Is a timeout all that is known against this member? */

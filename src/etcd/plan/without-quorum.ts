@@ -2,9 +2,11 @@
 
 import type { AssessedMember, EtcdClusterState } from "../assessment";
 import type { EtcdRestore } from "../declaration";
+import type { EtcdBlocker } from "../etcd-plan";
 import { declaredCluster } from "../membership";
-import { isStartable } from "../observation";
+import { answered, isStartable } from "../observation";
 import { etcdOf, hasNeverJoined, type Planning } from "../planning";
+import { retiredNodeOf } from "../retired";
 import { startMember } from "../steps/start-member";
 import { stopMember } from "../steps/stop-member";
 import { waitForMember } from "../steps/wait-for-member";
@@ -18,6 +20,7 @@ import { isRestoredData, restoreGoal } from "./restore-goal";
 import { restoreQuorum } from "./restore-quorum";
 import { hasFailed, isUnread, servingSources } from "./restore-sources";
 import { roomBlocker } from "./room";
+import { uncountedServers } from "./timeouts";
 
 type LostQuorum = Extract<EtcdClusterState, { readonly kind: "quorum-lost" }>;
 
@@ -36,14 +39,16 @@ export function planWithoutQuorum(planning: Planning): MembersPlan {
     case "forked": {
       const part = planRestoreOverServing(planning, restore) ?? refuse(forkBlocker(planning));
       // The declared cluster may have a quorum that shows only once these members can be asked.
-      const unasked = part.steps.length > 0 ? [] : memberBlockers(planning, ["misrouted"]);
+      const unasked =
+        part.steps.length > 0 ? [] : [...memberBlockers(planning, ["misrouted"]), ...retiredVoterBlockers(planning)];
       return { ...part, blockers: [...unasked, ...part.blockers] };
     }
     case "unknown": {
       const { reason } = clusterState;
       const restored = reason === "revision-went-back" ? planRestoreOverServing(planning, restore) : undefined;
       const members = reason === "no-recorded-revision" ? [] : memberBlockers(planning, uncounted);
-      const unasked = reason === "votes-not-countable" ? deadAddressBlockers(planning) : [];
+      const unasked =
+        reason === "votes-not-countable" ? [...deadAddressBlockers(planning), ...retiredVoterBlockers(planning)] : [];
       return restored ?? refuse(...unknownBlockers(planning, reason), ...members, ...unasked);
     }
     default:
@@ -53,6 +58,22 @@ export function planWithoutQuorum(planning: Planning): MembersPlan {
 
 /** States that keep a member from being counted, each with its own blocker. */
 const uncounted = ["unreachable", "moved", "certificates", "tool-failure"] as const;
+
+/** A retired node that cannot be reached may still vote. Then a quorum stands, and it cannot be counted without that node. */
+function retiredVoterBlockers({ input }: Planning): readonly EtcdBlocker[] {
+  const listed = uncountedServers(input.views).flatMap(({ etcd }) => answered(etcd.members) ?? []);
+  return (input.retirement?.views ?? [])
+    .filter(
+      ({ kind, node }) => kind === "unreachable" && listed.some((entry) => retiredNodeOf(input.etcd, entry) === node),
+    )
+    .map(({ node }) => ({
+      reason: "etcd-member-unknown",
+      where: node,
+      message: `retired node ${node} cannot be reached, and the quorum may rest on its vote`,
+      nextStep: `make ${node} reachable, or switch it off`,
+      nextActions: [{ kind: "bring-back", node }],
+    }));
+}
 
 function planRestore(planning: Planning, restore: EtcdRestore): MembersPlan {
   const part = restoreQuorum(planning, restore);

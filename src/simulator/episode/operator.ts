@@ -97,10 +97,11 @@ function declare(site: Site, controlPlane: ControlPlaneDeclaration): Site | unde
 function chooseSurvivor(site: Site): Site | undefined {
   const { world, controlPlane, dead } = site;
   const members = Object.keys(controlPlane.etcd?.members ?? {}).filter((node) => !dead.includes(node));
-  const node = members.find((name) => {
+  const soundRevision = (name: string): number => {
     const data = memberOn(world, name)?.data;
-    return data?.kind === "present" && !data.isCorrupt;
-  });
+    return data?.kind === "present" && !data.isCorrupt ? data.revision : 0;
+  };
+  const [node] = members.filter((name) => soundRevision(name) > 0).sort((a, b) => soundRevision(b) - soundRevision(a));
   if (node === undefined) return undefined;
   const stopped = members.reduce((next, name) => withEtcdFault(next, { kind: "etcd-stopped", node: name }), world);
   const name = `chosen-${Object.keys(world.etcd?.groups ?? {}).length}`;

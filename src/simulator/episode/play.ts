@@ -11,7 +11,7 @@ import { memoryWorld } from "../world";
 import { Judge } from "./judge";
 import { followNextSteps } from "./operator";
 import { describeEvent, type Episode, type EpisodeEvent } from "./script";
-import { applyDeclarationEvent, applyMachineEvent, createSite, type Site } from "./site";
+import { applyDeclarationEvent, applyMachineEvent, createSite, endWipedMembers, type Site } from "./site";
 
 /** Enough to retire six of seven machines one by one, fix each node and restore. More runs than this are a loop. */
 const runsMax = 20;
@@ -103,7 +103,7 @@ class Player {
       if (retries > retriesMax) return this.judge.checkDeadEnd(this.site, plan, "no next step can be followed");
       this.story.push(...(move?.done ?? ["waits"]).map((line) => `operator: ${line}`));
       const site = move?.site ?? this.site;
-      this.site = { ...site, world: advance(site.world, pauseSeconds) };
+      this.site = { ...site, world: advance(endWipedMembers(site.world), pauseSeconds) };
     }
     this.judge.checkDeadEnd(this.site, plan, `the next steps go in circles for ${runsMax} runs`);
   }

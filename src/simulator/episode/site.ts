@@ -74,6 +74,13 @@ export function withEtcdFault(world: World, fault: EtcdFault): World {
   return injectFault(world, { kind: "member-fault", node: fault.node, fault });
 }
 
+/** etcd exits within 30 s once its data directory is gone. Source: etcd server/etcdserver/server.go, purgeFile. */
+export function endWipedMembers(world: World): World {
+  return Object.values(world.etcd?.nodes ?? {})
+    .filter(({ held }) => held !== undefined)
+    .reduce((next, { name }) => withEtcdFault(next, { kind: "etcd-killed", node: name }), world);
+}
+
 export function applyMachineEvent(site: Site, event: MachineEvent): Site {
   const { world, dead } = site;
   switch (event.kind) {

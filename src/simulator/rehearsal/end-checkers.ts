@@ -99,6 +99,8 @@ function checkArrival(cluster: DeclaredCluster, etcd: EtcdWorld, end: UpEnd): re
         (reason) => nodeReasons[reason] !== undefined || given.some((one) => one === reason),
       );
       if (isExpected) return [];
+      // It names the member that the run waited for in vain, and is judged like any run that gives up.
+      if (end.reasons.includes("etcd-join-failed")) return checkArrival(cluster, etcd, { ...end, kind: "stuck" });
       const wanted = given.length === 0 ? "that it is restored" : `one of ${given.join(", ")}`;
       return found(`it refuses with ${end.reasons.join(", ")}, and the state asks for ${wanted}`);
     }

@@ -51,9 +51,6 @@ export function reasonsGivenBy(subject: DeclaredCluster, world: EtcdWorld): read
   // It keeps its data, and etcd adds no member while it is silent.
   if (nodes.some(({ startError, isRunning }) => startError !== undefined && !isRunning))
     add(reasons, "etcd-start-failed", "etcd-voter-silent");
-  // A member that is started there cannot come up, or cannot be seen to.
-  const isUnjoinable = nodes.some(({ startError, leadsTo }) => (startError ?? leadsTo) !== undefined);
-  if (isUnjoinable || cut.length + barred.length > 0) reasons.add("etcd-join-failed");
   if (barred.length > 0) reasons.add("etcd-certificates");
   if (cut.length > 0) add(reasons, "etcd-member-isolated", "etcd-voter-silent");
   if (isHindered) add(reasons, "etcd-unknown", "etcd-voter-silent", "etcd-quorum-would-be-lost", "etcd-member-unknown");

@@ -5,4 +5,4 @@ source: found by exploring
 topology: {kind: etcd, runner: monit, members: 4, joining: 2, version: 3.6.5}
 faults:
   - {at: 1m, fault: {kind: etcd-stopped, node: cp-0}}
-end: {kind: refused, reasons: [several-nodes-down]}
+end: {kind: restored}
