@@ -26,7 +26,9 @@ export async function converge(
     const [step] = plan.steps;
     if (step === undefined) {
       // An election is no failure: it is over within a second.
-      if (plan.assessment.clusterState.kind === "unknown" && unknownLooks < patienceLooks) {
+      // So is a leader that has yet to step down; like `up`, this retries a timeout twice.
+      const { kind } = plan.assessment.clusterState;
+      if ((kind === "unknown" && unknownLooks < patienceLooks) || (kind === "timed-out" && unknownLooks < 2)) {
         unknownLooks += 1;
         await new Promise((resolve) => setTimeout(resolve, 200));
         continue;
