@@ -54,9 +54,7 @@ describe("quorate undo over a real sshd", function () {
     expect(fs.readFileSync(target, "utf8")).to.equal(old);
     expect(fs.statSync(target).mode & 0o777).to.equal(0o600);
     expect(fs.readdirSync(path.join(sshd.root, "archive"))).to.have.length(2);
-    expect(told).to.contain(
-      `capture --stack site --force --node cp-0=127.0.0.1:${sshd.port} --ssh-config ${sshd.configFile}`,
-    );
+    expect(told).to.contain("capture --update --stack site");
 
     fs.appendFileSync(target, "# and once more\n");
     fs.writeFileSync(target, fs.readFileSync(target, "utf8").replace("--v=4", "--v=9"));
