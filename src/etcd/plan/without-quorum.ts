@@ -47,8 +47,7 @@ export function planWithoutQuorum(planning: Planning): MembersPlan {
       const { reason } = clusterState;
       const restored = reason === "revision-went-back" ? planRestoreOverServing(planning, restore) : undefined;
       const members = reason === "no-recorded-revision" ? [] : memberBlockers(planning, uncounted);
-      const unasked =
-        reason === "votes-not-countable" ? [...deadAddressBlockers(planning), ...retiredVoterBlockers(planning)] : [];
+      const unasked = reason === "votes-not-countable" ? deadAddressBlockers(planning) : [];
       return restored ?? refuse(...unknownBlockers(planning, reason), ...members, ...unasked);
     }
     default:
