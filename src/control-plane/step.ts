@@ -82,3 +82,8 @@ export type CollectStep = EtcdCollectSnapshotStep | CollectPkiStep | CollectArch
 
 /** A step that takes data from the operator's machine on its standard input. It changes the node. */
 export type DeliverStep = EtcdDeliverSnapshotStep | DeliverPkiStep | CopyAuthoritiesStep;
+
+/** Checks whether a step writes this pod's manifest or waits for the pod. */
+export function isAboutPod(step: Step, node: string, pod: string): boolean {
+  return (step.kind === "writeManifest" || step.kind === "waitForPod") && step.node === node && step.pod === pod;
+}

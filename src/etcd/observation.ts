@@ -110,6 +110,10 @@ const dataSchema = z.object({
     .optional()
     .describe("Why the database file of a stopped member cannot be opened. Absent: no damage was found."),
   clusterVersion: z.string().optional().describe("The cluster version in the database of a stopped member."),
+  images: z
+    .array(z.string())
+    .optional()
+    .describe("The node's etcd images. Listed only if the declared image has another minor version than the data."),
   logPeerUrls: z
     .array(z.string())
     .optional()

@@ -106,6 +106,12 @@ const etcdDataSchema = z.object({
     .array(z.object({ path: z.string(), notAfterSeconds: seconds }))
     .optional()
     .describe("Those that a manifest of etcd names for its server and its peers; absent: none could be read."),
+  encryption: z
+    .object({ configurationFiles: z.array(z.string()).describe("Files on the node that could hold the keys.") })
+    .optional()
+    .describe(
+      "The database holds encrypted objects. Checked only while an API server declared without encryption is down.",
+    ),
 });
 
 const residueSchema = z.discriminatedUnion("kind", [

@@ -19,6 +19,7 @@ import { copyMemberVersion, withDeclaredImages, withRunningImages } from "./copy
 import { createWorld } from "./create-world";
 import { etcdPodsIn, failure, followMembers } from "./etcd-on-nodes";
 import { injectFault } from "./faults";
+import { copyEncryption } from "./owner-changes";
 import { powerOff } from "./power";
 import { nodeNames, nodeOf, nodeTimeMs, type World, withNode } from "./world";
 
@@ -43,7 +44,10 @@ export function copyNodes(
     };
   });
   const created = createWorld({ manifestDirectory, nodes }, "live");
-  const declared = observations.reduce(copyRunningPods, withDeclaredImages(created, controlPlane));
+  const declared = observations.reduce(
+    copyRunningPods,
+    withDeclaredImages(observations.reduce(copyEncryption, created), controlPlane),
+  );
   // What the kubelets make of the manifests that were found; one that stands still has made of them what it could before.
   const written = observations.reduce(copyManifests, declared);
   const settled = advance(copyFailedPods(written, controlPlane, plan), takenUpAfterSeconds);

@@ -10,7 +10,10 @@ import { type EtcdDataObservation, type ManifestContent, type Section, seen, unk
 import { isMadeBefore } from "../nodes/plan/pod-health";
 import { containersIn } from "../nodes/pod";
 import { isKubeletRunning } from "../nodes/world/services";
+import { hasRuntime } from "./advance";
+import { runsProgram } from "./container-fate";
 import { etcdNow, etcdPodsIn, memberOn, pausedEtcdPod } from "./etcd-on-nodes";
+import { encryptionOn } from "./owner-changes";
 import { isDirectory } from "./paths";
 import { nodeOf, type World } from "./world";
 
@@ -26,7 +29,9 @@ export function observeEtcdData(world: World, name: string): Section<EtcdDataObs
     empty: "neither member/wal/*.wal nor member/snap/db is there",
     missing: "there is no such directory",
   } as const;
-  return seen({ directory, state, detail: details[state] });
+  const isSearched = state === "present" && !runsProgram(nodeOf(world, name), "kube-apiserver");
+  const encryption = isSearched ? encryptionOn(world, name) : undefined;
+  return seen({ directory, state, detail: details[state], ...knownFields({ encryption }) });
 }
 
 // One look goes over all nodes, and each member's answers hang on all.
@@ -43,11 +48,18 @@ export function observeMember(world: World, name: string, timeoutSeconds: number
     isHosted
       ? {
           ...view.etcd,
+          data: hostedData(world, name, view.etcd),
           service: hostedService(world, name, view.etcd),
           definition: hostedDefinition(world, name, view.etcd),
         }
       : view.etcd,
   );
+}
+
+function hostedData(world: World, name: string, { data }: EtcdObservation): EtcdObservation["data"] {
+  if (data.clusterVersion === undefined || !hasRuntime(world, name)) return data;
+  const images = nodeOf(world, name).images.map((image) => image.name);
+  return { ...data, images: images.filter((image) => image.includes("/etcd:")) };
 }
 
 function hostedDefinition(world: World, name: string, { definition }: EtcdObservation): EtcdObservation["definition"] {

@@ -2,7 +2,9 @@
 
 import { type JsonObject, objectAt, objectsAt } from "../core/json";
 import { manifestFileName } from "../nodes/declaration";
+import { encryptionFlag } from "../nodes/encryption";
 import { versionedImage } from "../nodes/image";
+import { type EtcdDataObservation, type NodeObservation, valueIn } from "../nodes/observation";
 import { containersIn, masterPods } from "../nodes/pod";
 import { writeManifest } from "../nodes/world/manifest-files";
 import { commandOf, flagOf, programOf } from "./container-fate";
@@ -17,11 +19,13 @@ export type OwnerChange = { readonly node: string } & (
   | { readonly kind: "images-pulled"; readonly images: readonly string[] }
 );
 
-const encryptionFlag = "--encryption-provider-config";
 const encryptionDirectory = "/etc/kubernetes/enc";
 const encryptionFile = `${encryptionDirectory}/enc.yaml`;
 /** Stands for the encrypted data. No Pod names it, so a copy of live nodes never has it. */
 const inUseMark = `${encryptionDirectory}/in-use`;
+/** Stands for encrypted data that a live node has reported. */
+const reportedMark = `${encryptionDirectory}/reported`;
+const file = { kind: "file", isEmpty: false } as const;
 
 export function applyOwnerChange(world: World, change: OwnerChange): World {
   const { node } = change;
@@ -40,6 +44,22 @@ export function checkEncryption(world: World, node: string, container: JsonObjec
     node,
     `kube-apiserver on ${node} started without ${encryptionFlag}: Secrets are unreadable`,
   );
+}
+
+/** Returns what the probe finds of encryption in a node's etcd data; undefined if no API server has encrypted any. */
+export function encryptionOn(world: World, node: string): EtcdDataObservation["encryption"] {
+  const has = (name: string, path: string): boolean => hasPath(nodeOf(world, name).files, path);
+  if (!has(node, reportedMark) && !nodeNames(world).some((name) => has(name, inUseMark))) return undefined;
+  return { configurationFiles: has(node, encryptionFile) ? [encryptionFile] : [] };
+}
+
+/** Gives the copy of a live node the encrypted data that it reports. */
+export function copyEncryption(world: World, observation: NodeObservation): World {
+  const encryption = observation.kind === "observed" ? valueIn(observation.etcdData)?.encryption : undefined;
+  if (encryption === undefined) return world;
+  const configuration = encryption.configurationFiles.length === 1 ? { [encryptionFile]: file } : {};
+  const { files } = nodeOf(world, observation.node);
+  return withNode(world, observation.node, { files: { ...files, ...configuration, [reportedMark]: file } });
 }
 
 function pullImages(world: World, node: string, names: readonly string[]): World {
@@ -75,7 +95,6 @@ function enableEncryption(world: World, node: string): World {
   });
   const volume = { name: "enc", hostPath: { path: encryptionDirectory, type: "DirectoryOrCreate" } };
   const spec = { ...objectAt(edited, "spec"), volumes: [...objectsAt(pod, "spec", "volumes"), volume] };
-  const file = { kind: "file", isEmpty: false } as const;
   // That page copies the configuration to every control-plane node before the first API server gets the flag.
   const withFile = (next: World, name: string) =>
     withNode(next, name, { files: { ...nodeOf(next, name).files, [encryptionFile]: file } });

@@ -2,6 +2,7 @@
 // name their own.
 
 import type { NextAction } from "../../core/next-action";
+import { retireCommand } from "../../etcd/change-members";
 import type { Blocker, BlockerReason, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 
@@ -44,7 +45,6 @@ const advice: Readonly<Partial<Record<BlockerReason, Advice>>> = {
   "etcd-endpoint-misrouted": fix("network"),
   "etcd-member-isolated": fix("network"),
   "etcd-disk-full": fix("disk-space"),
-  "etcd-no-snapshot": fix("disk-space"),
   "etcd-corrupt-no-majority": () => [{ kind: "choose-survivor" }],
   "etcd-node-unready": fix("settings", "storage"),
   "etcd-pod-undeclared": () => [{ kind: "update-declaration" }],
@@ -53,10 +53,13 @@ const advice: Readonly<Partial<Record<BlockerReason, Advice>>> = {
 
 /** Returns the plan with `nextActions` on every refusal. */
 export function withNextActions(plan: Plan, controlPlane: ControlPlaneDeclaration): Plan {
-  const complete = (blocker: Blocker): Blocker => ({
-    ...blocker,
-    nextActions: blocker.nextActions ??
-      advice[blocker.reason]?.(blocker.where, controlPlane) ?? [{ kind: "investigate" }],
-  });
+  const complete = (blocker: Blocker): Blocker => {
+    if (blocker.nextActions !== undefined) return blocker;
+    const nextActions = advice[blocker.reason]?.(blocker.where, controlPlane) ?? [{ kind: "investigate" }];
+    const command = retireCommand([blocker.where]);
+    const lacksCommand = nextActions.some(({ kind }) => kind === "retire-node") && !blocker.nextStep.includes(command);
+    const retire = lacksCommand ? `; if it is gone for good, run \`${command}\`` : "";
+    return { ...blocker, nextStep: `${blocker.nextStep}${retire}`, nextActions };
+  };
   return plan.blockers.length === 0 ? plan : { ...plan, blockers: plan.blockers.map(complete) };
 }

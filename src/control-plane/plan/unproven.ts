@@ -10,7 +10,7 @@ import { isSameSetting } from "../../nodes/plan/pod-diff";
 import { isPodRunning, mayPodRun } from "../../nodes/plan/pod-proof";
 import type { Blocker, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
-import type { Step } from "../step";
+import { isAboutPod } from "../step";
 
 /** The plan without the steps that would give a running pod a setting with which it fails, or may fail, on one node and runs on none; a blocker for each pod. */
 export function holdUnproven(
@@ -22,7 +22,7 @@ export function holdUnproven(
   const held = plan.drifts.flatMap((drift) => {
     if (drift.kind !== "manifest-differs" || !mayPodRun(observations, drift.node, drift.pod)) return [];
     const { node, pod, changes } = drift;
-    if (!plan.steps.some((step) => isAbout(step, drift))) return [];
+    if (!plan.steps.some((step) => isAboutPod(step, drift.node, drift.pod))) return [];
     const { failing, unseen, running } = trialsOf(pod, plan, observations);
     const firstAmong = (others: readonly string[]) =>
       changes.flatMap((change) => {
@@ -35,7 +35,7 @@ export function holdUnproven(
   if (held.length === 0) return plan;
   return {
     ...plan,
-    steps: plan.steps.filter((step) => !held.some((one) => isAbout(step, one))),
+    steps: plan.steps.filter((step) => !held.some((one) => isAboutPod(step, one.node, one.pod))),
     blockers: [...plan.blockers, ...held.map(({ blocker }) => blocker)],
   };
 }
@@ -53,10 +53,6 @@ function blockerOf(node: string, pod: string, failedOn?: string, unseenOn?: stri
 
 export function describeHeldPod(node: string, pod: string, failedOn: string): string {
   return `node ${node}: ${pod} is left as it is, because it was not seen to come up on ${failedOn} with the manifest that is declared`;
-}
-
-function isAbout(step: Step, { node, pod }: { readonly node: string; readonly pod: string }): boolean {
-  return (step.kind === "writeManifest" || step.kind === "waitForPod") && step.node === node && step.pod === pod;
 }
 
 /** The nodes that have the manifest that is declared for them, by what has come of it. */

@@ -1,6 +1,7 @@
 // What is wrong with a member's certificate files, by the node's own clock.
 
 import type { EtcdCertificate, EtcdObservation } from "../observation";
+import type { Planning } from "../planning";
 import type { EtcdMemberSettings } from "../settings";
 
 /** Every fault of the files, one sentence each; empty when none was found. */
@@ -17,6 +18,12 @@ const noticeSeconds = 30 * 86_400;
  */
 export function lapsedCertificates(etcd: EtcdObservation, timeSeconds: number): readonly string[] {
   return shownToPeers(etcd).flatMap((certificate) => timeFaults(certificate, timeSeconds));
+}
+
+/** A member with an expired certificate keeps voting over its open connections, and rejects a new one for a snapshot. */
+export function expiredOn({ input }: Planning, node: string): readonly string[] {
+  const view = input.views.find((candidate) => candidate.node === node);
+  return view?.kind === "observed" ? lapsedCertificates(view.etcd, view.timeSeconds) : [];
 }
 
 /** The certificates that will end soon, one sentence each. */

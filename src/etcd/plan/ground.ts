@@ -9,10 +9,10 @@ import type { EtcdObstacle } from "../observation";
 import { etcdOf, type Planning, settingsOf } from "../planning";
 import { isRetired } from "../retired";
 import { podNameOf } from "../runners";
+import { expiredOn } from "./certificates";
 import { missingLists } from "./listing";
 import { certificateAdvice } from "./member-blockers";
 import { blocker } from "./plan-part";
-import { expiredOn } from "./room";
 
 /** Why no member is replaced or rebuilt on this node; undefined when nothing that was seen stands in the way. */
 export function groundBlocker(planning: Planning, node: string): EtcdBlocker | undefined {

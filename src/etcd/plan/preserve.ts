@@ -1,6 +1,7 @@
 // Preserve first: nothing is taken away from a cluster without a verified snapshot of it that lies on another node.
 
 import { basename } from "node:path";
+import { majorityOf } from "../../core/majority";
 import { type EtcdQuorum, observedViews } from "../assessment";
 import { restoreFileName } from "../cluster-id";
 import { isSameId } from "../member-id";
@@ -41,6 +42,17 @@ export function preserveFirst(
 /** Saves a snapshot unless a node has a fresh one of this cluster. */
 export function keepSnapshot(planning: QuorumPlanning, reason: string): PlanPart {
   return isKept(planning, undefined, (path) => isOwn(planning, path)) ? nothing : save(planning, undefined, reason);
+}
+
+/**
+ * Saves a snapshot if the quorum rests on members whose data was deleted under them, even while their repair is refused. If they
+ * restart empty, they can elect one of themselves.
+ */
+export function keepEndangeredData(planning: QuorumPlanning): readonly EtcdStep[] {
+  const wiped = planning.assessment.members.filter(({ state }) => state === "wiped-running");
+  const voters = planning.quorum.members.filter(({ isLearner }) => !isLearner);
+  if (voters.length - wiped.length >= majorityOf(voters.length)) return [];
+  return keepSnapshot(planning, "too few members still have their data on disk").steps;
 }
 
 function isOwn({ quorum }: QuorumPlanning, path: string): boolean {

@@ -105,7 +105,9 @@ function storeSource(planning: Planning, goal: RestoreGoal): readonly EtcdStep[]
   if (backup === undefined) {
     const reason = "the only copy of the data must not lie on the node that is about to be changed";
     const localFile = `${history.directory ?? "."}/${backupFileName({ revision, takenAtSeconds, sha256 })}`;
-    steps.push(collectSnapshot(planning, from, { path: goal.pathOn(from), sha256, localFile }, reason));
+    // The name holds the revision and the sum, which are known only once the snapshot is saved.
+    const target = saved === undefined ? {} : { localFile };
+    steps.push(collectSnapshot(planning, from, { path: goal.pathOn(from), sha256, ...target }, reason));
   }
   const others = pending.filter((node) => node !== from);
   return [...steps, ...others.flatMap((node) => deliver(planning, goal, node, backup?.file ?? "", sha256))];

@@ -8,7 +8,7 @@ import { roomForDatabase, sizeInWords } from "../database-size";
 import type { EtcdBlocker } from "../etcd-plan";
 import { answered } from "../observation";
 import { databaseBytes, databaseBytesOn, etcdOf, type Planning, settingsOf } from "../planning";
-import { lapsedCertificates } from "./certificates";
+import { expiredOn } from "./certificates";
 import { blocker, firstNode } from "./plan-part";
 
 /** etcd reserves this much for each file of its log before it writes. Source: etcd server/storage/wal SegmentSizeBytes. */
@@ -81,12 +81,6 @@ export function snapshotSource(planning: Planning, sources: readonly AssessedMem
     kind: "blocked",
     blocker: { ...refusal, nextActions: first === undefined ? [{ kind: "retry" }] : nextActions },
   };
-}
-
-/** A member with an expired certificate keeps voting over its open connections, and rejects a new one for a snapshot. */
-export function expiredOn({ input }: Planning, node: string): readonly string[] {
-  const view = input.views.find((candidate) => candidate.node === node);
-  return view?.kind === "observed" ? lapsedCertificates(view.etcd, view.timeSeconds) : [];
 }
 
 /** Why no snapshot is put on a node; undefined when it can take one. */

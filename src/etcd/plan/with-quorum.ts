@@ -26,6 +26,7 @@ import { compareHashes } from "./corruption";
 import { lapsedBlocker, startBlocker } from "./ground";
 import { isRefused, memberBlockers, timeoutBlocker } from "./member-blockers";
 import { act, blocker, firstNode, nothing, type PlanPart, refuse } from "./plan-part";
+import { keepEndangeredData } from "./preserve";
 import {
   clearUnlisted,
   finishLearner,
@@ -52,7 +53,8 @@ export function planWithQuorum(planning: QuorumPlanning): PlanPart {
   const hashes = compareHashes(planning.input.views, quorum);
   const held = severalDown(planning) ?? (hashes.isUndecided ? noMajority(planning) : undefined);
   const copies = hashes.isUndecided ? copyAllVariants(planning) : [];
-  if (held !== undefined) return { steps: [...resumed, ...copies], blockers: [held, ...refusals] };
+  if (held !== undefined)
+    return { steps: [...resumed, ...copies, ...keepEndangeredData(planning)], blockers: [held, ...refusals] };
   const targets = members.filter((member) => !isRefused(member.state)).sort(byUrgency);
   const retiring = retireInactive(planning);
   // A retired member that is down and cannot be removed would make `member add` fail.

@@ -39,7 +39,20 @@ export function parseEtcdData(stdout: string): EtcdDataObservation | undefined {
   const { directory, state, detail } = data;
   // Half a member is no member; with a directory alone there is none.
   const plain = state === "incomplete" ? "unknown" : state === "member-directory-only" ? "empty" : state;
-  return { directory, state: plain, detail, ...(certificates.length === 0 ? {} : { certificates }) };
+  const [encryption] = valuesOf(records, "encrypted").map(([files]) => ({ configurationFiles: linesOf(files) }));
+  return {
+    directory,
+    state: plain,
+    detail,
+    ...(certificates.length === 0 ? {} : { certificates }),
+    ...knownFields({ encryption }),
+  };
+}
+
+function linesOf(encoded: string | undefined): string[] {
+  return decodeText(encoded)
+    .split("\n")
+    .filter((line) => line !== "");
 }
 
 /** The data directory of a declared member. @throws Error when a record is not complete. */
@@ -73,6 +86,7 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
       offline,
       damage: offline === undefined && damage !== "" ? damage : undefined,
       clusterVersion: /^3\.[0-9]+\.0$/.exec(valuesOf(records, "cluster-version")[0]?.[0] ?? "")?.[0],
+      images: valuesOf(records, "images").map(([names]) => linesOf(names))[0],
       logPeerUrls: textsAt("wal-peers")[0]
         ?.split(",")
         .filter((url) => url !== ""),

@@ -2,7 +2,9 @@
 
 import type { JsonObject } from "../../core/json";
 import { renderTemplate } from "../../core/template";
+import { lacksEncryption } from "../../nodes/encryption";
 import { isEtcdPod } from "../../nodes/etcd-pod";
+import { containersIn } from "../../nodes/pod";
 import type { EtcdDeclaration } from "../declaration";
 import { dataDirectoryOf } from "../declared-pod";
 import { type EtcdProbeSection, etcdDeadlines, etcdProbeSections, etcdSectionName } from "../probe-sections";
@@ -20,7 +22,12 @@ interface EtcdControlPlane {
 /** The sections about etcd for one node: all of them where a member is declared. */
 export function etcdSections(controlPlane: EtcdControlPlane, node: string, timeoutSeconds?: number) {
   const member = memberVariables(controlPlane, node, timeoutSeconds);
+  const pods = controlPlane.nodes[node]?.staticPods ?? {};
   const variables = {
+    mayLoseEncryption: lacksEncryption(pods["kube-apiserver"]),
+    declaredImages: containersIn(Object.values(pods).find(isEtcdPod) ?? {})
+      .slice(0, 1)
+      .map(({ image }) => String(image)),
     manifestDirectory: controlPlane.manifestDirectory,
     directories: etcdDataDirectories(controlPlane, node),
     isMember: member !== undefined,

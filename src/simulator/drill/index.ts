@@ -28,11 +28,17 @@ const kinds = new Map<string, OpenDrills>([
 
 /** Opens a drill, or both designs of a comparison. @throws RecoveryError "input" for a file that is no drill. */
 export function openDrills(file: DrillFile, options: DrillOptions, comparison?: string): readonly DrillSession[] {
+  if (isEpisode(file))
+    throw inputError(`${file.path} is an episode, not a drill`, { hint: `run \`quorate rehearse ${file.path}\`` });
   const open = kinds.get(file.kind);
   if (open !== undefined) return open(file, options, comparison);
   // Whatever else is wrong with the file is told too.
   parseScenario(file.text, file.path, foundationDrillSchema);
   throw inputError(`${file.path}: there is no topology of the kind "${file.kind}"`);
+}
+
+export function isEpisode({ text }: DrillFile): boolean {
+  return /^events:/m.test(text);
 }
 
 const folder = path.join(packageFolder, "scenarios");

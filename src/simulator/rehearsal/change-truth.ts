@@ -9,6 +9,7 @@ import { versionedImage } from "../../nodes/image";
 import { containersIn } from "../../nodes/pod";
 import { commandOf } from "../container-fate";
 import { pausedEtcdPod } from "../etcd-on-nodes";
+import { encryptionOn } from "../owner-changes";
 import type { World } from "../world";
 import type { Subject } from "./subject";
 
@@ -17,7 +18,8 @@ type IsGiven = (world: World, node: string, subject: Subject) => boolean;
 const hasNewerVersion: IsGiven = (world, _node, subject) => hasVersion(world, subject, (order) => order > 0);
 const hasOtherVersion: IsGiven = (world, _node, subject) => hasVersion(world, subject, (order) => order !== 0);
 
-const hasUndeclaredFlag: IsGiven = (world, _node, subject) =>
+const hasUndeclaredFlag: IsGiven = (world, node, subject) =>
+  encryptionOn(world, node) !== undefined ||
   livePairs(world, subject).some(([live, declared]) =>
     commandOf(live).some((word) => !commandOf(declared).includes(word)),
   );

@@ -7,7 +7,7 @@ import type { ChangeStep } from "../../control-plane/step";
 import { inputError } from "../../core/errors";
 import type { RehearsalSummary } from "../../reports/rehearsal";
 import { advance } from "../advance";
-import type { DrillFile } from "../drill";
+import { type DrillFile, isEpisode } from "../drill";
 import { type DirectorSite, directorParameters } from "../drill/director-site";
 import { etcdDrillSchema } from "../drill/etcd-drill";
 import { type FoundationDrill, foundationDrillSchema, foundationTable } from "../drill/foundation-drill";
@@ -42,7 +42,7 @@ export async function rehearseDrill(
     summariseRehearsal(name, title, await rehearse(subject, world, options), show.node);
   const atDirector = async ({ name, title }: Scened, subject: DirectorSubject) =>
     summariseRehearsal(name, title, await rehearseDirector(subject, options), show.bosh);
-  if (/^events:/m.test(file.text)) {
+  if (isEpisode(file)) {
     const episode = parseScenario(file.text, file.path, episodeSchema);
     return summariseEpisode(episode, await playEpisode(episode));
   }

@@ -50,6 +50,19 @@ describe("a real kubeadm node that is changed on purpose", function () {
     await waitFor("a new API server runs", async () => (await host.run("pidof kube-apiserver")) !== old);
   }
 
+  async function loseManifest(pod: string): Promise<void> {
+    await host.run(`mv ${manifests}/${pod}.yaml /root/`);
+    const list = `crictl ps -a -q --name '^${pod}$'`;
+    await waitFor(`the containers of ${pod} are gone`, async () => (await host.run(list)) === "");
+  }
+
+  async function encryptPayroll(): Promise<void> {
+    await replaceApiServer(fs.readFileSync(path.join(__dirname, "shell/enable-encryption.sh"), "utf8"));
+    await lab.waitHealthy();
+    await lab.kubectl("create secret generic payroll --from-literal=a=b");
+    expect(await lab.etcdctl("get /registry/secrets/default/payroll | grep -ac k8s:enc:aescbc", host)).to.equal("1");
+  }
+
   /** Puts the newer kubeadm and its images on the node. */
   async function provideRelease(context: Mocha.Context): Promise<void> {
     const built = labOrSkip<Built>(context, await buildUpgrade(release));
@@ -77,10 +90,7 @@ describe("a real kubeadm node that is changed on purpose", function () {
   });
 
   it("keeps encryption at rest, repairs the scheduler, and puts the flag back once it is declared", async () => {
-    await replaceApiServer(fs.readFileSync(path.join(__dirname, "shell/enable-encryption.sh"), "utf8"));
-    await lab.waitHealthy();
-    await lab.kubectl("create secret generic payroll --from-literal=a=b");
-    expect(await lab.etcdctl("get /registry/secrets/default/payroll | grep -ac k8s:enc:aescbc", host)).to.equal("1");
+    await encryptPayroll();
     const encrypting = await sumOf("kube-apiserver");
     await host.run(`sed -i 's/--leader-elect=/--leader-elec=/' ${manifests}/kube-scheduler.yaml`);
 
@@ -95,6 +105,15 @@ describe("a real kubeadm node that is changed on purpose", function () {
     expectExit(await project.up(), 0);
     await replaceApiServer(`kubeadm init phase control-plane apiserver --config ${kubeadmConfig}`);
     expect(await host.run(`cat ${manifests}/kube-apiserver.yaml`)).not.to.contain("encryption-provider");
+    expectExit(await project.up(), 0);
+    expect(await payroll()).to.equal("Yg==");
+  });
+
+  it("finds encryption at rest in etcd's data when the manifest and its containers are gone", async () => {
+    await encryptPayroll();
+    await loseManifest("kube-apiserver");
+    expect(expectExit(await project.up(), 3)).to.contain("etcd's data shows that it ran with --encryption-provider");
+    await captureUpdate();
     expectExit(await project.up(), 0);
     expect(await payroll()).to.equal("Yg==");
   });
@@ -119,9 +138,10 @@ describe("a real kubeadm node that is changed on purpose", function () {
 
     // With its manifest and its containers gone, only etcd's database shows the version. Consent changes nothing.
     declare(project, { "quorate:allowRollback": [{ pod: "etcd", from: "3.6.5-0" }] });
-    await host.run(`mv ${manifests}/etcd.yaml /root/`);
-    await waitFor("etcd's containers are gone", async () => (await host.run("crictl ps -a -q --name '^etcd$'")) === "");
-    expect((await project.preview()).output).to.contain("etcd 3.5 cannot start on the data of etcd 3.6");
+    await loseManifest("etcd");
+    expect((await project.preview()).output)
+      .to.contain("etcd 3.5 cannot start on the data of etcd 3.6")
+      .and.to.contain("has 3.6.5-0");
     await host.run(`mv /root/etcd.yaml ${manifests}/`);
     await lab.waitHealthy();
 

@@ -4,6 +4,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
 import { stringify } from "yaml";
+import { findDrills, openDrills } from "../../../src/simulator/drill";
 import { drawEpisode, type EpisodeExploration, exploreEpisodes } from "../../../src/simulator/episode/explore";
 import { type PlayedEpisode, playEpisode } from "../../../src/simulator/episode/play";
 import { episodeSchema } from "../../../src/simulator/episode/script";
@@ -86,6 +87,14 @@ describe("saved episodes", () => {
       expect(played.isHealthy, describeEpisode(played).join("\n")).to.equal(true);
     });
   }
+
+  it("are not drills, and the error names the command that plays them", () => {
+    const [file = expect.fail("no file")] = findDrills(join(folder, "two-masters-gone.yaml"));
+    expect(() => openDrills(file, { isScripted: true, parameters: {}, seed: "any" }))
+      .to.throw("is an episode")
+      .with.property("hint")
+      .that.contains("quorate rehearse");
+  });
 
   it("are refused when an event names a node that does not exist", async () => {
     const events = [{ kind: "machine-dies", node: "cp-9" }];

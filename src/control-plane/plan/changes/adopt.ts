@@ -38,7 +38,7 @@ function adoptChange(pod: JsonObject, change: LiveChange, observations: readonly
   };
   if (change.setting === imageSetting) return withContainer((one) => ({ ...one, image: change.live[0] ?? "" }));
   const node = observedNode(observations, change.seenOn);
-  const source = node && manifestPod(node, change.pod);
+  const source = (node && manifestPod(node, change.pod)) ?? podMountingFiles(pod, change);
   // An encryption configuration can name more files and sockets, so every added mount is kept.
   const liveMounts = objectsAt(containerNamed(source, change.container), "volumeMounts");
   const volumes = objectsAt(pod, "spec", "volumes");
@@ -56,6 +56,17 @@ function adoptChange(pod: JsonObject, change: LiveChange, observations: readonly
     },
     { volumes: [...volumes, ...added] },
   );
+}
+
+/** Stands in for a lost manifest: mounts each file that the flag names and that the declared Pod cannot see. */
+function podMountingFiles(declared: JsonObject, { container, setting, live }: LiveChange): JsonObject {
+  const mounted = objectsAt(containerNamed(declared, container), "volumeMounts").map(({ mountPath }) => mountPath);
+  const isMounted = (path: string): boolean => mounted.some((mount) => `${path}/`.startsWith(`${mount}/`));
+  const paths = /-(file|config)$/.test(setting) ? live.filter((path) => path.startsWith("/") && !isMounted(path)) : [];
+  const nameOf = (index: number): string => `${setting.slice(2)}-${index}`;
+  const volumeMounts = paths.map((mountPath, index) => ({ name: nameOf(index), mountPath, readOnly: true }));
+  const volumes = paths.map((path, index) => ({ name: nameOf(index), hostPath: { path, type: "File" } }));
+  return { spec: { containers: [{ name: container, volumeMounts }], volumes } };
 }
 
 /** Sets a flag at the place where it is, or else at the end of the command line. */

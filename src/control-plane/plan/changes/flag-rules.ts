@@ -3,8 +3,9 @@
 import type { JsonObject } from "../../../core/json";
 import { hostOfUrl } from "../../../core/url";
 import { answered } from "../../../etcd/observation";
+import { encryptionFlag } from "../../../nodes/encryption";
 import { isEtcdPod } from "../../../nodes/etcd-pod";
-import { type NodeObservation, valueIn } from "../../../nodes/observation";
+import { type NodeObservation, type ObservedNode, valueIn } from "../../../nodes/observation";
 import { podName, wordsOf } from "../../../nodes/pod";
 import type { ControlPlaneDeclaration } from "../../declaration";
 
@@ -23,6 +24,8 @@ export interface FlagRule {
   readonly isList?: boolean;
   /** Dropping the flag needs consent even if the pod fails because of it: data may have been written with it before. */
   readonly isNeverDropped?: boolean;
+  /** Returns the possible values if stored data shows that the flag was used, for a node that has lost its manifest. */
+  readonly traceOn?: (node: ObservedNode) => readonly string[] | undefined;
   /** A wrong value makes the pod hang without naming the flag, so a value counts only where a pod works with it. */
   readonly needsProof?: boolean;
   /** The declaration changes it in normal operation, so that needs no consent. */
@@ -41,7 +44,12 @@ const serviceRange: FlagRule = {
 const rulesByPod: Readonly<Record<string, readonly FlagRule[]>> = {
   "kube-apiserver": [
     // Source: Kubernetes, "Decrypt Confidential Data that is Already Encrypted at Rest": rewrite all data before removing the flag.
-    { flag: "--encryption-provider-config", risk: "encrypted Secrets would be unreadable", isNeverDropped: true },
+    {
+      flag: encryptionFlag,
+      risk: "encrypted Secrets would be unreadable",
+      isNeverDropped: true,
+      traceOn: (node) => valueIn(node.etcdData)?.encryption?.configurationFiles,
+    },
     // Source for these four: kube-apiserver reference. A token is accepted only with a listed issuer, audience and key.
     { flag: "--service-account-issuer", risk: tokenRisk },
     { flag: "--api-audiences", risk: tokenRisk, isList: true },

@@ -11,11 +11,12 @@ import { manifestOf } from "../../../nodes/plan/drift";
 import { podEvidence } from "../../../nodes/plan/pod-health";
 import type { Drift, Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
+import { isAboutPod } from "../../step";
 import { adoptLiveChanges, mapPods } from "./adopt";
 import { type Comparison, findReversals } from "./live-changes";
 import { type Place, placesOf } from "./live-pod";
 import { noteUnusedConsents, type Refusal, refuseOldBinaries, refuseReversals } from "./refusals";
-import { isAbout, orderRollout } from "./rollout";
+import { orderRollout } from "./rollout";
 import { findVersionChanges, refuseVersionChanges } from "./version-changes";
 
 /** What the etcd plan has to respect. */
@@ -105,7 +106,7 @@ function withRefusals(plan: Plan, refusals: readonly Refusal[]): Plan {
   return {
     ...plan,
     drifts: [...plan.drifts.filter((drift) => !isReplaced(drift)), ...drifts],
-    steps: plan.steps.filter((step) => !unwritten.some((place) => isAbout(step, place))),
+    steps: plan.steps.filter((step) => !unwritten.some((place) => isAboutPod(step, place.node.node, place.pod))),
     blockers: [...new Set([...refusals.map(({ blocker }) => blocker), ...plan.blockers])],
     ...(outdated.length === 0 ? {} : { outdated }),
   };

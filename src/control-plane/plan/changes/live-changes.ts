@@ -21,6 +21,8 @@ export interface Reversal {
   readonly change: LiveChange;
   /** The live value is the one that was last applied, so it is the declaration that has changed. */
   readonly isDeclared: boolean;
+  /** No manifest or container has the setting. The stored data shows that it was used. */
+  readonly isInferred?: boolean;
   /** The entry of `allowRollback` that allows it. */
   readonly consent: Rollback;
 }
@@ -93,9 +95,23 @@ function expectedImage(place: Place, declared: VersionedImage, { places, applied
     return image ? { ...image, seenOn } : undefined;
   }
   const newest = newestOf(around.filter(({ at, version }) => isNewerThanDeclared(at, version)));
+  if (newest !== undefined && isAwaitingUpgrade(place, newest.at, places)) return undefined;
   if (newest === undefined || newest.at.pod === place.pod) return newest;
   const image = withTag(declared, newest.tag);
   return image && { ...image, seenOn: newest.seenOn };
+}
+
+/** An upgrade goes node by node. A node whose other Kubernetes components are still as declared has not had its turn. */
+export function isAwaitingUpgrade(place: Place, upgraded: Place, places: readonly Place[]): boolean {
+  const areNewerOn = ({ node }: Place): readonly boolean[] =>
+    places
+      .filter((other) => other.node === node && other.family === "kubernetes" && other.pod !== place.pod)
+      .flatMap((other) => {
+        const image = liveImage(other, places);
+        return image === undefined ? [] : [isNewerThanDeclared(other, image.version)];
+      });
+  const own = areNewerOn(place);
+  return own.length > 0 && !own.includes(true) && areNewerOn(upgraded).includes(true);
 }
 
 function isNewerThanDeclared(place: Place, version: VersionedImage["version"]): boolean {
@@ -122,9 +138,12 @@ function flagReversal(place: Place, rule: FlagRule, comparison: Comparison): Rev
     const isDeclared = wereValuesApplied(source, flag, live, comparison.applied);
     if (!isDeclared || rule.followsDeclaration !== true) return reversalOf(live, source.node.node, isDeclared);
   }
+  if (rule.isNeverDropped !== true || declared.length > 0 || liveContainer(place) !== undefined) return undefined;
   const isUnseen = sources.every((source) => liveContainer(source) === undefined);
-  const isDropped = declared.length === 0 && wasFlagApplied(place, flag, comparison.applied);
-  return rule.isNeverDropped === true && isUnseen && isDropped ? reversalOf([], place.node.node, true) : undefined;
+  if (isUnseen && wasFlagApplied(place, flag, comparison.applied)) return reversalOf([], place.node.node, true);
+  const candidates = rule.traceOn?.(place.node);
+  if (candidates === undefined) return undefined;
+  return { ...reversalOf(candidates.length === 1 ? candidates : [], place.node.node, false), isInferred: true };
 }
 
 /** Checks whether a live value is a fault to repair: no pod works with it, and this one fails because of it. */

@@ -42,13 +42,12 @@ export function noteUnusedConsents(reversals: readonly Reversal[], { controlPlan
     }));
 }
 
-function refuseReversal({ place, change, isDeclared, consent }: Reversal, { controlPlane }: Comparison): Refusal {
-  const { node, pod, setting, seenOn, risk } = change;
+function refuseReversal(reversal: Reversal, { controlPlane }: Comparison): Refusal {
+  const { place, change, isDeclared, consent } = reversal;
+  const { node, pod, setting, risk } = change;
   const isImage = setting === imageSetting;
   const declaredFlag = change.declared.length === 0 ? "lacks it" : "has another value";
   const declared = isImage ? `has ${versionedImage(change.declared[0])?.tag}` : declaredFlag;
-  const live = isImage ? `the newer version ${consent.from}` : consent.from;
-  const subject = seenOn === node ? `${pod} has ${live}` : `${pod} is not restored as declared: ${seenOn} has ${live}`;
   const origin = isDeclared ? ", as last applied," : "";
   const entry = `{ pod: ${pod}, from: ${JSON.stringify(consent.from)} }`;
   const canUpdate = change.live.length > 0;
@@ -60,12 +59,18 @@ function refuseReversal({ place, change, isDeclared, consent }: Reversal, { cont
     blocker: {
       reason: isDeclared ? "rollback-needs-consent" : liveReason,
       where: node,
-      message: `node ${node}: ${subject}${origin} and the declaration ${declared}; it is not reverted, because ${risk}`,
+      message: `node ${node}: ${describeLive(reversal)}${origin} and the declaration ${declared}; it is not reverted, because ${risk}`,
       nextStep: `to keep it, ${canUpdate ? update : `declare ${setting} again`}; to revert it, add ${entry} to allowRollback`,
       nextActions: [keep, { kind: "edit-declaration", edits }],
     },
     ...(canUpdate ? { change } : {}),
   };
+}
+
+function describeLive({ change: { node, pod, setting, seenOn }, consent, isInferred }: Reversal): string {
+  const live = setting === imageSetting ? `the newer version ${consent.from}` : consent.from;
+  if (isInferred === true) return `${pod} is not restored as declared: etcd's data shows that it ran with ${live}`;
+  return seenOn === node ? `${pod} has ${live}` : `${pod} is not restored as declared: ${seenOn} has ${live}`;
 }
 
 function refuseDowngrade(place: Place, reversals: readonly Reversal[], comparison: Comparison): Refusal | undefined {
@@ -76,8 +81,8 @@ function refuseDowngrade(place: Place, reversals: readonly Reversal[], compariso
   const data = etcdDataVersion(node, comparison.observations) ?? versionedImage(reverted?.live[0])?.version;
   const why = describeDowngrade(declared.version, data);
   if (data === undefined || why === undefined) return undefined;
-  const change = reverted ?? peerImageChange(place, data, comparison);
-  const image = change === undefined ? "" : `; the cluster runs ${versionedImage(change.live[0])?.tag}`;
+  const change = reverted ?? fittingImageChange(place, data, comparison);
+  const image = change === undefined ? "" : `; ${change.seenOn} has ${versionedImage(change.live[0])?.tag}`;
   const blocker: ChangeBlocker = {
     reason: "etcd-downgrade",
     where: node,
@@ -88,12 +93,17 @@ function refuseDowngrade(place: Place, reversals: readonly Reversal[], compariso
   return { place, blocker, ...knownFields({ change }) };
 }
 
-/** Finds a peer's image that can start on the data, for a node whose own manifest is too old. */
-function peerImageChange(place: Place, data: Version, { places }: Comparison): LiveChange | undefined {
-  const peer = newestOf(imagesAround(place, places).filter(({ version }) => minorsAhead(version, data) >= 0));
-  if (peer === undefined) return undefined;
-  const images = { live: [peer.image], declared: [String(place.declared.image)] };
-  return { ...subjectOf(place), setting: imageSetting, ...images, seenOn: peer.seenOn, risk: "etcd would not start" };
+/** Finds an image that can start on the data, for a node whose own manifest is too old or lost: a peer's, else one that it has. */
+function fittingImageChange(place: Place, data: Version, { places }: Comparison): LiveChange | undefined {
+  const stored = (valueIn(place.node.etcd)?.data.images ?? [])
+    .flatMap((name) => versionedImage(name) ?? [])
+    .map((image) => ({ ...image, seenOn: place.node.node }));
+  const found =
+    newestOf(imagesAround(place, places).filter(({ version }) => minorsAhead(version, data) >= 0)) ??
+    newestOf(stored.filter(({ version }) => minorsAhead(version, data) === 0));
+  if (found === undefined) return undefined;
+  const images = { live: [found.image], declared: [String(place.declared.image)] };
+  return { ...subjectOf(place), setting: imageSetting, ...images, seenOn: found.seenOn, risk: "etcd would not start" };
 }
 
 /** Returns node -> why its installed etcd must not be started, where a service manager runs etcd. */

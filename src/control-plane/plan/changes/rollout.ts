@@ -8,7 +8,7 @@ import type { Note } from "../../../nodes/drift";
 import { observedNode, valueIn } from "../../../nodes/observation";
 import { podWait } from "../../../nodes/steps/wait-for-pod";
 import type { Plan } from "../../control-plane-plan";
-import type { Step } from "../../step";
+import { isAboutPod, type Step } from "../../step";
 import { type Comparison, isWorking } from "./live-changes";
 import type { Place } from "./live-pod";
 import { apiServer, declareRunning, type VersionChange, versionBlocker } from "./version-changes";
@@ -38,12 +38,16 @@ export function orderRollout(plan: Plan, changes: readonly VersionChange[], comp
     stageOf(change) > stageOf(first) || (change.isUpgrade && isEtcdBusy) || (isLastStage && unproven.length > 0);
   const blocked = ordered.filter((change) => obstacleOf(change) !== undefined);
   const later = ordered.filter((change) => !blocked.includes(change) && isLater(change));
-  const now = plan.steps.filter((step) => ![...blocked, ...later].some(({ place }) => isAbout(step, place)));
+  const now = plan.steps.filter(
+    (step) => ![...blocked, ...later].some(({ place }) => isAboutPod(step, place.node.node, place.pod)),
+  );
   const awaited = isLastStage && later.length > 0 ? unproven : [];
   const waits = awaited
-    .filter((place) => !now.some((step) => isAbout(step, place)))
+    .filter((place) => !now.some((step) => isAboutPod(step, place.node.node, place.pod)))
     .map((place) => waitFor(place, comparison));
-  const forecast = later.flatMap(({ place }) => plan.steps.filter((step) => isAbout(step, place)));
+  const forecast = later.flatMap(({ place }) =>
+    plan.steps.filter((step) => isAboutPod(step, place.node.node, place.pod)),
+  );
   const blockers = blocked.flatMap((change) => {
     const found = obstacleOf(change);
     if (found === undefined) return [];
@@ -59,10 +63,6 @@ export function orderRollout(plan: Plan, changes: readonly VersionChange[], comp
 }
 
 /** Checks whether a step writes the manifest of a pod or waits for that pod. */
-export function isAbout(step: Step, { node, pod }: Place): boolean {
-  return (step.kind === "writeManifest" || step.kind === "waitForPod") && step.node === node.node && step.pod === pod;
-}
-
 const lastStage = 2;
 
 function stageOf({ place, isUpgrade }: VersionChange): number {
@@ -100,7 +100,9 @@ function etcdObstacle({ etcd, blockers }: Plan, changes: readonly VersionChange[
 
 function hasFailed(place: Place, { problems, steps }: Plan): boolean {
   const isProblem = problems.some(({ node, subject }) => node === place.node.node && subject === place.pod);
-  return (isProblem || place.drift !== undefined) && !steps.some((step) => isAbout(step, place));
+  return (
+    (isProblem || place.drift !== undefined) && !steps.some((step) => isAboutPod(step, place.node.node, place.pod))
+  );
 }
 
 function failedServer({ node: { node } }: Place): Obstacle {

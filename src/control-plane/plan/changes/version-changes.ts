@@ -11,7 +11,7 @@ import { valueIn } from "../../../nodes/observation";
 import { containersIn } from "../../../nodes/pod";
 import { describeDowngrade, etcdDataVersion } from "./etcd-downgrade";
 import { appliedVersion } from "./last-applied";
-import { type Comparison, imagesAround } from "./live-changes";
+import { type Comparison, imagesAround, isAwaitingUpgrade } from "./live-changes";
 import { liveImage, type Place } from "./live-pod";
 import type { Refusal } from "./refusals";
 
@@ -54,7 +54,8 @@ function isRepair({ place, from, to }: VersionChange, { places, applied, observa
 function imageLeftBehind(place: Place, to: VersionedImage, places: readonly Place[]): VersionedImage | undefined {
   const newest = newestOf(imagesAround(place, places));
   const isDeclared = newest?.tag === versionedImage(newest?.at.declared.image)?.tag;
-  return newest === undefined || isDeclared ? undefined : withTag(to, newest.tag);
+  if (newest === undefined || isDeclared || isAwaitingUpgrade(place, newest.at, places)) return undefined;
+  return withTag(to, newest.tag);
 }
 
 /** Refuses the changes that skip a minor version or break a skew policy. `kept`: the pods that keep their live version. */

@@ -55,6 +55,26 @@ describe("encryption at rest that was turned on after the capture", function () 
     expect(site.live("cp-2", apiServer)).to.contain(encryption);
   });
 
+  it("is read from etcd's data when the only node has lost its manifest and its container", async () => {
+    const site = await encryptedSite(1);
+    site.inject(removed("cp-0", apiServer));
+    const { applied, plan } = await site.up();
+    expect([applied, reasonsOf(plan)]).to.deep.equal([[], ["setting-not-revertible"]]);
+    site.updateDeclaration();
+    await site.settles();
+    expect(site.live("cp-0", apiServer)).to.contain(encryption);
+  });
+
+  it("is read from etcd's data when the only node that had the flag has lost its manifest", async () => {
+    const site = await Site.adopted(3);
+    site.inject(encrypted("cp-1"));
+    site.inject(removed("cp-1", apiServer));
+    expect((await site.up()).applied).to.deep.equal([]);
+    site.updateDeclaration();
+    await site.settles();
+    expect(site.live("cp-1", apiServer)).to.contain(encryption);
+  });
+
   it("is put back once it is declared and a node loses the flag", async () => {
     const site = await encryptedSite(1);
     site.updateDeclaration();

@@ -47,11 +47,20 @@ describe("a live version that is newer than the declared one", function () {
           site.inject(breakIt("cp-0", pod));
           expect(writesOf((await site.up()).applied)).to.deep.equal([]);
           site.updateDeclaration();
-          // The data of a single member shows its minor version, but no image.
-          if (count === 1 && pod === "etcd") site.declare(oldTags.etcd, newTags.etcd);
           await site.settles();
           expect(site.live("cp-0", pod)).to.contain(pod === "etcd" ? newTags.etcd : newTags.kubernetes);
         });
+
+  for (const pod of ["etcd", ...masterPods])
+    it(`is not given to a node that the upgrade has not reached, when it loses the manifest of ${pod}`, async () => {
+      const site = await Site.adopted();
+      site.inject(upgraded("cp-2"));
+      site.inject(removed("cp-1", pod));
+      expect(writesOf((await site.up()).applied)).to.deep.equal([`cp-1 ${pod}`]);
+      site.updateDeclaration();
+      await site.settles();
+      expect(site.live("cp-1", pod)).to.contain(pod === "etcd" ? oldTags.etcd : oldTags.kubernetes);
+    });
 
   it("keeps a wiped member from being replaced by an older etcd", async () => {
     const site = await Site.adopted();
