@@ -170,7 +170,9 @@ function describeLock(node: string, text: string): string {
 }
 
 export function unreachableNode(node: string, level: UnreachableNode["level"], message: string): UnreachableNode {
-  return { schemaVersion: nodeObservationVersion, kind: "unreachable", node, level, message };
+  const address = /ssh: connect to host (\S+) port /.exec(message)?.[1];
+  const header = { schemaVersion: nodeObservationVersion, kind: "unreachable", node } as const;
+  return { ...header, level, message, ...knownFields({ address }) };
 }
 
 /** A node that is up and did not answer in time. */

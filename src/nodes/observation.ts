@@ -165,6 +165,7 @@ export const unreachableNodeSchema = z.object({
   node: z.string(),
   level: z.enum(["dns", "connect", "host-key", "auth", "timeout", "sudo"]),
   message: z.string(),
+  address: z.string().optional().describe("The address that ssh could not connect to, if it names one."),
   isSlow: z.boolean().optional().describe("True: the host is up, and the login or the probe timed out."),
 });
 

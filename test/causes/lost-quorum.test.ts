@@ -1,6 +1,7 @@
 // `doctor` reports a lost quorum as a fault of its own, whatever else is wrong on the nodes.
 
 import { expect } from "chai";
+import { unreachableNode } from "../../src/adapters/script-run";
 import { findCauses } from "../../src/causes";
 import { findFaults } from "../../src/control-plane/plan/findings";
 import { etcdSeen, guessEtcd } from "../../src/control-plane/plan/seen-etcd";
@@ -42,6 +43,39 @@ describe("doctor without a quorum", () => {
     expect(seen.kind === "seen" && seen.etcd.members["cp-2"]).to.include({
       name: "cp-2",
       peerUrl: "https://cp-2.lab:2380",
+    });
+  });
+
+  describe("with unreachable nodes that are named by ssh aliases", () => {
+    function seenWith(addresses: Readonly<Record<string, string>>) {
+      const { controlPlane, observations } = observe([
+        { kind: "power-lost", node: "cp-0" },
+        { kind: "power-lost", node: "cp-2" },
+      ]);
+      const away = Object.entries(addresses).map(([alias, address]) =>
+        unreachableNode(alias, "connect", `ssh: connect to host ${address} port 22: Connection timed out`),
+      );
+      const all = [...observations.filter(({ kind }) => kind === "observed"), ...away];
+      const nodes = Object.fromEntries(
+        all.map(({ node }) => [
+          node,
+          { ...(controlPlane.nodes["cp-1"] ?? expect.fail()), access: { kind: "ssh" as const, host: node } },
+        ]),
+      );
+      const named = { ...controlPlane, nodes };
+      return etcdSeen({ ...named, etcd: guessEtcd(named, all) }, all);
+    }
+
+    it("matches each to its member by the address that ssh tried", () => {
+      const seen = seenWith({ left: "cp-2.lab", right: "cp-0.lab" });
+      expect(seen.kind === "seen" && [seen.etcd.members.left?.name, seen.etcd.members.right?.name]).to.deep.equal([
+        "cp-2",
+        "cp-0",
+      ]);
+    });
+
+    it("does not guess from the address of a jump host", () => {
+      expect(seenWith({ left: "cp-2.lab", right: "cp-2.lab" }).kind).to.equal("unclear");
     });
   });
 });

@@ -70,8 +70,8 @@ export function etcdSeen(controlPlane: ControlPlaneDeclaration, observations: re
     const list = answered(etcd.members);
     return list === undefined ? [] : [list];
   });
-  const found =
-    lists.length === 0 ? withoutList(controlPlane, asked, views) : byList(controlPlane, mostCommon(lists), views);
+  const hosts = hostsOf(controlPlane, observations);
+  const found = lists.length === 0 ? withoutList(hosts, asked, views) : byList(hosts, mostCommon(lists), views);
   if (found.kind === "unclear") return found;
   const etcd = { ...shared(asked, views), members: found.members };
   const { error } = etcdDeclarationSchema.safeParse(etcd);
@@ -92,6 +92,7 @@ export function settle(etcd: EtcdDeclarationInput): EtcdDeclaration {
   return { ...first, members: Object.assign({}, ...each.map(({ members }) => members)) };
 }
 
+type Hosts = Readonly<Record<string, readonly string[]>>;
 type View = { readonly node: string; readonly etcd: EtcdObservation };
 type Found =
   | Extract<SeenEtcd, { kind: "unclear" }>
@@ -129,8 +130,19 @@ function mostCommon(lists: readonly (readonly ListedEntry[])[]): readonly Listed
   return [...lists].sort((one, other) => votes(other) - votes(one) || other.length - one.length)[0] ?? [];
 }
 
+/** Returns node -> the names and addresses that it is reached at. ssh's configuration may map the declared name to an address. */
+function hostsOf({ nodes }: ControlPlaneDeclaration, observations: readonly NodeObservation[]): Hosts {
+  const unreachable = observations.filter((observation) => observation.kind === "unreachable");
+  return mapValues(nodes, ({ access }, node) => {
+    const address = unreachable.find((observation) => observation.node === node)?.address;
+    // An address that several nodes share is a jump host's.
+    const isOwn = address !== undefined && unreachable.filter((other) => other.address === address).length === 1;
+    return [access.kind === "ssh" ? access.host : node, ...(isOwn ? [address] : [])];
+  });
+}
+
 /** Members know themselves; whose node does not answer is known by its name, its address, or because nobody else is left. */
-function byList({ nodes }: ControlPlaneDeclaration, list: readonly ListedEntry[], views: readonly View[]): Found {
+function byList(hosts: Hosts, list: readonly ListedEntry[], views: readonly View[]): Found {
   const members = new Map<string, ListedEntry>();
   const left = () => list.filter((entry) => ![...members.values()].includes(entry));
   const claim = (node: string, is: (entry: ListedEntry) => boolean) => {
@@ -141,13 +153,12 @@ function byList({ nodes }: ControlPlaneDeclaration, list: readonly ListedEntry[]
     const own = answered(etcd.status)?.memberId ?? etcd.data.identity?.memberId;
     claim(node, ({ id }) => id === own);
   }
-  for (const [node, { access }] of Object.entries(nodes)) {
+  for (const [node, own] of Object.entries(hosts)) {
     const name = views.find((view) => view.node === node)?.etcd.definition.name ?? node;
-    const host = access.kind === "ssh" ? access.host : node;
     claim(node, (entry) => entry.name === name);
-    claim(node, ({ peerUrls }) => peerUrls.some((url) => hostOfUrl(url) === host));
+    claim(node, ({ peerUrls }) => peerUrls.some((url) => own.some((host) => host === hostOfUrl(url))));
   }
-  const without = Object.keys(nodes).filter((node) => !members.has(node));
+  const without = Object.keys(hosts).filter((node) => !members.has(node));
   if (without.length === 1 && left().length === 1) claim(without[0] ?? "", () => true);
   const [stranger] = left().filter(({ name }) => name !== "");
   if (stranger !== undefined) {
@@ -163,7 +174,7 @@ function byList({ nodes }: ControlPlaneDeclaration, list: readonly ListedEntry[]
 }
 
 /** A node that is unreachable has no definition to read. Its member is then taken from the others' write-ahead logs. */
-function withoutList(controlPlane: ControlPlaneDeclaration, asked: EtcdDeclaration, views: readonly View[]): Found {
+function withoutList(hosts: Hosts, asked: EtcdDeclaration, views: readonly View[]): Found {
   const defined = byDefinitions(asked, views);
   if (defined.kind === "members") return defined;
   const [newest] = views.map(({ etcd }) => etcd).sort((a, b) => (b.loggedIndex ?? 0) - (a.loggedIndex ?? 0));
@@ -173,7 +184,7 @@ function withoutList(controlPlane: ControlPlaneDeclaration, asked: EtcdDeclarati
     return { id, name, peerUrls, clientUrls: [], isLearner };
   });
   if (list.length === 0 || list.some(({ name }) => name === "")) return defined;
-  const logged = byList(controlPlane, list, views);
+  const logged = byList(hosts, list, views);
   return logged.kind === "members" ? logged : defined;
 }
 
