@@ -67,17 +67,15 @@ class Outage {
     return title;
   }
 
-  /** Expects `doctor` to report the lost quorum as a fault of its own, with the stack and without. */
-  async expectDoctorSaysLost(): Promise<void> {
+  /** Expects `doctor` to report this, with the stack and without. Default: the lost quorum as a fault of its own. */
+  async expectDoctorSays(finding = /^ {2}node1: no quorum: .*the quorum is lost/m): Promise<void> {
     const named = this.lab.hosts.flatMap(({ name }) => ["--node", `${name}=${name}`]);
     for (const args of [
       ["--stack", this.project.stack],
       [...named, "--ssh-config", this.lab.sshConfig],
     ]) {
       const { output } = await this.project.run("doctor", ...args);
-      expect(output)
-        .to.match(/^ {2}node1: no quorum: .*the quorum is lost/m)
-        .and.not.to.contain("(unit-fails)");
+      expect(output).to.match(finding).and.not.to.contain("(unit-fails)");
     }
   }
 
@@ -146,7 +144,7 @@ async function damagedPages(outage: Outage): Promise<void> {
   await node1.powerOff();
   for (const { diskDirectory } of [node2, node3]) zeroRootPage(path.join(diskDirectory, "var/lib/etcd/member/snap/db"));
   await Promise.all(lab.hosts.map((host) => host.powerOn()));
-  await outage.expectDoctorSaysLost();
+  await outage.expectDoctorSays();
   expect(await outage.followAdvice("etcd-quorum-lost")).to.match(/^from node1/);
   await outage.up();
   await writer.expectNoLoss(lab.etcdctl, lab.hosts);
@@ -181,13 +179,23 @@ async function twoGoneForGood(outage: Outage, timeZone: string): Promise<void> {
   );
   await outage.leadFromNode1();
   await Promise.all([node2.powerOff(), node3.powerOff()]);
+  if (timeZone === "UTC") {
+    await outage.untilLeaderless(node1);
+    await outage.expectDoctorSays();
+  }
   // After a restart without a quorum it answers no request, so only its files can say that it has peers.
   await node1.run("systemctl restart --no-block etcd");
   if (timeZone !== "UTC")
     await waitUntil("its log has local times", async () =>
       (await node1.run("journalctl -u etcd -o cat -n 20")).includes(await node1.run(`date -u -d '+9 hours' +%H:%M:`)),
     );
-  if (timeZone === "UTC") await outage.expectDoctorSaysLost();
+  if (timeZone === "UTC") {
+    await waitUntil("the old process has exited", async () =>
+      (await node1.run("systemctl show etcd -p ActiveState")).includes("=activating"),
+    );
+    // A silent member does not show whether the unreachable nodes have a quorum, so the advice covers both cases.
+    await outage.expectDoctorSays(/bring node2 and node3 back first; .*`quorate retire node2 node3`/);
+  }
   outage.declareOnly(node1);
   outage.edit((config) =>
     Object.assign(config["quorate:etcd"], {

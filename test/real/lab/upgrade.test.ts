@@ -37,8 +37,8 @@ describe("a real kubeadm node that is changed on purpose", function () {
   after(() => lab?.close());
 
   const sumOf = (pod: string): Promise<string> => host.run(`sha256sum ${manifests}/${pod}.yaml`);
-  const captureUpdate = (): Promise<string> =>
-    project.succeed("capture", "--update", "--stack", project.stack, "--yes");
+  const updateCommand = (): string[] => ["capture", "--update", "--stack", project.stack, "--yes"];
+  const captureUpdate = (): Promise<string> => project.succeed(...updateCommand());
   const payroll = (): Promise<string> => lab.kubectl("get secret payroll -o jsonpath={.data.a}");
   const waitFor = (what: string, condition: () => Promise<boolean>) =>
     waitUntil(what, condition, { deadlineMs: 300_000 });
@@ -113,7 +113,8 @@ describe("a real kubeadm node that is changed on purpose", function () {
     await encryptPayroll();
     await loseManifest("kube-apiserver");
     expect(expectExit(await project.up(), 3)).to.contain("etcd's data shows that it ran with --encryption-provider");
-    await captureUpdate();
+    // Exit code 2: the flag is adopted, and the manifest is still missing.
+    expectExit(await project.run(...updateCommand()), 2);
     expectExit(await project.up(), 0);
     expect(await payroll()).to.equal("Yg==");
   });
@@ -145,7 +146,8 @@ describe("a real kubeadm node that is changed on purpose", function () {
     await host.run(`mv /root/etcd.yaml ${manifests}/`);
     await lab.waitHealthy();
 
-    await captureUpdate();
+    // The API server has just restarted, and is adopted once it has stayed up.
+    await waitFor("all is adopted", async () => (await project.run(...updateCommand())).exitCode === 0);
     expectExit(await project.up(), 0);
     expect(await sumOf("*")).to.equal(upgraded);
     expectExit(await project.preview("--expect-no-changes"), 0);
