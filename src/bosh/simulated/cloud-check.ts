@@ -1,13 +1,15 @@
 // Cloud check. The scan asks whether an agent answers and whether the IaaS has the VM and the disks; it never looks at processes, which
-// is why a failing job is "0 problems". Then answers are applied, by an operator or by the resurrector's own scan and fix, one after
-// the other, as with the seeds' deployments, whose groups have max_in_flight 1.
+// is why a failing job is "0 problems". Then answers are applied, by an operator or by the resurrector's own scan and fix, as many
+// at once as the manifest's max_in_flight allows. After that, post-deploy runs on every VM of the deployment.
 // Source: cloudfoundry/bosh director lib/bosh/director/problem_scanner/{vm_scan_stage,disk_scan_stage}.rb, problem_resolver.rb,
 // jobs/cloud_check/{apply_resolutions,scan_and_fix}.rb.
 import { type DeploymentContext, pause, tracked, underLock } from "./context";
-import { autoResolution, type OpenProblem, withoutWaitName } from "./problems";
+import { autoResolution, currentForm, type OpenProblem } from "./problems";
 import { orphanDisk } from "./stock";
-import { TaskError, type TaskWork, type Work } from "./tasks";
-import { createVmFor, deleteVmOf, rebootVm, startJobs } from "./vm-lifecycle";
+import { HandlerError, TaskError, type TaskWork, type Work } from "./tasks";
+import { inBatches } from "./update-batches";
+import { hasFeature } from "./versions";
+import { createVmFor, deleteVmOf, rebootVm, runPostDeploy, startJobs } from "./vm-lifecycle";
 import {
   doesAgentAnswer,
   doesAgentTellState,
@@ -85,14 +87,18 @@ function* scanDisks(context: DeploymentContext): Work {
 /** Answers by problem id; null means the director's own choice. */
 export type Answers = Readonly<Record<string, string | null>>;
 
-/** Applies answers. A resolution that fails is marked resolved all the same; the others go on; the task ends in error. */
+/** Applies answers. If one fails, the others go on and the task ends in error. A CPI or agent error leaves its problem open. */
 export function applyAnswers(context: DeploymentContext, answers: Answers): TaskWork {
-  return underLock(context, context.timings.lockWaitMs, () => {
+  return underLock(context, context.timings.lockWaitMs, function* () {
     const problems = Object.keys(answers)
       .map((id) => context.problems.find(Number(id)))
       .filter((problem) => problem !== undefined)
       .sort((a, b) => a.id - b.id);
-    return resolveEach(context, problems, ({ id, type }) => answers[String(id)] ?? autoResolution(type));
+    const choose = (problem: OpenProblem) => answers[String(problem.id)] ?? autoResolution(problem);
+    const { resolved, errors } = yield* resolveAll(context, problems, choose);
+    if (errors.length > 0) throw new TaskError(100, errors.join("\n"));
+    runPostDeploy(context);
+    return `${resolved} resolved`;
   });
 }
 
@@ -101,26 +107,29 @@ export function scanAndFix(context: DeploymentContext, instances: readonly Simul
   return underLock(context, 0, function* () {
     const scanned = instances.filter((instance) => isVmExpected(instance) && !instance.isIgnored);
     context.problems.closeFor(context.deployment.name, scanned);
-    yield* resolveEach(context, yield* scanVms(context, scanned), () => "recreate_vm");
+    const { resolved, errors } = yield* resolveAll(context, yield* scanVms(context, scanned), () => "recreate_vm");
+    if (resolved > 0) runPostDeploy(context);
+    if (errors.length > 0) throw new TaskError(100, errors.join("\n"));
     return "scan and fix complete";
   });
 }
 
-function* resolveEach(
+function* resolveAll(
   context: DeploymentContext,
   problems: readonly OpenProblem[],
   choose: (problem: OpenProblem) => string,
-): TaskWork {
+): Work<{ readonly resolved: number; readonly errors: readonly string[] }> {
   const errors: string[] = [];
+  let started = 0;
   let resolved = 0;
-  const stage = "Applying problem resolutions";
-  for (const [position, problem] of problems.entries()) {
-    const piece = { stage, index: position + 1, total: problems.length };
-    if (!problem.isOpen) {
-      const name = `Ignoring problem ${problem.id} (state is 'resolved')`;
-      yield* tracked(context, { ...piece, name }, function* () {});
-      continue;
+  function* resolveOne(stored: OpenProblem): Work {
+    started += 1;
+    const piece = { stage: "Applying problem resolutions", index: started, total: problems.length };
+    if (!stored.isOpen) {
+      const name = `Ignoring problem ${stored.id} (state is 'resolved')`;
+      return yield* tracked(context, { ...piece, name }, () => pause(0));
     }
+    const problem = currentForm(stored);
     const resolution = choose(problem);
     const plan = problem.resolutions.find(({ name }) => name === resolution)?.plan ?? "no resolution";
     const name = `${problem.description} (${problem.type} ${problem.resourceId}): ${plan}`;
@@ -129,24 +138,32 @@ function* resolveEach(
     } catch (error) {
       if (!(error instanceof TaskError) || error.code === 10001) throw error;
       errors.push(`Error resolving problem '${problem.id}': ${error.message}`);
+      if (!(error instanceof HandlerError)) return;
     }
-    problem.isOpen = false;
+    stored.isOpen = false;
     resolved += 1;
   }
-  if (errors.length > 0) throw new TaskError(100, errors.join("\n"));
-  return `${resolved} resolved`;
+  const { instances, manifest } = context.deployment;
+  if (problems.length > 1 && hasFeature(context.version, "parallel-resolutions")) {
+    const workOf = (group: string) => problems.filter(({ instance }) => instance.group === group).map(resolveOne);
+    const groups = [...new Set(instances.map(({ group }) => group))];
+    yield* inBatches(manifest, new Map(groups.map((group) => [group, workOf(group)])));
+  } else {
+    for (const problem of problems) yield* resolveOne(problem);
+  }
+  return { resolved, errors };
 }
 
 function* resolve(context: DeploymentContext, problem: OpenProblem, resolution: string): Work {
   const { instance, disk } = problem;
   const isOffered = problem.resolutions.some(({ name }) => name === resolution);
-  if (!isOffered) throw new TaskError(100, `Cannot find '${resolution}' resolution for '${problem.type}'`);
-  if (resolution === "ignore") return;
+  if (!isOffered) throw new HandlerError(`Cannot find '${resolution}' resolution for '${problem.type}'`);
+  if (resolution === "ignore" || resolution === "close") return;
   if (problem.type === "unresponsive_agent") {
     // The agent is asked once more: whoever answers now is left alone, and that counts as an error.
     yield context.timings.agentAnswerMs;
     if (doesAgentAnswer(context.world, instance)) {
-      throw new TaskError(100, "Agent is responding now, skipping resolution");
+      throw new HandlerError("Agent is responding now, skipping resolution");
     }
   }
   switch (resolution) {
@@ -154,10 +171,12 @@ function* resolve(context: DeploymentContext, problem: OpenProblem, resolution: 
       yield* rebootVm(context, instance);
       return;
     case "recreate_vm":
-    case withoutWaitName:
+    case "recreate_vm_without_wait":
+    case "recreate_vm_skip_post_start":
       yield* deleteVmOf(context, instance);
       yield* createVmFor(context, instance);
-      yield* startJobs(context, instance);
+      // The stored state is kept: a stopped instance gets a VM whose jobs do not run.
+      if (instance.state === "started") yield* startJobs(context, instance);
       return;
     case "delete_vm":
       yield* deleteVmOf(context, instance);

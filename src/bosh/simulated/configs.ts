@@ -9,7 +9,7 @@ export interface StoredConfig {
   readonly type: string;
   readonly name: string;
   readonly content: string;
-  readonly team: null;
+  readonly team: string | null;
   readonly created_at: string;
   readonly current: boolean;
 }
@@ -36,6 +36,7 @@ export class ConfigBook {
     readonly content: string;
     readonly expectedLatestId: string | undefined;
     readonly nowMs: number;
+    readonly team?: string | undefined;
   }): StoredConfig | undefined {
     const { type, name, content, expectedLatestId } = asked;
     const [before] = this.latest({ type, name });
@@ -47,7 +48,7 @@ export class ConfigBook {
       type,
       name,
       content,
-      team: null,
+      team: asked.team ?? null,
       created_at: `${created} UTC`,
       current: true,
     };

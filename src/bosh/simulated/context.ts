@@ -7,7 +7,7 @@ import { nameOf, type SimulatedDeployment, type SimulatedInstance, whereOf } fro
 export type DirectorContext = Pick<
   SimulatedDirector,
   | ("clock" | "world" | "timings" | "tasks" | "locks" | "events" | "problems")
-  | ("prng" | "vmNames" | "vmHooks" | "shellHooks" | "gateway")
+  | ("prng" | "vmNames" | "vmHooks" | "shellHooks" | "gateway" | "version" | "phaseListeners")
 >;
 
 export interface TaskContext extends DirectorContext {
@@ -49,7 +49,7 @@ export interface Piece {
   readonly name: string;
   /** Default: the only one. */
   readonly index?: number;
-  readonly total?: number;
+  readonly total?: number | null;
   readonly tags?: readonly string[];
 }
 

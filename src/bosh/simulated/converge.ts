@@ -1,11 +1,21 @@
 // A job-state change that converges (`bosh recreate` and its kin without --no-converge): the whole deployment is brought
 // to its manifest on the way. Every agent is asked first, every missing VM is created, every other instance that is
-// started and not running is updated too, in the manifest's order, and the first failure ends it all.
+// started and not running is updated too, in the manifest's order, and the first failure ends it all. The manifest is that of the
+// last successful deploy, so every instance that a failed deploy has updated since is rolled back. A deploy is the same task with
+// a new manifest, which is stored only if the task succeeds.
 // Source: cloudfoundry/bosh director lib/bosh/director/deployment_plan/{assembler,updater,instance_updater}.rb.
 import { type DeploymentContext, eventOf, type Piece, pause, tracked, underLock, written } from "./context";
 import type { TaskWork, Work } from "./tasks";
-import { agentTimeout, createVmFor, deleteVmOf, startJobs, stopJobs } from "./vm-lifecycle";
-import { doesAgentAnswer, isVmExpected, jobState, labelOf, type SimulatedInstance } from "./world";
+import { agentTimeout, createVmFor, deleteVmOf, runPostDeploy, startJobs, stopJobs } from "./vm-lifecycle";
+import {
+  doesAgentAnswer,
+  isVmExpected,
+  jobState,
+  labelOf,
+  type ManifestVersion,
+  type SimulatedInstance,
+  stemcellVersionOf,
+} from "./world";
 
 export type WantedState = "started" | "stopped" | "detached" | "restart" | "recreate";
 
@@ -15,6 +25,8 @@ export interface ConvergeRequest {
   readonly state: WantedState;
   readonly isFix: boolean;
   readonly isDryRun: boolean;
+  /** Only for a deploy. */
+  readonly newVersion?: ManifestVersion;
 }
 
 export function* converge(context: DeploymentContext, request: ConvergeRequest): TaskWork {
@@ -58,15 +70,24 @@ function* bringAbout(context: DeploymentContext, request: ConvergeRequest): Task
   if (!request.isDryRun) {
     for (const target of services.filter(request.isTarget))
       target.state = request.state === "stopped" || request.state === "detached" ? request.state : "started";
-    const created = yield* createMissing(context, services);
+    const created = yield* createMissing(context, request, services);
     yield* updateInstances(context, request, services, created, silent);
+    if (request.newVersion !== undefined) storeManifest(context, request.newVersion);
+    runPostDeploy(context);
     writeUpdate(context);
   }
   return `/deployments/${deployment.name}`;
 }
 
+function storeManifest({ deployment }: DeploymentContext, version: ManifestVersion): void {
+  deployment.manifest = version.manifest;
+  deployment.stemcells = deployment.stemcells.map(({ name }) => ({ name, version: version.stemcellVersion }));
+  for (const instance of deployment.instances) if (instance.deployed === version) instance.deployed = undefined;
+}
+
 function* createMissing(
   context: DeploymentContext,
+  request: ConvergeRequest,
   services: readonly SimulatedInstance[],
 ): Work<readonly SimulatedInstance[]> {
   const missing = services.filter(
@@ -76,6 +97,7 @@ function* createMissing(
     const stage = "Creating missing vms";
     const piece = { stage, name: labelOf(instance), index: position + 1, total: missing.length };
     yield* tracked(context, piece, () => createVmFor(context, instance));
+    instance.deployed = request.newVersion;
   }
   return missing;
 }
@@ -90,6 +112,7 @@ function* updateInstances(
   const needsUpdate = (instance: SimulatedInstance): boolean =>
     !instance.isIgnored &&
     (request.isTarget(instance) ||
+      instance.deployed !== request.newVersion ||
       created.includes(instance) ||
       silent.includes(instance) ||
       (instance.state === "started" && instance.vm !== undefined && jobState(instance.vm) !== "running"));
@@ -131,7 +154,9 @@ function* updateOne(
 ): Work {
   const say = (status: string, progress: number): void =>
     context.tasks.emit(context.task, { ...eventOf(piece), state: "in_progress", progress, data: { status } });
-  const isRecreated = isSilent || (request.isTarget(instance) && request.state === "recreate");
+  const wantedStemcell = request.newVersion?.stemcellVersion ?? context.deployment.stemcells[0]?.version;
+  const hasOtherStemcell = stemcellVersionOf(context.deployment, instance) !== wantedStemcell;
+  const isRecreated = isSilent || hasOtherStemcell || (request.isTarget(instance) && request.state === "recreate");
   if (!isNew) {
     if (!isSilent) {
       say("executing pre-stop", 10);
@@ -149,6 +174,7 @@ function* updateOne(
       yield* createVmFor(context, instance);
     }
   }
+  instance.deployed = request.newVersion;
   if (instance.state !== "started") return;
   say("executing pre-start", 60);
   say("starting jobs", 80);

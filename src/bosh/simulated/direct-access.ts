@@ -15,6 +15,7 @@ import type {
   QuorumAccess,
   SnapshotOutcome,
 } from "../director-access";
+import type { FaceAuthentication } from "./face-authentication";
 import { answerSent } from "./front-door";
 import type { SimulatedDirector } from "./simulated-director";
 import {
@@ -31,8 +32,11 @@ const operator = { client: "operator", secret: "" };
 const pollMs = 5_000;
 
 /** DirectorAccess to a simulated director. Time passes on its clock while a task is followed. */
-export function accessDirectly(director: SimulatedDirector): DirectorAccess {
-  const authentication = { kind: "basic", ...operator } as const;
+export function accessDirectly(
+  director: SimulatedDirector,
+  client: Pick<FaceAuthentication, "scopes"> = {},
+): DirectorAccess {
+  const authentication = { kind: "basic", ...operator, ...client } as const;
   const door = { director, authentication, issuer: { url: "", issued: new Map() } };
   const transport: HttpTransport = async ({ method, path, headers, body = "" }) => {
     const answer = answerSent(door, { method, url: path, headers, body });

@@ -1,12 +1,14 @@
 // Who is asking the served director: basic authentication, or tokens of a small UAA of its own.
 // Source: cloudfoundry/bosh director lib/bosh/director/api/{local_identity_provider,uaa_identity_provider}.rb.
 import type { FrontDoor } from "./front-door";
-import { type DirectorAnswer, type DirectorRequest, jsonAnswer } from "./route";
+import { type DirectorAnswer, type DirectorRequest, jsonAnswer, plainAnswer } from "./route";
 
 export interface FaceAuthentication {
   readonly kind: "basic" | "uaa";
   readonly client: string;
   readonly secret: string;
+  /** The client's scopes, such as `bosh.read` or `bosh.teams.pks.admin`. Default: `bosh.admin`. */
+  readonly scopes?: readonly string[];
   /** How long a token is good for; only for "uaa". */
   readonly tokenLifetimeSecs?: number;
   /** A token that a logged-in user may renew with; only for "uaa". */
@@ -25,6 +27,10 @@ export interface TokenIssuer {
 
 const defaultTokenLifetimeSecs = 600;
 
+export function scopesOf({ scopes = ["bosh.admin"] }: FaceAuthentication): readonly string[] {
+  return scopes;
+}
+
 /** Who sent a request; undefined for a stranger. Requests for a token are answered here. */
 export function identify(
   door: FrontDoor,
@@ -35,6 +41,11 @@ export function identify(
   const isClient = matchesBasic(authentication, authorization);
   if (authentication.kind === "basic") return isClient ? authentication.client : undefined;
   if (method === "POST" && segments.join("/") === "uaa/oauth/token") {
+    const { uaaOutage, clock } = door.director;
+    if (uaaOutage.requests > 0 || uaaOutage.untilMs > clock.nowMs()) {
+      uaaOutage.requests = Math.max(0, uaaOutage.requests - 1);
+      return plainAnswer(503, "Service Unavailable");
+    }
     const form = new URLSearchParams(body);
     const isGranted =
       form.get("grant_type") === "refresh_token"
@@ -54,7 +65,13 @@ function issueToken({ authentication, issuer, director }: FrontDoor): DirectorAn
   issuer.issued.set(token, director.clock.nowMs() + lifetimeSecs * 1000);
   if (authentication.isRotating === true) issuer.refreshToken = `refresh-${issuer.issued.size}`;
   const renewed = issuer.refreshToken === undefined ? {} : { refresh_token: issuer.refreshToken };
-  return jsonAnswer({ access_token: token, token_type: "bearer", expires_in: lifetimeSecs, ...renewed });
+  return jsonAnswer({
+    access_token: token,
+    token_type: "bearer",
+    expires_in: lifetimeSecs,
+    scope: scopesOf(authentication).join(" "),
+    ...renewed,
+  });
 }
 
 function matchesBasic(authentication: FaceAuthentication, authorization: string): boolean {

@@ -1,7 +1,7 @@
 // Where requests come in at the simulated director, whatever carried them: who sent it is judged, then it is answered.
 // Source: cloudfoundry/bosh director lib/bosh/director/api/controllers/{base,info}_controller.rb.
 
-import { type FaceAuthentication, identify, type TokenIssuer } from "./face-authentication";
+import { type FaceAuthentication, identify, scopesOf, type TokenIssuer } from "./face-authentication";
 import { type DirectorAnswer, jsonAnswer, plainAnswer } from "./route";
 import { answerRequest } from "./routes";
 import type { SimulatedDirector } from "./simulated-director";
@@ -23,6 +23,9 @@ export interface SentRequest {
   readonly body: string;
 }
 
+const badGateway =
+  "<html>\n<head><title>502 Bad Gateway</title></head>\n<body>\n<center><h1>502 Bad Gateway</h1></center>\n</body>\n</html>\n";
+
 /** The Content-Type without parameters, lower case; "" when absent. */
 export function typeOf(headers: Headers): string {
   return textOf(headers, "content-type").split(";")[0]?.trim().toLowerCase() ?? "";
@@ -35,6 +38,7 @@ export function answerSent(door: FrontDoor, { method, url: sentTo, headers, body
   const request = { method, segments, query: url.searchParams, contentType, range: textOf(headers, "range"), body };
   const user = identify(door, request, textOf(headers, "authorization"));
   if (typeof user === "object") return user;
+  if (door.director.downUntilMs > door.director.clock.nowMs()) return plainAnswer(502, badGateway);
   if (method === "GET" && url.pathname === "/info") return jsonAnswer(directorInfo(door, user));
   if (user === undefined) {
     return {
@@ -43,7 +47,10 @@ export function answerSent(door: FrontDoor, { method, url: sentTo, headers, body
     };
   }
   const requester = { user, contextId: textOf(headers, "x-bosh-context-id") };
-  return answerRequest(door.director, { ...request, requester });
+  const answer = answerRequest(door.director, { ...request, requester, scopes: scopesOf(door.authentication) });
+  if (answer.status !== 302) return answer;
+  const location = `https://${textOf(headers, "host") || "director"}${answer.headers.location}`;
+  return { ...answer, status: method === "GET" ? 302 : 303, headers: { location } };
 }
 
 function textOf(headers: Headers, name: string): string {

@@ -96,7 +96,8 @@ function respond(face: Face, incoming: IncomingMessage, body: string, outgoing: 
   note(sent.status);
   const location = sent.headers.location;
   const isMoved = fault?.kind === "absolute-location" && location !== undefined;
-  send(outgoing, isMoved ? { ...sent, headers: { ...sent.headers, location: `${fault.origin}${location}` } } : sent);
+  const headers = isMoved ? { location: `${fault.origin}${new URL(location).pathname}` } : sent.headers;
+  send(outgoing, { ...sent, headers });
 }
 
 function send(outgoing: ServerResponse, answer: DirectorAnswer): void {

@@ -2,6 +2,7 @@
 // Source: cloudfoundry/bosh director lib/bosh/director/jobs/vm_state.rb, api/controllers/deployments_controller.rb.
 import type { DeploymentContext } from "./context";
 import type { TaskWork } from "./tasks";
+import { hasFeature } from "./versions";
 import {
   doesAgentTellState,
   isVmExpected,
@@ -10,6 +11,7 @@ import {
   type SimulatedInstance,
   type SimulatedProcess,
   type SimulatedVm,
+  stemcellVersionOf,
 } from "./world";
 
 // Agents are asked in batches. Source: vm_state.rb, ThreadPool of 32.
@@ -48,7 +50,6 @@ function fullRow(context: DeploymentContext, instance: SimulatedInstance): objec
   const { vm } = instance;
   // The VM, if its agent tells how it is.
   const seen = doesAgentTellState(context.world, instance) ? vm : undefined;
-  const stemcell = context.deployment.stemcells[0];
   const isDiskMounted = instance.disks.some(({ isActive, isMounted }) => isActive && isMounted);
   const activeDisks = instance.disks.filter(({ isActive }) => isActive).map(({ cid }) => cid);
   return {
@@ -64,18 +65,22 @@ function fullRow(context: DeploymentContext, instance: SimulatedInstance): objec
     index: instance.index,
     job_state: vm === undefined ? null : seen === undefined ? "unresponsive agent" : jobState(seen),
     state: instance.state,
-    vm_type: instance.vmType,
+    // An errand has no stored spec until it has run.
+    vm_type: instance.lifecycle === "errand" && vm === undefined ? null : instance.vmType,
     vitals: seen === undefined ? null : vitals(context, seen, isDiskMounted),
-    processes: seen === undefined ? [] : seen.processes.map((process) => processRow(context, seen, process)),
+    processes: seen?.hasStarted !== true ? [] : seen.processes.map((process) => processRow(context, seen, process)),
     az: instance.zone,
     id: instance.id,
     bootstrap: instance.index === 0,
     ignore: instance.isIgnored,
-    stemcell:
-      vm === undefined
-        ? { name: null, version: null, api_version: null }
-        : { name: stemcell?.name ?? null, version: stemcell?.version ?? null, api_version: 2 },
+    ...(hasFeature(context.version, "stemcell-in-listing") ? { stemcell: stemcellRow(context, instance) } : {}),
   };
+}
+
+function stemcellRow({ deployment }: DeploymentContext, instance: SimulatedInstance): object {
+  if (instance.vm === undefined) return { name: null, version: null, api_version: null };
+  const version = stemcellVersionOf(deployment, instance) ?? null;
+  return { name: deployment.stemcells[0]?.name ?? null, version, api_version: 2 };
 }
 
 /** Strings, but for the uptime: numbers break the bosh CLI's reading of the whole listing. */

@@ -1,6 +1,7 @@
 // The simulated director's book of problems: descriptions, offered resolutions, the answers that `--auto` gives.
 // Source: cloudfoundry/bosh director lib/bosh/director/problem_handlers/*.rb.
 import type { ProblemType } from "../problem";
+import { hasFeature } from "./versions";
 import { nameOf, type SimulatedDeployment, type SimulatedDisk, type SimulatedInstance } from "./world";
 
 export type SimulatedProblemType = Exclude<ProblemType, "invalid_problem">;
@@ -27,8 +28,8 @@ const ignore = { name: "ignore", plan: "Skip for now" };
 const recreate = { name: "recreate_vm", plan: "Recreate VM and wait for processes to start" };
 const withoutWaitPlan = "Recreate VM without waiting for processes to start";
 
-/** What this release calls "recreate without waiting"; old directors call it "recreate_vm_skip_post_start". */
-export const withoutWaitName = "recreate_vm_without_wait";
+const withoutWaitName = "recreate_vm_without_wait";
+const oldWithoutWaitName = "recreate_vm_skip_post_start";
 
 /** The resolutions in the order in which the director offers them. */
 export function offeredResolutions(
@@ -65,14 +66,24 @@ export function offeredResolutions(
 }
 
 /** What the director does for an answer of null. */
-export function autoResolution(type: SimulatedProblemType): string {
-  return type === "missing_vm" ? withoutWaitName : "ignore";
+export function autoResolution({ type, resolutions }: OpenProblem): string {
+  const withoutWait = resolutions.find(({ plan }) => plan === withoutWaitPlan);
+  return type === "missing_vm" && withoutWait !== undefined ? withoutWait.name : "ignore";
+}
+
+/** Returns a problem as the director reads it now. A silent agent whose VM was deleted since can only be closed. */
+export function currentForm(problem: OpenProblem): OpenProblem {
+  if (problem.type !== "unresponsive_agent" || problem.instance.vm !== undefined) return problem;
+  const description = `Problem (${problem.type} ${problem.resourceId}) is no longer valid: VM '' is no longer in the database`;
+  return { ...problem, description, resolutions: [{ name: "close", plan: "Close problem" }] };
 }
 
 export class ProblemBook {
   private readonly problems: OpenProblem[] = [];
   private nextId = 1;
   private readonly resourceIds = new Map<string, number>();
+
+  constructor(private readonly version: string) {}
 
   /** Closes all open problems of a deployment, as each full scan does first. */
   closeAll(deployment: string): void {
@@ -101,7 +112,10 @@ export class ProblemBook {
       instance,
       disk,
       description: describeProblem(type, { name, index: instance.index, vmCid: instance.vm?.cid, disk }),
-      resolutions: offeredResolutions(type),
+      resolutions: offeredResolutions(
+        type,
+        hasFeature(this.version, "recreate-without-wait") ? withoutWaitName : oldWithoutWaitName,
+      ),
       resourceId: this.resourceIds.get(subject) ?? this.resourceIds.size + 1,
       isOpen: true,
     };

@@ -2,48 +2,18 @@
 // Source: cloudfoundry/bosh director lib/bosh/director/api/controllers/*.rb.
 import { parsedJson } from "../../core/json";
 import type { WantedState } from "./converge";
+import { currentForm } from "./problems";
+import { RequestError } from "./request-error";
 import { type DirectorAnswer, jsonAnswer, plainAnswer, type RoutedRequest, taskStarted } from "./route";
-import { RequestError } from "./simulated-director";
-import type { SimulatedTask } from "./tasks";
+import { isGranted } from "./scopes";
+import { hasFeature } from "./versions";
 import type { SimulatedInstance } from "./world";
-
-export function taskRow(task: SimulatedTask): object {
-  return {
-    id: task.id,
-    state: task.state,
-    description: task.description,
-    timestamp: task.finishedAtSecs ?? null,
-    started_at: task.startedAtSecs ?? null,
-    result: task.result,
-    user: task.user,
-    deployment: task.deployment ?? null,
-    context_id: task.contextId,
-  };
-}
 
 /** Reads a JSON body; none is an empty object. */
 export function parseBody(body: string): unknown {
   const value = parsedJson(body === "" ? "{}" : body);
   if (value === undefined) throw new RequestError(400, 40002, "Incorrect request body: it is not JSON");
   return value;
-}
-
-// Types that verbose=1 shows. Source: api/controllers/tasks_controller.rb.
-const shownTypes = new Set(["update_deployment", "update_instance"]);
-
-export function listTasks({ director, query }: RoutedRequest): DirectorAnswer {
-  const states = query.get("state")?.split(",");
-  const deployment = query.get("deployment");
-  const contextId = query.get("context_id");
-  const limit = query.get("limit");
-  const rows = director.tasks
-    .list()
-    .filter((task) => states === undefined || states.includes(task.state))
-    .filter((task) => deployment === null || task.deployment === deployment)
-    .filter((task) => contextId === null || task.contextId === contextId)
-    .filter((task) => query.get("verbose") === "2" || shownTypes.has(task.type))
-    .slice(0, limit === null ? undefined : Number(limit));
-  return jsonAnswer(rows.map(taskRow));
 }
 
 function isWantedState(text: string): text is WantedState {
@@ -72,7 +42,9 @@ export function changeState({
 export function changeOne(request: RoutedRequest): DirectorAnswer {
   const { director, query, requester } = request;
   const [name = "", group = "", id = "", action = ""] = request.parts;
-  if (action !== "start" && action !== "stop" && action !== "restart" && action !== "recreate") {
+  const isKnown = action === "start" || action === "stop" || action === "restart" || action === "recreate";
+  const isAddedLater = action === "restart" || action === "recreate";
+  if (!isKnown || (isAddedLater && !hasFeature(director.version, "restart-and-recreate-actions"))) {
     return plainAnswer(404, `Endpoint '/${request.segments.join("/")}' not found.`);
   }
   const instance = director.instance(name, group, id);
@@ -111,7 +83,11 @@ export function startShell({ director, body, requester, parts: [name = ""] }: Ro
     command === "setup"
       ? { kind: "setup" as const, user: params?.user ?? "", publicKey: params?.public_key ?? "" }
       : { kind: "cleanup" as const, userPattern: new RegExp(params?.user_regex ?? "$.") };
-  return taskStarted(director.startShellCommand(name, instances, shell, requester));
+  // The task's description has the target as Ruby prints a hash.
+  const described = JSON.stringify(target ?? {})
+    .replaceAll('":', '"=>')
+    .replaceAll(",", ", ");
+  return taskStarted(director.startShellCommand(name, instances, shell, described, requester));
 }
 
 /** `bosh logs`: "*" stands for every group or every instance of one. */
@@ -130,23 +106,35 @@ export function startLogs({
   return taskStarted(director.startLogs(name, instances, requester));
 }
 
-export function writeConfig({ director, body, requester }: RoutedRequest): DirectorAnswer {
-  const { type, name, content, expected_latest_id } = parseBody(body) as {
-    readonly type: string;
-    readonly name: string;
-    readonly content: string;
-    readonly expected_latest_id?: string | number;
-  };
-  const [before] = director.configs.latest({ type, name });
-  const expectedLatestId = expected_latest_id === undefined ? undefined : String(expected_latest_id);
-  const nowMs = director.clock.nowMs();
-  const config = director.configs.store({ type, name, content, expectedLatestId, nowMs });
-  if (config !== undefined) {
-    const subject = { action: "create", objectType: `config/${type}`, objectName: name };
-    if (config.id !== before?.id) director.events.add(subject, { user: requester.user });
-    return jsonAnswer(config, 201);
-  }
-  const latestId = before?.id ?? "0";
-  const description = `Latest Id: '${latestId}' does not match expected latest id`;
-  return jsonAnswer({ latest_id: latestId, expected_latest_id: expectedLatestId, description }, 412);
+/** The open problems. The director fails on a problem whose instance was deleted. */
+export function listProblems({ director, parts: [name = ""] }: RoutedRequest): DirectorAnswer {
+  const { instances } = director.deployment(name);
+  const problems = director.problems.open(name);
+  if (problems.some(({ instance }) => !instances.includes(instance))) return plainAnswer(500, "");
+  const hasGroup = hasFeature(director.version, "group-in-problems");
+  return jsonAnswer(
+    problems.map(currentForm).map(({ id, type, description, resolutions, instance }) => ({
+      id,
+      type,
+      data: {},
+      description,
+      resolutions,
+      ...(hasGroup ? { instance_group: instance.group } : {}),
+    })),
+  );
+}
+
+export function listDeployments(request: RoutedRequest): DirectorAnswer {
+  const { world, locks, version } = request.director;
+  return jsonAnswer(
+    world.deployments
+      .filter(({ teams = [] }) => isGranted(request, { level: "read", teams }))
+      .map(({ name, teams = [], stemcells, releases }) => ({
+        name,
+        teams,
+        stemcells,
+        releases,
+        ...(hasFeature(version, "locked-in-deployments") ? { locked: locks.isDeploymentLocked(name) } : {}),
+      })),
+  );
 }

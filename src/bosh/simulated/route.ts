@@ -1,7 +1,9 @@
 // What a route of the simulated director's HTTP API is, and the forms that its answers take.
 // Source: cloudfoundry/bosh director lib/bosh/director/api/controllers/{base,tasks}_controller.rb.
+import type { Permission } from "./scopes";
 import type { Requester, SimulatedDirector } from "./simulated-director";
 import type { SimulatedTask } from "./tasks";
+import type { DirectorFeature } from "./versions";
 
 /** A request, its path decoded piece by piece. */
 export interface DirectorRequest {
@@ -14,6 +16,7 @@ export interface DirectorRequest {
   readonly range: string | undefined;
   readonly body: string;
   readonly requester: Requester;
+  readonly scopes: readonly string[];
 }
 
 export interface DirectorAnswer {
@@ -37,12 +40,22 @@ export interface Route {
   readonly pattern: readonly string[];
   /** Another Content-Type does not match the route at all. */
   readonly contentType?: string;
+  readonly access: Access;
+  /** Older directors do not have the route. */
+  readonly needs?: DirectorFeature;
   readonly handler: Handler;
 }
 
-export function route(method: string, path: string, handler: Handler): Route {
-  return { method, pattern: path.split("/").slice(1), handler };
+/** What the caller must be allowed: on the director, or on the deployment that the path names. */
+export type Access = Extract<Permission, string> | "deployment-admin" | "deployment-read";
+
+export function route(method: string, path: string, access: Access, handler: Handler): Route {
+  return { method, pattern: path.split("/").slice(1), access, handler };
 }
+
+export const jsonRoute: typeof route = (...parts) => ({ ...route(...parts), contentType: "application/json" });
+
+export const noContent: DirectorAnswer = { status: 204, headers: {}, body: "" };
 
 export function jsonAnswer(value: unknown, status = 200): DirectorAnswer {
   return { status, headers: { "content-type": "application/json" }, body: JSON.stringify(value) };
@@ -52,7 +65,7 @@ export function plainAnswer(status: number, body: string): DirectorAnswer {
   return { status, headers: { "content-type": "text/html;charset=utf-8" }, body };
 }
 
-/** The redirect to a task that was started. Relative: the bosh CLI would follow an absolute one with its scheme. */
+/** The redirect to a task that was started. The front door makes it absolute, and a 303 unless the request was a GET. */
 export function taskStarted(task: SimulatedTask): DirectorAnswer {
   return { status: 302, headers: { location: `/tasks/${task.id}` }, body: "" };
 }
@@ -66,7 +79,7 @@ export function taskOutputAnswer(text: string, range: string | undefined): Direc
   const { bytes } = lastOutput;
   const headers = { "content-type": "text/plain" };
   const start = /^bytes=(\d+)-$/.exec(range ?? "")?.[1];
-  if (start === undefined) return { status: 200, headers, body: bytes };
+  if (start === undefined || bytes.length === 0) return { status: 200, headers, body: bytes };
   const offset = Number(start);
   if (offset >= bytes.length) {
     return { status: 416, headers: { "content-range": `bytes */${bytes.length}` }, body: "Byte range unsatisfiable" };

@@ -45,6 +45,17 @@ function layOutGroup(layout: GroupLayout): readonly SimulatedInstance[] {
   }));
 }
 
+/** Returns a manifest that updates one instance at a time. */
+export function manifestOf(name: string, groupSizes: readonly (readonly [string, number])[]): string {
+  return [
+    `name: ${name}`,
+    "update: {canaries: 1, max_in_flight: 1, canary_watch_time: 1000-2000, update_watch_time: 1000-2000}",
+    "instance_groups:",
+    ...groupSizes.flatMap(([group, size]) => [`- name: ${group}`, `  instances: ${size}`]),
+    "",
+  ].join("\n");
+}
+
 export const pksDeploymentName = "service-instance_56c19cfc-d5d7-4e11-aee2-78c81f4e7ad4";
 
 /** The master whose fluentd breaks in seed 000. */
@@ -60,13 +71,10 @@ function layOutPks(
   rows: { readonly master: readonly PksRow[]; readonly worker: readonly PksRow[] },
   createdAtMs: number,
 ): SimulatedDeployment {
-  const manifest = [
-    `name: ${head.name}`,
-    "update: {canaries: 1, max_in_flight: 1, canary_watch_time: 1000-2000, update_watch_time: 1000-2000}",
-    "instance_groups:",
-    ...(["master", "worker"] as const).flatMap((group) => [`- name: ${group}`, `  instances: ${rows[group].length}`]),
-    "",
-  ].join("\n");
+  const manifest = manifestOf(head.name, [
+    ["master", rows.master.length],
+    ["worker", rows.worker.length],
+  ]);
   const layOut = (group: "master" | "worker", vmType: string): GroupLayout => ({
     group,
     vmType,
@@ -266,7 +274,10 @@ export function cfDeployment(
       name: deployment,
       releases: [{ name: "capi", version: "1.71.4" }],
       stemcells: [{ name: "bosh-vsphere-esxi-ubuntu-xenial-go_agent", version: "170.14" }],
-      manifest: `name: ${deployment}\n`,
+      manifest: manifestOf(
+        deployment,
+        layouts.map(({ group, instances }) => [group, instances.length]),
+      ),
     },
     layouts,
   );

@@ -13,12 +13,14 @@ import { listFully } from "./listings";
 import { LockTable } from "./locks";
 import { type BlobStore, fetchLogs } from "./logs";
 import { ProblemBook } from "./problems";
+import { RequestError } from "./request-error";
 import { runShellCommand, type ShellCommand } from "./shells";
 import { changeSingle, type SingleChange } from "./single-instance";
 import { type SimulatedTask, TaskEngine, type TaskWork } from "./tasks";
 import { type DirectorTimings, realTimings } from "./timings";
+import { hasFeature } from "./versions";
 import { deleteVmByCid } from "./vm-lifecycle";
-import { nameOf, type SimulatedDeployment, type SimulatedInstance, type SimulatedWorld } from "./world";
+import type { SimulatedDeployment, SimulatedInstance, SimulatedWorld } from "./world";
 
 export interface SimulatedDirectorOptions {
   readonly clock: VirtualClock;
@@ -26,6 +28,7 @@ export interface SimulatedDirectorOptions {
   readonly deployments: SimulatedDeployment[];
   readonly name?: string;
   readonly uuid?: string;
+  /** As `/info` reports it, such as "268.2.0 (00000000)". An older director lacks what its release lacks. */
   readonly version?: string;
   readonly timings?: DirectorTimings;
   readonly firstTaskId?: number;
@@ -38,17 +41,6 @@ export interface SimulatedDirectorOptions {
   readonly hostPublicKeyOf?: SimulatedWorld["hostPublicKeyOf"];
   /** Default: they have. */
   readonly hasHostKeys?: boolean;
-}
-
-/** A request that the director refuses at once, without a task. */
-export class RequestError extends Error {
-  constructor(
-    readonly status: number,
-    readonly code: number,
-    description: string,
-  ) {
-    super(description);
-  }
 }
 
 /** Who asks, and the mark put on the task. */
@@ -66,13 +58,21 @@ export class SimulatedDirector {
   readonly tasks: TaskEngine;
   readonly locks: LockTable;
   readonly events: EventBook;
-  readonly problems = new ProblemBook();
+  readonly problems: ProblemBook;
   readonly configs = new ConfigBook();
   readonly blobs: BlobStore = new Map();
   readonly monitor: HealthMonitor;
   readonly clock: VirtualClock;
   /** The global switch. */
   isResurrectionOn = true;
+  /** Until then, the proxy in front of the director answers 502. */
+  downUntilMs = 0;
+  /** The UAA answers 503 until then, and to this many more requests for a token. */
+  readonly uaaOutage = { untilMs: 0, requests: 0 };
+  /** True stores `X-Bosh-Context-Id` for every task. A real director stores it only for deploys and instance actions. */
+  storesEveryContextId = true;
+  /** Called when an instance action enters a phase, such as "Deleting VM". */
+  readonly phaseListeners = new Set<(phase: string, instance: SimulatedInstance) => void>();
   readonly timings: DirectorTimings;
   /** Where ids of agents and agent tasks are drawn from. */
   readonly prng: Prng;
@@ -95,12 +95,14 @@ export class SimulatedDirector {
     this.name = options.name ?? "simulated";
     this.uuid = options.uuid ?? drawUuid(fresh.fork("uuid"));
     this.version = options.version ?? "280.1.0 (00000000)";
+    this.problems = new ProblemBook(this.version);
     this.world = {
       deployments: options.deployments,
       zonesDown: new Set(),
       hostPublicKeyOf: options.hostPublicKeyOf ?? (() => undefined),
       hasHostKeys: options.hasHostKeys ?? true,
       orphanedDisks: [],
+      operations: [],
     };
     this.tasks = new TaskEngine(clock, options.firstTaskId ?? 1, options.workers ?? 3, timings.queueMs);
     this.events = new EventBook(clock, () => this.tasks.atWork);
@@ -169,23 +171,32 @@ export class SimulatedDirector {
 
   startSingleChange(deployment: string, change: SingleChange, requester: Requester): SimulatedTask {
     const work = (context: DeploymentContext) => changeSingle(context, change);
-    return this.start("update_instance", `${change.action} instance`, deployment, requester, work);
+    const ownType = `${change.action === "recreate" ? "restart" : change.action}_instance`;
+    const type = hasFeature(this.version, "update-instance-task") ? "update_instance" : ownType;
+    return this.start(type, `${change.action} instance`, deployment, requester, work);
   }
 
   /** Deletes a VM by its id in the IaaS; the task belongs to no deployment. */
   startDeleteVm(cid: string, requester: Requester): SimulatedTask {
     const work = (task: SimulatedTask) => deleteVmByCid({ ...this, task }, cid);
     const description = `delete vm ${cid}`;
-    return this.tasks.start({ type: "delete_vm", description, deployment: undefined, ...requester, work });
+    return this.tasks.start({
+      type: "delete_vm",
+      description,
+      deployment: undefined,
+      teams: [],
+      ...this.stored("delete_vm", requester),
+      work,
+    });
   }
 
   startShellCommand(
     deployment: string,
     instances: readonly SimulatedInstance[],
     command: ShellCommand,
+    target: string,
     requester: Requester,
   ): SimulatedTask {
-    const target = JSON.stringify(instances.map(nameOf));
     const work = (context: DeploymentContext) => runShellCommand(context, instances, command);
     return this.start("ssh", `ssh: ${command.kind}:${target}`, deployment, requester, work);
   }
@@ -195,12 +206,18 @@ export class SimulatedDirector {
     return this.start("fetch_logs", "fetch logs", deployment, requester, work);
   }
 
-  /** The director's processes die and come back: tasks under way are lost as they stand. */
-  restart(): void {
+  /**
+   * Restarts the director. Running tasks stop where they are and time out three minutes later; their locks expire by themselves.
+   * The API is down for `downMs` and the UAA for `uaaDownMs`.
+   */
+  restart({ downMs = 0, uaaDownMs = 0 }: { readonly downMs?: number; readonly uaaDownMs?: number } = {}): void {
     this.tasks.restart();
+    this.downUntilMs = this.clock.nowMs() + downMs;
+    this.uaaOutage.untilMs = this.clock.nowMs() + uaaDownMs;
   }
 
-  private start(
+  /** Queues a task of a deployment. */
+  start(
     type: string,
     description: string,
     name: string,
@@ -209,6 +226,18 @@ export class SimulatedDirector {
   ): SimulatedTask {
     const deployment = this.deployment(name);
     const workOn = (task: SimulatedTask) => work({ ...this, task, deployment });
-    return this.tasks.start({ type, description, deployment: name, ...requester, work: workOn });
+    return this.tasks.start({
+      type,
+      description,
+      deployment: name,
+      teams: deployment.teams ?? [],
+      ...this.stored(type, requester),
+      work: workOn,
+    });
+  }
+
+  private stored(type: string, { user, contextId }: Requester): Requester {
+    const isStored = this.storesEveryContextId || /^(update_deployment|run_errand|\w+_instance)$/.test(type);
+    return { user, contextId: isStored ? contextId : "" };
   }
 }

@@ -1,11 +1,13 @@
-// A change of one instance and nothing else (`--no-converge`). Recreating is stop, delete, start one after the other, with
-// the instance's desired state written in between: interrupted, it is left "stopped" or "detached" as if somebody wanted
-// that. And it takes for granted that there is a VM to delete.
-// Source: cloudfoundry/bosh director lib/bosh/director/jobs/update_instance.rb and deployment_plan/steps/delete_vm_step.rb.
+// A change of one instance and nothing else (`--no-converge`). A recreate is stop, delete, create and start, and the instance's
+// desired state is stored in between: an interrupted one leaves it "stopped" or "detached", as if an operator had asked for that.
+// The new VM gets the instance's own stored spec, not the deployment's manifest. A recreate fails if there is no VM to delete.
+// Source: cloudfoundry/bosh director lib/bosh/director/jobs/update_instance.rb and deployment_plan/steps/delete_vm_step.rb;
+// jobs/{start,stop,restart}_instance.rb at v270.4.0.
 import { type DeploymentContext, tracked, underLock, written } from "./context";
 import { TaskError, type TaskWork, type Work } from "./tasks";
-import { createVmFor, deleteVmOf, startJobs, stopJobs } from "./vm-lifecycle";
-import { doesAgentAnswer, labelOf, nameOf, type SimulatedInstance } from "./world";
+import { hasFeature } from "./versions";
+import { agentTimeout, createVmFor, deleteVmOf, startJobs, stopJobs } from "./vm-lifecycle";
+import { doesAgentAnswer, jobState, labelOf, nameOf, type SimulatedInstance } from "./world";
 
 export interface SingleChange {
   readonly instance: SimulatedInstance;
@@ -14,9 +16,19 @@ export interface SingleChange {
   readonly isUnresponsiveIgnored: boolean;
 }
 
-export function changeSingle(context: DeploymentContext, change: SingleChange): TaskWork {
+interface ActionContext extends DeploymentContext {
+  /** The phases that have begun. The director numbers them and gives no total. */
+  readonly phases: string[];
+}
+
+export function changeSingle(taskContext: DeploymentContext, change: SingleChange): TaskWork {
   const { instance, action } = change;
+  const context: ActionContext = { ...taskContext, phases: [] };
   return underLock(context, context.timings.lockWaitMs, function* () {
+    if (instance.lifecycle === "errand") {
+      const message = `Isolated ${action} can not be run on instances of type errand. Try the bosh run-errand command.`;
+      throw new TaskError(90000, message);
+    }
     if (instance.isIgnored) {
       throw new TaskError(
         190020,
@@ -30,39 +42,57 @@ export function changeSingle(context: DeploymentContext, change: SingleChange): 
         yield* stop(context, change);
         yield* start(context, instance);
       });
-    return nameOf(instance);
+    return hasFeature(context.version, "update-instance-task") ? nameOf(instance) : "";
   });
 }
 
-function* stop(context: DeploymentContext, change: SingleChange): Work {
+/** The director asks the agent for its state before any phase begins. */
+function* requireAgent(context: ActionContext, instance: SimulatedInstance): Work {
+  if (instance.vm === undefined || doesAgentAnswer(context.world, instance)) return;
+  yield context.timings.converseTimeoutMs;
+  throw agentTimeout(instance, "get_state");
+}
+
+function* stop(context: ActionContext, change: SingleChange): Work {
   const { instance } = change;
   const isHard = change.isHard || change.action === "recreate";
   if (instance.state === "detached" || (instance.state === "stopped" && !isHard)) return;
-  const isSkipped = change.isUnresponsiveIgnored && !doesAgentAnswer(context.world, instance);
-  yield* piece(context, instance, "Stopping instance", () =>
+  if (!change.isUnresponsiveIgnored) yield* requireAgent(context, instance);
+  const isSkipped = !doesAgentAnswer(context.world, instance);
+  yield* phase(context, instance, "Stopping instance", () =>
     written(context, instance, "stop", function* () {
       if (!isSkipped) yield* stopJobs(context, instance);
       instance.state = "stopped";
     }),
   );
   if (!isHard) return;
-  yield* piece(context, instance, "Deleting VM", function* () {
+  yield* phase(context, instance, "Deleting VM", function* () {
     if (instance.vm === undefined) throw new TaskError(100, "undefined method `instance' for nil");
     yield* deleteVmOf(context, instance);
     instance.state = "detached";
   });
 }
 
-function* start(context: DeploymentContext, instance: SimulatedInstance): Work {
-  const isStateChanged = instance.state !== "started";
-  if (instance.vm === undefined) yield* piece(context, instance, "Creating VM", () => createVmFor(context, instance));
-  if (!isStateChanged) return;
-  yield* piece(context, instance, "Starting instance", function* () {
+function* start(context: ActionContext, instance: SimulatedInstance): Work {
+  yield* requireAgent(context, instance);
+  // The agent's report decides, not the stored state: jobs that run are left alone, all others are started.
+  if (instance.vm !== undefined && jobState(instance.vm) === "running") return;
+  if (instance.vm === undefined) yield* phase(context, instance, "Creating VM", () => createVmFor(context, instance));
+  yield* phase(context, instance, "Starting instance", function* () {
     instance.state = "started";
     yield* written(context, instance, "start", () => startJobs(context, instance));
   });
 }
 
-function piece(context: DeploymentContext, instance: SimulatedInstance, name: string, work: () => Work): Work {
-  return tracked(context, { stage: `Updating instance ${labelOf(instance)}`, name }, work);
+function phase(context: ActionContext, instance: SimulatedInstance, name: string, work: () => Work): Work {
+  const index = context.phases.push(name);
+  for (const listener of context.phaseListeners) listener(name, instance);
+  const label = labelOf(instance);
+  if (hasFeature(context.version, "update-instance-task")) {
+    return tracked(context, { stage: `Updating instance ${label}`, name, index, total: null }, work);
+  }
+  // Earlier releases have one stage for each phase.
+  if (name === "Deleting VM") return tracked(context, { stage: name, name: instance.vm?.cid ?? "", total: null }, work);
+  const stage = name === "Creating VM" ? `Creating VM for instance ${instance.group}` : `${name} ${instance.group}`;
+  return tracked(context, { stage, name: label, total: null }, work);
 }

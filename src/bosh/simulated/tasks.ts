@@ -16,11 +16,15 @@ export interface SimulatedTask {
   readonly deployment: string | undefined;
   readonly user: string;
   readonly contextId: string;
+  /** The teams of its deployment. */
+  readonly teams: readonly string[];
+  /** When it was queued, started or finished, whichever was last. Task lists are sorted by it. */
+  changedAtMs: number;
   state: "queued" | "processing" | "cancelling" | "done" | "error" | "cancelled" | "timeout";
   startedAtSecs: number | undefined;
   finishedAtSecs: number | undefined;
-  /** Cut to 129 characters, as in the recordings. */
-  result: string;
+  /** Undefined until it finishes, and after a timeout. A long one is cut. */
+  result: string | undefined;
   /** NDJSON. */
   eventOutput: string;
   resultOutput: string;
@@ -28,7 +32,8 @@ export interface SimulatedTask {
   checkpointAtMs: number;
 }
 
-export interface TaskRequest extends Pick<SimulatedTask, "type" | "description" | "deployment" | "user" | "contextId"> {
+export interface TaskRequest
+  extends Pick<SimulatedTask, "type" | "description" | "deployment" | "user" | "contextId" | "teams"> {
   readonly work: (task: SimulatedTask) => TaskWork;
 }
 
@@ -42,9 +47,22 @@ export class TaskError extends Error {
   }
 }
 
+/** An error of a problem handler itself. Unlike a CPI or agent error, it closes the problem. */
+export class HandlerError extends TaskError {
+  constructor(message: string) {
+    super(100, message);
+  }
+}
+
 // A task whose worker has been silent for 30 s, six times, is taken for dead when it is read.
 const checkpointSilenceMs = 180_000;
-const resultCharactersMax = 129;
+const resultCharactersMax = 128;
+
+/** Cuts a long result at a word boundary. */
+function truncate(result: string): string {
+  const text = result.trim().slice(0, resultCharactersMax + 1);
+  return text.length > resultCharactersMax ? `${text.replace(/\s+?(\S+)?$/, "")}...` : text;
+}
 
 /** Queues tasks and works them off in virtual time. */
 export class TaskEngine {
@@ -73,7 +91,8 @@ export class TaskEngine {
       state: "queued",
       startedAtSecs: undefined,
       finishedAtSecs: undefined,
-      result: "",
+      changedAtMs: this.clock.nowMs(),
+      result: undefined,
       eventOutput: "",
       resultOutput: "",
       checkpointAtMs: this.clock.nowMs(),
@@ -134,7 +153,7 @@ export class TaskEngine {
     if (task.state !== "processing" && task.state !== "cancelling") return;
     if (this.clock.nowMs() - task.checkpointAtMs <= checkpointSilenceMs) return;
     task.state = "timeout";
-    task.finishedAtSecs = this.nowSecs();
+    task.finishedAtSecs = Math.floor(task.changedAtMs / 1000);
   }
 
   private dispatch(): void {
@@ -149,6 +168,7 @@ export class TaskEngine {
       this.busyWorkers += 1;
       task.state = "processing";
       task.startedAtSecs = this.nowSecs();
+      task.changedAtMs = this.clock.nowMs();
       // While its worker lives a task checkpoints all the time; a restart sets a real time here.
       task.checkpointAtMs = Number.POSITIVE_INFINITY;
       this.advance(task, work(task), this.life);
@@ -191,7 +211,8 @@ export class TaskEngine {
   ): void {
     // All output is there before the state is final: a client reads the state first.
     if (error !== undefined) this.emit(task, { error: { code: error.code, message: error.message } });
-    task.result = result.slice(0, resultCharactersMax);
+    task.result = truncate(result);
+    task.changedAtMs = this.clock.nowMs();
     task.state = state;
     task.finishedAtSecs = this.nowSecs();
     task.checkpointAtMs = this.clock.nowMs();

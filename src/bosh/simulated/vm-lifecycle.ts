@@ -9,10 +9,11 @@ import {
   type TaskContext,
   tracked,
 } from "./context";
-import { TaskError, type TaskWork, type Work } from "./tasks";
+import { HandlerError, TaskError, type TaskWork, type Work } from "./tasks";
 import {
   canProcessRun,
   doesAgentAnswer,
+  type InstanceOperation,
   nameOf,
   newVm,
   type SimulatedInstance,
@@ -38,8 +39,25 @@ export function* stopJobs(context: DirectorContext, instance: SimulatedInstance)
       `Action Failed get_task: Task ${agentTask} result: Stopping Monitored Services: Stopping services '[${errored.join(" ")}]' errored`,
     );
   }
+  record(context, "stop", instance);
   yield* pause(context.timings.stopMs);
   vm.isStopped = true;
+  for (const process of vm.processes) process.state = "unknown";
+}
+
+function record({ tasks, world }: DirectorContext, kind: InstanceOperation["kind"], instance: SimulatedInstance): void {
+  if (tasks.atWork !== undefined) world.operations.push({ kind, instance, task: tasks.atWork });
+}
+
+function cpiError(method: string, message: string): TaskError {
+  return new TaskError(100, `CPI error 'Bosh::Clouds::CloudError' with message '${message}' in '${method}' CPI method`);
+}
+
+/** Runs the post-deploy scripts on every VM of the deployment whose agent answers. */
+export function runPostDeploy({ deployment, world }: DeploymentContext): void {
+  for (const instance of deployment.instances) {
+    if (doesAgentAnswer(world, instance)) instance.postDeployRuns = (instance.postDeployRuns ?? 0) + 1;
+  }
 }
 
 /** Deletes an instance's VM in the IaaS and in the director's database, and writes it down; its disks stay. */
@@ -80,6 +98,7 @@ export function deleteVmByCid(context: TaskContext, cid: string): TaskWork {
 function* removeVm(context: DirectorContext, instance: SimulatedInstance): Work {
   const { vm } = instance;
   if (vm === undefined) return;
+  record(context, "delete", instance);
   yield* pause(context.timings.deleteVmMs);
   // Somebody else may have deleted it meanwhile and made a new one: that one is not ours to take away.
   if (instance.vm === vm) instance.vm = undefined;
@@ -101,7 +120,9 @@ export function* createVmFor(context: DeploymentContext, instance: SimulatedInst
 }
 
 function* createVm(context: DeploymentContext, instance: SimulatedInstance): Work<string> {
+  record(context, "create", instance);
   yield* pause(context.timings.createVmMs);
+  if (instance.failsAt === "create-vm") throw cpiError("create_vm", "not enough resources");
   if (context.world.zonesDown.has(instance.zone)) {
     yield context.timings.agentWaitMs;
     throw new TaskError(
@@ -122,11 +143,20 @@ function* createVm(context: DeploymentContext, instance: SimulatedInstance): Wor
 export function* startJobs(context: DirectorContext, instance: SimulatedInstance): Work {
   const { vm } = instance;
   if (vm === undefined || !doesAgentAnswer(context.world, instance)) throw agentTimeout(instance, "start");
+  const preStartMs = Math.min(context.timings.preStartMs, context.timings.updateVmMs);
+  const startMs = context.timings.updateVmMs - preStartMs;
+  yield* pause(preStartMs);
+  if (instance.failsAt === "pre-start") {
+    const result = `1 of 1 pre-start scripts failed. Failed Jobs: ${instance.jobs[0]}.`;
+    const agentTask = drawUuid(context.prng.fork(`agent-task-${context.clock.nowMs()}`));
+    throw new TaskError(450001, `Action Failed get_task: Task ${agentTask} result: ${result}`);
+  }
   vm.isStopped = false;
+  vm.hasStarted = true;
   for (const process of vm.processes) process.state = process.hasJobDirectory ? "starting" : "failing";
   // monit goes on starting them even if the director dies now.
-  context.clock.after(context.timings.updateVmMs, () => settleProcesses(instance, vm));
-  yield* pause(context.timings.updateVmMs);
+  context.clock.after(startMs, () => settleProcesses(instance, vm));
+  yield* pause(startMs);
   settleProcesses(instance, vm);
   const broken = vm.processes.filter(({ state }) => state !== "running").map(({ name }) => name);
   if (broken.length > 0) {
@@ -140,16 +170,17 @@ export function* startJobs(context: DirectorContext, instance: SimulatedInstance
 /** Reboots an instance's VM through the IaaS and waits for its agent. */
 export function* rebootVm(context: DirectorContext, instance: SimulatedInstance): Work {
   const { vm } = instance;
+  record(context, "reboot", instance);
   yield* pause(context.timings.rebootVmMs);
-  const canReboot = vm?.existsInIaas === true && !context.world.zonesDown.has(instance.zone);
-  if (vm === undefined || !canReboot) {
+  if (context.world.zonesDown.has(instance.zone)) throw cpiError("reboot_vm", "host is not responding");
+  if (vm?.existsInIaas !== true) {
     yield context.timings.agentWaitMs;
-    throw new TaskError(100, "Agent still unresponsive after reboot");
+    throw new HandlerError("Agent still unresponsive after reboot");
   }
   vm.isPoweredOn = true;
   vm.isAgentAlive = true;
   vm.isStateless = false;
-  vm.isStopped = false;
+  // The agent remembers across a reboot that its jobs were stopped.
   settleProcesses(instance, vm);
 }
 

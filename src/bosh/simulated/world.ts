@@ -28,6 +28,8 @@ export interface SimulatedVm {
   readonly processes: SimulatedProcess[];
   /** True after the director stopped its jobs. */
   isStopped: boolean;
+  /** False until its jobs are started for the first time. Until then monit lists no processes. */
+  hasStarted: boolean;
   /** Users made by ssh tasks. */
   readonly shellUsers: { readonly name: string; readonly publicKey: string }[];
 }
@@ -48,6 +50,7 @@ export function newVm(
     isAgentAlive: true,
     processes: jobs.map((name) => ({ name, state, hasJobDirectory: true })),
     isStopped: state !== "running",
+    hasStarted: state === "running",
     shellUsers: [],
   };
 }
@@ -80,13 +83,35 @@ export interface SimulatedInstance {
   isIgnored: boolean;
   vm: SimulatedVm | undefined;
   readonly disks: SimulatedDisk[];
+  /** What a deploy that failed later gave this instance. Undefined: the deployment's last successful manifest. */
+  deployed?: ManifestVersion | undefined;
+  /** While set, the CPI cannot create its VM, or its pre-start script fails. */
+  failsAt?: "create-vm" | "pre-start" | undefined;
+  /** How often its post-deploy scripts have run. */
+  postDeployRuns?: number;
+}
+
+export interface ManifestVersion {
+  readonly manifest: string;
+  readonly stemcellVersion: string;
+}
+
+/** The director stopped an instance's jobs, or deleted, created or rebooted its VM. */
+export interface InstanceOperation {
+  readonly kind: "stop" | "delete" | "create" | "reboot";
+  readonly instance: SimulatedInstance;
+  readonly task: { readonly id: number; readonly user: string; readonly description: string };
 }
 
 export interface SimulatedDeployment {
   readonly name: string;
   readonly releases: readonly { readonly name: string; readonly version: string }[];
-  readonly stemcells: readonly { readonly name: string; readonly version: string }[];
-  readonly manifest: string;
+  /** Those of the last successful deploy. */
+  stemcells: readonly { readonly name: string; readonly version: string }[];
+  /** That of the last successful deploy. */
+  manifest: string;
+  /** The teams that own it. Default: none. */
+  teams?: readonly string[];
   /** In the manifest's order of groups, then by index. */
   readonly instances: SimulatedInstance[];
 }
@@ -100,6 +125,8 @@ export interface SimulatedWorld {
   readonly hasHostKeys: boolean;
   /** As the director lists them. */
   readonly orphanedDisks: object[];
+  /** Oldest first. */
+  readonly operations: InstanceOperation[];
 }
 
 export function doesAgentAnswer(world: SimulatedWorld, instance: SimulatedInstance): boolean {
@@ -117,6 +144,10 @@ export function doesAgentTellState(world: SimulatedWorld, instance: SimulatedIns
 /** Does monit bring the process up on this instance, once it is told to? */
 export function canProcessRun({ disks }: SimulatedInstance, { name, hasJobDirectory }: SimulatedProcess): boolean {
   return hasJobDirectory && !disks.some(({ emptiedProcess }) => emptiedProcess === name);
+}
+
+export function stemcellVersionOf(deployment: SimulatedDeployment, instance: SimulatedInstance): string | undefined {
+  return instance.deployed?.stemcellVersion ?? deployment.stemcells[0]?.version;
 }
 
 export function isVmExpected(instance: SimulatedInstance): boolean {

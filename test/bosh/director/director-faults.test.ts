@@ -147,9 +147,9 @@ describe("connectDirector, when the director fails", () => {
         .filter(({ method }) => isWrite(method))
         .map(({ method, contentType, body, status }) => [method, contentType, body, status]),
     ).to.deep.equal([
-      ["POST", "text/yaml", "", 302],
-      ["PUT", "text/yaml", "", 302],
-      ["POST", "application/json", "", 302],
+      ["POST", "text/yaml", "", 303],
+      ["PUT", "text/yaml", "", 303],
+      ["POST", "application/json", "", 303],
     ]);
   });
 

@@ -113,7 +113,7 @@ describe("serveDirector", () => {
 
   it("converges for a misspelt group instead of refusing it, and refuses a misspelt instance", async () => {
     const group = await ask({ method: "PUT", path: `${root}/jobs/mastre?state=recreate`, contentType: "text/yaml" });
-    expect(group.location).to.match(/^\/tasks\/\d+$/);
+    expect(group.location).to.match(/^https:\/\/127\.0\.0\.1:\d+\/tasks\/\d+$/);
     const nobody = `${root}/jobs/master/00000000-0000-4000-a000-000000000000?state=recreate`;
     const instance = await ask({ method: "PUT", path: nobody, contentType: "text/yaml" });
     expect([instance.status, (JSON.parse(instance.body) as { code: number }).code]).to.deep.equal([404, 70001]);
@@ -148,7 +148,7 @@ describe("serveDirector", () => {
   it("removes every residue for the pattern ^bosh_, other people's too", async () => {
     for (const user of ["bosh_aaaaaaaaaaaaaaa", "bosh_bbbbbbbbbbbbbbb"]) {
       const command = { kind: "setup", user, publicKey: "k" } as const;
-      director.startShellCommand(deployment, [director.instance(deployment, "worker", workerId)], command, {
+      director.startShellCommand(deployment, [director.instance(deployment, "worker", workerId)], command, "{}", {
         user: "x",
         contextId: "",
       });
@@ -222,7 +222,7 @@ describe("serveDirector", () => {
     const started = await ask({ method: "GET", path });
     director.clock.advance(60_000);
     const id = Number(started.location?.split("/").at(-1));
-    const blob = director.blobs.get(director.task(id).result);
+    const blob = director.blobs.get(director.task(id).result ?? "");
     expect((await ask({ method: "GET", path: `/resources/${director.task(id).result}` })).status).to.equal(200);
     const listed = spawnSync("tar", ["-tzf", "-"], { input: blob });
     expect(String(listed.stdout), `tar: ${listed.error}`).to.contain(`./${master}/etcd/etcd.stdout.log`);

@@ -51,6 +51,7 @@ function completeBodies(
       range: exchange.h.range === undefined ? undefined : `bytes=${offset}-`,
       body: exchange.body,
       requester: { user: "admin", contextId: "" },
+      scopes: ["bosh.admin"],
     });
     if (answer.status === 206) offsets.set(url.pathname, offset + Buffer.byteLength(answer.body));
     return { ...exchange, full: isCut(exchange) ? answer.body.toString() : exchange.res };

@@ -48,6 +48,10 @@ function normalise(text: string): string {
   return (
     text
       .replace(/"(time|timestamp|started_at|secs)":\d+/g, '"$1":0')
+      // A real director has null for an unfinished task's result and an errand's VM type, and cuts a result at a word.
+      .replace(/("state":"(?:queued|processing)".*?"result":)""/g, "$1null")
+      .replace(/("job_name":"apply-addons".*?"vm_type":)"[^"]*"/, "$1null")
+      .replace(/("result":"[^"]{100})[^"]+"/g, '$1"')
       // The stand-in numbered every subject of a problem 1.
       .replace(/\((unresponsive_agent|missing_vm) \d+\): /g, "($1 N): ")
       .replace(/Task [0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, "Task UUID")
@@ -67,6 +71,12 @@ function isSubsequence(part: readonly string[], whole: readonly string[]): boole
   let position = 0;
   for (const line of whole) if (line === part[position]) position += 1;
   return position === part.length;
+}
+
+/** The status that a real director gives where the stand-in gave another. */
+function realStatus({ m: method, status, resH }: RecordedExchange): number {
+  if (status === 302 && method !== "GET") return 303;
+  return status === 416 && resH["Content-Range"] === "bytes */0" ? 200 : status;
 }
 
 function isEventRead(exchange: RecordedExchange): boolean {
@@ -102,9 +112,9 @@ describe("the simulated director, asked as the real bosh CLI asked", () => {
         const range = exchange.h.range === undefined ? undefined : `bytes=${offset}-`;
         const answer = await send(served.port, exchange, range);
         const what = `${exchange.m} ${exchange.url} at ${exchange.t}`;
-        expect(answer.status, what).to.equal(exchange.status);
+        expect(answer.status, what).to.equal(realStatus(exchange));
         if (exchange.resH.Location !== undefined)
-          expect(answer.headers.location, what).to.equal(exchange.resH.Location);
+          expect(answer.headers.location, what).to.equal(`https://127.0.0.1:${served.port}${exchange.resH.Location}`);
         if (isEventRead(exchange)) {
           if (answer.status !== 206) continue;
           offset += Buffer.byteLength(answer.body);

@@ -1,0 +1,86 @@
+// Puts a simulated director into situations that were recorded at a real one, for tests and the exploration.
+// Source: cloudfoundry/bosh director lib/bosh/director/jobs/{update_deployment,update_instance,run_errand}.rb.
+import { parseDocument } from "yaml";
+import { pause, tracked, underLock } from "./context";
+import type { Requester, SimulatedDirector } from "./simulated-director";
+import type { SimulatedTask } from "./tasks";
+import { nameOf, type SimulatedDeployment, type SimulatedInstance } from "./world";
+
+const colleague: Requester = { user: "colleague", contextId: "" };
+
+export interface DeployOptions {
+  /** A new stemcell version recreates every VM. Without one, the deploy only restarts jobs. */
+  readonly stemcellVersion?: string;
+  /**
+   * The deploy fails at this instance, after it has updated those before it in the manifest. `create-vm` needs a new stemcell and
+   * leaves the instance without a VM. `pre-start` leaves its jobs stopped. The cause is gone when the deploy has ended.
+   */
+  readonly failure?: { readonly instance: SimulatedInstance; readonly at: "create-vm" | "pre-start" };
+}
+
+/** Runs `bosh deploy` with a changed manifest and advances the clock until the task ends. */
+export function deploy(director: SimulatedDirector, name: string, options: DeployOptions = {}): SimulatedTask {
+  const deployment = director.deployment(name);
+  const { stemcellVersion = deployment.stemcells[0]?.version ?? "", failure } = options;
+  const manifest = parseDocument(deployment.manifest);
+  manifest.setIn(["tags", "revision"], String(director.tasks.list().length + 1));
+  if (manifest.hasIn(["stemcells", 0])) manifest.setIn(["stemcells", 0, "version"], stemcellVersion);
+  const newVersion = { manifest: manifest.toString(), stemcellVersion };
+  const request = { isTarget: () => false, state: "started", isFix: false, isDryRun: false, newVersion } as const;
+  if (failure !== undefined) failure.instance.failsAt = failure.at;
+  const task = director.startConverge(name, request, colleague);
+  while (task.finishedAtSecs === undefined && director.task(task.id).state !== "timeout") director.clock.advance(5_000);
+  if (failure !== undefined) failure.instance.failsAt = undefined;
+  return task;
+}
+
+/** Sets the manifest's `update` block, or that of one instance group. */
+export function setUpdateBlock(
+  deployment: SimulatedDeployment,
+  update: { readonly max_in_flight?: number | string; readonly serial?: boolean },
+  group?: string,
+): void {
+  const manifest = parseDocument(deployment.manifest);
+  const groups: readonly { readonly name: string }[] = manifest.toJS().instance_groups ?? [];
+  const index = groups.findIndex(({ name }) => name === group);
+  if (group !== undefined && index < 0) throw new Error(`the manifest of ${deployment.name} has no group ${group}`);
+  const path = group === undefined ? [] : ["instance_groups", index];
+  for (const [key, value] of Object.entries(update)) manifest.setIn([...path, "update", key], value);
+  deployment.manifest = manifest.toString();
+}
+
+/** Starts another user's errand, which holds the deployment lock for `durationMs`. */
+export function startErrand(director: SimulatedDirector, name: string, durationMs: number): SimulatedTask {
+  return director.start("run_errand", `run errand smoke from deployment ${name}`, name, colleague, (context) =>
+    underLock(context, context.timings.lockWaitMs, function* () {
+      yield* tracked(context, { stage: "Preparing deployment", name: "Preparing deployment" }, () => pause(0));
+      yield* tracked(context, { stage: "Running errand", name: "smoke" }, () => pause(durationMs));
+      return "1 succeeded, 0 errored, 0 canceled";
+    }),
+  );
+}
+
+/** Leaves an open problem whose instance was deleted since. `GET /problems` answers 500 until the next scan. */
+export function leaveProblemOfDeletedInstance(director: SimulatedDirector, name: string): void {
+  const deployment = director.deployment(name);
+  const last = deployment.instances.at(-1);
+  if (last === undefined) throw new Error(`deployment ${name} has no instance`);
+  director.problems.add(deployment, "missing_vm", { ...last, index: last.index + 1, vm: undefined, disks: [] });
+}
+
+/** The phases of `actions/recreate`, in order. A restart leaves the instance started, stopped, detached and started. */
+export const recreatePhases = ["Stopping instance", "Deleting VM", "Creating VM", "Starting instance"] as const;
+
+/** Restarts the director once, when an instance action next enters the phase. */
+export function restartDuring(
+  director: SimulatedDirector,
+  phase: (typeof recreatePhases)[number],
+  options: Parameters<SimulatedDirector["restart"]>[0] & { readonly instance?: SimulatedInstance } = {},
+): void {
+  const listener = (entered: string, instance: SimulatedInstance): void => {
+    if (entered !== phase || nameOf(options.instance ?? instance) !== nameOf(instance)) return;
+    director.phaseListeners.delete(listener);
+    director.clock.after(0, () => director.restart(options));
+  };
+  director.phaseListeners.add(listener);
+}
