@@ -10,7 +10,7 @@
 // dist/*.v8               what V8 made of the first two, so that they start sooner
 // dist/LICENSES.txt       of the packages whose code is in it
 //
-// dist/{rehearsal-thread,report-charts,selfsigned}.js   what most commands never load
+// dist/{rehearsal-thread,report-charts,selfsigned,socks}.js   what most commands never load
 //
 //   build.js [--if-changed]              one build at a time: the second waits, and with the option finds nothing left to do
 //   build.js --package                   the same, with the types of what programs import: dist/types
@@ -31,11 +31,15 @@ const dist = path.join(root, "dist");
 const external = ["esbuild", "source-map-support", "@pulumi/pulumi/package.json"];
 
 /** Compiled into files of their own: what most commands never load. */
-const late = { "report-charts": "src/reports/text/report-charts.ts", selfsigned: require.resolve("selfsigned") };
+const late = {
+  "report-charts": "src/reports/text/report-charts.ts",
+  selfsigned: require.resolve("selfsigned"),
+  socks: require.resolve("socks"),
+};
 const lateModules = {
   name: "late-modules",
   setup: ({ onResolve }) =>
-    onResolve({ filter: /^(\.\/report-charts|selfsigned)$/ }, ({ path: wanted }) => ({
+    onResolve({ filter: /^(\.\/report-charts|selfsigned|socks)$/ }, ({ path: wanted }) => ({
       path: `./${path.basename(wanted)}.js`,
       external: true,
     })),

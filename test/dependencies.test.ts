@@ -40,6 +40,8 @@ const purposes: Readonly<Record<string, string>> = {
   "js-yaml": "Reads the YAML of inventories, five times as fast as `yaml`.",
   "proper-lockfile": "One writer at a time for a file.",
   selfsigned: "The certificate of a director that is served for practice.",
+  socks:
+    "The SOCKS5 client for `BOSH_ALL_PROXY`; loaded only when such a proxy is used. HTTP proxies need only Node.js.",
   "source-map-support": "Errors that name the line of the source.",
   yaml: "Reads and writes YAML.",
   zod: "Checks every input, and describes it.",

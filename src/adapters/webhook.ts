@@ -1,8 +1,13 @@
 // Sends a JSON document to a webhook: a few tries, each of them bounded. The address may hold a secret, and is never told whole.
 
-import { request as httpRequest, type RequestOptions } from "node:http";
-import { request as httpsRequest } from "node:https";
+import { once } from "node:events";
+import { type ClientRequest, request as httpRequest, type IncomingMessage, type RequestOptions } from "node:http";
+import { Agent, request as httpsRequest } from "node:https";
 import type { Clock } from "../core/clock";
+import { proxyHeaders } from "./proxy/http-proxy";
+import { type Address, proxyLoginError, type Route } from "./proxy/route";
+import { connectToProxy, openTunnel, useProxies } from "./proxy/tunnel";
+import { hostOf, routeFromVariables, type Variables } from "./proxy/variables";
 
 /** What came of it: undefined when it was taken, else the reason, which names the host alone. */
 export type WebhookFailure = string | undefined;
@@ -10,15 +15,20 @@ export type WebhookFailure = string | undefined;
 /** Before the second and the third try, seconds. */
 const pausesSeconds = [2, 10];
 
+/** Returns the proxy for a webhook from HTTPS_PROXY, HTTP_PROXY and NO_PROXY. @throws RecoveryError `input` if it is invalid. */
+export function webhookRoute(url: URL, variables: Variables): Route {
+  return routeFromVariables(variables, url.protocol === "https:" ? "https" : "http", addressOf(url));
+}
+
 /** Posts a document to an http or https address. `tryMs`: how long one try may take. Ends within a minute, and does not throw. */
 export async function postWebhook(
   url: URL,
   document: object,
   clock: Pick<Clock, "sleep">,
-  tryMs = 10_000,
+  { route = [], tryMs = 10_000 }: { readonly route?: Route; readonly tryMs?: number } = {},
 ): Promise<WebhookFailure> {
   for (let attempt = 0; ; attempt += 1) {
-    const answer = await post(url, JSON.stringify(document), tryMs);
+    const answer = await post(url, JSON.stringify(document), tryMs, route);
     if (typeof answer === "number" && answer >= 200 && answer < 300) return undefined;
     const pause = pausesSeconds[attempt];
     // What it does not like now it will not like in a moment.
@@ -29,33 +39,46 @@ export async function postWebhook(
   }
 }
 
-/** The status of the answer, or why there was none. */
-function post(url: URL, body: string, tryMs: number): Promise<number | string> {
-  return new Promise((resolve) => {
-    const options: RequestOptions = {
-      method: "POST",
-      headers: { "content-type": "application/json", "content-length": Buffer.byteLength(body) },
-      agent: false,
-      // The whole try, and not only a silence in it.
-      signal: AbortSignal.timeout(tryMs),
-    };
-    // Said here, or NODE_TLS_REJECT_UNAUTHORIZED=0, set for another program, would have everybody trusted.
-    const request =
-      url.protocol === "https:"
-        ? httpsRequest(url, { ...options, rejectUnauthorized: true })
-        : httpRequest(url, options);
-    request.on("response", (response) => {
-      // Nobody reads what it says.
-      response.destroy();
-      resolve(response.statusCode ?? 0);
-    });
-    request.on("error", (error: NodeJS.ErrnoException) =>
-      resolve(
-        error.name === "AbortError" || error.name === "TimeoutError"
-          ? "no answer in time"
-          : (error.code ?? error.message),
-      ),
-    );
-    request.end(body);
-  });
+/** Returns the status of the response, or the reason why there was none. */
+async function post(url: URL, body: string, timeoutMs: number, route: Route): Promise<number | string> {
+  // Covers the whole attempt, not only idle time.
+  const signal = AbortSignal.timeout(timeoutMs);
+  try {
+    const headers = { "content-type": "application/json", "content-length": Buffer.byteLength(body) };
+    const request = await openRequest(url, { method: "POST", headers, signal }, route, timeoutMs);
+    const [response] = (await once(request.end(body), "response")) as [IncomingMessage];
+    request.on("error", () => undefined);
+    response.destroy();
+    const [proxy] = route;
+    if (response.statusCode === 407 && proxy !== undefined && proxy.kind !== "jumpbox")
+      return proxyLoginError(proxy).message;
+    return response.statusCode ?? 0;
+  } catch (error) {
+    const { name, code, message } = error as NodeJS.ErrnoException;
+    return name === "AbortError" || name === "TimeoutError" ? "no answer in time" : (code ?? message);
+  }
+}
+
+async function openRequest(url: URL, options: RequestOptions, route: Route, timeoutMs: number): Promise<ClientRequest> {
+  if (url.protocol === "https:") {
+    // Explicit, so that NODE_TLS_REJECT_UNAUTHORIZED=0, set for another program, does not turn the check off.
+    const agent = new Agent({ rejectUnauthorized: true });
+    useProxies(agent, () => route, { timeoutMs });
+    return httpsRequest(url, { ...options, agent });
+  }
+  const [proxy] = route;
+  if (proxy === undefined) return httpRequest(url, { ...options, agent: false });
+  if (proxy.kind !== "http" && proxy.kind !== "https") {
+    const socket = await openTunnel(route, addressOf(url), async (opened) => opened, { timeoutMs });
+    return httpRequest(url, { ...options, defaultPort: 80, createConnection: () => socket.resume() });
+  }
+  // Proxies usually forbid CONNECT to port 80, so a plain request goes to the proxy with the full URL as its path.
+  const socket = await connectToProxy(proxy, { timeoutMs });
+  const path = `${url.origin}${url.pathname}${url.search}`;
+  const headers = { ...options.headers, host: url.host, ...proxyHeaders(proxy) };
+  return httpRequest(url, { ...options, path, headers, createConnection: () => socket });
+}
+
+function addressOf(url: URL): Address {
+  return { host: hostOf(url), port: Number(url.port || (url.protocol === "https:" ? 443 : 80)) };
 }

@@ -5,17 +5,20 @@ import { createServer as createHttpServer, type RequestListener, type Server } f
 import { createServer as createHttpsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { expect } from "chai";
-import { postWebhook } from "../../src/adapters/webhook";
+import { postWebhook, webhookRoute } from "../../src/adapters/webhook";
 import { createServerCertificate } from "../../src/bosh/simulated/https-face";
+import { type LoopbackProxy, startProxy } from "./loopback-proxies";
 
 describe("postWebhook", () => {
   let server: Server | undefined;
+  let proxy: LoopbackProxy | undefined;
   const pauses: number[] = [];
   const clock = { sleep: async (ms: number) => void pauses.push(ms) };
   beforeEach(() => {
     pauses.length = 0;
   });
   afterEach(() => {
+    proxy?.close();
     server?.closeAllConnections();
     server?.close();
   });
@@ -65,9 +68,46 @@ describe("postWebhook", () => {
 
   it("waits for no answer longer than it may, and says when nobody is there", async () => {
     const url = await serve(() => undefined);
-    expect(await postWebhook(url, {}, clock, 50)).to.equal(`${url.host} was not reached: no answer in time`);
+    expect(await postWebhook(url, {}, clock, { tryMs: 50 })).to.equal(`${url.host} was not reached: no answer in time`);
     const gone = new URL("http://127.0.0.1:1/s3cr3t");
     expect(await postWebhook(gone, {}, clock)).to.equal("127.0.0.1:1 was not reached: ECONNREFUSED");
+  });
+
+  for (const kind of ["http", "socks5"] as const) {
+    it(`posts through a ${kind} proxy in HTTP_PROXY, and never prints its password`, async () => {
+      const bodies: string[] = [];
+      const url = await serve(answering([], bodies));
+      url.hostname = "hooks.localhost";
+      proxy = await startProxy(kind, { login: "me:right" });
+      const route = webhookRoute(url, { http_proxy: proxy.url() });
+      expect(await postWebhook(url, {}, clock, { route })).to.equal(undefined);
+      expect([bodies, proxy.targets]).to.deep.equal([
+        ["POST application/json {}"],
+        [kind === "http" ? url.href : url.host],
+      ]);
+      const wrong = webhookRoute(url, { HTTP_PROXY: proxy.url("me:wr0ng") });
+      expect(await postWebhook(url, {}, clock, { route: wrong })).to.equal(
+        `${url.host} was not reached: the proxy 127.0.0.1:${proxy.port} (HTTP_PROXY) rejected the user or password`,
+      );
+    });
+  }
+
+  it("tunnels https through HTTPS_PROXY and still checks the certificate", async () => {
+    const { privateKey: key, certificate: cert } = await createServerCertificate(["hooks.localhost"]);
+    const url = await serve(answering([]), (answer) => createHttpsServer({ key, cert }, answer), "https");
+    url.hostname = "hooks.localhost";
+    proxy = await startProxy("http");
+    const route = webhookRoute(url, { HTTPS_PROXY: proxy.url() });
+    expect(await postWebhook(url, {}, clock, { route })).to.equal(
+      `${url.host} was not reached: DEPTH_ZERO_SELF_SIGNED_CERT`,
+    );
+    expect(proxy.targets).to.deep.equal([url.host, url.host, url.host]);
+  });
+
+  it("honors NO_PROXY, and ignores BOSH_ALL_PROXY and the other protocol's variable", () => {
+    const url = new URL("https://hooks.localhost/");
+    expect(webhookRoute(url, { HTTPS_PROXY: "proxy", NO_PROXY: "hooks.localhost:443" })).to.deep.equal([]);
+    expect(webhookRoute(url, { HTTP_PROXY: "proxy", BOSH_ALL_PROXY: "socks5://proxy" })).to.deep.equal([]);
   });
 
   it("trusts no certificate that nobody vouches for, whatever another program's variable says", async () => {

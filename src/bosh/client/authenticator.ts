@@ -1,7 +1,7 @@
 // The Authorization header: none, basic, or a UAA token that is used until shortly before it expires.
 import { z } from "zod";
 import type { Clock } from "../../core/clock";
-import { hostUnreachableError, inputError, unsupportedError } from "../../core/errors";
+import { hostUnreachableError, inputError, type RecoveryError, unsupportedError } from "../../core/errors";
 import { parsedJson } from "../../core/json";
 import type { DirectorAuthentication } from "../deployment";
 import { transportError } from "./director-failures";
@@ -9,7 +9,7 @@ import type { HttpTransport } from "./http";
 import type { DirectorSettings } from "./settings";
 
 export interface Authenticator {
-  /** Header value; undefined to send none. */
+  /** Returns the header value, or undefined to send none. @throws RecoveryError, retriable while the UAA is unavailable. */
   authorize(): Promise<string | undefined>;
   /** Told that the director refused the last header. True when a new attempt may fare better. */
   refused(): boolean;
@@ -52,6 +52,26 @@ export function authenticatorFor(
   return tokenAuthenticator(new URL(authentication.url), settings, transport, clock);
 }
 
+/** Returns the error for a failed token request. It omits the body, because some UAA versions repeat the request in it. */
+function tokenError(status: number, address: string): RecoveryError {
+  if (status === 400 || status === 401 || status === 403) {
+    return hostUnreachableError("auth", `the UAA ${address} does not accept our credentials (${status})`, {
+      nodeName: address,
+      hint: "check BOSH_CLIENT and BOSH_CLIENT_SECRET, or log in again with the bosh CLI",
+    });
+  }
+  if (status >= 500 || status === 408 || status === 429) {
+    return hostUnreachableError("connect", `cannot log in: the UAA ${address} is unavailable (${status})`, {
+      nodeName: address,
+      hint: "the UAA restarts with the director; wait until `bosh env` works, then run the command again",
+    });
+  }
+  return unsupportedError(`cannot log in: the UAA ${address} answered the token request with status ${status}`, {
+    nodeName: address,
+    hint: "check that the UAA has started and that the director's /info gives its correct URL",
+  });
+}
+
 function tokenAuthenticator(
   url: URL,
   { credentials, tokenStore }: LoginSettings,
@@ -78,7 +98,7 @@ function tokenAuthenticator(
         : { grant_type: "refresh_token", refresh_token: refreshToken ?? "" };
     const result = await transport({
       method: "POST",
-      host: url.hostname,
+      host: url.hostname.replace(/^\[(.*)\]$/, "$1"),
       port: Number(port),
       path: `${url.pathname.replace(/\/$/, "")}/oauth/token`,
       headers: {
@@ -88,16 +108,10 @@ function tokenAuthenticator(
       },
       body: new URLSearchParams(form).toString(),
     });
-    if (result.kind === "failure") throw transportError(result.failure, { address, purpose: "log in at the UAA" });
+    if (result.kind === "failure") throw transportError(result.failure, { address, purpose: "log in" }, "UAA");
     const { status, body } = result.response;
     if (status === 401 && (tokenStore?.read() ?? refreshToken) !== refreshToken) return renew();
-    if (status !== 200) {
-      // The body is left out: some UAA versions repeat the request in it.
-      throw hostUnreachableError("auth", `the UAA ${address} does not accept our credentials (${status})`, {
-        nodeName: address,
-        hint: "check BOSH_CLIENT and BOSH_CLIENT_SECRET, or log in again with the bosh CLI",
-      });
-    }
+    if (status !== 200) throw tokenError(status, address);
     const { data } = tokenSchema.safeParse(parsedJson(body.toString("utf8")));
     if (data === undefined)
       throw unsupportedError(`the UAA ${address} answered without a token`, { nodeName: address });

@@ -22,35 +22,47 @@ export function readRefusal(response: HttpResponse) {
   return { code: undefined, description: text.length > 200 ? `${text.slice(0, 200)}...` : text };
 }
 
-export function transportError(failure: TransportFailure, { address, purpose }: RequestPurpose): RecoveryError {
+export function transportError(
+  failure: TransportFailure,
+  { address, purpose }: RequestPurpose,
+  server: "director" | "UAA" = "director",
+): RecoveryError {
   const nodeName = address;
   switch (failure.kind) {
+    case "proxy":
+      return hostUnreachableError(failure.level, `cannot ${purpose}: ${failure.message}`, {
+        nodeName,
+        hint: failure.hint,
+      });
     case "dns":
-      return hostUnreachableError("dns", `cannot ${purpose}: the name of the director ${address} does not resolve`, {
+      return hostUnreachableError("dns", `cannot ${purpose}: the name of the ${server} ${address} does not resolve`, {
         nodeName,
         hint: "check BOSH_ENVIRONMENT and this machine's name server",
       });
     case "connect":
       return hostUnreachableError(
         "connect",
-        `cannot ${purpose}: the director ${address} takes no connection (${failure.code || failure.message})`,
-        { nodeName, hint: "check that the director VM runs and that port 25555 is open from here" },
+        `cannot ${purpose}: the ${server} ${address} takes no connection (${failure.code || failure.message})`,
+        {
+          nodeName,
+          hint: `check that the director VM runs and that port ${address.split(":").at(-1)} is open from here`,
+        },
       );
     case "certificate":
       return hostUnreachableError(
         "host-key",
-        `cannot ${purpose}: the certificate of the director ${address} is not trusted (${failure.message})`,
-        { nodeName, hint: "set BOSH_CA_CERT to the CA that signed the director's certificate; nothing was sent" },
+        `cannot ${purpose}: the certificate of the ${server} ${address} is not trusted (${failure.message})`,
+        { nodeName, hint: `set BOSH_CA_CERT to the CA that signed the ${server}'s certificate; nothing was sent` },
       );
     case "timeout":
-      return hostUnreachableError("timeout", `cannot ${purpose}: the director ${address} did not answer in time`, {
+      return hostUnreachableError("timeout", `cannot ${purpose}: the ${server} ${address} did not answer in time`, {
         nodeName,
         hint: "look at the load of the director VM; `up` can be repeated, no task is started twice",
       });
     case "closed":
       return hostUnreachableError(
         "connect",
-        `cannot ${purpose}: the director ${address} closed the connection before it had answered`,
+        `cannot ${purpose}: the ${server} ${address} closed the connection before it had answered`,
         { nodeName, hint: "the director may be restarting; `up` can be repeated, no task is started twice" },
       );
   }

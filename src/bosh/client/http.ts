@@ -1,5 +1,7 @@
 // One request to a director and its answer, whatever carries them.
 
+import type { UnreachableLevel } from "../../core/errors";
+
 export interface HttpRequest {
   readonly method: "GET" | "POST" | "PUT" | "DELETE";
   readonly host: string;
@@ -20,13 +22,17 @@ export interface HttpResponse {
   readonly body: Buffer;
 }
 
-export interface TransportFailure {
-  readonly kind: "dns" | "connect" | "certificate" | "timeout" | "closed";
+interface Failure {
   /** True when the peer may have taken the request: repeating it may do the thing twice. */
   readonly mayHaveArrived: boolean;
   readonly code: string;
   readonly message: string;
 }
+
+export type TransportFailure =
+  | (Failure & { readonly kind: "dns" | "connect" | "certificate" | "timeout" | "closed" })
+  /** The connection failed at a proxy or jumpbox, which `message` names. */
+  | (Failure & { readonly kind: "proxy"; readonly level: UnreachableLevel; readonly hint: string });
 
 export type HttpResult =
   | { readonly kind: "answer"; readonly response: HttpResponse }

@@ -21,4 +21,6 @@ export interface DirectorSettings {
   readonly credentials: DirectorCredentials;
   /** Where a refresh token came from, and a new one goes. */
   readonly tokenStore?: TokenStore;
+  /** BOSH_ALL_PROXY, HTTPS_PROXY and NO_PROXY; absent if no proxy is set. */
+  readonly proxyVariables?: Readonly<Record<string, string | undefined>>;
 }

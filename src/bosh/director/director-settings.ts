@@ -1,11 +1,13 @@
 // Finds the director and the credentials where the `bosh` CLI finds them: BOSH_* variables, then ~/.bosh/config.
 // Reading files is handed in, so that this stays a function of its arguments.
 import { z } from "zod";
+import type { Address } from "../../adapters/proxy/route";
+import { hostOf } from "../../adapters/proxy/variables";
 import { inputError } from "../../core/errors";
 import { parseYamlText } from "../../core/yaml-text";
 import type { DirectorCredentials, DirectorSettings } from "../client/settings";
 import type { DirectorInput } from "../director-declaration";
-import { proxyVariableFor } from "./proxy-variables";
+import { directorRoute, pickProxyVariables } from "./proxy-variables";
 import { type BoshFiles, storedToken } from "./stored-token";
 
 export interface SettingsSources extends BoshFiles {
@@ -29,7 +31,7 @@ const defaultPort = 25555;
 
 /**
  * The director to talk to and how. What is declared wins over the environment.
- * @throws RecoveryError `input` when no director is named, a file is missing or unreadable, or a proxy is asked for.
+ * @throws RecoveryError `input` when no director is named, a file is missing or unreadable, or a proxy variable is invalid.
  */
 export function readDirectorSettings(input: DirectorInput, sources: SettingsSources): DirectorSettings {
   const { variables } = sources;
@@ -37,11 +39,6 @@ export function readDirectorSettings(input: DirectorInput, sources: SettingsSour
   if (named === undefined) {
     throw inputError("no BOSH director is named", {
       hint: "declare `director.environment` or set BOSH_ENVIRONMENT to its URL or to an alias of ~/.bosh/config",
-    });
-  }
-  if (nonEmpty(variables.BOSH_ALL_PROXY) !== undefined) {
-    throw inputError("BOSH_ALL_PROXY is set, but the director is reached directly only", {
-      hint: "open a tunnel (ssh -L 25555:DIRECTOR:25555 JUMPHOST), set BOSH_ENVIRONMENT to it and unset BOSH_ALL_PROXY",
     });
   }
   const stored = findStored(named, readStored(sources));
@@ -53,17 +50,33 @@ export function readDirectorSettings(input: DirectorInput, sources: SettingsSour
     });
   }
   const { host, port } = address;
-  const proxy = proxyVariableFor(variables, host, port);
-  if (proxy !== undefined) {
-    throw inputError(`${proxy} is set, but the director ${host} is reached directly only`, {
-      hint: `add ${host} to NO_PROXY if it can be reached from here, or open a tunnel (ssh -L 25555:${host}:${port} JUMPHOST) and name that`,
-    });
-  }
+  const proxy = readProxySettings(address, sources);
   const caText = nonEmpty(input.caCert) ?? nonEmpty(variables.BOSH_CA_CERT);
   const caCertificate = caText === undefined ? nonEmpty(stored?.ca_cert) : readCertificate(caText, sources);
-  const settings = { host, port, caCertificate, credentials: chooseCredentials(input, variables, stored) };
+  const settings = { host, port, caCertificate, credentials: chooseCredentials(input, variables, stored), ...proxy };
   if (settings.credentials.kind !== "refresh-token" || stored === undefined) return settings;
   return { ...settings, tokenStore: storedToken(configPath(sources), stored.url, sources) };
+}
+
+/** Checks the proxy variables, so that an invalid one is reported before any request. */
+function readProxySettings(director: Address, sources: SettingsSources): Pick<DirectorSettings, "proxyVariables"> {
+  const proxyVariables = pickProxyVariables(sources.variables);
+  if (proxyVariables === undefined) return {};
+  const [first] = directorRoute(proxyVariables, director);
+  if (first?.kind === "jumpbox" && !isReadable(first.identityFile, sources)) {
+    throw inputError(`cannot read ${first.identityFile}, the private key in BOSH_ALL_PROXY`, {
+      hint: "set private-key to the absolute path of the jumpbox's key file; `~` is not expanded there",
+    });
+  }
+  return { proxyVariables };
+}
+
+function isReadable(path: string, sources: SettingsSources): boolean {
+  try {
+    return sources.readFile(path) !== undefined;
+  } catch {
+    return false;
+  }
 }
 
 function nonEmpty(text: string | undefined): string | undefined {
@@ -111,7 +124,7 @@ function parseAddress(text: string): Pick<DirectorSettings, "host" | "port"> | u
   const port = /^https:\/\/[^/]*?:(\d+)\/?$/.exec(withScheme)?.[1];
   try {
     const url = new URL(withScheme);
-    const host = url.hostname.replace(/^\[(.*)\]$/, "$1");
+    const host = hostOf(url);
     if (host === "" || url.username !== "" || url.pathname !== "/") return undefined;
     return { host, port: port === undefined ? defaultPort : Number(port) };
   } catch {

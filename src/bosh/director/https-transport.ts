@@ -3,12 +3,11 @@
 // request can have arrived.
 import { Agent, request as httpsRequest } from "node:https";
 import { createSecureContext, type TLSSocket } from "node:tls";
+import { type Address, ProxyError, type Route } from "../../adapters/proxy/route";
+import { isCertificateCode, useProxies } from "../../adapters/proxy/tunnel";
 import type { HttpRequest, HttpResult, HttpTransport, TransportFailure } from "../client/http";
 
 const dnsCodes = new Set(["ENOTFOUND", "EAI_AGAIN", "EAI_FAIL"]);
-
-// Node's names for a peer whose certificate we do not trust; those from OpenSSL have no common prefix.
-const certificatePattern = /CERT|SIGNATURE|ISSUER|ALTNAME/;
 
 /** More than the listing of ten thousand instances. */
 const bodyBytesMax = 128 * 1024 * 1024;
@@ -18,6 +17,8 @@ export function httpsTransport(options: {
   readonly caCertificate: string | undefined;
   /** Longest silence while connecting, sending or receiving. */
   readonly idleTimeoutMs: number;
+  /** Returns the proxies on the way to a server. Default: none. */
+  readonly routeTo?: ((target: Address) => Route) | undefined;
 }): HttpTransport {
   // Made once: to read the certificates takes longer than a request does.
   const secureContext = createSecureContext({ minVersion: "TLSv1.2", ca: options.caCertificate });
@@ -26,12 +27,16 @@ export function httpsTransport(options: {
   const fresh = new Agent({ keepAlive: false, secureContext, rejectUnauthorized });
   // An idle connection keeps no process from its end.
   const kept = new Agent({ keepAlive: true, secureContext, rejectUnauthorized });
+  const { routeTo, idleTimeoutMs } = options;
+  if (routeTo !== undefined) {
+    for (const agent of [fresh, kept]) useProxies(agent, routeTo, { secureContext, timeoutMs: idleTimeoutMs });
+  }
   return async (sent) => {
-    if (sent.isRead !== true) return (await exchange(fresh, sent, options.idleTimeoutMs)).result;
-    const { result, wasUsedBefore } = await exchange(kept, sent, options.idleTimeoutMs);
+    if (sent.isRead !== true) return (await exchange(fresh, sent, idleTimeoutMs)).result;
+    const { result, wasUsedBefore } = await exchange(kept, sent, idleTimeoutMs);
     // The peer may end an idle connection at the very moment at which it is used again.
     const hasMetItsEnd = wasUsedBefore && result.kind === "failure" && result.failure.kind === "closed";
-    return hasMetItsEnd ? (await exchange(fresh, sent, options.idleTimeoutMs)).result : result;
+    return hasMetItsEnd ? (await exchange(fresh, sent, idleTimeoutMs)).result : result;
   };
 }
 
@@ -79,7 +84,8 @@ function exchange(
       },
     );
     request.on("socket", (socket) => {
-      if (request.reusedSocket) isConnected = true;
+      // A connection through a proxy has finished its TLS handshake before the request gets it.
+      if (request.reusedSocket || (socket as TLSSocket).authorized) isConnected = true;
       else (socket as TLSSocket).once("secureConnect", () => (isConnected = true));
     });
     request.on("error", fail);
@@ -93,9 +99,10 @@ function exchange(
 function classifyFailure(error: NodeJS.ErrnoException, mayHaveArrived: boolean): TransportFailure {
   const code = error.code ?? "";
   const base = { mayHaveArrived, code, message: error.message };
+  if (error instanceof ProxyError) return { kind: "proxy", ...base, level: error.level, hint: error.hint };
   if (code === "QUORATE_TIMEOUT" || code === "ETIMEDOUT") return { kind: "timeout", ...base };
   if (dnsCodes.has(code)) return { kind: "dns", ...base };
-  if (certificatePattern.test(code)) return { kind: "certificate", ...base };
+  if (isCertificateCode(code)) return { kind: "certificate", ...base };
   if (mayHaveArrived) return { kind: "closed", ...base };
   return { kind: "connect", ...base };
 }

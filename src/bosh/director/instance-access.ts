@@ -68,16 +68,22 @@ async function restartThrough(run: RunScript, node: string, service: string): Pr
 
 /** How OpenSSH reaches a shell. The gateway's own key needs a configuration of its own: a jump host takes no -i. */
 export function shellAccess(target: ShellTarget): SshAccess {
-  const { gateway, ...own } = target;
+  const { gateway, proxyCommand, ...own } = target;
   const base = { kind: "ssh" as const, ...own };
+  if (proxyCommand !== undefined) return { ...base, configFile: writeConfig(target, [`ProxyCommand ${proxyCommand}`]) };
   if (gateway === undefined) return base;
   const jumped = { ...base, jumpHost: gateway.user === "" ? gateway.host : `${gateway.user}@${gateway.host}` };
   if (gateway.identityFile === undefined) return jumped;
-  const configFile = join(dirname(target.identityFile), "ssh_config");
-  const lines = [`Host ${gateway.host}`, `  IdentityFile "${gateway.identityFile}"`, "  IdentitiesOnly yes", "Host *"];
-  // What the operator has configured still holds: -F alone would leave it out.
-  writeFileSync(configFile, `${lines.join("\n")}\n  Include ~/.ssh/config /etc/ssh/ssh_config\n`, { mode: 0o600 });
-  return { ...jumped, configFile };
+  const lines = [`Host ${gateway.host}`, `  IdentityFile "${gateway.identityFile}"`, "  IdentitiesOnly yes"];
+  return { ...jumped, configFile: writeConfig(target, lines) };
+}
+
+/** Writes an ssh configuration next to the shell's key and returns its path. */
+function writeConfig(target: ShellTarget, lines: readonly string[]): string {
+  const file = join(dirname(target.identityFile), "ssh_config");
+  // -F replaces the operator's configuration, so it is included.
+  writeFileSync(file, `${lines.join("\n")}\nHost *\n  Include ~/.ssh/config /etc/ssh/ssh_config\n`, { mode: 0o600 });
+  return file;
 }
 
 /** A shell's connection by OpenSSH. `node` names it in messages: "group/uuid". */

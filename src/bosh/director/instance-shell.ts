@@ -4,10 +4,12 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { privateDirectory } from "../../adapters/private-directory";
 import { thisProcess } from "../../adapters/process-mark";
+import { openSshRelay, type SshRelay } from "../../adapters/proxy/ssh-relay";
 import { hostUnreachableError, isRecoveryError, type RecoveryError } from "../../core/errors";
 import { accessSchema } from "../../nodes/declaration";
 import { type InstanceRef, instanceName } from "../deployment";
 import type { DirectorAccess } from "../director-access";
+import type { ConnectedDirector } from "./connect-director";
 import { generateShellKeyPair, generateShellUserName } from "./shell-keys";
 import type { ShellRecord, ShellRecords } from "./shell-records";
 
@@ -20,6 +22,8 @@ export interface ShellTarget {
   readonly hostKey: string;
   /** Jump host; undefined for none. */
   readonly gateway: ShellGateway | undefined;
+  /** The ProxyCommand for ssh, if the instance is reached through a proxy. There is no gateway then. */
+  readonly proxyCommand?: string;
 }
 
 export interface ShellGateway {
@@ -49,7 +53,7 @@ export function gatewayFromVariables(variables: Readonly<Record<string, string |
 }
 
 export interface ShellOptions {
-  readonly director: DirectorAccess;
+  readonly director: ConnectedDirector;
   readonly directorUuid: string;
   readonly records: ShellRecords;
   readonly gateway: GatewayChoice;
@@ -69,10 +73,12 @@ export async function openInstanceShell(options: ShellOptions, deployment: strin
   const record = { user, directorUuid: options.directorUuid, deployment, group, id, ...thisProcess() };
   records.add(record);
   const directory = privateDirectory();
+  let relay: SshRelay | undefined;
   let closing: Promise<void> | undefined;
   // Safe to call twice; the user that cannot be removed now stays on record.
   const close = (): Promise<void> => {
     closing ??= (async () => {
+      relay?.close();
       directory.remove();
       await removeUser(director, records, record);
     })();
@@ -87,9 +93,18 @@ export async function openInstanceShell(options: ShellOptions, deployment: strin
     const identityFile = join(directory.path, "key");
     writeFileSync(identityFile, keys.privateKey, { mode: 0o600 });
     const hostKey = hostPublicKey.split(/\s+/).slice(0, 2).join(" ");
-    const target = { host: ip, user, identityFile, hostKey, gateway: chooseGateway(options.gateway, gateway) };
+    const target: ShellTarget = {
+      host: ip,
+      user,
+      identityFile,
+      hostKey,
+      gateway: chooseGateway(options.gateway, gateway),
+    };
     checkTarget(instance, target);
-    return { target, close };
+    const routes = director.shellRoutes?.({ host: ip, port: 22 }, target.gateway !== undefined) ?? [];
+    if (routes.length === 0) return { target, close };
+    relay = await openSshRelay(directory.path, routes, ip);
+    return { target: { ...target, gateway: undefined, proxyCommand: relay.proxyCommand }, close };
   } catch (error) {
     await close();
     throw error;

@@ -1,38 +1,84 @@
-// Would the `bosh` CLI go to this host through a proxy? Quorate goes directly, so it has to say when that is not what the
-// operator's environment asks for. Source: golang.org/x/net/http/httpproxy, which the CLI reads these variables by.
-import { BlockList, isIP } from "node:net";
+// Chooses the proxies for the director, its UAA and instance shells from the variables that the bosh CLI reads.
+// Source: cloudfoundry/bosh-utils httpclient/socksify.go, golang.org/x/net/proxy, cloudfoundry/bosh-cli ssh/ssh_args.go.
 
-/** The variable that names a proxy for the host; undefined when none does or NO_PROXY excepts it. */
-export function proxyVariableFor(
-  variables: Readonly<Record<string, string | undefined>>,
-  host: string,
-  port: number,
-): string | undefined {
-  const name = ["HTTPS_PROXY", "https_proxy"].find((key) => (variables[key] ?? "").trim() !== "");
-  if (name === undefined || isLoopback(host)) return undefined;
-  const exceptions = (variables.NO_PROXY || variables.no_proxy || "").split(",").map((entry) => entry.trim());
-  return exceptions.some((entry) => doesExcept(entry.toLowerCase(), host.toLowerCase(), port)) ? undefined : name;
+import { isIP } from "node:net";
+import type { Address, Jumpbox, Route, SocksProxy } from "../../adapters/proxy/route";
+import {
+  invalidProxyError,
+  isInNetwork,
+  noProxyEntries,
+  parseProxy,
+  parseProxyUrl,
+  routeFromVariables,
+  type Variables,
+} from "../../adapters/proxy/variables";
+import { inputError } from "../../core/errors";
+
+const variable = "BOSH_ALL_PROXY";
+const forms = "ssh+socks5://USER@HOST:PORT?private-key=PATH or socks5://[USER:PASSWORD@]HOST:PORT";
+
+/** Returns the variables that concern proxies, or undefined if none names a proxy. */
+export function pickProxyVariables(variables: Variables): Variables | undefined {
+  const proxies = [variable, "HTTPS_PROXY", "https_proxy"];
+  if (!proxies.some((name) => variables[name]?.trim())) return undefined;
+  return Object.fromEntries([...proxies, "NO_PROXY", "no_proxy"].map((name) => [name, variables[name]]));
 }
 
-function isLoopback(host: string): boolean {
-  return host === "localhost" || host === "::1" || /^127\./.test(host);
+/**
+ * Returns the route to the director or its UAA. If both variables apply, HTTPS_PROXY is reached through BOSH_ALL_PROXY.
+ * @throws RecoveryError `input` when a variable is invalid.
+ */
+export function directorRoute(variables: Variables, target: Address): Route {
+  const route = routeFromVariables(variables, "https", target);
+  const first = readAllProxy(variables);
+  if (first === undefined) return route;
+  // NO_PROXY does not apply to a jumpbox.
+  const isBypassed = first.kind === "socks5" && bypassesSocks(variables, (route[0] ?? target).host);
+  return isBypassed ? route : [first, ...route];
 }
 
-function doesExcept(entry: string, host: string, port: number): boolean {
-  if (entry === "") return false;
-  if (entry === "*") return true;
-  const range = /^([\d.]+)\/(\d+)$/.exec(entry);
-  if (range?.[1] !== undefined) {
-    if (isIP(host) !== 4 || isIP(range[1]) !== 4 || Number(range[2]) > 32) return false;
-    const list = new BlockList();
-    list.addSubnet(range[1], Number(range[2]));
-    return list.check(host);
-  }
-  const withPort = /^(.*):(\d+)$/.exec(entry);
-  const name = isIP(entry) === 6 ? entry : (withPort?.[1] ?? entry);
-  if (name !== entry && Number(withPort?.[2]) !== port) return false;
-  const domain = name.replace(/^\*?\./, "");
-  const isSubdomain = isIP(domain) === 0 && host.endsWith(`.${domain}`);
-  // "example.org" means the domain and all below it, ".example.org" only what is below it.
-  return isSubdomain || (domain === name && host === domain);
+/**
+ * Returns the routes to try for an instance's ssh port, in order. With none, ssh connects by itself.
+ * @throws RecoveryError `input` when a variable is invalid.
+ */
+export function shellRoutes(
+  variables: Variables,
+  { director, instance, hasGateway }: { director: Address; instance: Address; hasGateway: boolean },
+): readonly Route[] {
+  // As in `bosh ssh`, BOSH_ALL_PROXY overrides both the gateway and NO_PROXY.
+  const first = readAllProxy(variables);
+  if (first !== undefined) return [[first]];
+  if (hasGateway || directorRoute(variables, director).length === 0) return [];
+  // `bosh ssh` ignores HTTPS_PROXY and many proxies forbid port 22, so the direct connection remains as a fallback.
+  const route = routeFromVariables(variables, "https", instance);
+  return route.length === 0 ? [] : [route, []];
+}
+
+function readAllProxy(variables: Variables): Jumpbox | SocksProxy | undefined {
+  const text = variables[variable]?.trim() ?? "";
+  if (text === "") return undefined;
+  const proxy = text.startsWith("ssh+") ? parseJumpbox(text) : parseProxy(variable, text);
+  if (proxy?.kind === "jumpbox" || proxy?.kind === "socks5") return proxy;
+  throw invalidProxyError(variable, forms);
+}
+
+function parseJumpbox(text: string): Jumpbox | undefined {
+  const url = parseProxyUrl(text);
+  if (url === undefined) return undefined;
+  const identityFile = url.query.get("private-key") ?? "";
+  if (identityFile === "") throw inputError(`${variable} names no private key`, { hint: `use ${forms}` });
+  const user = url.user || "jumpbox";
+  // The operator's ssh configuration can pass the user on to a shell.
+  if (!/^\w[\w.@-]*$/.test(user) || /\p{Cc}/u.test(identityFile)) return undefined;
+  return { kind: "jumpbox", variable, host: url.host, port: url.port ?? 22, user, identityFile };
+}
+
+/** For SOCKS5 the bosh CLI reads NO_PROXY more narrowly: addresses, CIDR ranges, exact names and "*.domain". */
+function bypassesSocks(variables: Variables, host: string): boolean {
+  const name = host.toLowerCase();
+  return noProxyEntries(variables).some((entry) => {
+    if (isIP(name) !== 0) return isInNetwork(name, entry);
+    const pattern = entry.replace(/\.$/, "");
+    return pattern.startsWith("*.") ? `.${name}`.endsWith(pattern.slice(1)) : name === pattern;
+  });
 }

@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { systemClock } from "../../adapters/system-clock";
-import { postWebhook } from "../../adapters/webhook";
+import { postWebhook, webhookRoute } from "../../adapters/webhook";
 import { listBackups } from "../../backup/converge/take-backup";
 import { localBackupStore } from "../../backup/store/local-backup-store";
 import { replaceFile } from "../../core/durable-file";
@@ -24,6 +24,7 @@ import { type ToldState, watch } from "./watch";
 export async function watchStack(context: CommandContext, options: WatchCommandOptions): Promise<number> {
   const everySeconds = options.once === true ? undefined : parseEvery(options.every);
   const webhook = options.webhook === undefined ? undefined : parseWebhook(options.webhook);
+  const route = webhook === undefined ? [] : webhookRoute(webhook, context.env);
   const metrics = options.metrics === undefined ? undefined : metricsFile(resolve(context.cwd, options.metrics));
   if (options.backups !== undefined && metrics === undefined)
     throw inputError("--backups is told by --metrics alone", { hint: "give both, or leave it out" });
@@ -50,7 +51,7 @@ export async function watchStack(context: CommandContext, options: WatchCommandO
   const tell = async (url: URL, look: Look, atMs: number) => {
     const text = `quorate: ${stack.name} of ${stack.project.name}: ${look.verdict}`;
     const document = { text, stack: stack.name, at: new Date(atMs).toISOString(), result: look };
-    const failure = await postWebhook(url, document, clock);
+    const failure = await postWebhook(url, document, clock, { route });
     if (failure !== undefined)
       warn(`the webhook did not take the news, which is sent again after the next look: ${failure}`);
     return failure === undefined;

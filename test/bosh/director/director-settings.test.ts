@@ -91,11 +91,15 @@ describe("readDirectorSettings", () => {
     ],
     ["a CA file that is not there", { BOSH_ENVIRONMENT: "prod", BOSH_CA_CERT: "/none" }, /\/none, does not exist$/],
     [
-      "an HTTP proxy that NO_PROXY does not except",
-      { BOSH_ENVIRONMENT: "10.0.0.6", HTTPS_PROXY: "http://proxy:3128", NO_PROXY: "10.0.1.0/24" },
-      /^HTTPS_PROXY is set, but the director 10\.0\.0\.6 is reached directly only$/,
+      "an invalid HTTPS_PROXY",
+      { BOSH_ENVIRONMENT: "10.0.0.6", HTTPS_PROXY: "ftp://proxy" },
+      /^HTTPS_PROXY is not a valid proxy URL$/,
     ],
-    ["a proxy", { BOSH_ENVIRONMENT: "prod", BOSH_ALL_PROXY: "socks5://jump" }, /BOSH_ALL_PROXY is set/],
+    [
+      "a jumpbox key that does not exist",
+      { BOSH_ENVIRONMENT: "prod", BOSH_ALL_PROXY: "ssh+socks5://jump:22?private-key=/none" },
+      /^cannot read \/none, the private key in BOSH_ALL_PROXY$/,
+    ],
   ];
   for (const [name, variables, want] of refusals) {
     it(`refuses ${name} in one sentence`, () => expect(refusal(variables)).to.match(want));

@@ -1,24 +1,101 @@
-import { expect } from "chai";
-import { proxyVariableFor } from "../../../src/bosh/director/proxy-variables";
+// Which proxies the variables choose. Nothing here opens a connection.
 
-describe("proxyVariableFor", () => {
-  const proxy = { HTTPS_PROXY: "http://proxy:3128" };
-  const cases: readonly (readonly [name: string, variables: Record<string, string>, host: string, want?: string])[] = [
-    ["names the variable for a host that nothing excepts", proxy, "10.0.0.6", "HTTPS_PROXY"],
-    ["reads the lower-case variable too", { https_proxy: "http://proxy:3128" }, "10.0.0.6", "https_proxy"],
-    ["finds none when none is set, or an empty one", { HTTPS_PROXY: " " }, "10.0.0.6"],
-    ["never sends loopback through a proxy", proxy, "127.0.0.1"],
-    ["excepts an address", { ...proxy, NO_PROXY: "10.0.0.5, 10.0.0.6" }, "10.0.0.6"],
-    ["excepts a network", { ...proxy, NO_PROXY: "10.0.0.0/24" }, "10.0.0.6"],
-    ["does not except the neighbour network", { ...proxy, NO_PROXY: "10.0.1.0/24" }, "10.0.0.6", "HTTPS_PROXY"],
-    ["excepts a domain and what is below it", { ...proxy, no_proxy: "example.org" }, "bosh.example.org"],
-    ["excepts only what is below .domain", { ...proxy, NO_PROXY: ".example.org" }, "example.org", "HTTPS_PROXY"],
-    ["does not take a name's end for its domain", { ...proxy, NO_PROXY: "ple.org" }, "example.org", "HTTPS_PROXY"],
-    ["excepts one port", { ...proxy, NO_PROXY: "bosh:25555" }, "bosh"],
-    ["does not except another port", { ...proxy, NO_PROXY: "bosh:443" }, "bosh", "HTTPS_PROXY"],
-    ["excepts all by *", { ...proxy, NO_PROXY: "*" }, "bosh"],
+import { expect } from "chai";
+import { formatAddress, type Route } from "../../../src/adapters/proxy/route";
+import { directorRoute, shellRoutes } from "../../../src/bosh/director/proxy-variables";
+import { isRecoveryError } from "../../../src/core/errors";
+
+type Variables = Readonly<Record<string, string>>;
+
+const http = { HTTPS_PROXY: "http://proxy:3128" };
+const socks = { BOSH_ALL_PROXY: "socks5://socks" };
+const jumpbox = { BOSH_ALL_PROXY: "ssh+socks5://ubuntu@jump:2222?private-key=/keys/jump" };
+const [viaHttp, viaSocks, viaJumpbox] = ["http proxy:3128", "socks5 socks:1080", "jumpbox jump:2222"];
+
+const show = (route: Route): string => route.map((hop) => `${hop.kind} ${formatAddress(hop)}`).join(", ") || "direct";
+const routeTo = (variables: Variables, host = "10.0.0.6") => directorRoute(variables, { host, port: 25_555 });
+
+describe("directorRoute", () => {
+  const cases: readonly (readonly [name: string, variables: Variables, host: string, want: string])[] = [
+    ["uses HTTPS_PROXY", http, "10.0.0.6", viaHttp],
+    ["uses https_proxy", { https_proxy: "proxy:3128" }, "10.0.0.6", viaHttp],
+    ["prefers the upper-case variable", { ...http, https_proxy: "other" }, "10.0.0.6", viaHttp],
+    ["ignores an empty variable and HTTP_PROXY", { HTTPS_PROXY: " ", HTTP_PROXY: "proxy" }, "10.0.0.6", "direct"],
+    ["takes an https proxy with an IPv6 address", { HTTPS_PROXY: "https://[fd00::1]" }, "bosh", "https [fd00::1]:443"],
+    ["takes SOCKS5 in HTTPS_PROXY", { HTTPS_PROXY: "socks5h://socks" }, "bosh", viaSocks],
+    ["never sends loopback to HTTPS_PROXY", http, "127.0.0.1", "direct"],
+    ["does not take a name for a loopback address", http, "127.example.org", viaHttp],
+    ["excepts an address", { ...http, NO_PROXY: "10.0.0.5, 10.0.0.6" }, "10.0.0.6", "direct"],
+    ["excepts a network", { ...http, NO_PROXY: "10.0.0.0/24" }, "10.0.0.6", "direct"],
+    ["excepts an IPv6 network", { ...http, NO_PROXY: "fd00::/64" }, "fd00::6", "direct"],
+    ["excepts an IPv6 address with a port", { ...http, NO_PROXY: "[fd00::6]:25555" }, "fd00::6", "direct"],
+    ["does not except another network", { ...http, NO_PROXY: "10.0.1.0/24,10.0.0.0/99" }, "10.0.0.6", viaHttp],
+    ["excepts subdomains", { ...http, no_proxy: "Example.org" }, "bosh.example.org", "direct"],
+    ["excepts only subdomains of .domain", { ...http, NO_PROXY: ".example.org" }, "example.org", viaHttp],
+    ["does not match part of a label", { ...http, NO_PROXY: "ple.org" }, "example.org", viaHttp],
+    ["excepts one port", { ...http, NO_PROXY: "bosh:25555" }, "bosh", "direct"],
+    ["does not except another port", { ...http, NO_PROXY: "bosh:443" }, "bosh", viaHttp],
+    ["excepts all with *, even from an invalid proxy", { HTTPS_PROXY: "ftp://x", NO_PROXY: "*" }, "bosh", "direct"],
+    ["uses SOCKS5, for loopback too", socks, "127.0.0.1", viaSocks],
+    ["excepts a network from SOCKS5", { ...socks, NO_PROXY: "10.0.0.0/8" }, "10.0.0.6", "direct"],
+    ["excepts *.domain from SOCKS5", { ...socks, no_proxy: "*.example.org" }, "example.org", "direct"],
+    ["excepts only exact names from SOCKS5", { ...socks, NO_PROXY: "example.org,*" }, "bosh.example.org", viaSocks],
+    ["ignores NO_PROXY for a jumpbox", { ...jumpbox, NO_PROXY: "10.0.0.6" }, "10.0.0.6", viaJumpbox],
+    ["reaches HTTPS_PROXY through BOSH_ALL_PROXY", { ...http, ...jumpbox }, "bosh", `${viaJumpbox}, ${viaHttp}`],
+    ["uses the jumpbox alone for an excepted host", { ...http, ...jumpbox, NO_PROXY: "bosh" }, "bosh", viaJumpbox],
   ];
   for (const [name, variables, host, want] of cases) {
-    it(name, () => expect(proxyVariableFor(variables, host, 25_555)).to.equal(want));
+    it(name, () => expect(show(routeTo(variables, host))).to.equal(want));
+  }
+
+  it("decodes credentials and key paths, and defaults to jumpbox on port 22", () => {
+    expect(routeTo({ HTTPS_PROXY: "http://a%5Cb:p%40ss@proxy" })[0]).to.deep.include({
+      credentials: { user: "a\\b", password: "p@ss" },
+    });
+    expect(routeTo({ BOSH_ALL_PROXY: "ssh+socks5://jump?private-key=/my%20keys/me@jump" })[0]).to.include({
+      user: "jumpbox",
+      port: 22,
+      identityFile: "/my keys/me@jump",
+    });
+  });
+
+  const invalid: readonly Variables[] = [
+    { HTTPS_PROXY: "ftp://me:s3cr3t@proxy" },
+    { HTTPS_PROXY: "http://me:s3cr3t%@proxy" },
+    { HTTPS_PROXY: "http://me:123/s3cr3t@proxy" },
+    { HTTPS_PROXY: "http://me:p@s3cr3t#x@proxy" },
+    { HTTPS_PROXY: "http://me:s3cr3t@proxy:99999" },
+    { BOSH_ALL_PROXY: "http://me:s3cr3t@proxy" },
+    { BOSH_ALL_PROXY: "socks:1080" },
+    { BOSH_ALL_PROXY: "ssh+socks5://me:s3cr3t@jump:22" },
+    { BOSH_ALL_PROXY: "ssh+socks5://-jump?private-key=/key" },
+    { BOSH_ALL_PROXY: "ssh+socks5://my%20name@jump?private-key=/key" },
+  ];
+  for (const variables of invalid) {
+    it(`refuses ${JSON.stringify(variables)} without printing the value`, () => {
+      expect(() => routeTo(variables))
+        .to.throw(new RegExp(`^${Object.keys(variables)} (is not a valid proxy URL|names no private key)$`))
+        .that.satisfies((error: unknown) => isRecoveryError(error) && !error.hint?.includes("s3cr3t"));
+    });
+  }
+});
+
+describe("shellRoutes", () => {
+  const cases: readonly (readonly [name: string, variables: Variables, hasGateway: boolean, want: string[]])[] = [
+    ["prefers BOSH_ALL_PROXY to the gateway and HTTPS_PROXY", { ...jumpbox, ...http }, true, [viaJumpbox]],
+    ["ignores NO_PROXY with BOSH_ALL_PROXY", { ...socks, NO_PROXY: "10.0.0.0/8" }, false, [viaSocks]],
+    ["tries HTTPS_PROXY, then a direct connection", http, false, [viaHttp, "direct"]],
+    ["prefers the gateway to HTTPS_PROXY", http, true, []],
+    ["does not use HTTPS_PROXY if the director does not", { ...http, NO_PROXY: "10.0.0.6" }, false, []],
+    ["does not use HTTPS_PROXY for an excepted instance", { ...http, NO_PROXY: "10.0.1.0/24" }, false, []],
+  ];
+  for (const [name, variables, hasGateway, want] of cases) {
+    it(name, () => {
+      const [director, instance] = [
+        { host: "10.0.0.6", port: 25_555 },
+        { host: "10.0.1.5", port: 22 },
+      ];
+      expect(shellRoutes(variables, { director, instance, hasGateway }).map(show)).to.deep.equal(want);
+    });
   }
 });
