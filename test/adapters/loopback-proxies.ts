@@ -12,6 +12,8 @@ type Fault = "forbidden" | "unreachable" | "closed" | "silent";
 export interface ProxyOptions {
   /** The required "user:password". */
   readonly login?: string;
+  /** The status for a rejected CONNECT login. Default: 407. */
+  readonly loginStatus?: number;
   readonly faultFor?: (target: string) => Fault | undefined;
   /** The port of a server that speaks first. Its greeting is sent in one packet with the proxy's reply. */
   readonly greetingPort?: number;
@@ -63,7 +65,11 @@ export async function startProxy(kind: ProxyKind, options: ProxyOptions = {}): P
   return { port, targets, url, close };
 }
 
-function httpServer({ login, certificate }: ProxyOptions, tunnel: Tunnel, targets: string[]): Server {
+function httpServer(
+  { login, certificate, loginStatus = 407 }: ProxyOptions,
+  tunnel: Tunnel,
+  targets: string[],
+): Server {
   const server = certificate
     ? createHttpsServer({ key: certificate.privateKey, cert: certificate.certificate })
     : createHttpServer();
@@ -72,7 +78,7 @@ function httpServer({ login, certificate }: ProxyOptions, tunnel: Tunnel, target
   const reply = (status: number): string => `HTTP/1.1 ${status} Proxy\r\n\r\n`;
   server.on("connect", (incoming: IncomingMessage, client: Socket) => {
     client.on("error", () => client.destroy());
-    if (!isAllowed(incoming)) return void client.end(reply(407));
+    if (!isAllowed(incoming)) return void client.end(reply(loginStatus));
     tunnel(client, incoming.url ?? "", { open: reply(200), forbidden: reply(403), unreachable: reply(502) });
   });
   server.on("request", (incoming, outgoing) => {

@@ -31,7 +31,8 @@ export async function requestHttpTunnel(socket: Socket, proxy: HttpProxy, target
     if (head.length > 0) socket.unshift(head);
     return socket;
   }
-  if (status === 407) throw proxyLoginError(proxy);
+  // tinyproxy answers a wrong password with 401.
+  if (status === 407 || status === 401) throw proxyLoginError(proxy);
   // The proxy's own text is left out, because error pages can repeat the request's headers.
   const reason = `${status} ${STATUS_CODES[status] ?? ""}`.trim();
   const isTemporary = status >= 500 || status === 408 || status === 429;

@@ -91,7 +91,8 @@ async function sshFailure(jumpbox: Jumpbox, access: SshAccess, target: Address, 
   const name = describeHop(jumpbox);
   const { level, words } = classifySshError(stderr);
   if (level === "host-key") {
-    const hint = "unlike the bosh CLI, Quorate checks the jumpbox's host key against your known_hosts";
+    const hint =
+      "accept the key as shown, then run the command again; the bosh CLI skips this check, but Quorate does not";
     return new ProxyError(level, await explainHostKey(name, access), hint);
   }
   const key = quoteWord(jumpbox.identityFile);

@@ -129,6 +129,12 @@ describe("a director behind a proxy", () => {
     expect((await errorOf(clientOf(bad.variables).observeDirector())).message).to.contain("IP: 127.0.0.6 is not in");
   });
 
+  it("reports 401 from a proxy as a wrong password, which is how tinyproxy answers one", async () => {
+    const { proxy, variables, label } = await arrange("http", { login, loginStatus: 401 });
+    const error = await errorOf(clientOf({ ...variables, HTTPS_PROXY: proxy.url("me:wr0ng") }).observeDirector());
+    expect(error.message).to.contain(`${label} rejected the user or password`);
+  });
+
   it("refuses an https proxy whose certificate is not trusted", async () => {
     const { proxy, director, variables, label } = await arrange("https", { login });
     const error = await errorOf(clientOf({ ...variables, ...director.variables }).observeDirector());

@@ -2,6 +2,7 @@
 // A second sshd is the instance. Everything is on loopback.
 
 import { spawn } from "node:child_process";
+import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import {
   appendFileSync,
@@ -18,8 +19,10 @@ import { tmpdir, userInfo } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect } from "chai";
+import { SshConnection } from "../../../src/adapters/open-ssh-node/connection";
 import { connectDirector } from "../../../src/bosh/director/connect-director";
-import { openInstances } from "../../../src/bosh/director/instance-access";
+import { openInstances, shellAccess } from "../../../src/bosh/director/instance-access";
+import { withInstanceShell } from "../../../src/bosh/director/instance-shell";
 import { ShellRecords } from "../../../src/bosh/director/shell-records";
 import { createServerCertificate, serveDirector } from "../../../src/bosh/simulated/https-face";
 import { pksBrokenMaster, pksDeploymentName } from "../../../src/bosh/simulated/scenarios";
@@ -122,11 +125,14 @@ describe("BOSH through a jumpbox or proxy", () => {
     };
   }
 
-  function observeMonit(variables: Variables, gateway = {}) {
+  function shellOptions(variables: Variables, gateway = {}) {
     const connected = connectDirector(settingsOf(variables), { clock: new VirtualClock(0) });
     const records = new ShellRecords(join(programs, "records"));
-    const instances = openInstances({ director: connected, directorUuid: "u-1", records, gateway });
-    return instances.observeMonit(pksDeploymentName, pksBrokenMaster);
+    return { director: connected, directorUuid: "u-1", records, gateway };
+  }
+
+  function observeMonit(variables: Variables, gateway = {}) {
+    return openInstances(shellOptions(variables, gateway)).observeMonit(pksDeploymentName, pksBrokenMaster);
   }
 
   async function expectMonit(variables: Variables, gateway = {}): Promise<void> {
@@ -216,6 +222,17 @@ describe("BOSH through a jumpbox or proxy", () => {
       expect(proxy.targets).to.include(`vm.localhost:${instance.port}`);
     });
   }
+
+  it("carries a large output through a shell unchanged", async () => {
+    const data = randomBytes(16 * 1024 * 1024);
+    writeFileSync(join(instance.root, "data"), data);
+    const options = shellOptions({ ...(await deployment("localhost", "127.0.0.1")), ...viaJumpbox() });
+    const result = await withInstanceShell(options, pksDeploymentName, pksBrokenMaster, async (target) => {
+      const connection = new SshConnection("vm", shellAccess(target), dirname(target.identityFile), 0, 15);
+      return connection.run(`cat ${instance.root}/data`, 30, 0).finally(() => connection.close());
+    });
+    expect("stdout" in result && data.equals(result.stdout)).to.equal(true);
+  });
 
   it("names the proxy that forbids a shell", async () => {
     const target = `vm.localhost:${instance.port}`;
