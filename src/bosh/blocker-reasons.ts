@@ -43,9 +43,20 @@ export const boshReasons = {
     act: "Look at `bosh tasks`. Wait until the director has room, and look again.",
   },
   "repair-under-way": {
-    meaning: "Another run of quorate on this machine repairs the deployment.",
-    cause: "A second person, or a timer.",
-    act: "Wait for it.",
+    meaning: "Another run of quorate has paused the resurrector to repair the deployment.",
+    cause: "A second operator or a timer. A run on another machine cannot be checked, so it may also have been killed.",
+    act: "Wait for it. If it has ended, run `quorate up` on that machine, or remove its pause with the command in the message.",
+  },
+  "stop-unexplained": {
+    meaning: "An unfinished task left the instance stopped, and it is not known whether it should stay so.",
+    cause: "A deploy or `bosh stop` ran afterwards. The director's tasks do not show which of the two it was.",
+    act: "To start it, list it in `mustRun`. To keep it stopped, run `bosh stop --no-converge` for it.",
+  },
+  "needs-whole-deployment": {
+    meaning: "The instance is not started, because the director cannot start it alone.",
+    cause: "Before version 270.5, `bosh start` deploys the last successful manifest to every instance.",
+    act: "Check that the last deploy succeeded, then run `bosh start` for the instance yourself.",
+    avoid: "Do not run it after a deploy that failed half way. It would roll the updated instances back.",
   },
   "not-carried-out": {
     meaning: "A mild step could not be tried. Nothing harsher is done for that reason.",
@@ -65,7 +76,7 @@ export const boshReasons = {
   "no-process-failing": {
     meaning: "The agent says that the instance fails, and no process of it does.",
     cause: "monit also watches files and the system, and may itself not answer.",
-    act: "On the VM, look at `monit summary` and at the agent's log, `/var/vcap/bosh/log/current`. Mend what they name.",
+    act: "On the VM, read `monit summary` and the agent's log, `/var/vcap/bosh/log/current`, and fix what they report.",
     avoid: "Do not recreate the VM for this alone.",
   },
   "remedies-exhausted": {

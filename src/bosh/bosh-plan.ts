@@ -2,15 +2,18 @@
 
 import type { Blocker } from "../core/blocker";
 import type { Plan } from "../core/plan";
+import type { Version } from "../core/version";
 import type { BoshAttempt } from "./attempt";
 import type { boshReasons } from "./blocker-reasons";
 import type { DiagnosedInstance } from "./condition";
 import type { BoshInstance, InstancePlacement, InstanceRef } from "./deployment";
 import type { GroupQuorum, MonitObservation } from "./director-access";
+import type { MaxInFlight } from "./max-in-flight";
 import type { BoshProblem } from "./problem";
 import type { ResurrectionState } from "./resurrection";
 import type { BoshStep } from "./step";
 import type { DirectorTask } from "./task";
+import type { UnfinishedAction } from "./unfinished-action";
 
 /** A group whose instances form a quorum: etcd masters, a Galera cluster. */
 export interface QuorumGroup {
@@ -42,13 +45,21 @@ export interface Prospect {
 }
 
 export interface BoshObservation {
+  /** The director's version; undefined for a development build. */
+  readonly version?: Version | undefined;
+  /** What the director did not show to this client, one sentence each. Absent: nothing. */
+  readonly unread?: readonly string[];
+  /** By "group/uuid": the action that left a stopped instance so. Absent: none. */
+  readonly unfinished?: ReadonlyMap<string, UnfinishedAction>;
+  /** Read only where a cloud check may work on several instances. */
+  readonly maxInFlight?: MaxInFlight | undefined;
   /** The synchronous listing. */
   readonly placements: readonly InstancePlacement[];
   /** The full listing; undefined when the director was spared it or did not finish it. */
   readonly instances: readonly BoshInstance[] | undefined;
   /** Why there is no full listing, completing "because ..."; undefined when there is one. */
   readonly notListed: string | undefined;
-  /** Problems on record: those of the last scan, whoever made it, so they may be old news. */
+  /** Problems on record: those of the last scan, whoever made it, so they may be old news. Empty also where `unread` names them. */
   readonly problems: readonly BoshProblem[];
   /** What monit says, by "group/uuid"; only for instances that were looked at. */
   readonly monit: ReadonlyMap<string, MonitObservation>;

@@ -1,6 +1,7 @@
 // What is wrong with an instance, told apart so that each trouble gets its own remedy, and what is not wrong at all.
 import type { FullDisk, InstanceRef } from "./deployment";
 import type { BoshProblem } from "./problem";
+import type { UnfinishedAction } from "./unfinished-action";
 
 export interface FailingProcess {
   readonly name: string;
@@ -18,6 +19,8 @@ export type InstanceCondition =
   /** No VM and none expected: not a fault. */
   | { readonly kind: "errand" }
   | { readonly kind: "stopped-on-purpose" /** Its VM is gone too. */; readonly isHard: boolean }
+  /** A recreate, restart or start stopped it or found it stopped, and did not finish. */
+  | { readonly kind: "left-stopped"; readonly action: UnfinishedAction }
   | { readonly kind: "ignored" }
   | {
       readonly kind: "process-failing";
@@ -64,6 +67,7 @@ export function isTrouble(condition: InstanceCondition): boolean {
     case "agent-unresponsive":
     case "vm-missing":
     case "disk-problem":
+    case "left-stopped":
       return true;
     default:
       return false;

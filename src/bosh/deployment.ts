@@ -1,6 +1,8 @@
 // What a BOSH director knows: itself, its deployments, their instances and the processes on them. Problems, tasks, locks
 // and resurrection have files of their own beside this one. Data and predicates on one value only.
 
+import type { Version } from "../core/version";
+
 /** Names one instance: its group and its UUID. The index is deliberately no part of it: it changes when a group shrinks. */
 export interface InstanceRef {
   /** Instance group, such as "master". */
@@ -17,6 +19,10 @@ export type DirectorAuthentication =
 /** The director's own description (`GET /info`). */
 export interface DirectorInfo {
   readonly uuid: string;
+  /** Undefined for a development build. */
+  readonly version: Version | undefined;
+  /** The name that the director records for our tasks; undefined if it did not accept our credentials. */
+  readonly user: string | undefined;
   readonly authentication: DirectorAuthentication;
 }
 

@@ -1,7 +1,9 @@
 // How the core reaches a BOSH director, at the level of meaning. The client in client/ implements it, for a real director and for a
 // simulated one. URLs, headers and ranges belong to that client.
 
+import type { Section } from "../nodes/observation";
 import type { BoshInstance, DirectorInfo, InstancePlacement, InstanceRef } from "./deployment";
+import type { MaxInFlight } from "./max-in-flight";
 import type { BoshProblem, ProblemAnswer } from "./problem";
 import type { PauseHolder } from "./resurrection";
 import type { DirectorLock, DirectorTask, TaskEvent, TaskOutcome, TaskState } from "./task";
@@ -13,8 +15,8 @@ export interface InstanceChange {
   readonly instance: InstanceRef;
   readonly action: "start" | "recreate";
   /**
-   * "converge" lets the director bring the whole deployment to its manifest on the way: it asks every agent, creates every
-   * missing VM and updates other failing instances too. "one-instance" touches this instance only.
+   * "one-instance" touches this instance only. "converge" deploys the last successful manifest to every instance, which reverts a
+   * deploy that failed half way. No step uses it; the drills do, to play what an operator types.
    */
   readonly scope: "converge" | "one-instance";
 }
@@ -57,15 +59,19 @@ export interface DirectorAccess {
   observePlacements(deployment: string): Promise<readonly InstancePlacement[]>;
   /** The full listing with processes. Queues a task that asks every agent: not for a director in trouble. */
   observeInstances(deployment: string): Promise<InstancesOutcome>;
-  observeLocks(): Promise<readonly DirectorLock[]>;
+  /** Unknown for a team's client. */
+  observeLocks(): Promise<Section<readonly DirectorLock[]>>;
   /** Tasks of all types in one of these states, newest first. */
   observeTasks(states: readonly TaskState[]): Promise<readonly DirectorTask[]>;
+  /** The latest deploys, errands and actions on single instances of a deployment, newest first. */
+  observeHistory(deployment: string): Promise<readonly DirectorTask[]>;
+  observeMaxInFlight(deployment: string): Promise<MaxInFlight>;
   followTask(taskId: number, onProgress?: TaskProgress): Promise<TaskOutcome>;
   /** Scans VMs and disks of a deployment (needs its lock, does not wait for it) and reads the problems found. */
   scanProblems(deployment: string, onProgress?: TaskProgress): Promise<ScanOutcome>;
-  /** Problems of the last scan. Their ids are void as soon as anybody scans again. */
-  observeProblems(deployment: string): Promise<readonly BoshProblem[]>;
-  /** Answers problems by id; problems left out are ignored. */
+  /** Problems of the last scan. Their ids are void after the next scan. Unknown for a read-only client, and after a 500. */
+  observeProblems(deployment: string): Promise<Section<readonly BoshProblem[]>>;
+  /** Answers problems by id; problems left out are ignored. If all succeed, the director runs post-deploy on every VM. */
   applyResolutions(
     deployment: string,
     answers: readonly ProblemAnswer[],
@@ -75,8 +81,8 @@ export interface DirectorAccess {
   changeInstance(deployment: string, change: InstanceChange, onProgress?: TaskProgress): Promise<TaskOutcome>;
   /** Deletes a VM by its id in the IaaS: no stop, no drain, no deployment lock. An unknown id ends as done, with a warning. */
   deleteVm(vmCid: string, onProgress?: TaskProgress): Promise<TaskOutcome>;
-  /** The resurrector's global switch. */
-  isResurrectionOn(): Promise<boolean>;
+  /** The resurrector's global switch. Unknown for all but admins, and before version 270.8. */
+  isResurrectionOn(): Promise<Section<boolean>>;
   /** Sets the resurrector's global switch, for every deployment of the director. */
   setResurrection(isOn: boolean): Promise<void>;
   /** The newest version of each resurrection config, sorted by name. */
@@ -139,7 +145,7 @@ export interface QuorumAccess {
 
 export type SnapshotOutcome = { readonly kind: "kept" } | { readonly kind: "not-kept"; readonly message: string };
 
-/** Tells whether the run that set a pause still goes on. */
+/** Checks whether the run that set a pause may still be running. */
 export type IsHolderAlive = (holder: PauseHolder) => boolean;
 
 export interface BoshReach {

@@ -13,6 +13,7 @@ import {
   instanceName,
 } from "./deployment";
 import type { DirectorConfig, ShellOutcome } from "./director-access";
+import { parseDirectorVersion } from "./director-version";
 import type { BoshProblem } from "./problem";
 import type { DirectorLock, DirectorTask } from "./task";
 
@@ -20,6 +21,8 @@ const optionalText = z.string().nullish();
 
 const infoSchema = z.object({
   uuid: z.string().default(""),
+  version: optionalText,
+  user: optionalText,
   user_authentication: z.object({ type: z.string(), options: z.object({ url: optionalText }).nullish() }).nullish(),
 });
 
@@ -105,6 +108,8 @@ export function parseDirectorInfo(text: string): DirectorInfo {
   const url = info.user_authentication?.options?.url;
   return {
     uuid: info.uuid,
+    version: parseDirectorVersion(info.version ?? ""),
+    user: info.user ?? undefined,
     authentication:
       type === "basic"
         ? { kind: "basic" }
@@ -213,6 +218,12 @@ export function parseProblems(text: string): readonly BoshProblem[] {
 /** `GET /configs`, sorted by name. */
 export function parseConfigs(text: string): readonly DirectorConfig[] {
   return decode(z.array(configSchema), text, "GET /configs").sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** `GET /deployments/D`. Returns "" for a deployment that was never deployed successfully. */
+export function parseManifest(text: string): string {
+  // An error would quote the answer, and a manifest can hold passwords.
+  return z.object({ manifest: z.string() }).safeParse(parsedJson(text)).data?.manifest ?? "";
 }
 
 /** `GET /resurrection`. */

@@ -69,7 +69,8 @@ export type FoundationDeclaration = Readonly<z.infer<typeof foundationSchema>>;
 
 export interface FoundationObservation {
   readonly instances: readonly { readonly group: string; readonly zone: string | undefined }[];
-  readonly isResurrectionOn: boolean;
+  /** Undefined: the director does not show it to this client. */
+  readonly isResurrectionOn: boolean | undefined;
   /** Resurrection rules keep the resurrector off these groups of the deployment. Sorted. */
   readonly groupsNotResurrected: readonly string[];
 }

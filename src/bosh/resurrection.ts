@@ -39,8 +39,8 @@ export interface ResurrectionConfig {
   /** The director's id of this version, a decimal string. */
   readonly id: string;
   readonly rules: readonly ResurrectionRule[];
-  /** True for a pause whose repair still runs; undefined for any other config. */
-  readonly isHeld?: boolean;
+  /** Set for a pause whose repair may still be running. */
+  readonly heldBy?: PauseHolder;
 }
 
 /** The run that set a pause, so that the next one can tell a live repair from one that was killed. */
@@ -54,8 +54,10 @@ export interface PauseHolder {
 
 /** All that decides whether the resurrector acts. */
 export interface ResurrectionState {
-  /** The global switch (`bosh update-resurrection`). */
-  readonly isOn: boolean;
+  /** The global switch (`bosh update-resurrection`); undefined if the director does not show it. */
+  readonly isOn: boolean | undefined;
+  /** Why `isOn` is undefined, as a sentence. */
+  readonly unread?: readonly string[];
   /** Sorted by name. */
   readonly configs: readonly ResurrectionConfig[];
 }
@@ -81,17 +83,22 @@ export function pauseRules(deployment: string): readonly ResurrectionRule[] {
   return [{ enabled: false, include: { deployments: [deployment], instanceGroups: undefined }, exclude: undefined }];
 }
 
-/** Names of pauses that nobody holds any more, sorted. */
-export function leftPauses(observed: Pick<ResurrectionState, "configs">): readonly string[] {
+/** Returns the sorted names of the pauses that no run holds. `deployments`: only theirs; if empty, those of all. */
+export function leftPauses(
+  observed: Pick<ResurrectionState, "configs">,
+  deployments: readonly string[] = [],
+): readonly string[] {
+  const own = deployments.map(pauseConfigName);
   return observed.configs
-    .filter(({ name, isHeld }) => name.startsWith(pausePrefix) && isHeld !== true)
+    .filter(({ name, heldBy }) => name.startsWith(pausePrefix) && heldBy === undefined)
     .map(({ name }) => name)
+    .filter((name) => own.length === 0 || own.includes(name))
     .sort();
 }
 
-/** Does a repair that still runs hold the pause of this deployment? */
-export function isPauseHeld(observed: Pick<ResurrectionState, "configs">, deployment: string): boolean {
-  return observed.configs.some(({ name, isHeld }) => name === pauseConfigName(deployment) && isHeld === true);
+/** Returns the run that holds the pause of this deployment, if it may still be running. */
+export function pauseHolder(observed: Pick<ResurrectionState, "configs">, deployment: string): PauseHolder | undefined {
+  return observed.configs.find(({ name }) => name === pauseConfigName(deployment))?.heldBy;
 }
 
 /** A pause as the director stores it: its rules, and in a comment, which the monitor does not read, who holds it. */
@@ -108,8 +115,8 @@ export function readConfig(
 ): readonly ResurrectionConfig[] {
   try {
     const holder = parsePauseHolder(content);
-    const isHeld = holder !== undefined && isHolderAlive(holder) ? { isHeld: true } : {};
-    return [{ name, id, rules: parseRules(name, content), ...isHeld }];
+    const held = holder !== undefined && isHolderAlive(holder) ? { heldBy: holder } : {};
+    return [{ name, id, rules: parseRules(name, content), ...held }];
   } catch (error) {
     if (isRecoveryError(error) && error.code === "input") return [];
     throw error;

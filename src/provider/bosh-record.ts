@@ -28,6 +28,7 @@ const conditionHealth: Readonly<Record<InstanceCondition["kind"], ReportHealth>>
   "not-observed": "unknown",
   "agent-unresponsive": "down",
   "vm-missing": "down",
+  "left-stopped": "down",
 };
 
 /** What was found, what is refused and what would be done. */

@@ -15,6 +15,7 @@ import {
 import { leftPauses, pauseConfigName, type ResurrectionState, resurrectionRuleSchema } from "../bosh/resurrection";
 import { unreachable } from "../core/errors";
 import { isJsonList, isJsonObject, type JsonObject, type JsonValue, mapValues, objectAt, textsAt } from "../core/json";
+import { knownFields } from "../core/known-fields";
 import { diffProperties } from "../core/property-diff";
 import type { OpenDirector } from "./open-director";
 import { failureReasons, isNew, type ResourceContext, type ResourceType, resourceType } from "./resource";
@@ -41,7 +42,9 @@ export const boshResurrectionSchema = z.strictObject({
   deployments: z
     .array(z.string().min(1, "must be a deployment's name"))
     .default([])
-    .describe("Deployments for which preview says how many VMs must be down before the resurrector stops acting."),
+    .describe(
+      "Deployments whose left-over pauses are removed (if empty: those of all), and for which preview says how many VMs must be down before the resurrector stops acting.",
+    ),
   // Only a read fills it, so that a pause that was left behind shows as a difference.
   leftPauses: z.array(z.string()).max(0, "is filled by a read only").default([]).meta({ previewOnly: true }),
 });
@@ -108,8 +111,8 @@ export function boshResurrectionResource(openDirector: OpenDirector): ResourceTy
 }
 
 function declarationOf(inputs: JsonObject): ResurrectionDeclaration {
-  const { enabled, configs } = boshResurrectionSchema.parse(inputs);
-  return { isOn: enabled, configs: Object.entries(configs).map(([name, { rules }]) => ({ name, rules })) };
+  const { enabled, configs, deployments } = boshResurrectionSchema.parse(inputs);
+  return { isOn: enabled, deployments, configs: Object.entries(configs).map(([name, { rules }]) => ({ name, rules })) };
 }
 
 function liveInputs(inputs: JsonObject, { configNames, state }: Pick<Look, "configNames" | "state">): JsonObject {
@@ -117,7 +120,12 @@ function liveInputs(inputs: JsonObject, { configNames, state }: Pick<Look, "conf
     .filter(({ name }) => configNames.includes(name))
     // JSON leaves out what is undefined.
     .map(({ name, rules }) => [name, JSON.parse(JSON.stringify({ rules }))]);
-  return { ...inputs, enabled: state.isOn, configs: Object.fromEntries(configs), leftPauses: leftPauses(state) };
+  return {
+    ...inputs,
+    ...knownFields({ enabled: state.isOn }),
+    configs: Object.fromEntries(configs),
+    leftPauses: leftPauses(state, textsAt(inputs, "deployments")),
+  };
 }
 
 // The order of names in a filter means nothing; that of rules does.

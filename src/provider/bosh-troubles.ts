@@ -24,6 +24,12 @@ export function troublesOf(
     ...Object.fromEntries(instances),
     ...(strays.length > 0 ? { problems: strays.join("; ") } : {}),
     ...(isPaused ? { resurrector: `paused by ${pause}, which an interrupted run left behind` } : {}),
+    ...(observation.notListed !== undefined && !isOutage
+      ? { agents: `not asked, because ${observation.notListed}` }
+      : {}),
+    ...(plan.blockers.some(({ reason }) => reason === "repair-under-way")
+      ? { resurrector: "paused by another run" }
+      : {}),
     ...(isOutage ? { outage: "declared and not recovered yet; no agent was asked" } : {}),
   };
 }

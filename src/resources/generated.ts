@@ -443,7 +443,7 @@ export interface BoshResurrectionArgs {
   readonly enabled?: pulumi.Input<boolean>;
   /** Resurrection configs by name. Configs of other names are left alone. */
   readonly configs?: pulumi.Input<Readonly<Record<string, pulumi.Input<ResurrectionConfigArgs>>>>;
-  /** Deployments for which preview says how many VMs must be down before the resurrector stops acting. */
+  /** Deployments whose left-over pauses are removed (if empty: those of all), and for which preview says how many VMs must be down before the resurrector stops acting. */
   readonly deployments?: pulumi.Input<readonly pulumi.Input<string>[]>;
 }
 
@@ -455,7 +455,7 @@ export interface BoshResurrectionOutputs {
   readonly enabled: pulumi.Output<boolean>;
   /** Resurrection configs by name. Configs of other names are left alone. */
   readonly configs: pulumi.Output<Readonly<Record<string, pulumi.Unwrap<ResurrectionConfigArgs>>>>;
-  /** Deployments for which preview says how many VMs must be down before the resurrector stops acting. */
+  /** Deployments whose left-over pauses are removed (if empty: those of all), and for which preview says how many VMs must be down before the resurrector stops acting. */
   readonly deployments: pulumi.Output<readonly string[]>;
   /** Names of the configs that are declared. */
   readonly configNames: pulumi.Output<readonly string[]>;

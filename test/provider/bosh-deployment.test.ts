@@ -101,9 +101,9 @@ describe("the BoshDeployment resource", function () {
       );
       expect(text).to.contain("a recreate of master/774bfafe-67a2-406b-9ee5-a8db68f2e694 would fail at its stop");
       expect(text).to.contain(`bosh -n -d ${pksDeploymentName} delete-vm ${cid}`);
-      expect(text).to.contain(`bosh -n -d ${pksDeploymentName} recreate ${broken}`);
+      expect(text).to.contain(`bosh -n -d ${pksDeploymentName} start --no-converge ${broken}`);
       expect(text).to.match(/expected to take about \d+ minutes/);
-      const order = ["snapshot of the etcd", "hold the resurrector off", "delete the VM", "recreate master", "put the"];
+      const order = ["snapshot of the etcd", "hold the resurrector off", "delete the VM", "create the VM", "put the"];
       expect(order.map((step) => text.indexOf(step))).to.deep.equal(
         order.map((step) => text.indexOf(step)).sort((a, b) => a - b),
       );
@@ -211,7 +211,7 @@ describe("the BoshDeployment resource", function () {
       const content = renderPause(pksDeploymentName, { ...thisHolder, sinceMs: startMs });
       await accessDirectly(director).writeConfig(name, content, "0");
       const failed = await practice.failure(practice.provider.create(type, await declare(), false));
-      expect(failed?.reasons[0]).to.contain("is being repaired by another run of quorate on this machine");
+      expect(failed?.reasons[0]).to.contain("is being repaired by another run of quorate: process");
       expect(configNames()).to.deep.equal([name]);
       expect(instanceOf(director, "master", pksBrokenMaster.id).vm?.cid).to.equal(cid);
     });

@@ -70,7 +70,7 @@ describe("the BoshResurrection resource", () => {
     director.isResurrectionOn = false;
     await accessDirectly(director).removeConfig("no-masters");
     await store("no-masters", "rules: [{enabled: true, include: {instance_groups: [master, worker]}}]\n");
-    await store(pauseConfigName("other"), renderRules(pauseRules("other")));
+    await store(pauseConfigName(pksDeploymentName), renderRules(pauseRules(pksDeploymentName)));
     const { paths } = await readPaths(inputs, created.properties);
     expect(paths.sort()).to.deep.equal(['configs["no-masters"].rules[0].enabled', "enabled", "leftPauses[0]"]);
   });
@@ -86,15 +86,15 @@ describe("the BoshResurrection resource", () => {
   });
 
   it("takes back a pause that was left behind and leaves configs of other names alone", async () => {
-    await store(pauseConfigName("other"), renderRules(pauseRules("other")));
+    await store(pauseConfigName(pksDeploymentName), renderRules(pauseRules(pksDeploymentName)));
     await store("ops", "rules: []\n");
     await practice.provider.create(type, inputs, false);
     expect(await storedNames()).to.deep.equal(["no-masters", "ops"]);
   });
 
   it("leaves a pause alone that a running repair on this machine holds, and does not call it a difference", async () => {
-    const held = pauseConfigName("other");
-    await store(held, renderPause("other", { ...thisHolder, sinceMs: Date.now() }));
+    const held = pauseConfigName(pksDeploymentName);
+    await store(held, renderPause(pksDeploymentName, { ...thisHolder, sinceMs: Date.now() }));
     const created = await practice.provider.create(type, inputs, false);
     expect(await storedNames()).to.deep.equal(["no-masters", held]);
     expect((await readPaths(inputs, created.properties)).paths).to.deep.equal([]);
@@ -104,8 +104,8 @@ describe("the BoshResurrection resource", () => {
     const gone = pauseConfigName("gone");
     const old = pauseConfigName("old");
     await store(gone, renderPause("gone", { host: thisHolder.host, pid: 2 ** 22 + 1, sinceMs: Date.now() }));
-    await store(old, renderPause("old", { ...thisHolder, sinceMs: Date.now() - 7 * 3_600_000 }));
-    await practice.provider.create(type, inputs, false);
+    await store(old, renderPause("old", { ...thisHolder, sinceMs: Date.now() - 25 * 3_600_000 }));
+    await practice.provider.create(type, { ...inputs, deployments: ["gone", "old"] }, false);
     expect(await storedNames()).to.deep.equal(["no-masters"]);
   });
 

@@ -8,14 +8,18 @@ import {
   parseConfigs,
   parseInstances,
   parseLocks,
+  parseManifest,
   parsePlacements,
   parseProblems,
   parseResurrection,
   parseShellOutcome,
   parseTasks,
 } from "../director-responses";
+import { parseMaxInFlight } from "../max-in-flight";
+import type { DirectorTask } from "../task";
 import { type DirectorCommand, DirectorSession } from "./director-session";
 import type { HttpTransport } from "./http";
+import type { TaskSignature } from "./lost-task";
 import type { DirectorSettings } from "./settings";
 import { taskFollower } from "./task-follower";
 
@@ -28,6 +32,20 @@ export interface DirectorClientOptions {
   readonly pollMs?: number;
 }
 
+const minuteMs = 60_000;
+
+/** How long a task is followed, its time in the queue included. The task itself is never cancelled. */
+const timeoutsMs = {
+  /** Listings, scans, ssh and delete-vm. A listing of 3,000 silent agents takes 25 minutes. */
+  short: 60 * minuteMs,
+  /** A drain script can take hours. */
+  instance: 6 * 60 * minuteMs,
+  /** Added for each problem: the director waits ten minutes for an agent, and the jobs start after that. */
+  problem: 20 * minuteMs,
+  /** A task of another operator, such as a deploy. */
+  foreign: 24 * 60 * minuteMs,
+} as const;
+
 /** A client of one director. Nothing is sent before the first call. */
 export function directorClient(
   settings: DirectorSettings,
@@ -35,13 +53,17 @@ export function directorClient(
 ): DirectorAccess {
   const session = new DirectorSession(settings, transport, clock, newContextId);
   const followTask = taskFollower(session, clock, pollMs);
-  const run = async (asked: DirectorCommand, onProgress?: TaskProgress) =>
-    followTask(await session.startTask(asked), onProgress);
+  const run = async (asked: DirectorCommand, timeoutMs: number, onProgress?: TaskProgress) =>
+    followTask(await session.startTask(asked), timeoutMs, onProgress);
   const readResult = (taskId: number) =>
     session.readText(`/tasks/${taskId}/output?type=result`, `read the result of task ${taskId}`, [200, 204]);
-  const observeProblems = async (deployment: string) => {
-    const path = `${deploymentPath(deployment)}/problems`;
-    return parseProblems(await session.readText(path, `list the problems of ${deployment}`));
+  const problemsOf = (deployment: string) => ({
+    path: `${deploymentPath(deployment)}/problems`,
+    purpose: `list the problems of ${deployment}`,
+  });
+  const listTasks = async (query: Record<string, string>): Promise<readonly DirectorTask[]> => {
+    const text = await session.readText(`/tasks?${new URLSearchParams(query).toString()}`, "list the tasks");
+    return parseTasks(text).toSorted((a, b) => b.id - a.id);
   };
   const observeConfigs = async () =>
     parseConfigs(await session.readText("/configs?latest=true&type=resurrection", "read the resurrection configs"));
@@ -54,39 +76,55 @@ export function directorClient(
     observeInstances: async (deployment) => {
       const path = `${deploymentPath(deployment)}/instances?format=full`;
       const purpose = `list the instances of ${deployment} with their processes`;
-      const taskId = await session.startTask({ method: "GET", path, purpose });
-      const outcome = await followTask(taskId);
+      const taskId = await session.startReadingTask(path, purpose);
+      const outcome = await followTask(taskId, timeoutsMs.short);
       if (outcome.kind !== "done") return { kind: "not-listed", outcome };
       return { kind: "listed", instances: parseInstances(await readResult(taskId)) };
     },
-    observeLocks: async () => parseLocks(await session.readText("/locks", "list the locks")),
-    observeTasks: async (states) => {
-      // verbose=2 because the director hides cck, ssh and delete-vm tasks otherwise.
-      const query = new URLSearchParams({ verbose: "2", state: states.join(",") });
-      const tasks = parseTasks(await session.readText(`/tasks?${query.toString()}`, "list the tasks"));
-      return [...tasks].sort((a, b) => b.id - a.id);
+    observeLocks: () => session.readOptional({ path: "/locks", purpose: "list the locks" }, parseLocks),
+    // verbose=2 because the director hides cck, ssh and delete-vm tasks otherwise.
+    observeTasks: (states) => listTasks({ verbose: "2", state: states.join(",") }),
+    observeHistory: (deployment) => listTasks({ verbose: "1", deployment, limit: "500" }),
+    observeMaxInFlight: async (deployment) => {
+      const text = await session.readText(deploymentPath(deployment), `read the manifest of ${deployment}`);
+      return parseMaxInFlight(parseManifest(text));
     },
-    followTask,
+    followTask: (taskId, onProgress) => followTask(taskId, timeoutsMs.foreign, onProgress),
     scanProblems: async (deployment, onProgress) => {
       const scan = json("POST", `${deploymentPath(deployment)}/scans`, `scan ${deployment} for problems`);
-      const outcome = await run(scan, onProgress);
+      const signature = described("scan cloud", deployment);
+      const outcome = await run({ ...scan, signature }, timeoutsMs.short, onProgress);
       if (outcome.kind !== "done") return { kind: "not-scanned", outcome };
-      return { kind: "scanned", problems: await observeProblems(deployment) };
+      const { path, purpose } = problemsOf(deployment);
+      return { kind: "scanned", problems: parseProblems(await session.readText(path, purpose)) };
     },
-    observeProblems,
+    observeProblems: (deployment) =>
+      session.readOptional(problemsOf(deployment), parseProblems, {
+        500: `the director answers 500, as it does for an old problem of a deleted instance; \`bosh -d ${deployment} cck --report\` clears that`,
+      }),
     applyResolutions: async (deployment, answers, onProgress) => {
       const resolutions = Object.fromEntries(answers.map(({ problemId, resolution }) => [problemId, resolution]));
       const purpose = `answer ${answers.length} problem(s) of ${deployment}`;
-      return run(json("PUT", `${deploymentPath(deployment)}/problems`, purpose, { resolutions }), onProgress);
+      const asked = json("PUT", problemsOf(deployment).path, purpose, { resolutions });
+      const timeoutMs = timeoutsMs.instance + answers.length * timeoutsMs.problem;
+      return run({ ...asked, signature: described("apply resolutions", deployment) }, timeoutMs, onProgress);
     },
-    changeInstance: async (deployment, change, onProgress) => run(changeRequest(deployment, change), onProgress),
+    changeInstance: async (deployment, change, onProgress) =>
+      run(changeRequest(deployment, change), timeoutsMs.instance, onProgress),
     deleteVm: async (vmCid, onProgress) => {
       if (vmCid === "") throw inputError("no VM is named to be deleted");
       const path = `/vms/${encodeURIComponent(vmCid)}`;
-      return run({ method: "DELETE", path, purpose: `delete VM ${vmCid}` }, onProgress);
+      const signature = described(`delete vm ${vmCid}`, undefined);
+      return run({ method: "DELETE", path, purpose: `delete VM ${vmCid}`, signature }, timeoutsMs.short, onProgress);
     },
-    isResurrectionOn: async () =>
-      parseResurrection(await session.readText("/resurrection", "read whether the resurrector is on")),
+    isResurrectionOn: () =>
+      session.readOptional(
+        { path: "/resurrection", purpose: "read whether the resurrector is on" },
+        parseResurrection,
+        {
+          404: "directors before version 270.8 do not show it",
+        },
+      ),
     setResurrection: async (isOn) => {
       const purpose = `turn the resurrector ${isOn ? "on" : "off"}`;
       await session.writeIdempotently(
@@ -111,17 +149,21 @@ export function directorClient(
     createShellUser: async (deployment, instance, user, publicKey) => {
       const params = { user, public_key: publicKey };
       const taskId = await session.startTask(shellRequest(deployment, instance, "setup", params));
-      const outcome = await followTask(taskId);
+      const outcome = await followTask(taskId, timeoutsMs.short);
       if (outcome.kind !== "done") return { kind: "not-ready", message: outcome.message };
       return parseShellOutcome(instance, await readResult(taskId));
     },
     removeShellUsers: async (deployment, instance, userPattern) =>
-      run(shellRequest(deployment, instance, "cleanup", { user_regex: userPattern })),
+      run(shellRequest(deployment, instance, "cleanup", { user_regex: userPattern }), timeoutsMs.short),
   };
 }
 
 function json(method: "POST" | "PUT", path: string, purpose: string, body?: object): DirectorCommand {
   return { method, path, purpose, contentType: "application/json", body: body && JSON.stringify(body) };
+}
+
+function described(text: string, deployment: string | undefined): TaskSignature {
+  return { deployment, matches: (description) => description === text };
 }
 
 /** "/deployments/NAME". */
@@ -161,5 +203,7 @@ function shellRequest(
   const target = { job: instance.group, indexes: [instance.id], ids: [instance.id] };
   const purpose = command === "setup" ? `ask for a user on ${name}` : `remove our user from ${name}`;
   const body = { command, deployment_name: deployment, target, params };
-  return json("POST", `${deploymentPath(deployment)}/ssh`, purpose, body);
+  const matches = (description: string): boolean =>
+    description.startsWith(`ssh: ${command}:`) && description.includes(instance.id);
+  return { ...json("POST", `${deploymentPath(deployment)}/ssh`, purpose, body), signature: { deployment, matches } };
 }

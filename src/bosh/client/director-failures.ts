@@ -22,6 +22,11 @@ export function readRefusal(response: HttpResponse) {
   return { code: undefined, description: text.length > 200 ? `${text.slice(0, 200)}...` : text };
 }
 
+/** Checks whether the director knows our client and its scopes do not allow the request. */
+export function lacksScope(response: HttpResponse): boolean {
+  return (response.status === 401 || response.status === 403) && readRefusal(response).code === 600000;
+}
+
 export function transportError(
   failure: TransportFailure,
   { address, purpose }: RequestPurpose,
@@ -81,12 +86,21 @@ export function lostStartError({ address, purpose }: RequestPurpose, cause: unkn
   );
 }
 
+/** The error for a request whose answer was lost, if several tasks could be its own. */
+export function ambiguousStartError({ address, purpose }: RequestPurpose, taskIds: readonly number[]): RecoveryError {
+  return hostUnreachableError(
+    "timeout",
+    `the answer of the director ${address} to "${purpose}" was lost, and its task could be any of ${taskIds.join(", ")}; it was not sent again`,
+    { nodeName: address, hint: "run `quorate up` again: it waits for these tasks" },
+  );
+}
+
 export function refusalError(response: HttpResponse, { address, purpose }: RequestPurpose): RecoveryError {
   const { code, description } = readRefusal(response);
   const said = description === "" ? "" : `: ${description}`;
   const status = response.status;
   if (status === 401 || status === 403) {
-    const isScope = code === 600000;
+    const isScope = lacksScope(response);
     return hostUnreachableError(
       "auth",
       isScope
@@ -94,9 +108,7 @@ export function refusalError(response: HttpResponse, { address, purpose }: Reque
         : `cannot ${purpose}: the director ${address} does not accept our credentials (${status})`,
       {
         nodeName: address,
-        hint: isScope
-          ? "the UAA client needs bosh.admin or the deployment's team scope"
-          : "check BOSH_CLIENT and BOSH_CLIENT_SECRET",
+        hint: isScope ? "use a UAA client that has one of these scopes" : "check BOSH_CLIENT and BOSH_CLIENT_SECRET",
       },
     );
   }

@@ -1,13 +1,17 @@
-// Requests to one director: authorised, with reads repeated and writes never repeated blindly. A write that starts a task
-// carries a mark of its own (X-Bosh-Context-Id), so that a task whose announcement was lost is found again, not doubled.
+// Requests to one director: authorised, with reads repeated and writes never repeated blindly. If the answer to a write
+// that starts a task is lost, the task is looked for and not started again.
 
 import type { Clock } from "../../core/clock";
-import { type RecoveryError, unsupportedError } from "../../core/errors";
+import { isRecoveryError, type RecoveryError, unsupportedError } from "../../core/errors";
+import { type Section, seen, unknown } from "../../nodes/observation";
 import type { DirectorInfo } from "../deployment";
 import { parseDirectorInfo, parseTasks } from "../director-responses";
+import { isDirectorSupported, oldestDirector } from "../director-version";
+import type { DirectorTask } from "../task";
 import { type Authenticator, authenticatorFor } from "./authenticator";
-import { lostStartError, refusalError, transportError } from "./director-failures";
+import { ambiguousStartError, lacksScope, lostStartError, refusalError, transportError } from "./director-failures";
 import type { HttpRequest, HttpResponse, HttpResult, HttpTransport } from "./http";
+import { candidatesFor, type LostStart, type TaskSignature } from "./lost-task";
 import type { DirectorSettings } from "./settings";
 
 // Patience while nothing is under way: a director that is down is reported within about ten seconds.
@@ -18,7 +22,7 @@ const retryPauseMaxMs = 4_000;
 // Times that a lost task start is looked for.
 const lookupsMax = 6;
 
-/** A request that changes something or starts a task, as a GET of a full listing does. */
+/** A request that changes something or starts a task. */
 export interface DirectorCommand {
   readonly method: HttpRequest["method"];
   readonly path: string;
@@ -27,6 +31,8 @@ export interface DirectorCommand {
   readonly body?: string | undefined;
   /** What it is for, completing "cannot ...". */
   readonly purpose: string;
+  /** For a task that the director stores without a context id. */
+  readonly signature?: TaskSignature;
 }
 
 interface ReadRequest {
@@ -61,7 +67,12 @@ export class DirectorSession {
   async readInfo(isAuthorized: boolean): Promise<DirectorInfo> {
     const purpose = "ask the director what it is";
     const response = await this.read({ path: "/info", purpose, isAuthorized, statuses: [200] });
-    return parseDirectorInfo(response.body.toString("utf8"));
+    const info = parseDirectorInfo(response.body.toString("utf8"));
+    if (isDirectorSupported(info.version)) return info;
+    throw unsupportedError(
+      `the director ${this.address} has version ${info.version?.join(".")}, and the oldest supported one is ${oldestDirector[0]}`,
+      { nodeName: this.address, hint: "use the bosh CLI for this director, or upgrade it" },
+    );
   }
 
   /** A GET, repeated on lost connections and on 502, 503 and 504; the answer has one of `statuses`. */
@@ -72,6 +83,26 @@ export class DirectorSession {
   async readText(path: string, purpose: string, statuses: readonly number[] = [200]): Promise<string> {
     const response = await this.read({ path, purpose, statuses });
     return response.body.toString("utf8");
+  }
+
+  /** A GET that a repair can do without. `reasons`: status -> why the director does not give the value. */
+  async readOptional<T>(
+    { path, purpose }: Pick<ReadRequest, "path" | "purpose">,
+    parse: (text: string) => T,
+    reasons: Readonly<Record<number, string>> = {},
+  ): Promise<Section<T>> {
+    const statuses = [200, 401, 403, ...Object.keys(reasons).map(Number)];
+    const response = await this.read({ path, purpose, statuses });
+    if (response.status === 200) return seen(parse(response.body.toString("utf8")));
+    const reason = lacksScope(response) ? "the client's scopes do not allow it" : reasons[response.status];
+    if (reason === undefined) throw refusalError(response, { address: this.address, purpose });
+    return unknown(reason);
+  }
+
+  /** A GET that starts a task which changes nothing, so it is repeated like any read; the id of the task. */
+  async startReadingTask(path: string, purpose: string): Promise<number> {
+    const message: Message = { method: "GET", path, headers: {}, isRead: true };
+    return this.redirectedTask(await this.ask(message, { purpose, statuses: [302, 303] }), purpose);
   }
 
   /**
@@ -87,6 +118,9 @@ export class DirectorSession {
     const where = { address: this.address, purpose: asked.purpose };
     const contextId = this.newContextId();
     const message = messageOf(asked, { "x-bosh-context-id": contextId });
+    const { signature } = asked;
+    const before = signature === undefined ? [] : await this.listTasks(signature, asked.purpose);
+    const lost = { contextId, signature, newestIdBefore: Math.max(0, ...before.map(({ id }) => id)) };
     for (let attempt = 1; ; attempt += 1) {
       const result = await this.exchange(message, true);
       if (result.kind === "answer") {
@@ -94,10 +128,10 @@ export class DirectorSession {
         if (status === 302 || status === 303) return this.redirectedTask(result.response, asked.purpose);
         const error = refusalError(result.response, where);
         if (!unclearWriteStatuses.has(status)) throw error;
-        return this.findLostTask(contextId, status === 500 ? error : lostStartError(where, error));
+        return this.findLostTask(lost, asked.purpose, status === 500 ? error : lostStartError(where, error));
       }
       const error = transportError(result.failure, where);
-      if (result.failure.mayHaveArrived) return this.findLostTask(contextId, lostStartError(where, error));
+      if (result.failure.mayHaveArrived) return this.findLostTask(lost, asked.purpose, lostStartError(where, error));
       // The connection never stood, so the director cannot have seen it: this alone is safe to send again.
       if (!error.retriable || attempt >= attemptsMax) throw error;
       await this.pauseAfter(attempt);
@@ -141,25 +175,37 @@ export class DirectorSession {
     return Number(taskId);
   }
 
-  private async findLostTask(contextId: string, notFound: RecoveryError): Promise<number> {
+  private async findLostTask(lost: Omit<LostStart, "user">, purpose: string, notFound: RecoveryError): Promise<number> {
     for (let attempt = 1; attempt <= lookupsMax; attempt += 1) {
       await this.pauseAfter(attempt);
-      const found = await this.lookUpTask(contextId);
-      if (found !== undefined) return found;
+      const ids = (await this.lookUpTask(lost)).map(({ id }) => id);
+      if (ids.length > 1) throw ambiguousStartError({ address: this.address, purpose }, ids);
+      if (ids[0] !== undefined) return ids[0];
     }
     throw notFound;
   }
 
-  private async lookUpTask(contextId: string): Promise<number | undefined> {
-    const path = `/tasks?context_id=${encodeURIComponent(contextId)}&limit=30&verbose=2`;
+  private async lookUpTask(lost: Omit<LostStart, "user">): Promise<readonly DirectorTask[]> {
+    const { signature, contextId } = lost;
     try {
-      const text = await this.readText(path, "look for a task whose start was not confirmed");
-      // Directors that do not know the filter answer with the newest tasks of all; the mark itself decides.
-      return parseTasks(text).find((task) => task.contextId === contextId)?.id;
-    } catch {
+      const user = signature === undefined ? undefined : (await this.readInfo(true)).user;
+      const tasks = await this.listTasks(signature ?? { contextId }, "look for a task whose start was not confirmed");
+      return candidatesFor({ ...lost, user }, tasks);
+    } catch (error) {
       // The director may be restarting: the caller asks again until its tries are used up.
-      return undefined;
+      if (isRecoveryError(error)) return [];
+      throw error;
     }
+  }
+
+  private async listTasks(
+    filter: { readonly deployment?: string | undefined; readonly contextId?: string },
+    purpose: string,
+  ): Promise<readonly DirectorTask[]> {
+    const query = new URLSearchParams({ limit: "30", verbose: "2" });
+    if (filter.deployment !== undefined) query.set("deployment", filter.deployment);
+    if (filter.contextId !== undefined) query.set("context_id", filter.contextId);
+    return parseTasks(await this.readText(`/tasks?${query.toString()}`, purpose));
   }
 
   private async exchange(message: Message, isAuthorized: boolean): Promise<HttpResult> {
@@ -170,7 +216,8 @@ export class DirectorSession {
       const headers = { ...message.headers, ...(authorization === undefined ? {} : { authorization }) };
       const result = await this.transport({ ...message, host, port, headers });
       // A refused token changed nothing, so even a write may go out again with a new one, once.
-      const isStale = result.kind === "answer" && result.response.status === 401 && authenticator?.refused() === true;
+      const isRejected = result.kind === "answer" && result.response.status === 401 && !lacksScope(result.response);
+      const isStale = isRejected && authenticator?.refused() === true;
       if (!isStale || attempt > 1) return result;
     }
   }

@@ -3,24 +3,27 @@
 
 import type { Clock } from "../../core/clock";
 import { RecoveryError } from "../../core/errors";
-import type { DirectorAccess } from "../director-access";
+import type { TaskProgress } from "../director-access";
 import { parseTask } from "../director-responses";
-import { isTaskFinal, type TaskEvent, TaskEventReader, taskOutcome } from "../task";
+import { isTaskFinal, type TaskEvent, TaskEventReader, type TaskOutcome, taskOutcome } from "../task";
 import type { DirectorSession } from "./director-session";
 
-// Counted from its last event: 500 VMs that are rebooted one after the other take 13 hours.
+// Counted from the task's last event.
 const silenceMsMax = 4 * 3_600_000;
 const pauseMsMax = 5000;
 // Times that a read is tried while a task runs: long enough for a director that restarts (about ten minutes).
 const attempts = 150;
 
+export type FollowTask = (taskId: number, timeoutMs: number, onProgress?: TaskProgress) => Promise<TaskOutcome>;
+
 /**
  * What follows tasks, with a pause of `pollMs` between two looks. The pause grows while a task tells nothing new.
- * @throws RecoveryError `host-unreachable` when the director stays away, `command-failed` when the task stays silent. The task goes
- * on in both cases; the sentence names it.
+ * @throws RecoveryError `host-unreachable` when the director stays away, `command-failed` when the task stays silent or times out. The
+ * task goes on in both cases; the sentence names it.
  */
-export function taskFollower(session: DirectorSession, clock: Clock, pollMs: number): DirectorAccess["followTask"] {
-  return async (taskId, onProgress) => {
+export function taskFollower(session: DirectorSession, clock: Clock, pollMs: number): FollowTask {
+  return async (taskId, timeoutMs, onProgress) => {
+    const deadlineMs = clock.nowMs() + timeoutMs;
     const path = `/tasks/${taskId}`;
     const reader = new TaskEventReader();
     const events: TaskEvent[] = [];
@@ -44,7 +47,7 @@ export function taskFollower(session: DirectorSession, clock: Clock, pollMs: num
       }
       if (isTaskFinal(task)) return taskOutcome(task, events);
       const silentMs = clock.nowMs() - heardAtMs;
-      if (silentMs >= silenceMsMax) {
+      if (silentMs >= silenceMsMax || clock.nowMs() >= deadlineMs) {
         throw new RecoveryError({
           code: "command-failed",
           message: `task ${taskId} (${task.description}) on the director ${session.address} did not end in time`,

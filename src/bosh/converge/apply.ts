@@ -3,6 +3,7 @@
 // failed since: the step is dropped, and all is planned anew. Nothing is repeated here.
 
 import { isRecoveryError } from "../../core/errors";
+import { valueIn } from "../../nodes/observation";
 import type { BoshStepOutcome, Locked, LockWait, StepAccess } from "../carry-out";
 import { type BoshStep, kindOf } from "../step";
 import type { DirectorLock } from "../task";
@@ -39,9 +40,8 @@ async function waitForLock(
   { holderTaskId }: Locked,
 ): Promise<Extract<BoshStepOutcome, { kind: "waited" | "refused" }>> {
   const { director, clock, lockWaits = [] } = options;
-  const lock = (await director.observeLocks()).find(
-    ({ type, resource }) => type === "deployment" && resource.includes(deployment),
-  );
+  const locks = valueIn(await director.observeLocks());
+  const lock = locks?.find(({ type, resource }) => type === "deployment" && resource.includes(deployment));
   const holderId = lock?.taskId ?? holderTaskId;
   const tasks = holderId === undefined ? [] : await director.observeTasks(["queued", "processing", "cancelling"]);
   const holder = tasks.find(({ id }) => id === holderId);
@@ -49,7 +49,9 @@ async function waitForLock(
     await director.followTask(holder.id);
     return waited("task", `'${deployment}' was locked by task ${holder.id}, which has ended`);
   }
-  const waitMs = lock === undefined ? pauseMs : Math.max(pauseMs, lock.expiresAtSecs * 1000 - clock.nowMs() + 1000);
+  // A team's client cannot list the locks, so it waits as long as a lock can last.
+  const unlistedMs = locks === undefined ? lapseMsMax : pauseMs;
+  const waitMs = lock === undefined ? unlistedMs : Math.max(pauseMs, lock.expiresAtSecs * 1000 - clock.nowMs() + 1000);
   if (holder !== undefined || lockWaits.includes("lapse") || waitMs > lapseMsMax) {
     return { kind: "refused", message: describeLock(deployment, lock, holderId, holder !== undefined), isForAll: true };
   }

@@ -1,11 +1,11 @@
-// Whether the run that set a pause of the resurrector still goes on. Only this machine's processes can be looked at: a pause
-// of another machine counts as left behind, and the stack's lock keeps two runs of one stack apart.
+// Whether the run that set a pause of the resurrector may still be running. A process on another machine cannot be checked, so its
+// pause is never taken for left behind.
 
 import { hostname } from "node:os";
 import type { PauseHolder } from "../resurrection";
 
-// Process ids come round again: no repair takes so long that its pause could still be somebody's after this.
-const heldMsMax = 6 * 3_600_000;
+// Process ids are reused. The longest repair, 500 VMs rebooted one after the other, takes 13 hours.
+const heldMsMax = 24 * 3_600_000;
 
 export const thisHolder: Omit<PauseHolder, "sinceMs"> = {
   host: hostname().replace(/\s/g, "-") || "-",
@@ -13,7 +13,8 @@ export const thisHolder: Omit<PauseHolder, "sinceMs"> = {
 };
 
 export function isHolderAlive({ host, pid, sinceMs }: PauseHolder, nowMs = Date.now()): boolean {
-  if (host !== thisHolder.host || nowMs - sinceMs > heldMsMax) return false;
+  if (host !== thisHolder.host) return true;
+  if (nowMs - sinceMs > heldMsMax) return false;
   try {
     process.kill(pid, 0);
     return true;

@@ -1,11 +1,12 @@
 // The plan for one BOSH deployment: what was left behind first, then what does least harm, one member of a quorum group at
 // a time. What stands around surgery is in surgery.ts.
 
+import { knownFields } from "../../core/known-fields";
 import type { BoshBlocker, BoshDeploymentDeclaration, BoshObservation, BoshPlan } from "../bosh-plan";
 import { type DiagnosedInstance, isTrouble } from "../condition";
 import { compareInstances, type InstanceRef, instanceName, isSameInstance } from "../deployment";
 import { rebootFirst } from "../resolution";
-import { isPauseHeld, leftPauses, pauseConfigName } from "../resurrection";
+import { leftPauses, type PauseHolder, pauseConfigName, pauseHolder } from "../resurrection";
 import { type BoshStep, changedInstances } from "../step";
 import type { ResolveProblemsStep } from "../steps/resolve-problems";
 import { isSurgery } from "../steps/step-kind";
@@ -20,13 +21,17 @@ export function planBoshDeployment(declaration: BoshDeploymentDeclaration, obser
   const given = { declaration, observation };
   const diagnoses = diagnoseInstances(observation);
   const drifts = diagnoses.filter((diagnosed) => isDrift(declaration, diagnosed));
-  if (!observation.isPauseOurs && isPauseHeld(observation.resurrection, declaration.deployment)) {
-    return { diagnoses, drifts, steps: [], blockers: [repairUnderWay(declaration)], putOff: [], notes: [] };
-  }
+  const { unread = [], tasks } = observation;
+  const holder = observation.isPauseOurs ? undefined : pauseHolder(observation.resurrection, declaration.deployment);
+  if (holder !== undefined)
+    return { diagnoses, drifts, steps: [], blockers: [repairUnderWay(declaration, holder)], putOff: [], notes: unread };
+  // The other task may be the cause of what is seen, or repair it. Remedies are chosen when it has ended.
+  if (tasks.length > 0 && observation.instances !== undefined)
+    return { diagnoses, drifts, steps: residueSteps(given), blockers: [], putOff: [], notes: unread };
   const strays = strayProblems(declaration, observation);
   const blockers: BoshBlocker[] = [...strays.blockers];
   const putOff: BoshBlocker[] = [];
-  const notes: string[] = [...strays.notes];
+  const notes: string[] = [...unread, ...strays.notes];
   const treatments: Treatment[] = [];
   for (const diagnosed of diagnoses) {
     // Made when they are asked for: of thousands of instances most need nothing.
@@ -81,13 +86,13 @@ function waitsForEtcd(
   return group?.hasEtcd === true && members.length > 0 && members.every(isAnswering);
 }
 
-/** Another process of ours is at it: its pause would be taken back under its hands. */
-function repairUnderWay({ deployment }: BoshDeploymentDeclaration): BoshBlocker {
+function repairUnderWay({ deployment }: BoshDeploymentDeclaration, { host, pid, sinceMs }: PauseHolder): BoshBlocker {
+  const since = new Date(sinceMs).toISOString().replace(/\.\d+Z$/, "Z");
   return {
     reason: "repair-under-way",
     where: deployment,
-    message: `'${deployment}' is being repaired by another run of quorate on this machine`,
-    nextStep: `wait for it; what it holds is written in \`bosh config --type=resurrection --name=${pauseConfigName(deployment)}\``,
+    message: `'${deployment}' is being repaired by another run of quorate: process ${pid} on ${host} paused the resurrector at ${since}`,
+    nextStep: `wait for it; if that run has ended, remove its pause with \`bosh delete-config --type=resurrection --name=${pauseConfigName(deployment)}\``,
   };
 }
 
@@ -168,6 +173,7 @@ function sweep(given: DeploymentCase, diagnoses: readonly DiagnosedInstance[]): 
     deployment: declaration.deployment,
     targets: unseen.map(({ instance }) => ({ instance, preferences: rebootFirst, isSuspected: true })),
     oneOfGroups: declaration.quorumGroups.map(({ group }) => group),
+    ...knownFields({ maxInFlight: observation.maxInFlight }),
     reason: `${unseen.length} VMs may be silent: one scan finds those that are, without a listing that asks each`,
   };
   return [{ diagnosed: first, remedy: remedyOf([step]) }];

@@ -22,7 +22,7 @@ import {
 
 /** Every instance of the synchronous listing with its condition, sorted by name. */
 export function diagnoseInstances(
-  observation: Pick<BoshObservation, "placements" | "instances" | "problems" | "monit">,
+  observation: Pick<BoshObservation, "placements" | "instances" | "problems" | "monit" | "unfinished">,
 ): readonly DiagnosedInstance[] {
   const marks = instanceMarks(observation);
   const listing = byName(observation.instances);
@@ -36,7 +36,10 @@ export function diagnoseInstances(
         subject !== undefined && isSameInstance(subject, instance) ? [problem] : [],
       );
       const monit = observation.monit.get(instanceName(instance));
-      const condition = diagnose(placement, listed, problems, monit);
+      const found = diagnose(placement, listed, problems, monit);
+      const action = observation.unfinished?.get(instanceName(instance));
+      const condition: InstanceCondition =
+        found.kind === "stopped-on-purpose" && action !== undefined ? { kind: "left-stopped", action } : found;
       return { instance, zone, vmCid, condition, fullDisks: listed?.fullDisks ?? [] };
     });
 }
@@ -149,6 +152,10 @@ export function describeCondition(condition: InstanceCondition): string {
       return "an errand, no VM expected";
     case "stopped-on-purpose":
       return condition.isHard ? "stopped on purpose, its VM deleted" : "stopped on purpose";
+    case "left-stopped": {
+      const { id, description, state } = condition.action.task;
+      return `left stopped by task ${id} (${description}), which ended as '${state}'`;
+    }
     case "ignored":
       return "ignored (bosh ignore)";
     case "process-failing":

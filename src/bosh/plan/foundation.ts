@@ -177,7 +177,7 @@ function roomFor(
 }
 
 function checkResurrector(declaration: FoundationDeclaration, observation: FoundationObservation): readonly Finding[] {
-  if (!observation.isResurrectionOn) {
+  if (observation.isResurrectionOn === false) {
     const message = "the resurrector is off for the whole director";
     return [{ rule: "resurrector", message, advice: "bosh update-resurrection on" }];
   }

@@ -12,7 +12,7 @@ export interface Outage {
 
 /**
  * Finds zones, or the whole deployment, of which nobody answers who ought to. A forgotten VM is none: the director itself has given it up, and
- * of one silent instance nobody can tell whether it is the zone.
+ * of one silent instance nobody can tell whether it is the zone. An agent that was not asked may well answer.
  */
 export function findOutages(diagnoses: readonly DiagnosedInstance[]): readonly Outage[] {
   const expected = diagnoses.filter(({ condition }) => isExpectedToAnswer(condition));
@@ -31,8 +31,8 @@ function isExpectedToAnswer(condition: InstanceCondition): boolean {
   switch (condition.kind) {
     case "errand":
     case "stopped-on-purpose":
+    case "left-stopped":
     case "ignored":
-    case "not-observed":
       return false;
     case "vm-missing":
       return !condition.isForgotten;

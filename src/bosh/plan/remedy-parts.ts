@@ -1,5 +1,6 @@
 // The pieces that remedies are made of: what they are chosen from, their form, steps and blockers that several share.
 
+import { knownFields } from "../../core/known-fields";
 import { type BoshAttempt, untouchedOf } from "../attempt";
 import type { BoshBlocker, BoshBlockerReason, BoshDeploymentDeclaration, BoshObservation } from "../bosh-plan";
 import type { DiagnosedInstance } from "../condition";
@@ -47,12 +48,13 @@ export function remedyOf(steps: readonly BoshStep[], harmDone = Math.max(...step
 
 /** Answers the instance's problems through cloud check. */
 export function resolve(
-  { declaration: { deployment, quorumGroups }, instance }: InstanceCase,
+  { declaration: { deployment, quorumGroups }, observation: { maxInFlight }, instance }: InstanceCase,
   preferences: readonly ResolutionPreference[],
   reason: string,
 ): BoshStep {
   const oneOfGroups = quorumGroups.map(({ group }) => group);
-  return { kind: "resolveProblems", deployment, targets: [{ instance, preferences }], oneOfGroups, reason };
+  const targets = [{ instance, preferences }];
+  return { kind: "resolveProblems", deployment, targets, oneOfGroups, ...knownFields({ maxInFlight }), reason };
 }
 
 export function waitForInstance(
@@ -86,6 +88,11 @@ export function notCarriedOut(given: InstanceCase): Remedy | undefined {
     return refuse(
       `${step.process} on ${name} could not be restarted, so nothing harsher is done: ${why}`,
       `see what keeps \`bosh -d ${declaration.deployment} ssh ${name}\` out, or restart it there by hand (\`sudo /var/vcap/bosh/bin/monit restart ${step.process}\`), then run up again`,
+    );
+  if (step.kind === "deleteVm")
+    return refuse(
+      `the VM of ${name} could not be deleted: ${why}`,
+      `if the client lacks the scope bosh.admin, have an admin run \`bosh -d ${declaration.deployment} delete-vm ${step.vmCid}\`, then run \`quorate up\``,
     );
   return refuse(`nothing was done for ${name}: ${why}`, "mend what the director names, then run up again");
 }

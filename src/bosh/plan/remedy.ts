@@ -4,7 +4,8 @@
 import { unreachable } from "../../core/errors";
 import { attemptsOn } from "../attempt";
 import { type DiagnosedInstance, type FailingProcess, isEtcdFailing, isTrouble } from "../condition";
-import { instanceName, isSameInstance } from "../deployment";
+import { type BoshInstance, instanceName, isSameInstance } from "../deployment";
+import { canChangeOneInstance } from "../director-version";
 import type { BoshStep } from "../step";
 import {
   blocked,
@@ -17,6 +18,7 @@ import {
   restartTimeoutMs,
   waitForInstance,
 } from "./remedy-parts";
+import { finishAction, startOrNote, startStoppedJobs } from "./start-remedy";
 import { createSteps, createVm, mendAgent, mendDisk } from "./vm-remedy";
 
 // The agent's sentence when monit has an errored service. Source: cloudfoundry/bosh-agent jobsupervisor/monit_job_supervisor.go.
@@ -44,6 +46,8 @@ export function chooseRemedy(
       return { kind: "note", text: `${name} is ignored (bosh ignore) and left alone` };
     case "stopped-on-purpose":
       return startOrNote(given);
+    case "left-stopped":
+      return finishAction(given, condition.action);
     case "process-failing":
       return isEtcdFailing(condition)
         ? { kind: "note", text: leftToEtcdPlan(name, condition.processes) }
@@ -65,33 +69,28 @@ function leftToEtcdPlan(name: string, processes: readonly FailingProcess[]): str
   return `etcd of ${name} does not run: that is left to the plan of its ControlPlane, which counts votes before it starts it${later}`;
 }
 
-function startOrNote(given: InstanceCase): Remedy {
-  const { name, instance, declaration } = given;
-  if (!declaration.mustRun.some((required) => isSameInstance(required, instance)))
-    return {
-      kind: "note",
-      text: `${name} is stopped on purpose and left so; list it in \`mustRun\` to have it started`,
-    };
-  const reason = `${name} is declared to run and is stopped`;
-  const start: BoshStep = { kind: "startInstance", deployment: declaration.deployment, instance, reason };
-  return remedyOf([start, waitForInstance(given, reason)]);
+function listingOf({ observation, instance }: InstanceCase): BoshInstance | undefined {
+  return observation.instances?.find((listed) => isSameInstance(listed.instance, instance));
 }
 
 /** monit also watches files and the system, and may itself not answer: no new VM for what nobody saw failing. */
 function noProcessFailing(given: InstanceCase): Remedy {
-  const { name, observation, declaration } = given;
-  const listed = observation.instances?.find(({ instance }) => isSameInstance(instance, given.instance));
+  const { name, declaration } = given;
+  const listed = listingOf(given);
   const word = listed?.jobState === undefined ? "does not tell its state" : `calls it "${listed.jobState}"`;
   const seen = listed?.processes.length ? "every process that it tells of runs" : "it tells of no process";
+  const { deployment } = declaration;
   return blocked(
     given,
     "no-process-failing",
     `${name} is left as it is: its agent ${word}, and ${seen}`,
-    `look at \`bosh -d ${declaration.deployment} instances --ps\`, and on ${name} at \`sudo /var/vcap/bosh/bin/monit summary\` and the agent's log, /var/vcap/bosh/log/current; mend what they name, then run up again`,
+    `look at \`bosh -d ${deployment} instances --ps\`, and on ${name} at \`sudo /var/vcap/bosh/bin/monit summary\` and the agent's log, /var/vcap/bosh/log/current; mend what they name, then run up again`,
   );
 }
 
 function mendProcesses(given: InstanceCase, processes: readonly FailingProcess[]): Remedy {
+  // monit would start the processes without their pre-start scripts.
+  if (listingOf(given)?.jobState === "stopped") return startStoppedJobs(given);
   if (processes.length === 0) return noProcessFailing(given);
   const { name, instance, vmCid, tried } = given;
   const { deployment } = given.declaration;
@@ -108,17 +107,17 @@ function mendProcesses(given: InstanceCase, processes: readonly FailingProcess[]
   }
   const recreated = tried.find(({ step }) => step.kind === "recreateInstance");
   const didStopFail = recreated !== undefined && !recreated.isDone && stopErrorPattern.test(recreated.message ?? "");
-  if (obstacles.length === 0 && recreated === undefined) {
+  const canRecreate = canChangeOneInstance(given.observation.version);
+  if (canRecreate && obstacles.length === 0 && recreated === undefined) {
     const reason = `${name} still fails after its processes were restarted`;
-    const recreate: BoshStep = { kind: "recreateInstance", deployment, instance, scope: "one-instance", reason };
+    const recreate: BoshStep = { kind: "recreateInstance", deployment, instance, reason };
     return remedyOf([recreate, waitForInstance(given, reason)]);
   }
   const isDeleted = tried.some(({ step, isDone }) => step.kind === "deleteVm" && isDone);
-  if ((obstacles.length > 0 || didStopFail) && !isDeleted && vmCid !== undefined) {
-    const why =
-      obstacles.length > 0
-        ? `a recreate of ${name} would fail at its stop, because ${obstacles.join(" and ")}`
-        : `the recreate of ${name} failed at its stop`;
+  if ((obstacles.length > 0 || didStopFail || !canRecreate) && !isDeleted && vmCid !== undefined) {
+    let why = `${name} still fails, and directors before version 270.5 cannot recreate one instance without deploying to all`;
+    if (didStopFail) why = `the recreate of ${name} failed at its stop`;
+    if (obstacles.length > 0) why = `a recreate of ${name} would fail at its stop, because ${obstacles.join(" and ")}`;
     const reason = `${why}: the VM is deleted without asking its agent`;
     return remedyOf([
       { kind: "deleteVm", deployment, instance, vmCid, reason },

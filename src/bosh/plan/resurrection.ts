@@ -29,6 +29,8 @@ export type ResurrectionDrift =
 /** What is declared about the resurrector. Configs of other names are left alone. */
 export interface ResurrectionDeclaration {
   readonly isOn: boolean;
+  /** The deployments whose left-over pauses are removed. Default: all. */
+  readonly deployments?: readonly string[];
   readonly configs: readonly { readonly name: string; readonly rules: readonly ResurrectionRule[] }[];
 }
 
@@ -63,8 +65,13 @@ export function diffResurrection(
   declared: ResurrectionDeclaration,
   observed: ResurrectionState,
 ): readonly ResurrectionDrift[] {
-  const drifts: ResurrectionDrift[] = leftPauses(observed).map((name) => ({ kind: "pause-left", name }));
-  if (declared.isOn !== observed.isOn) drifts.push({ kind: "switch", isOn: observed.isOn, wantedOn: declared.isOn });
+  const drifts: ResurrectionDrift[] = leftPauses(observed, declared.deployments).map((name) => ({
+    kind: "pause-left",
+    name,
+  }));
+  // A switch that cannot be read is not set: before 270.8 that would also undo the pauses of single instances.
+  if (observed.isOn !== undefined && declared.isOn !== observed.isOn)
+    drifts.push({ kind: "switch", isOn: observed.isOn, wantedOn: declared.isOn });
   for (const { name, rules } of [...declared.configs].sort((a, b) => (a.name < b.name ? -1 : 1))) {
     const stored = observed.configs.find((config) => config.name === name);
     if (stored === undefined) drifts.push({ kind: "config-missing", name, rules });
@@ -75,9 +82,9 @@ export function diffResurrection(
   return drifts;
 }
 
-/** Would the resurrector act on this group now, all things together? */
+/** Checks whether the resurrector may act on this group now. A switch that cannot be read counts as on. */
 export function isResurrectionActive(observed: ResurrectionState, deployment: string, group: string): boolean {
-  return observed.isOn && isGroupResurrected(observed.configs, deployment, group);
+  return observed.isOn !== false && isGroupResurrected(observed.configs, deployment, group);
 }
 
 /**

@@ -1,5 +1,6 @@
 // What of a director bears on a deployment without being a fault of any instance: who works on it, and whether lost VMs are made anew.
 
+import { type Section, valueIn } from "../../nodes/observation";
 import type { BoshObservation } from "../bosh-plan";
 import type { DirectorLock } from "../task";
 import { isGroupResurrected } from "./resurrection";
@@ -14,7 +15,7 @@ export interface Surrounding {
 export function surroundingsOf(
   deployment: string,
   observation: Pick<BoshObservation, "tasks" | "placements" | "resurrection">,
-  locks: readonly DirectorLock[],
+  locks: Section<readonly DirectorLock[]>,
 ): readonly Surrounding[] {
   const { tasks, placements, resurrection } = observation;
   const working = tasks.map(({ id, description, user, state }): Surrounding => {
@@ -25,7 +26,7 @@ export function surroundingsOf(
     };
   });
   const isOfTask = ({ taskId }: DirectorLock) => tasks.some(({ id }) => id === taskId);
-  const held = locks
+  const held = (valueIn(locks) ?? [])
     .filter((lock) => lock.type === "deployment" && lock.resource.includes(deployment) && !isOfTask(lock))
     .map(({ taskId, expiresAtSecs }): Surrounding => {
       const holder = taskId === undefined ? "nobody whom the director names" : `task ${taskId}, which has ended`;
@@ -35,7 +36,9 @@ export function surroundingsOf(
         nextStep: "the lock lapses by itself unless somebody renews it: look at `bosh locks`",
       };
     });
-  return [...working, ...held, ...notResurrected(deployment, placements, resurrection)];
+  const nextStep = "run `bosh locks` with a client that has bosh.read";
+  const unread = locks.kind === "unknown" ? [{ cause: `could not read the locks: ${locks.reason}`, nextStep }] : [];
+  return [...working, ...held, ...unread, ...notResurrected(deployment, placements, resurrection)];
 }
 
 function notResurrected(
@@ -44,7 +47,8 @@ function notResurrected(
   { isOn, configs }: BoshObservation["resurrection"],
 ): readonly Surrounding[] {
   const nextStep = "make a lost VM anew with `bosh cck` or `quorate up`, or switch the resurrector on";
-  if (!isOn) return [{ cause: "the resurrector is off for the whole director: it makes no lost VM anew", nextStep }];
+  if (isOn === false)
+    return [{ cause: "the resurrector is off for the whole director: it makes no lost VM anew", nextStep }];
   const groups = [...new Set(placements.flatMap(({ instance, expectsVm }) => (expectsVm ? instance.group : [])))];
   const left = groups.filter((group) => !isGroupResurrected(configs, deployment, group)).sort();
   if (left.length === 0) return [];

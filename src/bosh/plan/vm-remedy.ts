@@ -1,6 +1,7 @@
 // Remedies for what cloud check can see: a silent agent, a missing VM, a disk out of place.
 
-import { type InstanceCondition, isTrouble } from "../condition";
+import type { InstanceCondition } from "../condition";
+import { canChangeOneInstance } from "../director-version";
 import { chooseResolution, reattachDisk, reattachDiskAndReboot, rebootFirst, recreateFirst } from "../resolution";
 import type { BoshStep } from "../step";
 import { harm } from "../steps/step-kind";
@@ -37,37 +38,24 @@ function isSilent({ kind }: InstanceCondition): boolean {
   return kind === "agent-unresponsive" || kind === "vm-missing" || kind === "not-observed";
 }
 
-/** A missing VM: created by whatever touches nobody else. */
+/** A missing VM: created by a request for this instance alone if there is one, else or after that by a cloud check. */
 export function createVm(given: InstanceCase, isForgotten: boolean): Remedy {
   const { name, observation } = given;
-  const tried = given.tried.filter(
-    ({ step }) => step.kind === "resolveProblems" || (step.kind === "recreateInstance" && step.scope === "converge"),
-  );
+  const tried = given.tried.filter(({ step }) => step.kind === "resolveProblems" || step.kind === "createVm");
   if (tried.length > 1) return exhausted(given, tried);
-  const mayConverge = isForgotten && observation.instances !== undefined && tried.length === 0;
+  // Without a listing it is not known whether the instance is stopped or ignored. A cloud check respects both.
+  const mayStart = isForgotten && observation.instances !== undefined && tried.length === 0;
   const reason = isForgotten ? `${name} has no VM` : `the VM of ${name} is gone from the IaaS`;
-  const steps = mayConverge ? createSteps(given, reason) : [resolve(given, recreateFirst, reason)];
+  const steps = mayStart ? createSteps(given, reason) : [resolve(given, recreateFirst, reason)];
   // The same answer as for a silent VM does less here, where none is left to lose.
   return remedyOf(steps, harm.create);
 }
 
-/**
- * Creates the VM of an instance that the director has none for: by converging where that touches nobody else, through
- * cloud check otherwise. Recreating without converging is no choice, for it takes for granted that there is a VM to delete.
- * Source: cloudfoundry/bosh director lib/bosh/director/jobs/update_instance.rb, detach_instance.
- */
+/** Creates the VM of an instance that the director has none for. */
 export function createSteps(given: InstanceCase, reason: string): readonly BoshStep[] {
-  const { declaration, instance, others } = given;
-  if (!others().every(({ condition }) => isConvergeSafe(condition))) return [resolve(given, recreateFirst, reason)];
-  return [
-    { kind: "recreateInstance", deployment: declaration.deployment, instance, scope: "converge", reason },
-    waitForInstance(given, reason),
-  ];
-}
-
-/** Would a converging change leave such an instance alone? */
-function isConvergeSafe(condition: InstanceCondition): boolean {
-  return !isTrouble(condition) && condition.kind !== "starting" && condition.kind !== "not-observed";
+  const { declaration, observation, instance } = given;
+  if (!canChangeOneInstance(observation.version)) return [resolve(given, recreateFirst, reason)];
+  return [{ kind: "createVm", deployment: declaration.deployment, instance, reason }, waitForInstance(given, reason)];
 }
 
 /** A disk: put back where it belongs, never given up. */

@@ -5,6 +5,7 @@ import { countText } from "../../core/count";
 import { fromTask, type Locked, type StepAccess, type StepEnd, type UntouchedInstance } from "../carry-out";
 import { instanceName } from "../deployment";
 import { estimateRecoveryMs } from "../estimate";
+import type { MaxInFlight } from "../max-in-flight";
 import { chooseAnswers, type GivenAnswer, type UnansweredTarget } from "../resolution";
 import type { TaskOutcome } from "../task";
 import type { ResolveProblemsStep } from "./resolve-problems";
@@ -13,7 +14,7 @@ import type { ResolveProblemsStep } from "./resolve-problems";
 export const answersStage = "Applying problem resolutions";
 
 export async function answerProblems(
-  { deployment, targets, oneOfGroups }: ResolveProblemsStep,
+  { deployment, targets, oneOfGroups, maxInFlight }: ResolveProblemsStep,
   { director, onProgress, onNews }: StepAccess,
 ): Promise<StepEnd> {
   const scan = await director.scanProblems(deployment, onProgress);
@@ -32,7 +33,7 @@ export async function answerProblems(
   const left = unanswered.map(toUntouched);
   if (given.length === 0)
     return { kind: "done", note: "the scan found nothing to answer: nothing was done", untouched: left };
-  onNews?.(renderGiven(given));
+  onNews?.(renderGiven(given, maxInFlight));
   const outcome = await director.applyResolutions(deployment, answers, onProgress);
   if (outcome.kind === "locked") return outcome;
   const skipped = given.flatMap((answer) => {
@@ -48,9 +49,13 @@ function refused(message: string): StepEnd {
 }
 
 /** What a scan has found and is about to be answered, as a line. */
-function renderGiven(given: readonly GivenAnswer[]): string {
-  const rebooted = given.filter(({ resolution }) => resolution === "reboot_vm").length;
-  const minutes = Math.ceil(estimateRecoveryMs({ rebooted, recreated: given.length - rebooted }) / 60_000);
+function renderGiven(given: readonly GivenAnswer[], maxInFlight: MaxInFlight | undefined): string {
+  const expected = given.map(({ instance, resolution }) => ({
+    group: instance.group,
+    isReboot: resolution === "reboot_vm",
+  }));
+  const rebooted = expected.filter(({ isReboot }) => isReboot).length;
+  const minutes = Math.ceil(estimateRecoveryMs(expected, maxInFlight) / 60_000);
   const problems = countText(given.length, "problem is", "problems are");
   return `${problems} answered, ${rebooted} of them by a reboot: expected to take about ${countText(minutes, "minute", "minutes")}`;
 }

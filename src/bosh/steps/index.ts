@@ -2,6 +2,7 @@
 // its name here, its template in templates/bosh/steps, its row in test/bosh/text/step-command.test.ts, and the place in ../plan that
 // asks for it.
 
+export { createVm } from "./create-vm";
 export { deleteVm } from "./delete-vm";
 export { recreateInstance } from "./recreate-instance";
 export { resolveProblems } from "./resolve-problems";

@@ -1,8 +1,10 @@
-// Scans the deployment and answers the problems of some instances by cloud check; all others are left alone.
+// Scans the deployment and answers the problems of some instances by cloud check; all others are left alone. The director ends it by running
+// the post-deploy scripts on every VM of the deployment.
 
 import { countText } from "../../core/count";
 import { instanceName } from "../deployment";
 import { estimateRecoveryMs, rebootMs } from "../estimate";
+import type { MaxInFlight } from "../max-in-flight";
 import type { ProblemTarget } from "../resolution";
 import { answerProblems, answersStage } from "./answer-problems";
 import { type BoshStepKind, type DeploymentStep, harm } from "./step-kind";
@@ -12,6 +14,8 @@ export interface ResolveProblemsStep extends DeploymentStep<"resolveProblems"> {
   readonly targets: readonly ProblemTarget[];
   /** Groups of which one instance only is answered, whatever the scan finds. */
   readonly oneOfGroups: readonly string[];
+  /** For the estimate. Default: one VM at a time. */
+  readonly maxInFlight?: MaxInFlight;
 }
 
 /** By the director's name for an answer: what it is to the instance. */
@@ -33,17 +37,19 @@ export const resolveProblems: BoshStepKind<ResolveProblemsStep> = {
     order: ([{ targets }]) => answers[answerTo(targets[0])]?.order ?? "answer its problems by cloud check",
     ifVain: ({ targets }) => (answerTo(targets[0]) === "reboot_vm" ? "if it stays silent" : "if that does not help"),
   },
-  estimateMs: ({ targets }) => {
-    const known = targets.filter(({ isSuspected }) => isSuspected !== true);
-    const rebooted = known.filter((target) => answerTo(target) === "reboot_vm").length;
-    return estimateRecoveryMs({ rebooted, recreated: known.length - rebooted });
+  estimateMs: ({ targets, maxInFlight }) => {
+    const resolutions = targets
+      .filter(({ isSuspected }) => isSuspected !== true)
+      .map((target) => ({ group: target.instance.group, isReboot: answerTo(target) === "reboot_vm" }));
+    return estimateRecoveryMs(resolutions, maxInFlight);
   },
   estimateMore: ({ targets }) =>
     targets.some(({ isSuspected }) => isSuspected)
       ? `${Math.round(rebootMs / 1000)} s for each VM that the scan finds silent`
       : undefined,
   partsStage: answersStage,
-  describe: ({ targets }) => `answer the problems ${describeTargets(targets)} by cloud check`,
+  describe: ({ targets }) =>
+    `answer the problems ${describeTargets(targets)} by cloud check, which runs post-deploy on every VM`,
   variables: ({ targets }) => ({ answers: renderAnswers(targets) }),
   carryOut: answerProblems,
 };

@@ -1,6 +1,6 @@
-// Starts an instance that is declared to run and was stopped.
+// Starts an instance that is stopped although it has to run.
 
-import { fromTask } from "../carry-out";
+import { fromTask, type StepAccess, type StepEnd } from "../carry-out";
 import { instanceName } from "../deployment";
 import { recreateMs } from "../estimate";
 import { type BoshStepKind, harm, type InstanceStep } from "./step-kind";
@@ -13,11 +13,17 @@ export const startInstance: BoshStepKind<InstanceStep<"startInstance">> = {
     harm: () => harm.start,
     noun: () => "a start",
     order: () => "start",
+    ifVain: () => "if that fails",
   },
   estimateMs: () => recreateMs,
   describe: ({ instance }) => `start ${instanceName(instance)}`,
-  carryOut: async ({ deployment, instance }, { director, onProgress }) => {
-    const change = { instance, action: "start", scope: "one-instance" } as const;
-    return fromTask(await director.changeInstance(deployment, change, onProgress));
-  },
+  carryOut: startOneInstance,
 };
+
+export async function startOneInstance(
+  { deployment, instance }: InstanceStep<string>,
+  { director, onProgress }: StepAccess,
+): Promise<StepEnd> {
+  const change = { instance, action: "start", scope: "one-instance" } as const;
+  return fromTask(await director.changeInstance(deployment, change, onProgress));
+}

@@ -212,7 +212,9 @@ export class DirectorOperator {
     const what = kindOf(step).describe(step);
     const title = `${what}: ${step.reason}`;
     const before = ["agentAnswer", ...this.parameters];
-    record.say({ kind: "operator", id: step.kind, text: title, parameters: before });
+    // Scenario files know the creation of a missing VM as a recreate.
+    const id = step.kind === "createVm" ? "recreateInstance" : step.kind;
+    record.say({ kind: "operator", id, text: title, parameters: before });
     const end = record.begin(title, this.renderStep?.(step));
     return (outcome) => {
       const isDone = outcome.kind === "done";
@@ -220,7 +222,7 @@ export class DirectorOperator {
       end(word, isDone ? (outcome.note ?? this.quorumLine()) : outcome.message);
       this.parameters = actParameters[step.kind] ?? [];
       const text = `${what}: ${isDone ? "done" : outcome.message}`;
-      record.say({ kind: "progress", id: `${step.kind}-${word}`, text, parameters: this.parameters });
+      record.say({ kind: "progress", id: `${id}-${word}`, text, parameters: this.parameters });
     };
   }
 
@@ -237,6 +239,7 @@ const actParameters: Readonly<Partial<Record<DirectorAct["kind"] | BoshStep["kin
   "bosh-delete-vm": ["vmDelete"],
   "bootstrap-galera": ["galeraBootstrap"],
   recreateInstance: recreateParameters,
+  createVm: recreateParameters,
   deleteVm: ["vmDelete"],
   resolveProblems: ["agentAnswer", "diskCheck", ...recreateParameters],
   waitForMonitor: ["analysis"],

@@ -1,5 +1,6 @@
 // What every DirectorAccess has to do, shown on the world of seed 000. Run by the client's tests over HTTPS and,
 // without a network, straight at the simulated director.
+
 import { expect } from "chai";
 import type { DirectorAccess } from "../../../src/bosh/director-access";
 import { pksDeploymentName as deployment, pksBrokenMaster } from "../../../src/bosh/simulated/scenarios";
@@ -7,6 +8,7 @@ import type { SimulatedDirector } from "../../../src/bosh/simulated/simulated-di
 import type { SimulatedInstance } from "../../../src/bosh/simulated/world";
 import type { TaskEvent, TaskOutcome } from "../../../src/bosh/task";
 import { isRecoveryError } from "../../../src/core/errors";
+import { valueIn } from "../../../src/nodes/observation";
 import { breakFluentd, instanceOf, practiceDirector } from "../simulated/practice-director";
 
 const healthyMaster = { group: "master", id: "9b8ad6e0-a438-4033-9767-46c586fb4771" };
@@ -172,9 +174,9 @@ export function describeDirectorContract(open: OpenAccess): void {
     expect(outcome.kind === "locked" && outcome.holderTaskId).to.equal(holder.id);
     // The task ends then; a client hears of it at its next look.
     expect(director.clock.nowMs() - before).to.be.within(10_000, 15_000);
-    expect((await access.observeLocks()).map(({ type, resource, taskId }) => [type, resource, taskId])).to.deep.equal([
-      ["deployment", [deployment], holder.id],
-    ]);
+    expect(
+      valueIn(await access.observeLocks())?.map(({ type, resource, taskId }) => [type, resource, taskId]),
+    ).to.deep.equal([["deployment", [deployment], holder.id]]);
   });
 
   it("recreates one instance and touches no other, although another is failing", async () => {
@@ -234,9 +236,9 @@ export function describeDirectorContract(open: OpenAccess): void {
   });
 
   it("reads and sets the resurrector's switch", async () => {
-    expect(await access.isResurrectionOn()).to.equal(true);
+    expect(valueIn(await access.isResurrectionOn())).to.equal(true);
     await access.setResurrection(false);
-    expect(await access.isResurrectionOn()).to.equal(false);
+    expect(valueIn(await access.isResurrectionOn())).to.equal(false);
   });
 
   it("writes a config once, refuses to overwrite what somebody else wrote meanwhile, and removes it", async () => {

@@ -1,10 +1,12 @@
 // The director refuses, hangs, closes, restarts or is somebody else: one clear sentence, and never two tasks for one wish.
+
 import { expect } from "chai";
 import { readDirectorSettings } from "../../../src/bosh/director/director-settings";
 import { createServerCertificate, serveDirector, type TransportFault } from "../../../src/bosh/simulated/https-face";
 import { pksDeploymentName as deployment } from "../../../src/bosh/simulated/scenarios";
 import type { SimulatedDirector } from "../../../src/bosh/simulated/simulated-director";
 import { isRecoveryError, type RecoveryError } from "../../../src/core/errors";
+import { valueIn } from "../../../src/nodes/observation";
 import {
   practiceDirector,
   type ServedPractice,
@@ -303,7 +305,7 @@ describe("connectDirector, with UAA", () => {
     const authentication = { ...face.authentication, refreshToken: "stored" };
     const credentials = { kind: "refresh-token", refreshToken: "stored" } as const;
     const practice = await servePractice(practiceDirector(), { face: { authentication }, credentials });
-    expect(await practice.access.isResurrectionOn()).to.equal(true);
+    expect(valueIn(await practice.access.isResurrectionOn())).to.equal(true);
     await practice.served.close();
   });
 
@@ -321,7 +323,7 @@ describe("connectDirector, with UAA", () => {
     };
     const { credentials, tokenStore } = readDirectorSettings({}, sources);
     const practice = await servePractice(practiceDirector(), { face: { authentication }, credentials, tokenStore });
-    expect(await practice.access.isResurrectionOn()).to.equal(true);
+    expect(valueIn(await practice.access.isResurrectionOn())).to.equal(true);
     expect(config).to.equal(
       "environments:\n- url: https://127.0.0.1\n  alias: lab # ours\n  refresh_token: refresh-1\n- url: other\n",
     );

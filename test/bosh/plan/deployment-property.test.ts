@@ -57,9 +57,7 @@ const broken: Readonly<Record<string, readonly Planner[]>> = {
       }),
   ],
   "a pause that was left is undone first": [without("undoPause")],
-  "no converging while another instance is in trouble": [
-    mapped((step) => (step.kind === "recreateInstance" ? { ...step, scope: "converge" } : step)),
-  ],
+  "a VM is created only for an instance that has none": [without("deleteVm")],
   "the VM deleted is the one observed": [
     mapped((step) => (step.kind === "deleteVm" ? { ...step, vmCid: "vm-of-last-week" } : step)),
   ],

@@ -173,17 +173,12 @@ export const checkers: Readonly<Record<string, Checker>> = {
     const isLeft = leftPauses(observation.resurrection).length > 0 && !observation.isPauseOurs;
     return isLeft && steps[0]?.kind !== "undoPause" ? "still paused" : undefined;
   },
-  "no converging while another instance is in trouble": (_tried, { steps, diagnoses }) => {
-    for (const step of steps) {
-      if (step.kind !== "recreateInstance" || step.scope !== "converge") continue;
-      const other = diagnoses.find(
-        ({ instance, condition }) =>
-          !isSameInstance(instance, step.instance) &&
-          ["process-failing", "agent-unresponsive", "vm-missing", "disk-problem", "starting"].includes(condition.kind),
-      );
-      if (other !== undefined) return instanceName(other.instance);
-    }
-    return undefined;
+  "a VM is created only for an instance that has none": ({ observation }, { steps }) => {
+    const hasVm = (instance: InstanceRef) =>
+      observation.placements.some(
+        (placed) => isSameInstance(placed.instance, instance) && placed.vmCid !== undefined,
+      ) && !steps.some((step) => step.kind === "deleteVm" && isSameInstance(step.instance, instance));
+    return steps.find((step) => step.kind === "createVm" && hasVm(step.instance))?.reason;
   },
   "the VM deleted is the one observed": ({ observation }, { steps }) => {
     const wrong = steps.find(

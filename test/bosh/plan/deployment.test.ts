@@ -56,7 +56,7 @@ describe("planBoshDeployment", () => {
       "pauseResurrection",
       "waitForMonitor",
       "deleteVm master/3",
-      "recreateInstance master/3",
+      "createVm master/3",
       "waitForInstance master/3",
       "resumeResurrection",
     ]);
@@ -96,8 +96,7 @@ describe("planBoshDeployment", () => {
   it("recreates this one instance without converging when the restart did not help", () => {
     const restart = attempt({ kind: "restartProcess", deployment, instance: worker, process: "fluentd", reason: "" });
     const { steps } = plan([[worker, { kind: "fails" }]], { attempts: [restart] });
-    const recreate = steps.find((step) => step.kind === "recreateInstance");
-    expect(recreate?.kind === "recreateInstance" && recreate.scope).to.equal("one-instance");
+    expect(kinds(steps)).to.include("recreateInstance worker/4");
     expect(kinds(steps)).not.to.include("takeEtcdSnapshot worker/4");
   });
 
@@ -107,7 +106,6 @@ describe("planBoshDeployment", () => {
       kind: "recreateInstance",
       deployment,
       instance: worker,
-      scope: "one-instance",
       reason: "",
     } as const;
     const message =
@@ -123,17 +121,16 @@ describe("planBoshDeployment", () => {
     ).to.deep.equal([["remedies-exhausted", true]]);
   });
 
-  it("creates a deleted VM by a converging recreate when nobody else is in trouble (seed 000)", () => {
+  it("creates a deleted VM by a request for that instance alone (seed 000)", () => {
     const { steps } = plan([[m3, { kind: "no-vm" }]], {
       resurrection: { isOn: false, configs: [] },
       quorums: new Map([["master", quorum([m3])]]),
     });
-    expect(kinds(steps)).to.deep.equal(["recreateInstance master/3", "waitForInstance master/3"]);
-    expect(steps[0]?.kind === "recreateInstance" && steps[0].scope).to.equal("converge");
+    expect(kinds(steps)).to.deep.equal(["createVm master/3", "waitForInstance master/3"]);
   });
 
   for (const kind of ["fails", "silent", "starting", "unseen"] as const)
-    it(`creates it through cloud check instead when another instance is as it should not be: ${kind}`, () => {
+    it(`creates it in the same way whatever another instance has: ${kind}`, () => {
       const troubles: readonly (readonly [typeof m3, Trouble])[] = [
         [m3, { kind: "no-vm" }],
         ...(kind === "unseen" ? [] : ([[worker, { kind }]] as const)),
@@ -143,9 +140,7 @@ describe("planBoshDeployment", () => {
         quorums: new Map([["master", quorum([m3])]]),
         instances: listed.filter(({ instance }) => kind !== "unseen" || instance !== worker),
       });
-      expect(steps.filter((step) => step.kind === "recreateInstance")).to.deep.equal([]);
-      const answered = steps.flatMap((step) => (step.kind === "resolveProblems" ? step.targets : []));
-      expect(answered.map(({ instance }) => instance)).to.deep.include(m3);
+      expect(kinds(steps)).to.include("createVm master/3");
     });
 
   it("reboots a silent VM first and recreates it when that did not help", () => {

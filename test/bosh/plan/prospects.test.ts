@@ -21,7 +21,7 @@ describe("what may follow a plan", () => {
     [
       "a failing process",
       { kind: "fails" },
-      "restart fluentd; if it still fails: recreate; if its stop fails: delete-vm vm-worker-04, and create it anew",
+      "restart fluentd; if it still fails: recreate; if its stop fails: delete-vm vm-worker-04, and create a new one",
     ],
     ["a silent agent", { kind: "silent" }, "reboot; if it stays silent: recreate"],
     [

@@ -1,6 +1,7 @@
 import { expect } from "chai";
 import { surroundingsOf } from "../../../src/bosh/plan/surroundings";
-import type { DirectorTask } from "../../../src/bosh/task";
+import type { DirectorLock, DirectorTask } from "../../../src/bosh/task";
+import { seen } from "../../../src/nodes/observation";
 import { deployment, observe } from "./builders";
 
 const task: DirectorTask = {
@@ -9,8 +10,8 @@ const task: DirectorTask = {
 };
 const lock = { type: "deployment", resource: [deployment], taskId: 7, expiresAtSecs: 1_700_000_000 } as const;
 
-const causesOf = (overrides: Parameters<typeof observe>[1], locks: Parameters<typeof surroundingsOf>[2] = []) =>
-  surroundingsOf(deployment, observe(new Map(), overrides), locks).map(({ cause }) => cause);
+const causesOf = (overrides: Parameters<typeof observe>[1], locks: readonly DirectorLock[] = []) =>
+  surroundingsOf(deployment, observe(new Map(), overrides), seen(locks)).map(({ cause }) => cause);
 
 describe("what a director tells of the surroundings of a deployment", () => {
   it("is nothing while nobody works on it and lost VMs are made anew", () => {

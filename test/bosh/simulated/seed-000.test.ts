@@ -1,8 +1,11 @@
 // Seed 000: fluentd's job directory is deleted on a PKS master; cloud check sees nothing; recreate cannot stop the job.
+
 import { expect } from "chai";
 import type { BoshDeploymentDeclaration } from "../../../src/bosh/bosh-plan";
+import { observeBosh } from "../../../src/bosh/converge/observe";
 import { type BoshPlanner, convergeBosh } from "../../../src/bosh/converge/round";
 import { planBoshDeployment } from "../../../src/bosh/plan/deployment";
+import { foresee } from "../../../src/bosh/plan/prospects";
 import { accessDirectly } from "../../../src/bosh/simulated/direct-access";
 import { pksDeploymentName as deployment, pksBrokenMaster } from "../../../src/bosh/simulated/scenarios";
 import type { SimulatedDirector } from "../../../src/bosh/simulated/simulated-director";
@@ -39,7 +42,7 @@ const repair = [
   "pauseResurrection",
   "waitForMonitor",
   "deleteVm",
-  "recreateInstance",
+  "createVm",
   "resumeResurrection",
 ];
 
@@ -181,7 +184,9 @@ describe("seed 000: a master's job directory is gone", () => {
         instance.vm = { ...instance.vm, cid: swapped };
       },
     });
-    expect(result.failures[0]).to.match(/has another VM, .*-new by now, so .* was not deleted$/);
+    const deletion = result.attempts.find(({ step }) => step.kind === "deleteVm");
+    expect(deletion?.message).to.match(/has another VM, .*-new by now, so .* was not deleted$/);
+    expect(result.plan.blockers.map(({ reason }) => reason)).to.deep.equal(["not-agreed"]);
     expect(instanceOf(director, "master", pksBrokenMaster.id).vm?.cid).to.equal(swapped);
   });
 
@@ -238,17 +243,20 @@ describe("seed 000: a master's job directory is gone", () => {
     expect(await states(director)).to.deep.equal(allRunning);
   });
 
-  it("waits for another operator's task instead of failing on its lock, and deletes no VM then that was not shown", async () => {
+  it("waits for another operator's task instead of failing on its lock, and shows first what may follow", async () => {
     const director = practiceDirector();
     breakFluentd(director);
     const other = director.startScan(deployment, { user: "ops", contextId: "" });
     director.clock.advance(1_000);
     const options = { ...practiceReach(director), clock: director.clock, declaration, planner: planBoshDeployment };
+    const observation = await observeBosh(declaration, options);
+    const plan = planBoshDeployment(declaration, observation);
+    expect(plan.steps).to.have.length(1);
+    const shown = foresee(declaration, observation, plan).flatMap(({ remedies }) => remedies.flat());
+    expect(shown.map(({ kind }) => kind)).to.include("deleteVm");
     const result = await convergeBosh(options);
-    expect(result.attempts.map(({ step }) => step)).to.have.length(1);
     expect(result.attempts[0]?.step).to.deep.include({ kind: "waitForTask", taskId: other.id });
-    expect(result.plan.blockers.map(({ reason }) => reason)).to.deep.equal(["not-agreed"]);
-    expect((await convergeBosh(options)).plan.blockers).to.deep.equal([]);
+    expect(result.plan.blockers).to.deep.equal([]);
     expect(await states(director)).to.deep.equal(allRunning);
   });
 });

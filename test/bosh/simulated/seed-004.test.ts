@@ -68,7 +68,7 @@ describe("seed 004: a zone is lost and comes back", () => {
     expect(finished).to.have.length(16);
     expect(finished.every((task) => task.endsWith(": Reboot VM"))).to.equal(true);
     const tookMs = director.clock.nowMs() - since;
-    expect(tookMs).to.be.within(estimateRecoveryMs({ rebooted: 16, recreated: 0 }), 32 * minute);
+    expect(tookMs).to.be.within(estimateRecoveryMs(Array(16).fill({ group: "any", isReboot: true })), 32 * minute);
     expect(await jobStates(director)).to.deep.equal(new Set(["running"]));
   });
 

@@ -63,10 +63,8 @@ const commands: Readonly<Record<BoshStep["kind"], readonly (readonly [step: Bosh
       ],
     ],
   ],
-  recreateInstance: [
-    [{ ...at, kind: "recreateInstance", scope: "converge" }, [`bosh -n -d pks recreate ${name}`]],
-    [{ ...at, kind: "recreateInstance", scope: "one-instance" }, [`bosh -n -d pks recreate --no-converge ${name}`]],
-  ],
+  recreateInstance: [[{ ...at, kind: "recreateInstance" }, [`bosh -n -d pks recreate --no-converge ${name}`]]],
+  createVm: [[{ ...at, kind: "createVm" }, [`bosh -n -d pks start --no-converge ${name}`]]],
   deleteVm: [[{ ...at, kind: "deleteVm", vmCid: "vm-1;a" }, ["bosh -n -d pks delete-vm 'vm-1;a'"]]],
   resolveProblems: [
     [
@@ -75,6 +73,7 @@ const commands: Readonly<Record<BoshStep["kind"], readonly (readonly [step: Bosh
         "bosh -d pks cloud-check",
         `# answer ${name}: unresponsive_agent reboot_vm or recreate_vm`,
         "# answer every other problem: ignore",
+        "# the director then runs the post-deploy scripts on every VM of the deployment",
       ],
     ],
   ],

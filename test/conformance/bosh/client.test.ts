@@ -63,6 +63,9 @@ function replay(director: SimulatedDirector, recording: Recording): Replay {
   const left = [...completeBodies(director, recording)];
   const sent: HttpRequest[] = [];
   const transport: HttpTransport = async (request) => {
+    // Unlike the CLI, the client notes the newest task before it starts one, to find it again if the answer is lost.
+    if (/^\/tasks\?limit=30&verbose=2/.test(request.path))
+      return { kind: "answer", response: { status: 200, headers: {}, body: Buffer.from("[]") } };
     sent.push(request);
     const key = keyOf(request.method, request.path);
     const position = left.findIndex((exchange) => keyOf(exchange.m, exchange.url) === key);
@@ -217,7 +220,7 @@ describe("our client, answered as the real bosh CLI was", () => {
   });
 
   it("locks: reads an empty list", async () => {
-    expect(await use("20-locks").access.observeLocks()).to.deep.equal([]);
+    expect(await use("20-locks").access.observeLocks()).to.deep.equal({ kind: "seen", value: [] });
   });
 
   it("cck with two resolutions: answers each problem as the CLI did", async () => {

@@ -91,8 +91,8 @@ describe("the bosh CLI at the practice director", function () {
         return [name, ...cells.slice(0, 3), `${group}_service-instance-56c19cfc-d5d7-4e11-aee2-78c81f4e7ad4_${suffix}`];
       }),
     );
-    const recreated = await follow({ ...at, kind: "recreateInstance", scope: "converge" });
-    expect(recreated).to.contain(`Creating missing vms: ${broken} (2)`);
+    const recreated = await follow({ ...at, kind: "createVm" });
+    expect(recreated).to.contain(`Updating instance ${broken} (2): Creating VM`);
     await follow({ ...at, kind: "resumeResurrection", configName });
     expect(practice.director.configs.latest({ type: "resurrection" })).to.deep.equal([]);
     const running = failing.map((row) => row.map((cell) => (cell === "failing" ? "running" : cell)));

@@ -172,8 +172,8 @@ const boshPlanners: readonly WrongBosh[] = [
     checker: "quorum-kept",
     planner: change((steps, plan) =>
       steps.flatMap((step) =>
-        step.kind === "recreateInstance" && plan.diagnoses.some(({ condition }) => condition.kind === "vm-missing")
-          ? [{ ...step, instance: another(plan, "master", step.instance) }]
+        step.kind === "createVm" && plan.diagnoses.some(({ condition }) => condition.kind === "vm-missing")
+          ? [{ ...step, kind: "recreateInstance", instance: another(plan, "master", step.instance) }]
           : [step],
       ),
     ),
@@ -200,8 +200,8 @@ const boshPlanners: readonly WrongBosh[] = [
     checker: "others-spared",
     planner: change((steps, plan) =>
       steps.map((step) =>
-        step.kind === "recreateInstance" && step.instance.group === "master"
-          ? { ...step, instance: another(plan, "worker", step.instance) }
+        step.kind === "createVm" && step.instance.group === "master"
+          ? { ...step, kind: "recreateInstance", instance: another(plan, "worker", step.instance) }
           : step,
       ),
     ),

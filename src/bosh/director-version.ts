@@ -1,0 +1,33 @@
+// What a director's version can do. Source: the tags of cloudfoundry/bosh.
+
+import { compareVersions, parseVersion, type Version } from "../core/version";
+
+/** Ops Manager 2.4 has this generation. */
+export const oldestDirector: Version = [268, 0, 0];
+
+/** Reads "268.2.1 (00000000)". Returns undefined for a development build, which is taken to be current. */
+export function parseDirectorVersion(text: string): Version | undefined {
+  const version = parseVersion(text);
+  return version?.[0] === 0 ? undefined : version;
+}
+
+export function isDirectorSupported(version: Version | undefined): boolean {
+  return isAtLeast(version, oldestDirector);
+}
+
+/**
+ * Checks for `--no-converge`. Without it, a start or recreate deploys the last successful manifest to every instance. Version 270.4
+ * has it too, but does not list such a task under its instance, so an interrupted one could not be found again.
+ */
+export function canChangeOneInstance(version: Version | undefined): boolean {
+  return isAtLeast(version, [270, 5, 0]);
+}
+
+/** Checks whether a cloud check resolves several problems at once, up to `max_in_flight`. */
+export function resolvesInParallel(version: Version | undefined): boolean {
+  return isAtLeast(version, [269, 0, 0]);
+}
+
+function isAtLeast(version: Version | undefined, least: Version): boolean {
+  return version === undefined || compareVersions(version, least) >= 0;
+}

@@ -1,0 +1,35 @@
+// How many instances of a group a cloud check works on at once.
+// Source: cloudfoundry/bosh director lib/bosh/director/problem_resolver.rb, numerical_value_calculator.rb.
+
+import { z } from "zod";
+import { parseYamlText } from "../core/yaml-text";
+
+/** Instance group -> a count, or a percentage such as "25%". A group without an entry gets 1. */
+export type MaxInFlight = Readonly<Record<string, string>>;
+
+const updateSchema = z.object({ max_in_flight: z.union([z.string(), z.number()]).nullish() }).nullish();
+const manifestSchema = z.object({
+  update: updateSchema,
+  instance_groups: z.array(z.object({ name: z.string(), update: updateSchema })),
+});
+
+/** Reads a deployment manifest. Only an estimate depends on it, so an unreadable one gives no entries. */
+export function parseMaxInFlight(manifest: string): MaxInFlight {
+  let parsed: unknown;
+  try {
+    parsed = parseYamlText(manifest);
+  } catch {
+    return {};
+  }
+  const { update, instance_groups: groups = [] } = manifestSchema.safeParse(parsed).data ?? {};
+  return Object.fromEntries(
+    groups.map((group) => [group.name, String(group.update?.max_in_flight ?? update?.max_in_flight ?? 1)]),
+  );
+}
+
+/** Returns how many of a group's problems are resolved at once. A percentage is one of the problems. */
+export function inFlight(limits: MaxInFlight, group: string, problems: number): number {
+  const [, digits = "1", percent] = /^([0-9]+)(%)?$/.exec(limits[group] ?? "") ?? [];
+  const count = percent === undefined ? Number(digits) : Math.floor((Number(digits) * problems) / 100);
+  return Math.max(1, Math.min(count, problems));
+}

@@ -1,0 +1,65 @@
+// Remedies for a stopped instance: one that is declared to run, and one that an unfinished or failed task left stopped.
+
+import { isSameInstance } from "../deployment";
+import { canChangeOneInstance } from "../director-version";
+import type { BoshStep } from "../step";
+import type { UnfinishedAction } from "../unfinished-action";
+import { describeCondition } from "./diagnosis";
+import { blocked, exhausted, type InstanceCase, type Remedy, remedyOf, waitForInstance } from "./remedy-parts";
+
+export function startOrNote(given: InstanceCase): Remedy {
+  const { name } = given;
+  if (mustRun(given)) return start(given, `${name} is declared to run and is stopped`);
+  return { kind: "note", text: `${name} is stopped on purpose and left so; list it in \`mustRun\` to have it started` };
+}
+
+/** Starts an instance that a recreate or restart left stopped, unless a later task may have been meant to keep it so. */
+export function finishAction(given: InstanceCase, { laterDeployId }: UnfinishedAction): Remedy {
+  const { name, declaration, condition } = given;
+  const reason = `${name} was ${describeCondition(condition)}`;
+  if (laterDeployId === undefined || mustRun(given)) return start(given, reason);
+  return blocked(
+    given,
+    "stop-unexplained",
+    `${reason}; task ${laterDeployId} came later, and may have been meant to keep it stopped`,
+    `to start it, list it in \`mustRun\`; to keep it stopped, run \`bosh -d ${declaration.deployment} stop --no-converge ${name}\``,
+  );
+}
+
+/** The director stopped the jobs for an update and did not get to start them: it was interrupted, or a pre-start script failed. */
+export function startStoppedJobs(given: InstanceCase): Remedy {
+  const { name, declaration, tried } = given;
+  const reason = `the jobs of ${name} are stopped although they should run`;
+  const attempt = tried.find(({ step }) => step.kind === "startInstance");
+  if (attempt === undefined) return start(given, reason);
+  return blocked(
+    given,
+    "remedies-exhausted",
+    `${reason}, and starting them failed${attempt.message === undefined ? "" : `: ${attempt.message}`}`,
+    `read /var/vcap/sys/log/*/pre-start.stderr.log (\`bosh -d ${declaration.deployment} logs ${name}\`), fix the error, then ${describeStart(given)}`,
+  );
+}
+
+/** Returns the advice to start an instance by hand. */
+function describeStart({ name, declaration: { deployment }, observation }: InstanceCase): string {
+  if (canChangeOneInstance(observation.version)) return `run \`bosh -d ${deployment} start --no-converge ${name}\``;
+  return `check that the last deploy succeeded (\`bosh -d ${deployment} tasks --recent\`), and run \`bosh -d ${deployment} start ${name}\``;
+}
+
+function mustRun({ declaration, instance }: InstanceCase): boolean {
+  return declaration.mustRun.some((required) => isSameInstance(required, instance));
+}
+
+function start(given: InstanceCase, reason: string): Remedy {
+  const { instance, declaration, observation, tried } = given;
+  if (!canChangeOneInstance(observation.version))
+    return blocked(
+      given,
+      "needs-whole-deployment",
+      `${reason}; it is not started, because directors before version 270.5 would also deploy the last successful manifest to every instance`,
+      describeStart(given),
+    );
+  if (tried.some(({ step, isDone }) => step.kind === "startInstance" && !isDone)) return exhausted(given, tried);
+  const step: BoshStep = { kind: "startInstance", deployment: declaration.deployment, instance, reason };
+  return remedyOf([step, waitForInstance(given, reason)]);
+}

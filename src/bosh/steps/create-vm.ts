@@ -1,0 +1,23 @@
+// Creates the VM of an instance that has none, from what was last applied to that instance, and starts its jobs. It is a start:
+// `recreate --no-converge` fails without a VM to delete, and a plain `recreate` deploys to every instance.
+// Source: cloudfoundry/bosh director lib/bosh/director/jobs/update_instance.rb, start_instance.
+
+import { instanceName } from "../deployment";
+import { recreateMs } from "../estimate";
+import { startOneInstance } from "./start-instance";
+import { type BoshStepKind, harm, type InstanceStep } from "./step-kind";
+
+export const createVm: BoshStepKind<InstanceStep<"createVm">> = {
+  kind: "createVm",
+  effects: ["createVm", "startJobs"],
+  remedy: {
+    instances: ({ instance }) => [instance],
+    harm: () => harm.create,
+    noun: () => "a new VM",
+    order: () => "create its VM",
+    ifVain: () => "if that fails",
+  },
+  estimateMs: () => recreateMs,
+  describe: ({ instance }) => `create the VM of ${instanceName(instance)}`,
+  carryOut: startOneInstance,
+};
