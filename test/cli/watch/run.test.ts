@@ -8,6 +8,7 @@ import type { AddressInfo } from "node:net";
 import * as path from "node:path";
 import { expect } from "chai";
 import { createServerCertificate } from "../../../src/bosh/simulated/https-face";
+import { startProxy } from "../../adapters/loopback-proxies";
 import { createSimulatedControlPlane, type SimulatedControlPlane } from "../../scenarios/simulated-control-plane";
 import { misspeltScheduler } from "../../simulator/worlds";
 
@@ -56,6 +57,31 @@ describe("quorate watch", function () {
       expect(news.map(({ result }) => result.exitCode)).to.deep.equal([7, 4]);
       expect(news[0]?.text).to.match(/^quorate: prod of quorate: /);
     } finally {
+      server.close();
+    }
+  });
+
+  it("posts to the webhook through HTTPS_PROXY", async () => {
+    const { privateKey: key, certificate: cert } = await createServerCertificate(["hooks.localhost"]);
+    const caFile = path.join(site.project.folder, "hooks-ca.pem");
+    fs.writeFileSync(caFile, cert);
+    const paths: (string | undefined)[] = [];
+    const server = createServer({ key, cert }, (request, response) => {
+      paths.push(request.url);
+      response.writeHead(204).end();
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const address = `hooks.localhost:${(server.address() as AddressInfo).port}`;
+    const proxy = await startProxy("http", { login: "me:s3cr3t" });
+    try {
+      await site.inject(misspeltScheduler("cp-1"));
+      const proxyVariables = { HTTPS_PROXY: proxy.url(), NO_PROXY: "", no_proxy: "" };
+      const env = { QUORATE_WEBHOOK: `https://${address}/hook`, NODE_EXTRA_CA_CERTS: caFile, ...proxyVariables };
+      const { output } = await watch(env, "--once").ended;
+      expect(output).not.to.contain("s3cr3t").and.not.to.contain("warning");
+      expect([proxy.targets, paths]).to.deep.equal([[address], ["/hook"]]);
+    } finally {
+      proxy.close();
       server.close();
     }
   });
