@@ -46,6 +46,12 @@ interface ReadRequest {
 
 type Message = Omit<HttpRequest, "host" | "port">;
 
+/** The UAA gave no token. The request counts this as one of its own attempts, so both get the same time to recover. */
+interface LoginFailure {
+  readonly kind: "login-failed";
+  readonly error: RecoveryError;
+}
+
 const retriedReadStatuses = new Set([502, 503, 504]);
 const unclearWriteStatuses = new Set([500, 502, 503, 504]);
 
@@ -130,9 +136,10 @@ export class DirectorSession {
         if (!unclearWriteStatuses.has(status)) throw error;
         return this.findLostTask(lost, asked.purpose, status === 500 ? error : lostStartError(where, error));
       }
-      const error = transportError(result.failure, where);
-      if (result.failure.mayHaveArrived) return this.findLostTask(lost, asked.purpose, lostStartError(where, error));
-      // The connection never stood, so the director cannot have seen it: this alone is safe to send again.
+      const error = result.kind === "login-failed" ? result.error : transportError(result.failure, where);
+      if (result.kind === "failure" && result.failure.mayHaveArrived)
+        return this.findLostTask(lost, asked.purpose, lostStartError(where, error));
+      // The request was not sent, or the connection never opened. Only then is it safe to send again.
       if (!error.retriable || attempt >= attemptsMax) throw error;
       await this.pauseAfter(attempt);
     }
@@ -146,7 +153,8 @@ export class DirectorSession {
     for (let attempt = 1; ; attempt += 1) {
       const result = await this.exchange(message, isAuthorized);
       let error: RecoveryError;
-      if (result.kind === "failure") error = transportError(result.failure, where);
+      if (result.kind === "login-failed") error = result.error;
+      else if (result.kind === "failure") error = transportError(result.failure, where);
       else {
         const { response } = result;
         if (statuses.includes(response.status)) return response;
@@ -208,11 +216,12 @@ export class DirectorSession {
     return parseTasks(await this.readText(`/tasks?${query.toString()}`, purpose));
   }
 
-  private async exchange(message: Message, isAuthorized: boolean): Promise<HttpResult> {
+  private async exchange(message: Message, isAuthorized: boolean): Promise<HttpResult | LoginFailure> {
     const { host, port } = this.settings;
     const authenticator = isAuthorized ? await this.authenticate() : undefined;
     for (let attempt = 1; ; attempt += 1) {
-      const authorization = await authenticator?.authorize();
+      const authorization = await authenticator?.authorize().catch(loginFailure);
+      if (typeof authorization === "object") return authorization;
       const headers = { ...message.headers, ...(authorization === undefined ? {} : { authorization }) };
       const result = await this.transport({ ...message, host, port, headers });
       // A refused token changed nothing, so even a write may go out again with a new one, once.
@@ -233,6 +242,11 @@ export class DirectorSession {
       throw error;
     }
   }
+}
+
+function loginFailure(error: unknown): LoginFailure {
+  if (!isRecoveryError(error)) throw error;
+  return { kind: "login-failed", error };
 }
 
 function messageOf(asked: DirectorCommand, headers: HttpRequest["headers"]): Message {
