@@ -83,7 +83,9 @@ export const resurrectionConfig = z
         .describe("Resurrection configs by name. Those of other names are left alone."),
     }),
   ])
-  .describe("The resurrector as it is to be; `false` leaves it alone.");
+  .describe(
+    "The resurrector of the whole director; `false` leaves it alone. `init` and `capture` declare the switch as they find it.",
+  );
 
 /** What has to pass after a repair. */
 export const checksConfig = {

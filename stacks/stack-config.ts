@@ -18,8 +18,15 @@ export function noteSource(file: string): void {
 
 /** What is set under `quorate:`, unchecked. */
 export function stackSettings(): JsonObject {
-  const own = Object.entries(pulumi.runtime.allConfig()).filter(([key]) => key.startsWith(prefix));
+  const own = Object.entries(pulumi.runtime.allConfig()).filter(
+    ([key, text]) => key.startsWith(prefix) && !isEmptyMasters(key, text),
+  );
   return Object.fromEntries(own.map(([key, text]) => [key.slice(prefix.length), parseValue(text)]));
+}
+
+/** Earlier versions of `capture` wrote `quorate:masters: null`. An engine passes that on as "null" or as an empty string. */
+function isEmptyMasters(key: string, text: string): boolean {
+  return key === `${prefix}masters` && (text === "null" || text === "");
 }
 
 /** The configuration under `quorate:`. @throws RunError that lists every mistake with its path and what was expected. */

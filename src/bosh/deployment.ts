@@ -32,6 +32,8 @@ export interface DirectorInfo {
  */
 export interface InstancePlacement {
   readonly instance: InstanceRef;
+  /** The director's index, for names that an operator recognises. Requests never use it. */
+  readonly index?: number | undefined;
   /** Availability zone; undefined when the deployment has none. */
   readonly zone: string | undefined;
   /** The VM's id in the IaaS; undefined when the director has no VM for the instance. */

@@ -29,6 +29,7 @@ const infoSchema = z.object({
 const placementSchema = z.object({
   job: z.string(),
   id: z.string(),
+  index: z.number().nullish(),
   az: optionalText,
   cid: optionalText,
   expects_vm: z.boolean(),
@@ -124,6 +125,7 @@ export function parsePlacements(text: string): readonly InstancePlacement[] {
   return decode(z.array(placementSchema), text, "GET /deployments/.../instances")
     .map((item) => ({
       instance: { group: item.job, id: item.id },
+      index: item.index ?? undefined,
       zone: item.az ?? undefined,
       vmCid: item.cid ?? undefined,
       expectsVm: item.expects_vm,

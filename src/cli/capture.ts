@@ -12,8 +12,9 @@ import type { Finding } from "../core/finding";
 import type { JsonValue } from "../core/json";
 import { quoteWord } from "../core/quote";
 import { hostOfUrl } from "../core/url";
-import { type ObservedNode, observedNode } from "../nodes/observation";
-import { type Written, writeCaptured } from "./captured-files";
+import { isShellDenied, type ObservedNode, observedNode } from "../nodes/observation";
+import type { CapturedDeployment } from "./capture-deployment";
+import { declaredMasters, type Written, writeCaptured } from "./captured-files";
 import { type CommandContext, commandName, renderResult, requireConsent, runCommand } from "./context";
 import { lookAtNodes, type NodeOptions, namesNodes, nodesOf, withNodes } from "./node-option";
 
@@ -34,6 +35,11 @@ interface CommandOptions extends Omit<CaptureOptions, "stack"> {
   readonly yes?: boolean;
 }
 
+interface CaptureResult {
+  readonly written: Written;
+  readonly text: string;
+}
+
 export function register(program: Command, context: CommandContext): void {
   const command = program
     .command("capture")
@@ -50,6 +56,7 @@ export function register(program: Command, context: CommandContext): void {
     .addHelpText(
       "after",
       "\nIt finds out by itself what runs the nodes and their etcd: kubeadm, kubespray, or the jobs of a PKS master." +
+        "\nWith --deployment it also declares a Cloud Foundry, and the director's resurrection switch as it is now." +
         "\nOne node may be broken: it is declared as the others are, and marked in the file." +
         "\nWith --update, a pod that is broken (exit code 2) or on an unreachable node (4) keeps its declaration." +
         "\n\nExamples:\n  quorate capture -s prod -n cp-0=root@10.0.0.10 -n cp-1=root@10.0.0.11 -n cp-2=root@10.0.0.12" +
@@ -78,15 +85,16 @@ function update(context: CommandContext, options: CommandOptions): Promise<numbe
 }
 
 /** Looks at the nodes; what is returned writes their declaration. @throws RecoveryError "input" when they cannot be declared. */
-export async function lookToCapture(
-  options: CaptureOptions,
-): Promise<() => { readonly written: Written; readonly text: string }> {
+export async function lookToCapture(options: CaptureOptions): Promise<() => CaptureResult> {
   if (!/^[A-Za-z0-9][A-Za-z0-9._-]*$/.test(options.stack)) {
     throw inputError(
       `--stack ${JSON.stringify(options.stack)} is not a stack name: use letters, digits, '.', '_' and '-'`,
     );
   }
-  const seen = await lookAtNodes(await nodesOf(options));
+  const deployment = await deploymentOf(options);
+  if (deployment?.isCloudFoundry === true) return () => writeDeployment(options, deployment, []);
+  const seen = await lookAtNodes(await nodesOf(options, { knownNames: declaredMasters(options) }));
+  if (deployment !== undefined && seen.observations.every(isShellDenied)) return withoutMasters(options, deployment);
   if (options.etcd && seen.etcd.kind === "unclear")
     throw inputError(`etcd cannot be declared: ${seen.etcd.reason}`, {
       hint: `${seen.etcd.nextStep}; --no-etcd leaves it out, and unprotected`,
@@ -100,20 +108,60 @@ export async function lookToCapture(
     }),
   );
   return () => {
-    const written = writeCaptured(options, settingsOf(options, seen, captured), captured, marks);
-    return { written, text: describe(written, options, seen, Object.keys(marks)) };
+    const settings = { ...settingsOf(options, seen, captured), ...deployment?.settings };
+    const written = writeCaptured(options, settings, captured, marks, deployment);
+    const notes = [
+      describeEtcd(options, seen),
+      ...Object.keys(marks).map(
+        (node) => `${node} was broken: it is declared as the others are; compare it before you run up`,
+      ),
+    ];
+    return { written, text: describe(written, options, notes) };
   };
 }
 
+/** Reads the deployment that the options name, if they name nothing else. */
+async function deploymentOf(options: CaptureOptions): Promise<CapturedDeployment | undefined> {
+  const { deployment, masters, node, inventory } = options;
+  if (deployment === undefined || node.length > 0 || inventory !== undefined) return undefined;
+  const { captureDeployment } = require("./capture-deployment") as typeof import("./capture-deployment");
+  return captureDeployment(deployment, masters);
+}
+
+/** Without shells only the director's view can be declared. That leaves etcd unprotected, so it needs `--no-etcd`. */
+function withoutMasters(options: CaptureOptions, deployment: CapturedDeployment): () => CaptureResult {
+  if (options.etcd)
+    throw inputError("the masters' etcd cannot be declared: the director does not allow this client to open shells", {
+      hint: "use a client with bosh.admin or the admin scope of the deployment's team, or give --no-etcd for a stack that only watches the director's view",
+    });
+  const note =
+    "masters and etcd: not declared, as this client may not open shells; do not repair masters with this stack";
+  return () => writeDeployment(options, deployment, [note]);
+}
+
+/** Writes a stack that declares a deployment and no nodes. */
+function writeDeployment(
+  options: CaptureOptions,
+  deployment: CapturedDeployment,
+  notes: readonly string[],
+): CaptureResult {
+  const nothing = { common: {}, own: {}, values: {}, skipped: [] };
+  const written = writeCaptured(options, deployment.settings, nothing, {}, deployment);
+  return { written, text: describe(written, options, [...deployment.notes, ...notes]) };
+}
+
 function settingsOf(
-  { stack, etcd: wantsEtcd, deployment, masters }: CaptureOptions,
+  { stack, etcd: wantsEtcd, deployment }: CaptureOptions,
   seen: SeenControlPlane,
   captured: Captured,
 ) {
   const { controlPlane, etcd } = seen;
   const [services = {}] = Object.values(controlPlane.nodes).map((node) => node.services);
   const runner = controlPlane.etcd?.runner.kind;
-  const isMonit = runner === "monit" || Object.values(services).some(({ manager }) => manager === "monit");
+  const isMonit =
+    deployment !== undefined ||
+    runner === "monit" ||
+    Object.values(services).some(({ manager }) => manager === "monit");
   const hasPods = [captured.common, ...Object.values(captured.own)].some((pods) => Object.keys(pods).length > 0);
   const nodes = Object.entries(controlPlane.nodes).map(([name, { access }]) => {
     // The deployment says how its instances are reached.
@@ -124,9 +172,8 @@ function settingsOf(
   return {
     "quorate:topology": isMonit ? "pks" : runner === "systemd" ? "kubespray" : "kubeadm",
     "quorate:nodes": Object.fromEntries(nodes),
-    ...(deployment === undefined ? {} : { "quorate:deployment": deployment, "quorate:masters": masters }),
     ...(isMonit
-      ? { "quorate:processes": Object.keys(services) }
+      ? { "quorate:processes": Object.keys(services).filter((name) => services[name]?.manager === "monit") }
       : {
           ...(hasPods ? { "quorate:manifests": `${stack}/manifests` } : {}),
           "quorate:services": Object.fromEntries(Object.keys(services).map((name) => [name, {}])),
@@ -171,19 +218,13 @@ function sortOut({ controlPlane, observations }: SeenControlPlane): {
   return { healthy, broken, faults };
 }
 
-function describe(
-  written: Written,
-  { stack, cwd, force, etcd: wantsEtcd }: CaptureOptions,
-  { controlPlane, etcd }: SeenControlPlane,
-  marked: readonly string[],
-): string {
-  const voters = countText(Object.keys(controlPlane.etcd?.members ?? {}).length, "voter");
-  const etcdLine =
-    etcd.kind === "none"
-      ? "etcd: none was seen on these nodes, and none is declared"
-      : wantsEtcd
-        ? `etcd: ${voters}, declared`
-        : "etcd: left out, so that its members are neither watched nor repaired";
+function describeEtcd({ etcd: wantsEtcd }: CaptureOptions, { controlPlane, etcd }: SeenControlPlane): string {
+  if (etcd.kind === "none") return "etcd: none was seen on these nodes, and none is declared";
+  if (!wantsEtcd) return "etcd: left out, so that its members are neither watched nor repaired";
+  return `etcd: ${countText(Object.keys(controlPlane.etcd?.members ?? {}).length, "voter")}, declared`;
+}
+
+function describe(written: Written, { stack, cwd, force }: CaptureOptions, notes: readonly string[]): string {
   const folder = path.relative("", cwd);
   const enter = folder === "" ? [] : [`cd ${quoteWord(folder)}`];
   // What is captured anew has its stack.
@@ -192,8 +233,8 @@ function describe(
     ...written.files.map((file) => `wrote ${file}`),
     ...written.removed.map((file) => `removed ${file}: no node runs this pod any more`),
     ...written.skipped.map((line) => `left out: ${line}`),
-    etcdLine,
-    ...marked.map((node) => `${node} was broken: it is declared as the others are; compare it before you run up`),
+    ...notes,
+    ...(written.resurrection === undefined ? [] : [`resurrection: ${written.resurrection}`]),
     `next: ${[...enter, ...make, `${commandName()} preview --stack ${stack}`].join(" && ")}`,
   ];
   return `${lines.join("\n")}\n`;

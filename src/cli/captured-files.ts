@@ -6,7 +6,8 @@ import * as path from "node:path";
 import { type Document, isMap, isScalar, stringify } from "yaml";
 import type { Captured } from "../control-plane/plan/capture";
 import { inputError } from "../core/errors";
-import { isJsonObject } from "../core/json";
+import { isJsonObject, objectAt, textAt } from "../core/json";
+import { knownFields } from "../core/known-fields";
 import { readConfigDocument, setConfigValue } from "../engine/stack-config";
 
 /** Where a declaration is written. */
@@ -25,6 +26,8 @@ export interface Written {
   readonly removed: readonly string[];
   /** What was seen and is not declared, one sentence each. */
   readonly skipped: readonly string[];
+  /** For a BOSH deployment: what the stack declares about resurrection, and why. */
+  readonly resurrection?: string;
 }
 
 /** What a capture writes. With --force what the last one wrote, and this one does not, goes. */
@@ -32,8 +35,10 @@ const capturedKeys = ["topology", "manifests", "nodes", "services", "processes",
   (key) => `quorate:${key}`,
 );
 
+const resurrectionKey = "quorate:resurrection";
+
 /**
- * Writes the files. `marks`: node -> what the file is to say above it.
+ * Writes the files. `marks`: node -> what the file is to say above it. `director`: given for a BOSH deployment.
  * @throws RecoveryError "input" where something is there already or there is no project; nothing is written then.
  */
 export function writeCaptured(
@@ -41,12 +46,13 @@ export function writeCaptured(
   settings: Readonly<Record<string, unknown>>,
   captured: Captured,
   marks: Readonly<Record<string, string>> = {},
+  director?: { readonly isResurrectionOn: boolean | undefined },
 ): Written {
   if (!fs.existsSync(path.join(cwd, "Pulumi.yaml")))
     throw inputError(`there is no Pulumi.yaml in ${path.resolve(cwd)}: nothing was written`, {
       hint: "run it in the project's folder, or name that with --cwd; `quorate init FOLDER` makes a project",
     });
-  const stackFile = path.join(cwd, "stacks", `Pulumi.${stack}.yaml`);
+  const stackFile = stackFileOf({ cwd, stack });
   const folder = path.join(cwd, "stacks", stack, "manifests");
   const manifests = new Map(
     [["", captured.common] as const, ...Object.entries(captured.own)].flatMap(([node, pods]) =>
@@ -55,19 +61,23 @@ export function writeCaptured(
   );
   const document = readConfigDocument(stackFile);
   if (!fs.existsSync(stackFile)) document.commentBefore = ` yaml-language-server: $schema=${schemaFor(cwd)}`;
-  const isCaptured = Object.keys(settings).some((key) => document.hasIn(["config", key]));
+  const isCaptured = Object.keys(settings).some((key) => capturedKeys.includes(key) && document.hasIn(["config", key]));
   const earlier = manifestsIn(folder);
   if ((isCaptured || earlier.length > 0) && !force)
     throw inputError(`${isCaptured ? stackFile : earlier[0]} is there already: nothing was written`, {
       hint: "give --force to replace what an earlier capture wrote, or another --stack; `quorate capture --update` adopts only the live changes",
     });
-  const etcd = (document.toJS() as { config?: Record<string, unknown> } | null)?.config?.["quorate:etcd"];
+  const before = objectAt(document.toJS(), "config");
+  const etcd = before["quorate:etcd"];
   for (const key of capturedKeys) if (isCaptured) document.deleteIn(["config", key]);
   for (const [key, value] of Object.entries(settings)) {
+    // A key that a capture does not own is only a default. Undefined would be written as null.
+    if (value === undefined || (!capturedKeys.includes(key) && key in before)) continue;
     // What somebody allowed or named beside what can be seen: a restore, a folder for snapshots.
     const isMerged = key === "quorate:etcd" && isJsonObject(etcd) && isJsonObject(value);
     setConfigValue(document, key, isMerged ? { ...etcd, ...value } : value);
   }
+  const resurrection = director && declareResurrection(document, before[resurrectionKey], director.isResurrectionOn);
   markNodes(document, marks);
   const files = new Map([[stackFile, document.toString({ lineWidth: 0 })], ...manifests]);
   for (const [file, text] of files) {
@@ -76,7 +86,35 @@ export function writeCaptured(
   }
   const removed = earlier.filter((file) => !manifests.has(file));
   for (const file of removed) fs.rmSync(file);
-  return { files: [...files.keys()].sort(), removed, skipped: captured.skipped };
+  return { files: [...files.keys()].sort(), removed, skipped: captured.skipped, ...knownFields({ resurrection }) };
+}
+
+/** Declares the director's resurrection switch as it was found, so that `up` does not change it. Returns what it declared. */
+function declareResurrection(document: Document, declared: unknown, isOn: boolean | undefined): string {
+  if (declared === false) return `left alone, as ${resurrectionKey} is false`;
+  if (isOn !== undefined) {
+    setConfigValue(document, resurrectionKey, { ...(isJsonObject(declared) && declared), enabled: isOn });
+    return `${isOn ? "on" : "off"} for the whole director, and declared so`;
+  }
+  const unread = "the switch could not be read (that needs bosh.admin and director 270.8 or newer)";
+  if (isJsonObject(declared)) return `${unread}; ${resurrectionKey} stays as it was`;
+  setConfigValue(document, resurrectionKey, false);
+  return `${unread}; this stack leaves it alone`;
+}
+
+/** Returns UUID -> node name for the masters that the stack's file declares. A restore and the state refer to those names. */
+export function declaredMasters(place: CapturePlace): ReadonlyMap<string, string> {
+  const nodes = objectAt(readConfigDocument(stackFileOf(place)).toJS(), "config", "quorate:nodes");
+  const names = new Map<string, string>();
+  for (const [name, node] of Object.entries(nodes)) {
+    const id = textAt(node, "instance");
+    if (id !== undefined) names.set(id, name);
+  }
+  return names;
+}
+
+function stackFileOf({ cwd, stack }: CapturePlace): string {
+  return path.join(cwd, "stacks", `Pulumi.${stack}.yaml`);
 }
 
 /** Where editors find what the file may say, seen from its own folder. */

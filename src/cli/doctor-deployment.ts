@@ -1,69 +1,107 @@
-// What a director and its agents say of a whole deployment, for `quorate doctor`. The masters themselves are looked at like any other node.
+// What a director and its agents report about a whole deployment, for `quorate doctor`. The masters are examined like any other node.
 
+import type { BoshObservation, BoshPlan } from "../bosh/bosh-plan";
+import { observeBosh } from "../bosh/converge/observe";
+import { instanceName } from "../bosh/deployment";
+import type { DirectorInput } from "../bosh/director-declaration";
+import { planBoshDeployment } from "../bosh/plan/deployment";
+import { surroundingsOf } from "../bosh/plan/surroundings";
 import { isRecoveryError } from "../core/errors";
 import type { Finding } from "../core/finding";
+import { knownFields } from "../core/known-fields";
 import type { NodeDeclaration } from "../nodes/declaration";
-import type { ResultPart } from "../reports/run-result";
+import { parseBosh } from "../provider/bosh-declaration";
+import { boshPlanEntry, boshSeenEntry } from "../provider/bosh-record";
+import { openBoshFrom } from "../provider/open-bosh";
+import { openDirector } from "../provider/open-director";
 import { partsOf } from "../reports/text/machines";
+import { exitCodes } from "../reports/text/verdict";
+import type { SeenDeployment } from "./doctor-result";
 
-export interface SeenDeployment {
-  /** Instances that were not looked at as nodes. */
-  readonly others: readonly ResultPart[];
-  readonly findings: readonly Finding[];
+/** A deployment, and how its director is reached. */
+export interface NamedDeployment {
+  readonly deployment: string;
+  readonly director: DirectorInput;
 }
 
 /**
- * Judges a deployment by its director. `ailing`: nodes that were seen to have a fault, which is the cause of what fails there. Where the
- * director does not answer, that is a finding.
+ * Judges a deployment by its director. `ailing`: nodes with a known fault, which explains the processes that fail there.
+ * A read that fails is part of the result, never an exception.
  */
 export async function judgeDeployment(
-  deployment: string,
+  { deployment, director }: NamedDeployment,
   nodes: Readonly<Record<string, NodeDeclaration>>,
   ailing: ReadonlySet<string>,
 ): Promise<SeenDeployment> {
-  // Loaded only for a deployment.
-  const { instanceName } = require("../bosh/deployment") as typeof import("../bosh/deployment");
-  const { observeBosh } = require("../bosh/converge/observe") as typeof import("../bosh/converge/observe");
-  const { planBoshDeployment } = require("../bosh/plan/deployment") as typeof import("../bosh/plan/deployment");
-  const { surroundingsOf } = require("../bosh/plan/surroundings") as typeof import("../bosh/plan/surroundings");
-  const { parseBosh } = require("../provider/bosh-declaration") as typeof import("../provider/bosh-declaration");
-  const { boshPlanEntry, boshSeenEntry } =
-    require("../provider/bosh-record") as typeof import("../provider/bosh-record");
-  const { openBoshFrom } = require("../provider/open-bosh") as typeof import("../provider/open-bosh");
-  const { openDirector } = require("../provider/open-director") as typeof import("../provider/open-director");
-  const names = new Map(
-    Object.entries(nodes).flatMap(([node, { access }]) => (access.kind === "bosh" ? [[access.instance, node]] : [])),
-  );
+  const nodeNames = new Map<string, string>();
+  for (const [node, { access }] of Object.entries(nodes))
+    if (access.kind === "bosh") nodeNames.set(access.instance, node);
+  const nameOf = (where: string) => nodeNames.get(where) ?? where;
   const { declaration, access } = parseBosh({ deployment }, undefined);
-  const byNode = (one: Finding) => ({ ...one, where: names.get(one.where) ?? one.where });
-  let judged: SeenDeployment | undefined;
+  let judged: SeenDeployment = { deployment, instances: [], skipped: [], findings: [] };
+  let reading = `the instances of ${deployment}`;
   try {
-    const { reach } = await openBoshFrom(openDirector)(access);
+    const { reach } = await openBoshFrom(openDirector)({ ...access, director });
     const observation = await observeBosh(declaration, reach);
     const plan = planBoshDeployment(declaration, observation);
-    // What fails on a node that was looked at has been told there, with its cause.
-    const isTold = new Set(
-      plan.diagnoses.flatMap(({ instance, condition }) =>
-        condition.kind === "process-failing" && ailing.has(names.get(instanceName(instance)) ?? "")
-          ? [instanceName(instance)]
-          : [],
-      ),
-    );
-    const findings = boshPlanEntry(deployment, plan).findings.filter(({ where }) => !isTold.has(where));
-    const refused = plan.blockers.map(({ where, message, nextStep }): Finding => {
-      return { severity: "note", where, cause: message, nextStep };
-    });
+    const seen = boshSeenEntry(plan);
+    const findings = findingsOf(deployment, observation, plan, (instance) => ailing.has(nameOf(instance)));
+    const agents = { what: `the agents of ${deployment}`, exitCode: exitCodes.timedOut };
     judged = {
-      others: partsOf(boshSeenEntry(plan)).filter(({ name }) => !names.has(name)),
-      findings: [...findings, ...refused].map(byNode),
+      deployment,
+      instances: partsOf(seen).map((part) => ({ ...part, name: nameOf(part.name) })),
+      skipped: seen.skipped ?? [],
+      findings: findings.map((finding) => ({ ...finding, where: nameOf(finding.where) })),
+      ...(observation.instances === undefined && { unobserved: agents }),
     };
-    const around = surroundingsOf(deployment, observation, await reach.director.observeLocks());
-    const notes = around.map((one): Finding => ({ severity: "note", where: deployment, ...one }));
-    return { ...judged, findings: [...judged.findings, ...notes.map(byNode)] };
+    reading = `the locks of ${deployment}`;
+    const locks = await reach.director.observeLocks();
+    const notes = surroundingsOf(deployment, observation, locks).map(
+      (surrounding): Finding => ({ severity: "note", where: deployment, ...surrounding }),
+    );
+    const isPartlyRead = locks.kind === "unknown" || (observation.unread ?? []).length > 0;
+    return { ...judged, findings: [...judged.findings, ...notes], isPartlyRead };
   } catch (error) {
     if (!isRecoveryError(error) || error.code === "invariant") throw error;
-    const cause = judged === undefined ? "its other instances were not judged" : "its tasks and locks were not judged";
-    const { others = [], findings = [] } = judged ?? {};
-    return { others, findings: [...findings, { severity: "note", where: deployment, cause, evidence: error.message }] };
+    const failure: Finding = {
+      severity: "note",
+      where: deployment,
+      cause: `${reading} were not observed`,
+      code: "not-observed",
+      evidence: error.message,
+      ...knownFields({ nextStep: error.hint }),
+    };
+    const exitCode = error.code === "host-unreachable" ? exitCodes.unreachable : exitCodes.timedOut;
+    const unobserved = judged.unobserved ?? { what: reading, exitCode };
+    return { ...judged, findings: [...judged.findings, failure], unobserved };
   }
+}
+
+function findingsOf(
+  deployment: string,
+  { unread = [], notListed }: BoshObservation,
+  plan: BoshPlan,
+  isAiling: (instance: string) => boolean,
+): readonly Finding[] {
+  // A process that fails on an examined node has been reported there, with its cause.
+  const reported = plan.diagnoses
+    .filter(({ condition }) => condition.kind === "process-failing")
+    .map(({ instance }) => instanceName(instance))
+    .filter(isAiling);
+  const notes = plan.notes.filter((note) => !unread.includes(note));
+  const findings = boshPlanEntry(deployment, { ...plan, notes }).findings.filter(
+    ({ where }) => !reported.includes(where),
+  );
+  for (const { reason, where, message, nextStep } of plan.blockers)
+    if (reason !== "not-observed") findings.push({ severity: "note", where, cause: message, nextStep });
+  if (notListed !== undefined)
+    findings.push({
+      severity: "note",
+      where: deployment,
+      cause: `the agents were not asked, because ${notListed}`,
+      code: "not-observed",
+      nextStep: "check `bosh tasks`, wait until the director is less busy, then run `quorate doctor` again",
+    });
+  if (unread.length > 0) findings.push({ severity: "note", where: deployment, cause: unread.join("; ") });
+  return findings;
 }

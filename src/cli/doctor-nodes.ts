@@ -13,6 +13,7 @@ import { parseUrn } from "../engine/urn";
 import type { EtcdHistory } from "../etcd/assessment";
 import { recordedFloor } from "../provider/etcd-history";
 import { type CommandContext, type LocationOptions, locate } from "./context";
+import type { NamedDeployment } from "./doctor-deployment";
 import { controlPlaneOfNodes, declareNodes, type NodeOptions, namesNodes, nodesOf } from "./node-option";
 import { recordedControlPlane } from "./recorded-control-plane";
 
@@ -34,6 +35,8 @@ export interface NodesToExamine {
   readonly backups: readonly string[];
   /** What its last up has recorded of etcd. Without that a single member that has lost its data looks well. */
   readonly history?: EtcdHistory;
+  /** The BOSH deployment that they belong to. */
+  readonly deployment?: NamedDeployment | undefined;
 }
 
 /** The nodes to look at. @throws RecoveryError "input" where they are named in several ways, or in none and no stack is selected. */
@@ -54,7 +57,9 @@ export async function nodesToExamine(
     return undeclared(controlPlaneOfNodes(mastersOfCluster(resolve(context.cwd, kubeconfig)), service, sshConfig));
   if (stack !== undefined || (!namesNodes(options) && hasStack(context, options)))
     return nodesOfStack(await openStack(location), service);
-  return undeclared(await nodesOf(options, { isMasterless: options.masters === undefined }));
+  const nodes = await nodesOf(options, { isMasterless: options.masters === undefined });
+  if (options.deployment === undefined) return undeclared(nodes);
+  return { ...undeclared(nodes), deployment: { deployment: options.deployment, director: {} } };
 }
 
 /** Is a stack selected in this folder? Outside of a project none can be. */
@@ -96,10 +101,19 @@ export function nodesOfStack(stack: RecordedStack, services: readonly string[]):
       isOfStack: true,
       backups,
       history,
+      deployment: deploymentOf(controlPlanes),
     };
   throw inputError(`the state of stack ${stack.name} has no nodes`, {
     hint: "a first `quorate up` records those that it declares; until then name them with --node",
   });
+}
+
+/** Returns the BOSH deployment through which the masters are reached, if there is exactly one. */
+function deploymentOf(controlPlanes: readonly ControlPlaneDeclaration[]): NamedDeployment | undefined {
+  const accesses = controlPlanes
+    .flatMap(({ nodes }) => Object.values(nodes).map(({ access }) => access))
+    .filter((access) => access.kind === "bosh");
+  return new Set(accesses.map(({ deployment }) => deployment)).size === 1 ? accesses[0] : undefined;
 }
 
 /** The masters that a cluster tells of, as --node takes them. */

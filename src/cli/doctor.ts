@@ -5,26 +5,23 @@ import { resolve } from "node:path";
 import type { Command } from "commander";
 import { stringify } from "yaml";
 import { findCauses } from "../causes";
-import { firstCertificateEnd } from "../causes/certificates/ends";
-import { daysUntil } from "../certificates/renewal";
 import { type ControlPlaneDeclaration, overrideProbeTimeout } from "../control-plane/declaration";
 import { findFaults, isBare } from "../control-plane/plan/findings";
 import type { SeenEtcd } from "../control-plane/plan/seen-etcd";
-import { countText } from "../core/count";
 import { inputError } from "../core/errors";
-import type { Finding } from "../core/finding";
+import { type Finding, shellDeniedCode } from "../core/finding";
 import { knownFields } from "../core/known-fields";
 import { printable } from "../core/printable";
-import { isTimeoutCode } from "../core/probe-timeout";
-import { type NodeObservation, valueIn } from "../nodes/observation";
+import type { NodeObservation } from "../nodes/observation";
 import { lookAtBackups } from "../provider/newest-backup";
 import { oldestBackup } from "../reports/run-record";
-import { type ResultPart, type RunResult, runResult } from "../reports/run-result";
+import type { RunResult } from "../reports/run-result";
 import { renderResultBody, renderVerdict } from "../reports/text/result-text";
-import { exitCodes, sentence } from "../reports/text/verdict";
+import { exitCodes } from "../reports/text/verdict";
 import { type CommandContext, locate, renderResult, runCommand, screenOf, withLocation } from "./context";
-import { judgeDeployment, type SeenDeployment } from "./doctor-deployment";
+import type { NamedDeployment } from "./doctor-deployment";
 import { type DoctorNodeOptions, type NodesToExamine, nodesToExamine } from "./doctor-nodes";
+import { doctorResult, isFault, type SeenDeployment } from "./doctor-result";
 import { checkWritable } from "./file-fault";
 import { lookAtNodes, withNodes } from "./node-option";
 import { type ProbeTimeoutOptions, probeTimeoutOption } from "./probe-timeout-option";
@@ -78,7 +75,6 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
     declarable,
   } = await diagnose(
     { ...examined, nodes: overrideProbeTimeout(examined.nodes, options.probeTimeout) },
-    options.deployment,
     new SignOfLife(context.stderr),
   );
   const compare = () => require("./doctor-outdated") as typeof import("./doctor-outdated");
@@ -101,8 +97,7 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
 
 /** Looks at nodes and says what is wrong. `declarable`: the setting by which a stack could repair their etcd. */
 export async function diagnose(
-  { nodes, isDeclared, isOfStack, backups, history }: NodesToExamine,
-  deployment?: string,
+  { nodes, isDeclared, isOfStack, backups, history, deployment }: NodesToExamine,
   sign?: SignOfLife,
 ) {
   const startedAt = Date.now();
@@ -117,15 +112,15 @@ export async function diagnose(
         : undefined,
     history,
   );
-  // A check that timed out explains no fault of its node.
-  const timeouts = symptoms.filter(({ code }) => code === "observation-timeout");
-  const faults = symptoms.filter((symptom) => !timeouts.includes(symptom));
-  const causes = [...findCauses(observations, faults, controlPlane.manifestDirectory), ...timeouts];
-  const { others, findings: ofDirector } = await lookAtDeployment(deployment, nodes, observations, causes);
+  // A check that timed out or was not permitted explains no fault of its node.
+  const unobserved = symptoms.filter(({ code }) => code === "observation-timeout" || code === shellDeniedCode);
+  const faults = symptoms.filter((symptom) => !unobserved.includes(symptom));
+  const causes = [...findCauses(observations, faults, controlPlane.manifestDirectory), ...unobserved];
+  const seen = await lookAtDeployment(deployment, nodes, observations, causes);
   const stored = await Promise.all(backups.map((folder) => lookAtBackups(folder, observations, Date.now())));
   const findings = [
     ...causes,
-    ...ofDirector,
+    ...(seen?.findings ?? []),
     ...stored.flatMap(({ notes }) => notes),
     ...(isBareOnly(observations) ? [] : etcdNotJudged(etcd)),
   ];
@@ -133,7 +128,7 @@ export async function diagnose(
     !isDeclared && isEtcdSick(findings) && etcd.kind === "seen" ? { "quorate:etcd": etcd.etcd } : undefined;
   const seconds = (Date.now() - startedAt) / 1000;
   const result = {
-    ...resultOf(observations, findings, others, controlPlane.manifestDirectory),
+    ...doctorResult(observations, findings, seen, controlPlane.manifestDirectory),
     seconds,
     ...knownFields({ backup: oldestBackup(stored) }),
     ...(declarable && { details: { declarable } }),
@@ -166,90 +161,18 @@ function keep(
   context.stderr.write(`${file} is written: read it before you give it away\n`);
 }
 
-/** Of a deployment its director knows more than its masters. */
+/** The director knows about the instances that are not masters. Its code is loaded only for a deployment. */
 async function lookAtDeployment(
-  deployment: string | undefined,
+  deployment: NamedDeployment | undefined,
   { nodes }: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
   causes: readonly Finding[],
-): Promise<SeenDeployment> {
-  if (deployment === undefined) return { others: [], findings: [] };
+): Promise<SeenDeployment | undefined> {
+  if (deployment === undefined) return undefined;
   const isFaulty = (name: string) => causes.some(({ severity, where }) => severity === "fault" && where === name);
   const ailing = observations.flatMap(({ kind, node }) => (kind === "observed" && isFaulty(node) ? [node] : []));
+  const { judgeDeployment } = require("./doctor-deployment") as typeof import("./doctor-deployment");
   return judgeDeployment(deployment, nodes, new Set(ailing));
-}
-
-function resultOf(
-  observations: readonly NodeObservation[],
-  findings: readonly Finding[],
-  others: readonly ResultPart[],
-  manifestDirectory: string,
-): RunResult {
-  const nodes = [
-    ...observations.map((observation) => ({
-      ...partOf(observation, findings),
-      ...certificatesLeft(observation, manifestDirectory),
-    })),
-    ...others,
-  ];
-  const faults = findings.filter(isFault);
-  const unreachable = observations.filter(isAway).map(({ node }) => node);
-  const slow = [...new Set(findings.filter(({ code }) => isTimeoutCode(code)).map(({ where }) => where))];
-  const seen = countText(nodes.length, others.length > 0 ? "instance" : "node");
-  const words = [
-    faults.length === 0
-      ? `no fault ${slow.length > 0 ? "found " : ""}on ${seen}`
-      : `${countText(faults.length, "fault")} on ${seen}`,
-    ...(unreachable.length === 0 ? [] : [`${unreachable.join(", ")} cannot be reached`]),
-    ...(slow.length === 0 ? [] : [`${slow.join(", ")} timed out`]),
-  ].join("; ");
-  const exitCode = exitCodeOf(unreachable.length, faults.length, slow.length);
-  const about = nodes.map(({ name }) => name).join(", ");
-  return runResult({
-    command: "doctor",
-    about,
-    verdict: sentence(words),
-    exitCode,
-    nodes,
-    findings,
-  });
-}
-
-function exitCodeOf(unreachable: number, faults: number, timeouts: number): number {
-  if (unreachable > 0) return exitCodes.unreachable;
-  if (faults > 0) return exitCodes.findings;
-  return timeouts > 0 ? exitCodes.timedOut : exitCodes.asWanted;
-}
-
-/** A timeout is no fault, unless something does not run because of it. */
-function isFault({ severity, code, explains }: Finding): boolean {
-  return severity === "fault" && (!isTimeoutCode(code) || explains !== undefined);
-}
-
-function isAway(observation: NodeObservation): boolean {
-  return observation.kind === "unreachable" && observation.isSlow !== true;
-}
-
-function certificatesLeft(
-  observation: NodeObservation,
-  manifestDirectory: string,
-): Pick<ResultPart, "certificatesEndSeconds" | "certificatesDaysLeft"> {
-  if (observation.kind !== "observed") return {};
-  const certificatesEndSeconds = firstCertificateEnd(observation, manifestDirectory);
-  const nowSeconds = valueIn(observation.host)?.timeSeconds;
-  if (certificatesEndSeconds === undefined || nowSeconds === undefined) return {};
-  return { certificatesEndSeconds, certificatesDaysLeft: daysUntil(certificatesEndSeconds, nowSeconds) };
-}
-
-function partOf(observation: NodeObservation, findings: readonly Finding[]): ResultPart {
-  const { node } = observation;
-  if (isAway(observation)) return { name: node, health: "down", detail: "cannot be reached" };
-  const own = findings.filter((finding) => isFault(finding) && finding.where === node).length;
-  if (own === 0 && findings.some(({ code, where }) => isTimeoutCode(code) && where === node))
-    return { name: node, health: "unknown", detail: "timed out" };
-  return own === 0
-    ? { name: node, health: "up", detail: "" }
-    : { name: node, health: "partial", detail: countText(own, "fault") };
 }
 
 function isEtcdSick(findings: readonly Finding[]): boolean {

@@ -17,7 +17,7 @@ function createProgram(groups: readonly CommandGroup[], context: CommandContext)
     .showHelpAfterError("(see --help)")
     .addHelpText(
       "after",
-      "\nExit codes:\n  0  as wanted            3  refused, with the next safe step\n  1  an error             4  a node cannot be reached\n  2  findings             7  changes where --expect-no-changes expects none",
+      "\nExit codes:\n  0  as wanted                            4  a node cannot be reached\n  1  an error                             5  timed out, or not observed\n  2  findings                             7  changes where --expect-no-changes expects none\n  3  refused, with the next safe step",
     );
   for (const { load } of groups) load()(program, context);
   arrangeHelp(program);

@@ -3,6 +3,7 @@
 import { existsSync } from "node:fs";
 import * as path from "node:path";
 import type { Command } from "commander";
+import type { InstancePlacement } from "../bosh/deployment";
 import { lookUndeclared, type SeenControlPlane } from "../control-plane/converge/look-undeclared";
 import { observeAll } from "../control-plane/converge/round";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../control-plane/declaration";
@@ -75,13 +76,20 @@ export function namesNodes({ node, inventory, deployment }: NodeOptions): boolea
   return node.length > 0 || inventory !== undefined || deployment !== undefined;
 }
 
+interface MasterOptions {
+  /** True: the deployment may have no masters, like a Cloud Foundry. */
+  readonly isMasterless: boolean;
+  /** UUID -> the name that a stack already has for that master. */
+  readonly knownNames: ReadonlyMap<string, string>;
+}
+
 /**
- * The nodes that the options name. A deployment may have no masters, such as a Cloud Foundry, where `isMasterless` says so.
+ * The nodes that the options name.
  * @throws RecoveryError "input" when they are not named, or twice.
  */
 export async function nodesOf(
   options: NodeOptions,
-  { isMasterless = false }: { readonly isMasterless?: boolean } = {},
+  { isMasterless = false, knownNames = new Map() }: Partial<MasterOptions> = {},
 ): Promise<ControlPlaneDeclaration> {
   const { node, service, sshConfig, inventory, deployment, masters } = options;
   const ways = [node.length > 0, inventory !== undefined, deployment !== undefined].filter((isGiven) => isGiven);
@@ -90,7 +98,7 @@ export async function nodesOf(
       hint: "give --node <name>=<host> for each node, or --inventory <file>, or --deployment <name>",
     });
   if (inventory !== undefined) return nodesOfInventory(inventory, service, sshConfig);
-  if (deployment !== undefined) return nodesOfDeployment(deployment, masters, isMasterless);
+  if (deployment !== undefined) return nodesOfDeployment(deployment, masters, { isMasterless, knownNames });
   return controlPlaneOfNodes(node, service, sshConfig);
 }
 
@@ -117,7 +125,7 @@ function nodesOfInventory(
 async function nodesOfDeployment(
   deployment: string,
   masters = "master",
-  isMasterless: boolean,
+  { isMasterless, knownNames }: MasterOptions,
 ): Promise<ControlPlaneDeclaration> {
   const { openDirector } = require("../provider/open-director") as typeof import("../provider/open-director");
   const placements = await openDirector({}).observePlacements(deployment);
@@ -130,11 +138,30 @@ async function nodesOfDeployment(
   }
   // A declaration has to name a node, so that one is made with some node and without it.
   if (found.length === 0) return { ...declareNodes({ none: { kind: "local" } }, []), nodes: {} };
-  const nodes = found.map(({ instance: { id } }, index) => {
+  const prefix = masters.toLowerCase().replace(/[^a-z0-9-]/g, "-");
+  const names = nameMasters(prefix, found, knownNames);
+  const nodes = [...names].map(([id, name]) => {
     const access = { kind: "bosh", director: {}, deployment, instance: `${masters}/${id}` } as const;
-    return [`${masters.toLowerCase().replace(/[^a-z0-9-]/g, "-")}-${index}`, access] as const;
+    return [name, access] as const;
   });
   return declareNodes(Object.fromEntries(nodes), []);
+}
+
+/** Returns UUID -> node name, in the order of the names. A known name stays; a new one has the director's index if that is free. */
+function nameMasters(
+  prefix: string,
+  masters: readonly InstancePlacement[],
+  knownNames: ReadonlyMap<string, string>,
+): ReadonlyMap<string, string> {
+  const names = new Map([...knownNames].filter(([id]) => masters.some(({ instance }) => instance.id === id)));
+  for (const { instance, index = 0 } of masters) {
+    if (names.has(instance.id)) continue;
+    const taken = new Set(names.values());
+    let number = index;
+    while (taken.has(`${prefix}-${number}`)) number += 1;
+    names.set(instance.id, `${prefix}-${number}`);
+  }
+  return new Map([...names].sort(([, a], [, b]) => a.localeCompare(b, "en", { numeric: true })));
 }
 
 /**

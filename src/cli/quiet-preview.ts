@@ -36,11 +36,11 @@ export async function previewRecords(
   context: CommandContext,
   options: LocationOptions,
   order: Partial<RunOrder>,
-): Promise<{ readonly hasChanges: boolean; readonly entries: readonly RunEntry[] }> {
+): Promise<{ readonly hasChanges: boolean; readonly records: UpRun["records"] }> {
   const { deployment, run } = await previewQuietly(context, options, order);
   const errors = run.messages.flatMap(({ severity, text }) => (severity === "error" ? text : []));
   if (!deployment.succeeded) throw convergenceError("the plan could not be made", errors);
-  return { hasChanges: deployment.hasChanges, entries: run.records.flatMap(lastLook) };
+  return { hasChanges: deployment.hasChanges, records: run.records.map(lastLook) };
 }
 
 /** A resource that is read and then planned has told all of it twice. */

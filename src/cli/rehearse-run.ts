@@ -73,10 +73,10 @@ const showSteps: ShowSteps = {
 export async function rehearseStack(context: CommandContext, options: RehearseOptions): Promise<number> {
   const isTold = process.stderr.isTTY && options.json !== true;
   if (isTold) writeControls(process.stderr, "\rlooking at the nodes, and trying the plan on a copy of them");
-  const { entries } = await previewRecords(context, options, { rehearse: true }).finally(() => {
+  const { records } = await previewRecords(context, options, { rehearse: true }).finally(() => {
     if (isTold) writeControls(process.stderr, "\r\u001b[K");
   });
-  const summaries = entries.flatMap((entry) => (entry.kind === "rehearsal" ? [entry.summary] : []));
+  const summaries = records.flat().flatMap((entry) => (entry.kind === "rehearsal" ? [entry.summary] : []));
   if (summaries.length === 0)
     throw inputError("the stack declares no control plane, so that there is nothing to rehearse", {
       hint: "`quorate preview` shows what it declares",

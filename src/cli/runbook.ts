@@ -3,10 +3,12 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Command } from "commander";
+import { renderDirectorRunbook } from "../bosh/text/runbook";
 import { countText } from "../core/count";
 import { inputError } from "../core/errors";
 import type { RunEntry } from "../reports/run-record";
 import { type RunResult, runResult } from "../reports/run-result";
+import { wholePlan } from "../reports/text/result-of-run";
 import { exitCodes } from "../reports/text/verdict";
 import { type CommandContext, type LocationOptions, renderResult, runCommand, withLocation } from "./context";
 import { previewRecords } from "./quiet-preview";
@@ -31,8 +33,12 @@ export function register(program: Command, context: CommandContext): void {
 }
 
 async function printRunbook(context: CommandContext, options: RunbookOptions): Promise<void> {
-  const { hasChanges, entries } = await previewRecords(context, options, { showSecrets: options.showSecrets === true });
-  const texts = entries.flatMap((entry) => (entry.kind === "runbook" ? [entry.text] : []));
+  const { hasChanges, records } = await previewRecords(context, options, { showSecrets: options.showSecrets === true });
+  const written = records.flat().flatMap((entry) => (entry.kind === "runbook" ? [entry.text] : []));
+  // A control plane writes its own runbook. The steps at a BOSH director run before it, and are short enough to list.
+  const atDirector = records.filter(([began]) => began?.kind === "began" && began.type.startsWith("Bosh"));
+  const texts = [...directorRunbook(atDirector.flat()), ...written];
+  const entries = records.flat();
   const text = texts.length === 0 ? withoutSteps(hasChanges) : texts.join("\n\n");
   if (options.json === true) context.stdout.write(renderResult(resultOf(entries, text)));
   else if (options.output === undefined) writeData(context.stdout, text);
@@ -41,7 +47,7 @@ async function printRunbook(context: CommandContext, options: RunbookOptions): P
 
 function resultOf(entries: readonly RunEntry[], text: string): RunResult {
   const ends = entries.filter((entry) => entry.kind === "ended");
-  const plan = ends.flatMap((end) => end.plan);
+  const plan = wholePlan(ends.flatMap((end) => end.plan));
   const verdict =
     plan.length === 0 ? "There are no steps for a person." : `${countText(plan.length, "step")} to follow by hand.`;
   const about = entries.flatMap((entry) => (entry.kind === "began" ? [entry.name] : []));
@@ -57,7 +63,15 @@ function resultOf(entries: readonly RunEntry[], text: string): RunResult {
   });
 }
 
-// Only control planes and what lies beside them have a runbook; a backup that is due, or a deployment, has none.
+/** Returns the runbook of the BOSH resources, or nothing if they have no steps and refuse nothing. */
+function directorRunbook(entries: readonly RunEntry[]): readonly string[] {
+  const ends = entries.filter((entry) => entry.kind === "ended");
+  const plan = wholePlan(ends.flatMap((end) => end.plan));
+  const blockers = ends.flatMap((end) => end.blockers);
+  return plan.length + blockers.length === 0 ? [] : [renderDirectorRunbook(plan, blockers)];
+}
+
+// A backup that is due has no runbook.
 function withoutSteps(hasChanges: boolean): string {
   return hasChanges
     ? "# Runbook\n\nThere are no steps for a person: `quorate preview` shows the differences, and `quorate up` repairs them.\n"

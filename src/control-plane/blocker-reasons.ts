@@ -20,6 +20,12 @@ export const controlPlaneReasons = {
     act: "Allow more time with `--probe-timeout` or `quorate:probeTimeoutSeconds`. If that does not help, check the node's load and its disks.",
     avoid: "Do not restore or replace anything because of a timeout.",
   },
+  "shell-not-permitted": {
+    meaning: "The masters and their etcd were not observed. Only the BOSH director's view of them is shown.",
+    cause:
+      "The client is valid but may only read, as with `bosh.read`. `bosh ssh` needs admin rights on the deployment.",
+    act: "Use a client with `bosh.admin` or the admin scope of the deployment's team to check or repair etcd.",
+  },
   "node-locked": {
     meaning: "Somebody's step runs on the node.",
     cause: "A second person, or a run that was cut off and whose last script still goes on.",

@@ -21,6 +21,9 @@ export const findingSchema = z.object({
 
 export type Finding = Readonly<z.infer<typeof findingSchema>>;
 
+/** The code of a blocker or finding about nodes that were not observed because the director allows no shell. */
+export const shellDeniedCode = "shell-not-permitted";
+
 /** Something that does not run, by the part that it is: host, runtime, kubelet, etcd, or a static pod by its name. */
 export interface Symptom extends Finding {
   readonly about: string;

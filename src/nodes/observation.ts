@@ -167,6 +167,7 @@ export const unreachableNodeSchema = z.object({
   message: z.string(),
   address: z.string().optional().describe("The address that ssh could not connect to, if it names one."),
   isSlow: z.boolean().optional().describe("True: the host is up, and the login or the probe timed out."),
+  isDenied: z.boolean().optional().describe("True: the BOSH director does not allow this client to open a shell."),
 });
 
 export const nodeObservationSchema = z.discriminatedUnion("kind", [observedNodeSchema, unreachableNodeSchema]);
@@ -219,4 +220,9 @@ export function containersOf(observation: ObservedNode, podName: string): readon
   return observation.containers.value.containers
     .filter((container) => container.pod === fullName)
     .sort((a, b) => (b.createdAtSeconds ?? 0) - (a.createdAtSeconds ?? 0));
+}
+
+/** Did the BOSH director refuse a shell on this node because the client lacks a scope? */
+export function isShellDenied(observation: NodeObservation): boolean {
+  return observation.kind === "unreachable" && observation.isDenied === true;
 }

@@ -1,6 +1,7 @@
 // The entries that a BOSH deployment adds to the record of a run: its instances as the director and their agents see them, and
 // every step.
 
+import { attemptOf, untouchedOf } from "../bosh/attempt";
 import { boshReasons as explanations } from "../bosh/blocker-reasons";
 import type { BoshPlan } from "../bosh/bosh-plan";
 import { type DiagnosedInstance, type InstanceCondition, isOnlyEtcdFailing } from "../bosh/condition";
@@ -8,7 +9,7 @@ import type { BoshConvergeEvent } from "../bosh/converge/round";
 import { instanceName } from "../bosh/deployment";
 import { describeCondition } from "../bosh/plan/diagnosis";
 import { findOutages, type Outage } from "../bosh/plan/outage";
-import { type BoshStep, kindOf } from "../bosh/step";
+import { type BoshStep, changedInstances, kindOf } from "../bosh/step";
 import { renderBoshStepLine } from "../bosh/text/plan-text";
 import { boshCommandLines, renderBoshStep } from "../bosh/text/step-command";
 import { unreachable } from "../core/errors";
@@ -108,22 +109,42 @@ function fullDiskFinding(
   };
 }
 
-export function boshSeenEntry({ diagnoses }: Pick<BoshPlan, "diagnoses">): NewEntry & { readonly kind: "seen" } {
+export function boshSeenEntry({
+  diagnoses,
+  drifts,
+}: Pick<BoshPlan, "diagnoses" | "drifts">): NewEntry & { readonly kind: "seen" } {
+  const drifted = new Set(drifts);
+  const healthOf = (diagnosed: DiagnosedInstance): ReportHealth => {
+    const health = conditionHealth[diagnosed.condition.kind];
+    // A stopped instance that `mustRun` names is down.
+    return health === "unknown" && drifted.has(diagnosed) ? "down" : health;
+  };
   const groups = [...new Set(diagnoses.map(({ instance }) => instance.group))].sort();
   const itemsOf = (group: string) =>
     diagnoses
       .filter(({ instance }) => instance.group === group)
-      .map(({ instance, condition }) => ({
-        name: instanceName(instance),
-        health: conditionHealth[condition.kind],
-        detail: describeCondition(condition),
+      .map((diagnosed) => ({
+        name: instanceName(diagnosed.instance),
+        health: healthOf(diagnosed),
+        detail: describeCondition(diagnosed.condition),
       }));
-  const leftToEtcd = diagnoses.filter(({ condition }) => isOnlyEtcdFailing(condition));
+  const namesOf = (is: (condition: InstanceCondition) => boolean) =>
+    diagnoses.filter(({ condition }) => is(condition)).map(({ instance }) => instanceName(instance));
+  const skipped = diagnoses
+    .filter((diagnosed) => !drifted.has(diagnosed))
+    .filter(({ condition }) => condition.kind === "ignored" || condition.kind === "stopped-on-purpose")
+    .map(({ instance, condition }) => ({
+      name: instanceName(instance),
+      state: condition.kind === "ignored" ? ("ignored" as const) : ("stopped" as const),
+      detail: describeCondition(condition),
+    }));
   return {
     kind: "seen",
     of: "instances",
     places: groups.map((group) => ({ name: group, items: itemsOf(group) })),
-    leftToEtcd: leftToEtcd.map(({ instance }) => instanceName(instance)),
+    leftToEtcd: namesOf(isOnlyEtcdFailing),
+    unobserved: namesOf(({ kind }) => kind === "not-observed"),
+    skipped,
   };
 }
 
@@ -141,10 +162,14 @@ export function boshEventEntry(event: BoshConvergeEvent): NewEntry {
       };
     }
     case "step-ended": {
-      const { outcome } = event;
+      const { step, outcome } = event;
       const message = outcome.kind === "done" ? (outcome.note ?? "") : outcome.message;
       // After a wait for a lock nothing was done either.
-      return { kind: "step-ended", outcome: outcome.kind === "waited" ? "refused" : outcome.kind, message };
+      if (outcome.kind === "waited") return { kind: "step-ended", outcome: "refused", message };
+      const attempt = attemptOf(step, outcome);
+      const named = changedInstances(step);
+      const changed = named.filter((instance) => untouchedOf(attempt, instance) === undefined).map(instanceName);
+      return { kind: "step-ended", outcome: outcome.kind, message, ...(named.length > 0 && { changed }) };
     }
     default:
       return unreachable(event);

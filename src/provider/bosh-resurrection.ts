@@ -1,6 +1,7 @@
 // The resource quorate:index:BoshResurrection: the resurrector's switch and its named rules. Configs of other names are left alone.
 
 import { z } from "zod";
+import { systemClock } from "../adapters/system-clock";
 import { observeResurrection } from "../bosh/converge/observe";
 import { convergeResurrection } from "../bosh/converge/resurrection";
 import { isHolderAlive } from "../bosh/director/pause-holder";
@@ -13,12 +14,14 @@ import {
   type ResurrectionDrift,
 } from "../bosh/plan/resurrection";
 import { leftPauses, pauseConfigName, type ResurrectionState, resurrectionRuleSchema } from "../bosh/resurrection";
-import { unreachable } from "../core/errors";
+import { resurrectionStep } from "../bosh/text/resurrection-steps";
+import type { Clock } from "../core/clock";
 import { isJsonList, isJsonObject, type JsonObject, type JsonValue, mapValues, objectAt, textsAt } from "../core/json";
 import { knownFields } from "../core/known-fields";
 import { diffProperties } from "../core/property-diff";
 import type { OpenDirector } from "./open-director";
 import { failureReasons, isNew, type ResourceContext, type ResourceType, resourceType } from "./resource";
+import { ResurrectionLog, resurrectionPlanEntry } from "./resurrection-record";
 
 const configName = z
   .string()
@@ -59,7 +62,7 @@ interface Look {
   readonly configNames: readonly string[];
 }
 
-export function boshResurrectionResource(openDirector: OpenDirector): ResourceType {
+export function boshResurrectionResource(openDirector: OpenDirector, clock: Clock = systemClock()): ResourceType {
   return resourceType<Look>({
     name: "BoshResurrection",
     schema: boshResurrectionSchema,
@@ -72,17 +75,20 @@ export function boshResurrectionResource(openDirector: OpenDirector): ResourceTy
       const configNames = [...new Set([...namesOf(inputs), ...(textsAt(recorded, "configNames") ?? [])])].sort();
       return { inputs, deployments, director, configNames, state: await observeResurrection(director, isHolderAlive) };
     },
-    logNotes: explainBrakes,
+    logNotes,
+    // A read records nothing: it compares with the inputs of the last run, which the program may have changed since.
     async logPlan(look, context) {
       const drifts = diffResurrection(declarationOf(look.inputs), look.state);
-      await context.log("info", ...drifts.map(describeDrift));
-      if (isNew(context)) await explainBrakes(look, context);
+      const record = drifts.length === 0 ? undefined : context.openRecord(clock);
+      if (record === undefined) await context.log("info", ...drifts.map(describeDrift));
+      else record.add(resurrectionPlanEntry(drifts));
+      if (isNew(context)) await logNotes(look, context);
     },
     liveInputs,
     outputs: (inputs, { configNames }) => ({ ...inputs, configNames }),
     expectedOutputs: (inputs) => ({ ...inputs, configNames: namesOf(inputs) }),
 
-    async converge(inputs) {
+    async converge(inputs, context) {
       const director = openDirector(lookSchema.parse(inputs).director);
       const observe = () => observeResurrection(director, isHolderAlive);
       const configNames = namesOf(inputs);
@@ -93,17 +99,25 @@ export function boshResurrectionResource(openDirector: OpenDirector): ResourceTy
       });
       // An error here fails the update: nothing has been changed yet.
       const before = await observe();
+      const declared = declarationOf(inputs);
+      if (diffResurrection(declared, before).length === 0) return stateOf(inputs, []);
+      const log = new ResurrectionLog(context, clock);
       try {
-        const left = await convergeResurrection(declarationOf(inputs), director, isHolderAlive);
-        if (left.length === 0) return stateOf(inputs, []);
-        const reasons = left.map((drift) => `somebody else changes it at the same time: ${describeDrift(drift)}`);
-        return stateOf(liveInputs(inputs, { configNames, state: await observe() }), reasons);
+        const left = await convergeResurrection(declared, director, isHolderAlive, log);
+        const reasons = left.map((drift) => {
+          const why = log.isAgreed(drift) ? "another client changed it again" : "not in the preview that was confirmed";
+          return `${resurrectionStep(drift).reason} (${why}); run \`quorate up\` again`;
+        });
+        const live = left.length === 0 ? inputs : liveInputs(inputs, { configNames, state: await observe() });
+        log.end(left, reasons);
+        return stateOf(live, reasons);
       } catch (error) {
         const reasons = failureReasons(error);
         const state = await observe().catch((again: unknown) => {
           failureReasons(again);
           return before;
         });
+        log.end(diffResurrection(declared, state), reasons);
         return stateOf(liveInputs(inputs, { configNames, state }), reasons);
       }
     },
@@ -143,21 +157,18 @@ function namesOf(inputs: JsonObject): readonly string[] {
 }
 
 function describeDrift(drift: ResurrectionDrift): string {
-  switch (drift.kind) {
-    case "switch":
-      return `the resurrector is ${drift.isOn ? "on" : "off"} for the whole director; it is to be turned ${drift.wantedOn ? "on" : "off"}`;
-    case "config-missing":
-      return `the resurrection config '${drift.name}' is missing or cannot be read; it is to be written`;
-    case "config-differs":
-      return `the rules of the resurrection config '${drift.name}' differ; they are to be replaced`;
-    case "pause-left":
-      return `the pause '${drift.name}' was left behind by an interrupted repair; it is to be taken back`;
-    default:
-      return unreachable(drift);
-  }
+  const { reason, title, command } = resurrectionStep(drift);
+  return `${reason}; up will ${title}: ${command}`;
 }
 
-async function explainBrakes({ deployments, director }: Look, context: ResourceContext): Promise<void> {
+async function logNotes({ inputs, state, deployments, director }: Look, context: ResourceContext): Promise<void> {
+  if (state.isOn === undefined) {
+    const declared = inputs.enabled === false ? "off" : "on";
+    await context.log(
+      "info",
+      `the resurrector is declared ${declared}; its switch cannot be read, so it is left alone`,
+    );
+  }
   for (const deployment of deployments) {
     try {
       const placements = await director.observePlacements(deployment);

@@ -13,7 +13,14 @@ import { knownFields } from "../core/known-fields";
 import type { EtcdClusterState } from "../etcd/assessment";
 import { isTimedOut } from "../etcd/plan/timeouts";
 import { describeManifestDrift, isManifestDrift } from "../nodes/drift";
-import { containersOf, type NodeObservation, type ObservedNode, observedNode, valueIn } from "../nodes/observation";
+import {
+  containersOf,
+  isShellDenied,
+  type NodeObservation,
+  type ObservedNode,
+  observedNode,
+  valueIn,
+} from "../nodes/observation";
 import { manifestPath } from "../nodes/steps/step-kind";
 import { memberHealth, type ReportHealth } from "../reports/report";
 import { connectionItem, type RunPlace } from "../reports/run-record";
@@ -40,19 +47,8 @@ export function seenEntry(
   plan: Plan,
 ): NewEntry {
   const places = observations.map((observation) => placeOf(observation, controlPlane, plan));
-  const cluster = plan.etcd?.assessment.clusterState;
-  // One member that is kept out costs no quorum.
-  const isServing = cluster?.kind === "certificates" && plan.etcd?.assessment.quorum !== undefined;
-  const whole =
-    cluster === undefined
-      ? {}
-      : {
-          whole: {
-            name: "etcd",
-            health: clusterHealth[isServing ? "minority-lost" : cluster.kind],
-            why: cluster.summary,
-          },
-        };
+  const unobserved = observations.filter(isShellDenied).map(({ node }) => node);
+  const whole = knownFields({ whole: etcdHealth(plan, unobserved.length === observations.length) });
   const instances = Object.entries(controlPlane.nodes).flatMap(([name, { access }]) =>
     access.kind === "bosh" ? [[name, access.instance]] : [],
   );
@@ -65,7 +61,17 @@ export function seenEntry(
     }),
   );
   const named = { instances: Object.fromEntries(instances), certificateEnds, certificateDays };
-  return { kind: "seen", of: "nodes", places, ...named, ...whole };
+  return { kind: "seen", of: "nodes", places, ...named, ...whole, ...(unobserved.length > 0 && { unobserved }) };
+}
+
+function etcdHealth({ etcd }: Plan, isUnobserved: boolean): Extract<NewEntry, { kind: "seen" }>["whole"] {
+  if (etcd === undefined) return undefined;
+  if (isUnobserved) return { name: "etcd", health: "unknown", why: "not observed" };
+  const { clusterState, quorum } = etcd.assessment;
+  // One member that is kept out costs no quorum.
+  const isServing = clusterState.kind === "certificates" && quorum !== undefined;
+  const health = clusterHealth[isServing ? "minority-lost" : clusterState.kind];
+  return { name: "etcd", health, why: clusterState.summary };
 }
 
 /** When the first certificate or authority of a node ends, where they were seen. */
@@ -139,7 +145,7 @@ function placeOf(observation: NodeObservation, { nodes }: ControlPlaneDeclaratio
   const services = Object.keys(nodes[node]?.services ?? {}).sort();
   if (observation.kind !== "observed") {
     const parts = [...pods, ...services].map((name) => item(name, "unknown", "the node does not answer"));
-    const connection = observation.isSlow === true ? "unknown" : "down";
+    const connection = observation.isSlow === true || isShellDenied(observation) ? "unknown" : "down";
     return { name: node, items: [item(connectionItem, connection, observation.message), ...parts, ...own] };
   }
   return {

@@ -6,7 +6,7 @@ import { observeAll } from "../control-plane/converge/round";
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";
 import type { NodeAccess } from "../control-plane/node-access";
 import { findFaults } from "../control-plane/plan/findings";
-import type { Finding } from "../core/finding";
+import { type Finding, shellDeniedCode } from "../core/finding";
 import { isTimeoutCode } from "../core/probe-timeout";
 import { type NodeObservation, observedNode } from "../nodes/observation";
 
@@ -18,7 +18,9 @@ export async function lookForCauses(
   justSeen: readonly NodeObservation[] = [],
 ): Promise<readonly Finding[]> {
   // The others do not show why a node cannot be reached, and a slow node would only time out again.
-  const isSilent = blockers.every(({ reason }) => reason === "node-unreachable" || isTimeoutCode(reason));
+  const isSilent = blockers.every(
+    ({ reason }) => reason === "node-unreachable" || reason === shellDeniedCode || isTimeoutCode(reason),
+  );
   if (drifts.length + problems.length === 0 && isSilent) return [];
   const observations = await observeAll(controlPlane, nodes, { withClues: true }, justSeen);
   const hasClues = observations.some(({ node }) => observedNode(observations, node)?.clues !== undefined);

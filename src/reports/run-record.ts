@@ -45,6 +45,15 @@ export function oldestBackup(all: readonly { readonly backup?: NewestBackup | un
   return all.flatMap(({ backup }) => backup ?? []).sort((a, b) => b.ageSeconds - a.ageSeconds)[0];
 }
 
+/** The `where` of a step or finding that concerns the whole BOSH director. */
+export const wholeDirector = "director";
+
+export const skippedSchema = z.object({
+  name: z.string(),
+  state: z.enum(["stopped", "ignored"]),
+  detail: z.string(),
+});
+
 /** The part of a node that is down when it cannot be reached. */
 export const connectionItem = "connection";
 
@@ -80,6 +89,12 @@ export const runEntrySchema = z.discriminatedUnion("kind", [
       .readonly()
       .optional()
       .describe("Instances of which nothing but etcd fails: the plan of their control plane mends that."),
+    unobserved: z
+      .array(z.string())
+      .readonly()
+      .optional()
+      .describe("Instances whose agents were not asked, or nodes on which no shell is permitted."),
+    skipped: z.array(skippedSchema).readonly().optional().describe("Instances that an operator stopped or ignored."),
     /** How the whole is, where it is more than its parts: the cluster of etcd. */
     whole: z.object({ name: z.string(), health: healthSchema, why: z.string() }).optional(),
   }),
@@ -96,6 +111,7 @@ export const runEntrySchema = z.discriminatedUnion("kind", [
     outcome: z.enum(["done", "failed", "refused"]),
     message: z.string(),
     replaced: replacedSchema.optional(),
+    changed: z.array(z.string()).readonly().optional().describe("The BOSH instances that the step changed."),
   }),
   z.object({ kind: z.literal("said"), ...at, text: z.string() }),
   /** The plan of a preview as a document to follow by hand, and what its rehearsal came to. */

@@ -1,16 +1,20 @@
 // What a command came to, whichever it is: the one document of `--json`, and all that a terminal is told.
 
 import { z } from "zod";
-import { findingSchema } from "../core/finding";
+import { findingSchema, shellDeniedCode } from "../core/finding";
 import { plannedStepSchema } from "../core/planned-step";
 import { outdatedSchema } from "./outdated";
 import { healthSchema } from "./report";
-import { blockerSchema, newestBackupSchema } from "./run-record";
+import { blockerSchema, newestBackupSchema, skippedSchema } from "./run-record";
 
 const partSchema = z.object({
   name: z.string(),
   health: healthSchema.describe("partial: a part of it does not run, or it is not as declared."),
   detail: z.string().describe("What of it does not run, in few words; empty when all is well."),
+  isUnobserved: z
+    .boolean()
+    .optional()
+    .describe("True: its agent was not asked, or no shell is permitted on it. That is not a fault."),
   certificatesEndSeconds: z
     .number()
     .optional()
@@ -31,10 +35,15 @@ export const runResultSchema = z.object({
   exitCode: z
     .number()
     .describe(
-      "0: as wanted, 1: an error, 2: findings, 3: refused, 4: unreachable, 5: timed out, 7: changes where none were expected.",
+      "0: as wanted, 1: an error, 2: findings, 3: refused, 4: unreachable, 5: timed out or not observed, 7: changes where none were expected.",
     ),
   seconds: z.number().describe("How long it took."),
   nodes: z.array(partSchema).readonly().describe("Nodes, or the instances of a deployment, as they were seen last."),
+  skipped: z
+    .array(skippedSchema)
+    .readonly()
+    .optional()
+    .describe("BOSH instances that an operator stopped or ignored. They are not judged, and are not among `nodes`."),
   clusters: z
     .array(partSchema)
     .readonly()
@@ -51,7 +60,7 @@ export const runResultSchema = z.object({
   plan: z.array(plannedStepSchema).readonly().describe("What would be done next, in order."),
   steps: z
     .array(
-      plannedStepSchema.pick({ where: true, title: true }).extend({
+      plannedStepSchema.pick({ where: true, title: true, command: true }).extend({
         outcome: z.enum(["done", "failed", "refused", "running"]),
         message: z.string(),
         seconds: z.number().optional(),
@@ -107,4 +116,9 @@ export function runResult(
 /** Is it about a node of which nothing is known, rather than about an act? */
 export function isAbsence({ reason }: RunResult["blockers"][number]): boolean {
   return reason === "node-unreachable";
+}
+
+/** Is it about nodes that were not observed because the director allows no shell? */
+export function isDenial({ reason }: RunResult["blockers"][number]): boolean {
+  return reason === shellDeniedCode;
 }

@@ -51,7 +51,7 @@ describe("the stacks behind a BOSH director", function () {
     expect(exitCode, output).to.equal(code);
     return output;
   };
-  const starts = () => practice.served.requests.filter(({ status }) => status === 302);
+  const starts = () => practice.served.requests.filter(({ status }) => status === 302 || status === 303);
   const stateText = () =>
     fs
       .readdirSync(path.join(project.folder, "state"), { recursive: true, encoding: "utf8" })
@@ -148,7 +148,7 @@ describe("the stacks behind a BOSH director", function () {
       lost.vm.existsInIaas = false;
       declare({ ...cf, massRecovery: "az2 of 3:41" });
       const preview = await expectExit(project.preview(), 0);
-      expect(preview).to.contain("the resurrector is off for the whole director; it is to be turned on");
+      expect(preview).to.contain("1. director: turn the resurrector on for every deployment");
       expect(preview).to.contain("external-load-balancer: no external load balancer is declared");
       expect(preview).to.match(/stands down for 'cf-54c9c2f906b6aba996cd' once \d+ of its \d+ VMs were down/);
       expect(starts()).to.deep.equal([]);

@@ -3,7 +3,7 @@
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { cfDeploymentName, pksDeploymentName } from "../../src/bosh/simulated/scenarios";
+import { pksDeploymentName } from "../../src/bosh/simulated/scenarios";
 import type { Fault } from "../../src/simulator";
 import { misspeltScheduler } from "../simulator/worlds";
 import type { SimulatedSite } from "./simulated-site";
@@ -81,7 +81,7 @@ export const simulatedPages: Readonly<Record<string, readonly TypedRow<Simulated
       types: "quorate stack init prod",
       before: async (site) => {
         await site.serveDirector("seed-000");
-        site.declare("prod", { topology: "pks", deployment: pksDeploymentName });
+        site.declare("prod", { topology: "pks", deployment: pksDeploymentName, resurrection: false });
         await site.terminal.type("quorate stack rm prod --yes");
       },
     },
@@ -123,14 +123,15 @@ export const simulatedPages: Readonly<Record<string, readonly TypedRow<Simulated
   ],
   "docs/how-to/cloud-foundry-zone.md": [
     {
-      types: "quorate stack init cf",
-      before: async (site) => {
-        await site.serveDirector("seed-004-outage-2");
-        site.declare("cf", { topology: "cloud-foundry", deployment: cfDeploymentName, massRecovery: "az2 of 3:41" });
-      },
+      types: "quorate init foundation -s cf --deployment",
+      before: (site) => site.serveDirector("seed-004-outage-2"),
+      shows: /resurrection: on for the whole director, and declared so/,
     },
+    { types: "cd foundation" },
+    { types: "quorate stack init cf" },
+    { types: "quorate config set -s cf quorate:massRecovery" },
     { types: "quorate preview -s cf" },
-    { types: "quorate up -s cf" },
+    { types: "quorate up -s cf", shows: /All 43 instances are as declared; 16 repaired\./ },
     { types: "quorate drill seed-004-outage-2 --report drill.html", shows: /drill.html/ },
     { types: "quorate drill seed-004-outage-2 --serve-director 25555", answers: [interruptOnceServed] },
   ],

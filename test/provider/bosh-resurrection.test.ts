@@ -40,7 +40,9 @@ describe("the BoshResurrection resource", () => {
   it("tells in the preview of a create what is to be done and how the brake works, and changes nothing", async () => {
     director.isResurrectionOn = false;
     await practice.provider.create(type, inputs, true);
-    expect(practice.text()).to.contain("the resurrector is off for the whole director; it is to be turned on");
+    expect(practice.text()).to.contain(
+      "up will turn the resurrector on for every deployment: bosh -n update-resurrection on",
+    );
     expect(practice.text()).to.contain("'no-masters' is missing").and.to.contain("never stands down");
     expect(director.isResurrectionOn).to.equal(false);
     expect(writes()).to.deep.equal([]);

@@ -1,5 +1,5 @@
 // One clear sentence for each way in which a director refuses or fails: what, where, what to do.
-import { hostUnreachableError, inputError, RecoveryError, unsupportedError } from "../../core/errors";
+import { hostUnreachableError, inputError, isRecoveryError, RecoveryError, unsupportedError } from "../../core/errors";
 import { isJsonObject, parsedJson } from "../../core/json";
 import type { HttpResponse, TransportFailure } from "./http";
 
@@ -25,6 +25,13 @@ export function readRefusal(response: HttpResponse) {
 /** Checks whether the director knows our client and its scopes do not allow the request. */
 export function lacksScope(response: HttpResponse): boolean {
   return (response.status === 401 || response.status === 403) && readRefusal(response).code === 600000;
+}
+
+const missingScope = "missing scope";
+
+/** Checks whether an error is the director's refusal of a client that lacks a scope. */
+export function isScopeRefusal(error: unknown): boolean {
+  return isRecoveryError(error) && error.cause === missingScope;
 }
 
 export function transportError(
@@ -108,6 +115,7 @@ export function refusalError(response: HttpResponse, { address, purpose }: Reque
         : `cannot ${purpose}: the director ${address} does not accept our credentials (${status})`,
       {
         nodeName: address,
+        cause: isScope ? missingScope : undefined,
         hint: isScope ? "use a UAA client that has one of these scopes" : "check BOSH_CLIENT and BOSH_CLIENT_SECRET",
       },
     );

@@ -6,20 +6,34 @@ import { diffResurrection, type ResurrectionDeclaration, type ResurrectionDrift 
 import { renderRules } from "../resurrection";
 import { observeResurrection } from "./observe";
 
+export interface ResurrectionRun {
+  /** Did the operator agree to this change? Default: to all of them. */
+  readonly isAgreed?: (drift: ResurrectionDrift) => boolean;
+  /** Called before each change. */
+  readonly onStarted?: (drift: ResurrectionDrift) => void;
+  /** Called after each change that succeeded. */
+  readonly onDone?: () => void;
+}
+
 /**
- * Mends every drift and reads back what is left, which is empty unless somebody else writes at the same time.
+ * Corrects every agreed drift and returns those that are left: the ones not agreed to, and those from a concurrent writer.
  * @throws RecoveryError `locked` when somebody else wrote one of the configs meanwhile, `input` for two of one name.
  */
 export async function convergeResurrection(
   declared: ResurrectionDeclaration,
   director: DirectorAccess,
   isHolderAlive?: IsHolderAlive,
+  { isAgreed = () => true, onStarted, onDone }: ResurrectionRun = {},
 ): Promise<readonly ResurrectionDrift[]> {
   const names = declared.configs.map(({ name }) => name);
   const twice = names.find((name, index) => names.indexOf(name) !== index);
   if (twice !== undefined) throw inputError(`the resurrection config '${twice}' is declared twice`);
-  for (const drift of diffResurrection(declared, await observeResurrection(director, isHolderAlive)))
+  const drifts = diffResurrection(declared, await observeResurrection(director, isHolderAlive));
+  for (const drift of drifts.filter(isAgreed)) {
+    onStarted?.(drift);
     await mend(drift, director);
+    onDone?.();
+  }
   return diffResurrection(declared, await observeResurrection(director, isHolderAlive));
 }
 

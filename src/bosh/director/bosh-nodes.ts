@@ -9,6 +9,7 @@ import type { Clock } from "../../core/clock";
 import { inputError, invariantError, isRecoveryError } from "../../core/errors";
 import type { AccessDeclaration } from "../../nodes/declaration";
 import type { UnreachableNode } from "../../nodes/observation";
+import { isScopeRefusal } from "../client/director-failures";
 import { parseInstanceName } from "../deployment";
 import { connectDirector } from "./connect-director";
 import { readDirectorSettings, type SettingsSources } from "./director-settings";
@@ -123,6 +124,7 @@ async function openWay(
     }
   } catch (error) {
     if (!isRecoveryError(error) || error.code === "invariant") throw error;
+    if (isScopeRefusal(error)) return { ...unreachableNode(node, "auth", error.message), isDenied: true };
     return unreachableNode(node, "connect", `${node} (${access.instance}) cannot be reached: ${error.message}`);
   }
 }

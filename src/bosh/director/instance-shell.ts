@@ -7,6 +7,7 @@ import { thisProcess } from "../../adapters/process-mark";
 import { openSshRelay, type SshRelay } from "../../adapters/proxy/ssh-relay";
 import { hostUnreachableError, isRecoveryError, type RecoveryError } from "../../core/errors";
 import { accessSchema } from "../../nodes/declaration";
+import { isScopeRefusal } from "../client/director-failures";
 import { type InstanceRef, instanceName } from "../deployment";
 import type { DirectorAccess } from "../director-access";
 import type { ConnectedDirector } from "./connect-director";
@@ -106,7 +107,11 @@ export async function openInstanceShell(options: ShellOptions, deployment: strin
     relay = await openSshRelay(directory.path, routes, ip);
     return { target: { ...target, gateway: undefined, proxyCommand: relay.proxyCommand }, close };
   } catch (error) {
-    await close();
+    if (isScopeRefusal(error)) {
+      // No user was made, and the cleanup would be refused too.
+      directory.remove();
+      records.remove(user);
+    } else await close();
     throw error;
   }
 }

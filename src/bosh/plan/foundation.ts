@@ -12,7 +12,18 @@ import type {
 } from "../foundation";
 import { type InstanceCountRule, instanceCountRules } from "./foundation-counts";
 
-type Finding = Omit<FoundationFinding, "severity"> & { readonly isNotice?: boolean };
+type Finding = Omit<FoundationFinding, "severity"> & {
+  readonly isNotice?: boolean;
+  /** The rule could not be checked: it has neither passed nor failed. */
+  readonly isUnchecked?: boolean;
+};
+
+const unreadSwitch: Finding = {
+  rule: "resurrector",
+  message: "not checked, because the director does not show whether the resurrector is on",
+  advice: "that needs bosh.admin and director 270.8 or newer",
+  isUnchecked: true,
+};
 
 /** All findings, the mandatory ones first, then by rule as listed in the model. */
 export function checkFoundation(
@@ -26,12 +37,15 @@ export function checkFoundation(
     ...checkCounts(declaration, observation),
     ...(declaration.cells === undefined ? [] : checkCells(declaration.cells)),
     ...checkResurrector(declaration, observation),
+    ...(observation.isResurrectionOn === undefined ? [unreadSwitch] : []),
   ];
   const rank = { mandatory: 0, warning: 1, notice: 2 } as const;
   return found
-    .map(({ isNotice, ...finding }): FoundationFinding => {
+    .map(({ isNotice, isUnchecked, ...finding }): FoundationFinding => {
+      const isMandatory = declaration.mandatory.includes(finding.rule);
+      if (isUnchecked === true) return { ...finding, severity: isMandatory ? "warning" : "notice" };
       if (isNotice === true) return { ...finding, severity: "notice" };
-      return { ...finding, severity: declaration.mandatory.includes(finding.rule) ? "mandatory" : "warning" };
+      return { ...finding, severity: isMandatory ? "mandatory" : "warning" };
     })
     .sort((a, b) => rank[a.severity] - rank[b.severity]);
 }

@@ -5,6 +5,7 @@ import type { Command } from "commander";
 import { durationText } from "../../core/duration";
 import { tableLines } from "../../core/table";
 import { findStack, requireState } from "../../engine/stack";
+import { wholeDirector } from "../../reports/run-record";
 import { sentenceOfRun } from "../../reports/text/result-of-run";
 import { reportOfUp } from "../../reports/text/up-report";
 import {
@@ -93,7 +94,8 @@ function show(context: CommandContext, id: string, options: HistoryOptions): voi
       const time = new Date(began.getTime() + (step.atSeconds ?? 0) * 1000).toISOString().slice(11, 19);
       const took = step.seconds === undefined ? "" : ` (${durationText(step.seconds)})`;
       const why = step.outcome === "done" || step.message === "" ? "" : `: ${step.message}`;
-      return `  ${time}  ${step.where}: ${step.title}: ${step.outcome}${took}${why}`;
+      const command = step.where === wholeDirector ? `\n              ${step.command}` : "";
+      return `  ${time}  ${step.where}: ${step.title}: ${step.outcome}${took}${why}${command}`;
     }),
     ...(actions.length === 0 ? [] : ["", "Left to do:"]),
     ...actions.map(({ title: where, what, why, reason }) =>

@@ -30,7 +30,7 @@ export function register(program: Command, context: CommandContext): void {
     .addHelpText(
       "after",
       "\nIt changes nothing. --once ends with 0: as declared, 1: an error, 2: findings, 3: a repair would be refused," +
-        "\n4: a node is unreachable, 5: a node timed out, 7: something differs." +
+        "\n4: a node is unreachable, 5: a node timed out or was not observed, 7: something differs." +
         "\n\nExamples:\n  quorate watch --stack prod --every 15m --webhook https://chat.example.com/hooks/abc" +
         "\n  quorate watch --stack prod --once --metrics /var/lib/node_exporter/textfile_collector/quorate-prod.prom",
     )

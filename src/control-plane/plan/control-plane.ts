@@ -19,6 +19,7 @@ import { judgeBoot } from "./boot-guard";
 import { type CertificatePlan, isRenewalOfEtcd, planCertificates } from "./certificates";
 import { afterRenewal, type EtcdGuard, type EtcdPlanner, guardEtcd, guardSteps, joinEtcd, noHistory } from "./etcd";
 import { moveBlockers } from "./moved-machine";
+import { needsContainers } from "./needs-containers";
 import { judgeNewMachine, type NewMachine, nameBlockers } from "./new-machine";
 import { bringsBack } from "./nothing-lost";
 import { retiredClientNotes, withoutRetired } from "./retirement";
@@ -168,14 +169,12 @@ function withoutEtcdData({ etcdData: _told, ...rest }: ObservedNode): ObservedNo
   return rest;
 }
 
-// A node without static pods, such as a PKS master, may have no container runtime that could tell of containers.
 function unknownBlockers(node: ObservedNode, declared: NodeDeclaration): readonly Blocker[] {
-  const isPodless = node.etcd !== undefined && Object.keys(declared.staticPods).length === 0;
   const { host, manifests, containers, services, etcdData, residue, certificates } = node;
   const sections = {
     host,
     manifests,
-    ...(isPodless ? {} : { containers }),
+    ...(needsContainers(node, declared) ? { containers } : {}),
     services,
     "etcd data": etcdData,
     residue,

@@ -1,7 +1,7 @@
 // What is wrong on a node by its own account, with no declaration to compare it with: the manifests on it are taken for
 // what is meant, and everything that does not run, cannot be read or should not be there is a finding.
 
-import type { Symptom } from "../../core/finding";
+import { type Symptom, shellDeniedCode } from "../../core/finding";
 import { type JsonObject, mapValues } from "../../core/json";
 import { isTimeoutCode } from "../../core/probe-timeout";
 import type { EtcdHistory } from "../../etcd/assessment";
@@ -17,6 +17,7 @@ import type { Drift, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { manifestPods } from "./capture";
 import { planControlPlane } from "./control-plane";
+import { reportDeniedShells } from "./denied-shells";
 import { reportTimeouts } from "./timeouts";
 
 const declareFirst =
@@ -31,13 +32,16 @@ export function findFaults(
 ): readonly Symptom[] {
   const nodes = mapValues(controlPlane.nodes, (node, name) => ({ ...node, staticPods: podsOn(name, observations) }));
   const declared = { ...controlPlane, nodes };
-  const plan = reportTimeouts(planControlPlane(declared, observations, history), declared, observations);
+  const timed = reportTimeouts(planControlPlane(declared, observations, history), declared, observations);
+  const plan = reportDeniedShells(timed, observations);
   const observed = observations.filter((observation) => observation.kind === "observed");
   const notes = plan.notes.flatMap(({ node, text, command }): readonly Symptom[] =>
     command === undefined ? [] : [{ severity: "note", where: node, about: "host", cause: text, nextStep: command }],
   );
   const findings = [
-    ...plan.blockers.map(({ reason, where, section, message, nextStep: next }) => {
+    ...plan.blockers.map(({ reason, where, section, message, nextStep: next }): Symptom => {
+      if (reason === shellDeniedCode)
+        return { severity: "note", where, about: "etcd", cause: message, code: reason, nextStep: next };
       // Whoever looks without a stack has no state that could be kept.
       const nextStep = reason === "node-unreachable" ? "make the node reachable, then look again" : next;
       // What cannot be seen of containers while their runtime does not run follows from that.

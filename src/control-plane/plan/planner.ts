@@ -14,6 +14,7 @@ import { dropUnpausedStarts } from "./boot-order";
 import { guardChanges } from "./changes/guard";
 import { recordApplied } from "./changes/last-applied";
 import { planControlPlane } from "./control-plane";
+import { reportDeniedShells } from "./denied-shells";
 import type { EtcdPlanner } from "./etcd";
 import type { History, RecordedState, StoredSnapshots } from "./history";
 import { limitPlan } from "./limit";
@@ -81,7 +82,8 @@ export class Planner {
     const { controlPlane, onlyNodes = [], declares, onUnshownSteps } = this.options;
     const observations = withoutRetired(controlPlane, observed);
     this.lastObservations = observations;
-    const whole = reportTimeouts(this.planAndAdopt(observed), controlPlane, observations);
+    const timed = reportTimeouts(this.planAndAdopt(observed), controlPlane, observations);
+    const whole = reportDeniedShells(timed, observations);
     const own = narrowPlan(whole, declares, observations);
     // An operator who names nodes has chosen where a manifest goes.
     const scoped = onlyNodes.length === 0 ? holdUnproven(own, controlPlane, observations) : limitPlan(own, onlyNodes);

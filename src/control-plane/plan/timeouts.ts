@@ -6,6 +6,7 @@ import { viewOf } from "../../etcd/plan/views";
 import type { NodeObservation } from "../../nodes/observation";
 import type { Blocker, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
+import { needsContainers } from "./needs-containers";
 
 /** Replaces the blockers that only restate a timeout with one blocker for each node that timed out. */
 export function reportTimeouts(
@@ -39,9 +40,8 @@ function describeTimeout({ nodes, etcd }: ControlPlaneDeclaration, observation: 
   const declared = nodes[observation.node];
   if (declared === undefined) return undefined;
   if (observation.kind === "unreachable") return observation.isSlow === true ? observation.message : undefined;
-  // A member without static pods, such as a PKS master, does not need its container runtime.
-  const isPodless = observation.etcd !== undefined && Object.keys(declared.staticPods).length === 0;
-  const sections = (observation.timedOut ?? []).filter((section) => section !== "containers" || !isPodless);
+  const hasContainers = needsContainers(observation, declared);
+  const sections = (observation.timedOut ?? []).filter((section) => section !== "containers" || hasContainers);
   // `doctor` asks etcd before it knows the members. If that timed out, there is no etcd plan to report it.
   if (etcd === undefined && hasTimeouts(viewOf(observation)) && observation.etcd !== undefined) sections.push("etcd");
   return sections.length === 0 ? undefined : sections.join(", ");

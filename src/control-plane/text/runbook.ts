@@ -53,12 +53,12 @@ function blockerItem(blocker: Blocker): string {
 
 // The very bytes: what is indented is no longer what runs, as a here-document ends only at the margin. No text holds the
 // fence's own end, for it has more backticks than any row of them in the text.
-function fenced(text: string): string {
+export function fenced(text: string): string {
   const rows = [...text.matchAll(/`+/g)].map(([row]) => row.length);
   const fence = "`".repeat(Math.max(3, ...rows.map((length) => length + 1)));
   return `${fence}sh\n${text.replace(/\n$/, "")}\n${fence}`;
 }
 
-function oneLine(text: string): string {
+export function oneLine(text: string): string {
   return text.replace(/\s*\n\s*/g, "; ").replace(/[\p{Cc}]+/gu, " ");
 }

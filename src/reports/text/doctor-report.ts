@@ -4,14 +4,22 @@ import type { Report } from "../report";
 import type { RunResult } from "../run-result";
 import { actionOf, notesOf } from "./report-parts";
 
-export function reportOfDoctor({ about, verdict, nodes, findings, seconds }: RunResult): Report {
+export function reportOfDoctor({
+  about,
+  verdict,
+  nodes,
+  skipped = [],
+  findings,
+  seconds,
+  exitCode,
+}: RunResult): Report {
   const faults = findings.filter(({ severity }) => severity === "fault");
   const notes = findings.filter(({ severity }) => severity === "note");
   return {
     origin: "doctor",
     title: about,
     summary: verdict,
-    isGood: faults.length === 0 && nodes.every(({ health }) => health === "up"),
+    isGood: exitCode === 0 && faults.length === 0 && nodes.every(({ health }) => health === "up"),
     facts: [],
     author: undefined,
     startsAt: undefined,
@@ -32,9 +40,11 @@ export function reportOfDoctor({ about, verdict, nodes, findings, seconds }: Run
     steps: [],
     topologies: [{ caption: "What was looked at", places: [{ name: "nodes", items: nodes }] }],
     tables: [],
-    notes: notesOf(
-      "Worth knowing",
-      notes.map(({ where, cause }) => `${where}: ${cause}`),
-    ),
+    notes: notesOf("Worth knowing", [
+      ...notes.map(
+        ({ where, cause, evidence }) => `${where}: ${cause}${evidence === undefined ? "" : `: ${evidence}`}`,
+      ),
+      ...skipped.map(({ name, detail }) => `${name}: ${detail}`),
+    ]),
   };
 }

@@ -2,7 +2,7 @@
 
 import { knownFields } from "../../core/known-fields";
 import { outdatedField } from "../outdated";
-import { oldestBackup } from "../run-record";
+import { oldestBackup, wholeDirector } from "../run-record";
 import { type ResultPart, type RunResult, runResult } from "../run-result";
 import type { UpRun } from "../up-run";
 import { type Machines, machinesOf } from "./machines";
@@ -44,9 +44,13 @@ export function resultOfRun({
     const isTold = isRecorded(resource, runs);
     return { type, name, operation, isDone, isTold, changes: isTold ? [] : changes };
   });
-  const steps = runs.flatMap(stepsOf).map(({ where, title, outcome, message, seconds }) => {
-    return { where: machines.nameOf(where), title, outcome, message, ...knownFields({ seconds }) };
+  const taken = runs.flatMap(stepsOf);
+  const steps = taken.map(({ where, title, outcome, message, seconds, command }) => {
+    // The commands of other steps are whole scripts: the report has them.
+    const shown = where === wholeDirector ? command : undefined;
+    return { where: machines.nameOf(where), title, outcome, message, ...knownFields({ seconds, command: shown }) };
   });
+  const changed = taken.filter(({ outcome }) => outcome === "done").flatMap((step) => step.changed ?? [step.where]);
   const told = [...steps, ...blockers].map(({ message }) => message).filter((message) => message !== "");
   const messages = [
     ...run.messages.map(({ severity, resource, text }) => ({ severity, resource, text })),
@@ -64,11 +68,13 @@ export function resultOfRun({
     expectsNoChanges,
     isNew: resources.some(({ operation, isTold }) => operation === "create" && isTold),
     first: machines.first,
+    changed: [...new Set(changed.map(machines.nameOf))],
+    skipped: machines.skipped,
     nodes,
     clusters: runs.flatMap(clusterOver),
     blockers,
     findings,
-    plan: ends.flatMap(({ plan }) => plan),
+    plan: wholePlan(ends.flatMap(({ plan }) => plan)),
     steps,
     resources,
     messages,
@@ -81,6 +87,7 @@ export function resultOfRun({
     ...verdictOf(outcome),
     seconds: run.seconds,
     nodes,
+    ...(machines.skipped.length > 0 && { skipped: machines.skipped }),
     clusters: outcome.clusters.map(({ name, now }) => ({ name, ...now })),
     ...knownFields({ backup: oldestBackup(runs.flatMap((one) => looksOf(one).at(-1) ?? [])) }),
     findings,
@@ -91,6 +98,17 @@ export function resultOfRun({
     resources,
     messages,
   });
+}
+
+/**
+ * Returns the steps of all resources as one plan. Director-wide steps come first, as they run first. A deployment would remove
+ * its own left-over pause too, but by then it is gone.
+ */
+export function wholePlan(steps: RunResult["plan"]): RunResult["plan"] {
+  const ofDirector = steps.filter(({ where }) => where === wholeDirector);
+  const commands = new Set(ofDirector.map(({ command }) => command));
+  const others = steps.filter(({ where, command }) => where !== wholeDirector && !commands.has(command));
+  return [...ofDirector, ...others];
 }
 
 /** Each machine under one name. What its director has said in a finding of its own is not told again as a service's. */

@@ -8,7 +8,8 @@ import { type PlannedStep, stepText } from "../../core/planned-step";
 import { printable } from "../../core/printable";
 import { wrappedLines } from "../../core/wrapped-text";
 import type { ReportHealth } from "../report";
-import { isAbsence, type ResultPart, type RunResult } from "../run-result";
+import { wholeDirector } from "../run-record";
+import { isAbsence, isDenial, type ResultPart, type RunResult } from "../run-result";
 
 export interface Screen {
   /** Characters in a line. Default: as many as a text has. */
@@ -39,18 +40,21 @@ export function renderResultBody(result: RunResult, screen: Screen = {}): readon
   return sections(
     [
       ...renderParts(nodes, screen),
+      ...renderSkipped(result, screen),
       ...renderParts(clusters, screen),
       ...renderCertificates(nodes, screen),
       ...renderBackup(result, screen),
     ],
     renderFindings(findings, screen, result.command === "doctor" ? "wrong" : "not as declared"),
     renderBlockers("Cannot be reached", blockers.filter(isAbsence), screen),
+    renderBlockers("Not observed", blockers.filter(isDenial), screen),
     renderBlockers(
       "Refused",
-      blockers.filter((blocker) => !isAbsence(blocker)),
+      blockers.filter((blocker) => !isAbsence(blocker) && !isDenial(blocker)),
       screen,
     ),
     renderFailures(result.steps, screen),
+    renderDirectorChanges(result.steps, screen),
     renderResources(result, screen),
     renderMessages(result, screen),
     renderPlanned(plan, screen),
@@ -122,18 +126,35 @@ function renderFailures(steps: RunResult["steps"], screen: Screen): readonly str
   return titled("Steps that did not come to their end", lines);
 }
 
+function renderDirectorChanges(steps: RunResult["steps"], screen: Screen): readonly string[] {
+  const lines = steps
+    .filter(({ where, outcome }) => where === wholeDirector && outcome === "done")
+    .flatMap(({ title, command = "" }) => [
+      ...wrapped("  ", title, screen),
+      ...wrapped("      ", command, { ...screen, width: undefined }, "dim"),
+    ]);
+  return titled("Changed for the whole director", lines);
+}
+
 function renderParts(parts: readonly ResultPart[], screen: Screen): readonly string[] {
-  const isShown = ({ health }: ResultPart) => parts.length <= wholeShown || health !== "up";
-  const shown = parts.filter(isShown);
+  const unobserved = parts.filter(({ isUnobserved }) => isUnobserved === true);
+  const listed = unobserved.length > wholeShown ? parts.filter(({ isUnobserved }) => isUnobserved !== true) : parts;
+  const shown = listed.filter(({ health }) => parts.length <= wholeShown || health !== "up");
   const width = Math.max(0, ...shown.map(({ name }) => name.length));
-  const rest = parts.length - shown.length;
+  const rest = listed.length - shown.length;
   return [
     ...shown.flatMap(({ name, health, detail }) => {
       const head = `${marks[health].padStart(4)}  ${name.padEnd(width)}  `;
       return wrapped(head, detail === "" ? "as declared" : detail, screen, colours[health]);
     }),
     ...(rest === 0 ? [] : [`  ok  ${rest} others`]),
+    ...(listed === parts ? [] : wrapped("   ?  ", `${unobserved.length} not observed`, screen, colours.unknown)),
   ];
+}
+
+function renderSkipped({ skipped = [] }: RunResult, screen: Screen): readonly string[] {
+  const width = Math.max(0, ...skipped.map(({ name }) => name.length));
+  return skipped.flatMap(({ name, detail }) => wrapped(`   -  ${name.padEnd(width)}  `, detail, screen, "dim"));
 }
 
 /** What has ended is told of by itself. */

@@ -44,7 +44,8 @@ export function stepsOf({ entries }: ResourceRun) {
     const { title, where, command, atSeconds } = entry;
     const end = entries.slice(index).find((later) => later.kind === "step-ended");
     const { outcome = "running" as const, message = "it was not seen to end" } = end ?? {};
-    return [{ title, where, command, outcome, atSeconds, seconds: end && end.atSeconds - atSeconds, message }];
+    const seconds = end && end.atSeconds - atSeconds;
+    return [{ title, where, command, outcome, atSeconds, seconds, message, changed: end?.changed }];
   });
 }
 

@@ -4,7 +4,8 @@ import { countText } from "../../core/count";
 import { isTimeoutCode } from "../../core/probe-timeout";
 import { outdatedVerdict } from "../outdated";
 import type { ReportHealth } from "../report";
-import { isAbsence, type ResultPart, type RunResult } from "../run-result";
+import { wholeDirector } from "../run-record";
+import { isAbsence, isDenial, type ResultPart, type RunResult } from "../run-result";
 
 /** What the exit codes of every command mean. */
 export const exitCodes = {
@@ -13,14 +14,15 @@ export const exitCodes = {
   findings: 2,
   blocked: 3,
   unreachable: 4,
-  /** A node is up and timed out, and nothing else is refused. */
+  /** A node is up and timed out or was not observed, and nothing else is refused. */
   timedOut: 5,
   /** Of `--expect-no-changes`. Source: the Pulumi CLI, 3.260. */
   unexpectedChanges: 7,
 } as const;
 
 /** A run and all that its resources told of it. */
-export interface RunOutcome extends Pick<RunResult, "nodes" | "findings" | "blockers" | "outdated" | "plan" | "steps"> {
+export interface RunOutcome
+  extends Pick<RunResult, "nodes" | "skipped" | "findings" | "blockers" | "outdated" | "plan" | "steps"> {
   /** What nodes are called here: "node" or "instance". */
   readonly noun: string;
   readonly isPreview: boolean;
@@ -34,6 +36,8 @@ export interface RunOutcome extends Pick<RunResult, "nodes" | "findings" | "bloc
   readonly isNew: boolean;
   /** The nodes as they were seen first. */
   readonly first: readonly ResultPart[];
+  /** The places that finished steps changed: nodes, instances, a deployment or the director. */
+  readonly changed: readonly string[];
   readonly clusters: readonly {
     readonly name: string;
     readonly now: Omit<ResultPart, "name">;
@@ -62,6 +66,8 @@ export function verdictOf(outcome: RunOutcome): Pick<RunResult, "verdict" | "exi
   const text = [
     ...stopped,
     ...nodes,
+    ...skippedSaid(outcome),
+    ...directorSaid(outcome),
     ...absentSaid(outcome),
     ...refusedSaid(outcome),
     ...clustersSaid(outcome),
@@ -83,70 +89,97 @@ export function verdictOfForgetting(outcome: RunOutcome): Pick<RunResult, "verdi
 }
 
 function exitCodeOf(outcome: RunOutcome): number {
-  const { blockers, isPreview, hasSucceeded, hasChanges, expectsNoChanges, findings, steps, messages } = outcome;
+  const { isPreview, hasSucceeded, hasChanges, expectsNoChanges, findings, steps, messages, nodes } = outcome;
+  const blockers = outcome.blockers.filter((blocker) => !isDenial(blocker));
   if (blockers.some(isAbsence)) return exitCodes.unreachable;
   if (blockers.length > 0) return blockers.every(isTimeout) ? exitCodes.timedOut : exitCodes.blocked;
   const hasFaults = findings.some(({ severity }) => severity === "fault");
   const hasErrors = steps.some(({ outcome }) => outcome !== "done") || messages.some((one) => one.severity === "error");
+  // A client that may only read gets this on every run, so a fault that the director reports has to take precedence.
+  if (outcome.blockers.some(isDenial) && !hasErrors) return hasFaults ? exitCodes.findings : exitCodes.timedOut;
   // What was left as it is has failed the resource, and is no error.
   if (!hasSucceeded) return hasFaults && !hasErrors ? exitCodes.findings : exitCodes.error;
   // A preview goes on where a resource could not be planned.
   if (messages.some(({ severity }) => severity === "error")) return exitCodes.error;
   if (expectsNoChanges && hasChanges) return exitCodes.unexpectedChanges;
+  if (hasFaults && !isPreview) return exitCodes.findings;
   // A preview that shows differences has done its work, as the Pulumi CLI has it.
-  return hasFaults && !isPreview ? exitCodes.findings : exitCodes.asWanted;
+  const showsPlan = isPreview && hasChanges && outcome.plan.length > 0;
+  return nodes.some(isUnobserved) && !showsPlan ? exitCodes.timedOut : exitCodes.asWanted;
 }
 
-function nodesSaid({
-  nodes,
-  noun,
-  first,
-  steps,
-  plan,
-  isPreview,
-  isNew,
-  blockers,
-  resources,
-}: RunOutcome): readonly string[] {
+function isUnobserved(part: ResultPart): boolean {
+  return part.isUnobserved === true;
+}
+
+function isWhole({ health }: ResultPart): boolean {
+  return health === "up";
+}
+
+function nodesSaid(outcome: RunOutcome): readonly string[] {
+  const { nodes, noun, steps, plan, isPreview, isNew, blockers, resources } = outcome;
   const absent = new Set(blockers.filter((one) => isAbsence(one) || isTimeout(one)).map(({ where }) => where));
-  const isWhole = (part: ResultPart | undefined) => part?.health === "up";
-  const whole = nodes.filter(isWhole);
-  const off = nodes.filter((node) => !isWhole(node) && !absent.has(node.name));
-  const count = countText(nodes.length, noun);
-  const state =
-    whole.length < nodes.length
-      ? `${whole.length} of ${count} ${whole.length === 1 || nodes.length === 1 ? "is" : "are"} as declared`
-      : nodes.length === 1
-        ? `the ${noun} is as declared`
-        : `all ${count} are as declared`;
-  const rest = off.length === 0 ? [] : [`${names(off)} ${off.length === 1 ? "is" : "are"} not`];
+  const off = nodes.filter((node) => !isWhole(node) && !isUnobserved(node) && !absent.has(node.name));
+  const unobserved = nodes.filter(isUnobserved);
+  const isNoneObserved = unobserved.length === nodes.length;
+  const wasNotObserved = `${unobserved.length === 1 ? "was" : "were"} not observed`;
+  const state = isNoneObserved ? `${countText(nodes.length, noun)} ${wasNotObserved}` : stateSaid(outcome);
+  const rest = [
+    ...(off.length === 0 ? [] : [`${names(off)} ${off.length === 1 ? "is" : "are"} not`]),
+    ...(unobserved.length === 0 || isNoneObserved ? [] : [`${names(unobserved)} ${wasNotObserved}`]),
+  ];
   if (isPreview) {
-    const adopting =
-      isNew && plan.length === 0 && whole.length === nodes.length ? ["up records that and touches nothing"] : [];
+    const adopting = isNew && plan.length === 0 && nodes.every(isWhole) ? ["up records that and touches nothing"] : [];
     return [state, ...rest, ...(plan.length === 0 ? adopting : [`up would take ${countText(plan.length, "step")}`])];
   }
-  const done = steps.filter(({ outcome }) => outcome === "done");
-  const failed = steps.length - done.length;
-  const before = new Map(first.map((part) => [part.name, part]));
-  // A healthy member that takes part in the repair of another was not repaired.
-  const mended = done.length === 0 ? [] : whole.filter(({ name }) => !isWhole(before.get(name)));
-  const changed = [...new Set(done.map(({ where }) => where))].map((name) => ({ name }));
-  const how =
-    mended.length > 0
-      ? [`${names(mended)} repaired`]
-      : changed.length > 0
-        ? [`${names(changed)} changed`]
-        : steps.length > 0
-          ? []
-          : ["nothing was touched"];
+  const failed = steps.filter(({ outcome }) => outcome !== "done").length;
   const others = resources.filter(({ isDone, isTold }) => !isDone && !isTold);
   return [
     state,
-    ...how,
+    ...repairsSaid(outcome),
     ...rest,
     ...(failed === 0 ? [] : [`${countText(failed, "step")} failed`]),
     ...(others.length === 0 ? [] : [`${names(others)} failed`]),
   ];
+}
+
+function stateSaid({ nodes, noun }: RunOutcome): string {
+  const whole = nodes.filter(isWhole).length;
+  const count = countText(nodes.length, noun);
+  if (whole < nodes.length)
+    return `${whole} of ${count} ${whole === 1 || nodes.length === 1 ? "is" : "are"} as declared`;
+  return nodes.length === 1 ? `the ${noun} is as declared` : `all ${count} are as declared`;
+}
+
+/** Names the nodes that were repaired or, if there are none, the places that were changed. */
+function repairsSaid({ nodes, first, steps, changed }: RunOutcome): readonly string[] {
+  if (steps.length === 0) return ["nothing was touched"];
+  const places = changed.filter((name) => name !== wholeDirector);
+  if (places.length === 0) return [];
+  const before = new Map(first.map((part) => [part.name, part]));
+  // A healthy member that takes part in the repair of another was not repaired. Nor was one that merely had not been observed.
+  const repaired = nodes.filter(isWhole).filter(({ name }) => {
+    const earlier = before.get(name);
+    return earlier === undefined || isUnobserved(earlier) ? places.includes(name) : !isWhole(earlier);
+  });
+  if (repaired.length > 0) return [`${names(repaired)} repaired`];
+  return [`${names(places.map((name) => ({ name })))} changed`];
+}
+
+/** Counts the instances that an operator stopped or ignored. */
+export function skippedSaid({ skipped = [] }: Pick<RunResult, "skipped">): readonly string[] {
+  const counts = (["stopped", "ignored"] as const)
+    .map((state) => ({ state, count: skipped.filter((instance) => instance.state === state).length }))
+    .filter(({ count }) => count > 0)
+    .map(({ state, count }) => `${count} ${state}`);
+  return counts.length === 0 ? [] : [`not checked: ${counts.join(", ")}`];
+}
+
+/** Counts the changes to the whole director, planned or made. */
+function directorSaid({ isPreview, plan, steps }: RunOutcome): readonly string[] {
+  const all = isPreview ? plan : steps.filter(({ outcome }) => outcome === "done");
+  const count = all.filter(({ where }) => where === wholeDirector).length;
+  return count === 0 ? [] : [`${countText(count, "director-wide change")} ${isPreview ? "planned" : "made"}`];
 }
 
 /** What the engine or a resource without findings has called an error. */
@@ -184,7 +217,9 @@ function isTimeout({ reason }: RunOutcome["blockers"][number]): boolean {
 
 function refusedSaid({ blockers }: RunOutcome): readonly string[] {
   const reasons = [
-    ...new Set(blockers.filter((one) => !isAbsence(one) && !isTimeout(one)).map(({ reason }) => reason)),
+    ...new Set(
+      blockers.filter((one) => !isAbsence(one) && !isTimeout(one) && !isDenial(one)).map(({ reason }) => reason),
+    ),
   ];
   return reasons.length === 0 ? [] : [`refused: ${reasons.join(", ")}`];
 }

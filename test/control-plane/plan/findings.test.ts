@@ -55,6 +55,16 @@ describe("findFaults", () => {
     }
   });
 
+  it("needs no containers on a PKS master whose etcd is not declared", () => {
+    const services = { fluentd: { manager: "monit", state: "running" } } as const;
+    const [node] = Object.values(nodes.nodes);
+    const pks = { ...nodes, nodes: { "cp-0": { ...(node ?? expect.fail("no node")), services } } };
+    const containers = { kind: "unknown", reason: "there is no container runtime" } as const;
+    const master = observed("cp-0", [], { containers, services: seen([service("fluentd", { manager: "monit" })]) });
+    expect(findFaults(pks, [master])).to.deep.equal([]);
+    expect(causes("cp-0", [scheduler], { containers }).join()).to.contain("its containers could not be observed");
+  });
+
   it("misses no static pods where no kubelet is to run them", () => {
     const bare = observed("cp-0", []);
     expect(findFaults(nodes, [bare]).map(({ cause }) => cause)).to.deep.equal([

@@ -1,10 +1,11 @@
 // The pages whose commands name a BOSH deployment, typed at a director with real masters behind it.
 
+import { expect } from "chai";
 import { wholeOnly } from "../../matrix";
 import { pksPages } from "../../pages/pks-pages";
 import { typePage } from "../../pages/typed-row";
 import { labOrSkip, openPksLab, openTimeoutMs, type PksLab } from "./lab";
-import { installFluentd, type LabDirector, serveLabDirector } from "./pks-director";
+import { installFluentd, type LabDirector, labDeployment, serveLabDirector } from "./pks-director";
 import { PksReader } from "./pks-reader";
 
 describe("what the pages show, typed at a BOSH director", function () {
@@ -18,12 +19,23 @@ describe("what the pages show, typed at a BOSH director", function () {
     lab = labOrSkip(this, await openPksLab({ etcdVersion: "3.4" }));
     await installFluentd(lab);
     front = await serveLabDirector(lab);
+  });
+  beforeEach(() => {
     reader = new PksReader(lab, front);
   });
+  afterEach(() => reader?.remove());
   after(async () => {
-    reader?.remove();
     await front?.served.close();
     await lab?.close();
+  });
+
+  it("a stack that declares the masters without their etcd is accepted by up", async () => {
+    const { terminal } = reader;
+    await terminal.type(`quorate init site --no-etcd --deployment ${labDeployment} && cd site`);
+    await terminal.type("quorate stack init prod");
+    const { exitCode, output } = await terminal.type("quorate up -s prod --yes --skip-preview");
+    expect(exitCode, output).to.equal(0);
+    expect(output).to.contain("All 4 nodes are as declared; nothing was touched.");
   });
 
   const pages = Object.entries(pksPages).map(([name, rows]) => ({ name, rows }));

@@ -1,0 +1,50 @@
+// Changes to the resurrector as steps: what differs, what is done about it, and the `bosh` command that does the same.
+
+import { unreachable } from "../../core/errors";
+import type { PlannedStep } from "../../core/planned-step";
+import { quoteWord } from "../../core/quote";
+import { parseYamlText } from "../../core/yaml-text";
+import type { ResurrectionDrift } from "../plan/resurrection";
+import { renderRules } from "../resurrection";
+
+/** `reason` is a whole sentence about the difference. */
+export type ResurrectionStep = Required<Pick<PlannedStep, "kind" | "subject" | "title" | "reason" | "command">>;
+
+export function resurrectionStep(drift: ResurrectionDrift): ResurrectionStep {
+  switch (drift.kind) {
+    case "switch": {
+      const [found, wanted] = drift.wantedOn ? ["off", "on"] : ["on", "off"];
+      return {
+        kind: "setResurrection",
+        subject: wanted,
+        title: `turn the resurrector ${wanted} for every deployment`,
+        reason: `the resurrector is ${found} for the whole director, and is declared ${wanted}`,
+        command: `bosh -n update-resurrection ${wanted}`,
+      };
+    }
+    case "config-missing":
+    case "config-differs": {
+      const { name, rules } = drift;
+      const isMissing = drift.kind === "config-missing";
+      // On one line, so that it can be copied from a plan. JSON is YAML too.
+      const content = JSON.stringify(parseYamlText(renderRules(rules)));
+      return {
+        kind: "writeResurrectionConfig",
+        subject: name,
+        title: `${isMissing ? "write" : "replace"} the resurrection config '${name}'`,
+        reason: `the resurrection config '${name}' ${isMissing ? "is missing or cannot be read" : "has other rules than declared"}`,
+        command: `printf %s ${quoteWord(content)} | bosh -n update-config --type=resurrection --name=${quoteWord(name)} /dev/stdin`,
+      };
+    }
+    case "pause-left":
+      return {
+        kind: "removeResurrectionConfig",
+        subject: drift.name,
+        title: `remove the left-over pause '${drift.name}'`,
+        reason: `an interrupted repair left the pause '${drift.name}' behind`,
+        command: `bosh -n delete-config --type=resurrection --name=${quoteWord(drift.name)}`,
+      };
+    default:
+      return unreachable(drift);
+  }
+}

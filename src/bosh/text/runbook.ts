@@ -1,0 +1,22 @@
+// The steps at a BOSH director as a document that an engineer can follow by hand.
+
+import { fenced, oneLine } from "../../control-plane/text/runbook";
+import { type Blocker, renderBlocker } from "../../core/blocker";
+import { type PlannedStep, stepText } from "../../core/planned-step";
+
+const introduction =
+  "Run the steps in order, and stop if one fails. Then run `quorate preview`: a remedy that did not help is followed by another.";
+
+export function renderDirectorRunbook(plan: readonly PlannedStep[], blockers: readonly Blocker[]): string {
+  const refused = blockers.map((blocker) => `- ${oneLine(renderBlocker(blocker))}`);
+  const steps = plan.flatMap((step, index) => [
+    `## ${index + 1}. ${oneLine(stepText(step))}`,
+    ...(step.command === undefined ? [] : [fenced(step.command)]),
+  ]);
+  const paragraphs = [
+    "# Runbook: BOSH director",
+    ...(refused.length === 0 ? [] : ["## Refused", refused.join("\n")]),
+    ...(steps.length === 0 ? [] : [introduction, ...steps]),
+  ];
+  return `${paragraphs.join("\n\n")}\n`;
+}

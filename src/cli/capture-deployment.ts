@@ -1,0 +1,44 @@
+// What `init` and `capture` read from a BOSH director: the kind of deployment, and the resurrection switch.
+
+import type { JsonObject } from "../core/json";
+import { valueIn } from "../nodes/observation";
+import { openDirector } from "../provider/open-director";
+
+export interface CapturedDeployment {
+  /** The stack's settings, without the masters and the resurrector. */
+  readonly settings: JsonObject;
+  readonly isCloudFoundry: boolean;
+  /** The director's resurrection switch. Undefined if it could not be read. */
+  readonly isResurrectionOn: boolean | undefined;
+  /** Lines for the operator about what was found. */
+  readonly notes: readonly string[];
+}
+
+/** Instance groups that only a Cloud Foundry has: PAS, its small footprint, and cf-deployment. */
+const cloudFoundryGroup = /^(diego[-_](cell|brain|api|database)|cloud_controller|compute)$/;
+
+/** Instance groups of a Cloud Foundry that run Galera, Consul or etcd. */
+const quorumGroup = /^(mysql|database|consul|consul_server|etcd|etcd_server|etcd_tls_server)$/;
+
+/** Reads a deployment. `masters` is the value of `--masters`. @throws RecoveryError if its instances cannot be listed. */
+export async function captureDeployment(deployment: string, masters: string | undefined): Promise<CapturedDeployment> {
+  const director = openDirector({});
+  const placements = await director.observePlacements(deployment);
+  const groups = [...new Set(placements.map(({ instance }) => instance.group))].sort();
+  const hasMasters = masters !== undefined || groups.includes("master");
+  const isCloudFoundry = !hasMasters && groups.some((group) => cloudFoundryGroup.test(group));
+  const isResurrectionOn = valueIn(await director.isResurrectionOn());
+  const common = { isCloudFoundry, isResurrectionOn };
+  if (!isCloudFoundry) {
+    const settings = { "quorate:topology": "pks", "quorate:deployment": deployment };
+    return { ...common, settings: { ...settings, "quorate:masters": masters ?? "master" }, notes: [] };
+  }
+  const quorumGroups = groups.filter((group) => quorumGroup.test(group));
+  const settings = {
+    "quorate:topology": "cloud-foundry",
+    "quorate:deployment": deployment,
+    "quorate:quorumGroups": quorumGroups,
+  };
+  const notes = [`Cloud Foundry: quorum groups, repaired one instance at a time: ${quorumGroups.join(", ") || "none"}`];
+  return { ...common, settings, notes };
+}

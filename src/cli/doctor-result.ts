@@ -1,0 +1,110 @@
+// The result of `quorate doctor`: a row for each node and instance, the verdict and the exit code.
+
+import { firstCertificateEnd } from "../causes/certificates/ends";
+import { daysUntil } from "../certificates/renewal";
+import { countText } from "../core/count";
+import type { Finding } from "../core/finding";
+import { isTimeoutCode } from "../core/probe-timeout";
+import { isShellDenied, type NodeObservation, valueIn } from "../nodes/observation";
+import { type ResultPart, type RunResult, runResult } from "../reports/run-result";
+import { byDirectorOnly, unobservedNode } from "../reports/text/machines";
+import { exitCodes, sentence, skippedSaid } from "../reports/text/verdict";
+
+/** A BOSH deployment as its director reports it. */
+export interface SeenDeployment {
+  readonly deployment: string;
+  /** Masters go by the names of their nodes. */
+  readonly instances: readonly ResultPart[];
+  readonly skipped: NonNullable<RunResult["skipped"]>;
+  readonly findings: readonly Finding[];
+  /** Set if a read failed that an all-clear depends on. */
+  readonly unobserved?: { readonly what: string; readonly exitCode: number };
+  /** True if the director did not show its problem records, its locks or the resurrection switch. */
+  readonly isPartlyRead?: boolean;
+}
+
+export function doctorResult(
+  observations: readonly NodeObservation[],
+  findings: readonly Finding[],
+  seen: SeenDeployment | undefined,
+  manifestDirectory: string,
+): RunResult {
+  const { instances = [], skipped = [] } = seen ?? {};
+  const examined = observations.map((observation) => {
+    const { node } = observation;
+    if (!isShellDenied(observation))
+      return { ...partOf(observation, findings), ...certificatesLeft(observation, manifestDirectory) };
+    const instance = instances.find(({ name, isUnobserved }) => name === node && isUnobserved !== true);
+    return instance === undefined ? unobservedNode(node) : byDirectorOnly(node, instance);
+  });
+  const others = instances.filter(({ name }) => !observations.some(({ node }) => node === name));
+  const nodes = [...examined, ...others];
+  const faults = findings.filter(isFault).length;
+  const unreachable = observations.filter(isAway).map(({ node }) => node);
+  const slow = [...new Set(findings.filter(({ code }) => isTimeoutCode(code)).map(({ where }) => where))];
+  const denied = observations.filter(isShellDenied).map(({ node }) => node);
+  const unobserved = [
+    ...(seen?.unobserved === undefined ? [] : [seen.unobserved.what]),
+    ...(denied.length === 0 ? [] : [`etcd on ${denied.join(", ")}`]),
+  ];
+  const observedCount = nodes.filter(({ isUnobserved }) => isUnobserved !== true).length;
+  const isIncomplete = slow.length > 0 || unobserved.length > 0 || observedCount === 0;
+  const count = countText(observedCount, others.length > 0 ? "instance" : "node");
+  const noFault = `no fault ${isIncomplete || seen?.isPartlyRead === true ? "found " : ""}on ${count}`;
+  const found = faults === 0 ? noFault : `${countText(faults, "fault")} on ${count}`;
+  const words = [
+    observedCount === 0 ? "no instance was checked" : found,
+    ...(unreachable.length === 0 ? [] : [`${unreachable.join(", ")} cannot be reached`]),
+    ...(slow.length === 0 ? [] : [`${slow.join(", ")} timed out`]),
+    ...(unobserved.length === 0 ? [] : [`not observed: ${unobserved.join(" and ")}`]),
+    ...skippedSaid({ skipped }),
+    ...(seen?.isPartlyRead === true ? ["the notes list what the director did not show"] : []),
+  ];
+  const isUnreachable = unreachable.length > 0 || seen?.unobserved?.exitCode === exitCodes.unreachable;
+  return runResult({
+    command: "doctor",
+    about: nodes.map(({ name }) => name).join(", ") || (seen?.deployment ?? ""),
+    verdict: sentence(words.join("; ")),
+    exitCode: exitCodeOf(isUnreachable, faults, isIncomplete),
+    nodes,
+    ...(skipped.length > 0 && { skipped }),
+    findings,
+  });
+}
+
+function exitCodeOf(isUnreachable: boolean, faults: number, isIncomplete: boolean): number {
+  if (isUnreachable) return exitCodes.unreachable;
+  if (faults > 0) return exitCodes.findings;
+  return isIncomplete ? exitCodes.timedOut : exitCodes.asWanted;
+}
+
+/** A timeout is no fault, unless something does not run because of it. */
+export function isFault({ severity, code, explains }: Finding): boolean {
+  return severity === "fault" && (!isTimeoutCode(code) || explains !== undefined);
+}
+
+function isAway(observation: NodeObservation): boolean {
+  return observation.kind === "unreachable" && observation.isSlow !== true && !isShellDenied(observation);
+}
+
+function certificatesLeft(
+  observation: NodeObservation,
+  manifestDirectory: string,
+): Pick<ResultPart, "certificatesEndSeconds" | "certificatesDaysLeft"> {
+  if (observation.kind !== "observed") return {};
+  const certificatesEndSeconds = firstCertificateEnd(observation, manifestDirectory);
+  const nowSeconds = valueIn(observation.host)?.timeSeconds;
+  if (certificatesEndSeconds === undefined || nowSeconds === undefined) return {};
+  return { certificatesEndSeconds, certificatesDaysLeft: daysUntil(certificatesEndSeconds, nowSeconds) };
+}
+
+function partOf(observation: NodeObservation, findings: readonly Finding[]): ResultPart {
+  const { node } = observation;
+  if (isAway(observation)) return { name: node, health: "down", detail: "cannot be reached" };
+  const own = findings.filter((finding) => isFault(finding) && finding.where === node).length;
+  if (own === 0 && findings.some(({ code, where }) => isTimeoutCode(code) && where === node))
+    return { name: node, health: "unknown", detail: "timed out" };
+  return own === 0
+    ? { name: node, health: "up", detail: "" }
+    : { name: node, health: "partial", detail: countText(own, "fault") };
+}

@@ -1,0 +1,60 @@
+// The entries that BoshResurrection adds to the record of a run. Each of its changes is a step for the whole director.
+
+import type { ResurrectionRun } from "../bosh/converge/resurrection";
+import type { ResurrectionDrift } from "../bosh/plan/resurrection";
+import { resurrectionStep } from "../bosh/text/resurrection-steps";
+import type { Clock } from "../core/clock";
+import type { Finding } from "../core/finding";
+import { type PlannedStep, stepKey, stepText } from "../core/planned-step";
+import { wholeDirector } from "../reports/run-record";
+import type { ResourceContext } from "./resource";
+import { endEntry, type RunRecorder } from "./run-recorder";
+
+function plannedChange(drift: ResurrectionDrift): PlannedStep {
+  return { ...resurrectionStep(drift), where: wholeDirector, digest: "" };
+}
+
+/** Returns the last entry of a record: what still differs, and the steps for it. */
+export function resurrectionPlanEntry(drifts: readonly ResurrectionDrift[]) {
+  const plan = drifts.map(plannedChange);
+  const findings = plan.map(({ where, reason }): Finding => ({ severity: "fault", where, cause: reason }));
+  return endEntry({ blockers: [], reasons: plan.map(({ reason }) => reason), findings, plan });
+}
+
+/** Logs and records the changes of one update. */
+export class ResurrectionLog implements ResurrectionRun {
+  private readonly record: RunRecorder | undefined;
+  private isInStep = false;
+
+  constructor(
+    private readonly context: ResourceContext,
+    clock: Clock,
+  ) {
+    this.record = context.openRecord(clock);
+  }
+
+  /** An operator who confirmed a preview agreed to its steps only. */
+  readonly isAgreed = (drift: ResurrectionDrift): boolean => {
+    const { isAgreed, shown } = this.record?.order ?? {};
+    return isAgreed !== true || shown === undefined || shown.includes(stepKey(plannedChange(drift)));
+  };
+
+  readonly onStarted = (drift: ResurrectionDrift): void => {
+    const step = plannedChange(drift);
+    const { title, where, command = "" } = step;
+    this.isInStep = true;
+    this.record?.add({ kind: "step-started", title, where, command });
+    void this.context.log("info", this.record === undefined ? `${stepText(step)}: ${command}` : stepText(step));
+  };
+
+  readonly onDone = (): void => {
+    this.isInStep = false;
+    this.record?.add({ kind: "step-ended", outcome: "done", message: "" });
+  };
+
+  /** Ends the record. `failures` belong to the step that was running, if there was one. */
+  end(left: readonly ResurrectionDrift[], failures: readonly string[]): void {
+    if (this.isInStep) this.record?.add({ kind: "step-ended", outcome: "failed", message: failures.join("; ") });
+    this.record?.add({ ...resurrectionPlanEntry(left), failures });
+  }
+}
