@@ -59,7 +59,9 @@ function judge(world: SimulatedWorld, instance: SimulatedInstance) {
 
 function* scanDisks(context: DeploymentContext): Work {
   const { deployment, problems, world, timings } = context;
-  const disks = deployment.instances.flatMap((instance) => instance.disks.map((disk) => ({ instance, disk })));
+  const disks = deployment.instances
+    .filter(({ isIgnored }) => !isIgnored)
+    .flatMap((instance) => instance.disks.map((disk) => ({ instance, disk })));
   const stage = `Scanning ${disks.length} persistent disks`;
   const counts = { missing_disk: 0, inactive_disk: 0, mount_info_mismatch: 0 };
   yield* tracked(context, { stage, name: "Looking for inactive disks", total: 2 }, function* () {

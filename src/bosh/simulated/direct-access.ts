@@ -27,7 +27,9 @@ import {
   type SimulatedWorld,
 } from "./world";
 
-const operator = { client: "operator", secret: "" };
+/** The user of the tasks that are started through {@link accessDirectly}. */
+export const operatorName = "operator";
+const operator = { client: operatorName, secret: "" };
 // Tasks take minutes of a time that costs nothing; each look at them costs a rehearsal two requests.
 const pollMs = 5_000;
 

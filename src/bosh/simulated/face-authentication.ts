@@ -8,7 +8,7 @@ export interface FaceAuthentication {
   readonly client: string;
   readonly secret: string;
   /** The client's scopes, such as `bosh.read` or `bosh.teams.pks.admin`. Default: `bosh.admin`. */
-  readonly scopes?: readonly string[];
+  readonly scopes?: readonly string[] | undefined;
   /** How long a token is good for; only for "uaa". */
   readonly tokenLifetimeSecs?: number;
   /** A token that a logged-in user may renew with; only for "uaa". */

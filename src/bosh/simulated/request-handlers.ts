@@ -116,7 +116,7 @@ export function listProblems({ director, parts: [name = ""] }: RoutedRequest): D
     problems.map(currentForm).map(({ id, type, description, resolutions, instance }) => ({
       id,
       type,
-      data: {},
+      data: type === "mount_info_mismatch" ? { owner_vms: [] } : {},
       description,
       resolutions,
       ...(hasGroup ? { instance_group: instance.group } : {}),

@@ -69,8 +69,6 @@ export class SimulatedDirector {
   downUntilMs = 0;
   /** The UAA answers 503 until then, and to this many more requests for a token. */
   readonly uaaOutage = { untilMs: 0, requests: 0 };
-  /** True stores `X-Bosh-Context-Id` for every task. A real director stores it only for deploys and instance actions. */
-  storesEveryContextId = true;
   /** Called when an instance action enters a phase, such as "Deleting VM". */
   readonly phaseListeners = new Set<(phase: string, instance: SimulatedInstance) => void>();
   readonly timings: DirectorTimings;
@@ -236,8 +234,9 @@ export class SimulatedDirector {
     });
   }
 
+  /** The director stores `X-Bosh-Context-Id` only for deploys, errands and instance actions. */
   private stored(type: string, { user, contextId }: Requester): Requester {
-    const isStored = this.storesEveryContextId || /^(update_deployment|run_errand|\w+_instance)$/.test(type);
+    const isStored = /^(update_deployment|run_errand|\w+_instance)$/.test(type);
     return { user, contextId: isStored ? contextId : "" };
   }
 }

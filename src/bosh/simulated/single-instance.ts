@@ -68,6 +68,8 @@ function* stop(context: ActionContext, change: SingleChange): Work {
   if (!isHard) return;
   yield* phase(context, instance, "Deleting VM", function* () {
     if (instance.vm === undefined) throw new TaskError(100, "undefined method `instance' for nil");
+    // The disks are unmounted first, and a start on the same VM does not mount them again.
+    if (!isSkipped) for (const disk of instance.disks) disk.isMounted = false;
     yield* deleteVmOf(context, instance);
     instance.state = "detached";
   });

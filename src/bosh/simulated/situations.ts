@@ -4,11 +4,13 @@ import { parseDocument } from "yaml";
 import { pause, tracked, underLock } from "./context";
 import type { Requester, SimulatedDirector } from "./simulated-director";
 import type { SimulatedTask } from "./tasks";
-import { nameOf, type SimulatedDeployment, type SimulatedInstance } from "./world";
+import { labelOf, nameOf, type SimulatedDeployment, type SimulatedInstance } from "./world";
 
 const colleague: Requester = { user: "colleague", contextId: "" };
 
-export interface DeployOptions {
+const pollMs = 5_000;
+
+interface DeployOptions {
   /** A new stemcell version recreates every VM. Without one, the deploy only restarts jobs. */
   readonly stemcellVersion?: string;
   /**
@@ -20,6 +22,18 @@ export interface DeployOptions {
 
 /** Runs `bosh deploy` with a changed manifest and advances the clock until the task ends. */
 export function deploy(director: SimulatedDirector, name: string, options: DeployOptions = {}): SimulatedTask {
+  const task = startDeploy(director, name, options);
+  while (!hasEnded(director, task)) director.clock.advance(pollMs);
+  director.clock.advance(pollMs);
+  return task;
+}
+
+function hasEnded(director: SimulatedDirector, { id }: SimulatedTask): boolean {
+  return director.task(id).finishedAtSecs !== undefined;
+}
+
+/** Starts `bosh deploy` with a changed manifest. */
+export function startDeploy(director: SimulatedDirector, name: string, options: DeployOptions = {}): SimulatedTask {
   const deployment = director.deployment(name);
   const { stemcellVersion = deployment.stemcells[0]?.version ?? "", failure } = options;
   const manifest = parseDocument(deployment.manifest);
@@ -29,8 +43,11 @@ export function deploy(director: SimulatedDirector, name: string, options: Deplo
   const request = { isTarget: () => false, state: "started", isFix: false, isDryRun: false, newVersion } as const;
   if (failure !== undefined) failure.instance.failsAt = failure.at;
   const task = director.startConverge(name, request, colleague);
-  while (task.finishedAtSecs === undefined && director.task(task.id).state !== "timeout") director.clock.advance(5_000);
-  if (failure !== undefined) failure.instance.failsAt = undefined;
+  const removeCause = (): void => {
+    if (!hasEnded(director, task)) director.clock.after(pollMs, removeCause);
+    else if (failure !== undefined) failure.instance.failsAt = undefined;
+  };
+  removeCause();
   return task;
 }
 
@@ -50,11 +67,20 @@ export function setUpdateBlock(
 }
 
 /** Starts another user's errand, which holds the deployment lock for `durationMs`. */
-export function startErrand(director: SimulatedDirector, name: string, durationMs: number): SimulatedTask {
+export function startErrand(
+  director: SimulatedDirector,
+  name: string,
+  durationMs: number,
+  instance = director.deployment(name).instances[0],
+): SimulatedTask {
   return director.start("run_errand", `run errand smoke from deployment ${name}`, name, colleague, (context) =>
     underLock(context, context.timings.lockWaitMs, function* () {
       yield* tracked(context, { stage: "Preparing deployment", name: "Preparing deployment" }, () => pause(0));
-      yield* tracked(context, { stage: "Running errand", name: "smoke" }, () => pause(durationMs));
+      yield* tracked(
+        context,
+        { stage: "Running errand", name: instance === undefined ? "smoke" : labelOf(instance) },
+        () => pause(durationMs),
+      );
       return "1 succeeded, 0 errored, 0 canceled";
     }),
   );

@@ -28,7 +28,7 @@ export const realTimings = {
   /** Bringing a new VM's jobs up. Seed 000: 4 min 21 s. */
   updateVmMs: 261_000,
   /** The part of that before monit is told to start. If the director restarts then, the jobs stay stopped. */
-  preStartMs: 0,
+  preStartMs: 26_000,
   /** Reboot until the agent answers. Seed 004: 16 VMs in 26 min, one after the other. */
   rebootVmMs: 97_000,
   /** Longest wait for an agent after a reboot or a creation. Source: agent_client wait_until_ready, 600 s. */

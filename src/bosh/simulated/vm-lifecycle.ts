@@ -153,6 +153,7 @@ export function* startJobs(context: DirectorContext, instance: SimulatedInstance
   }
   vm.isStopped = false;
   vm.hasStarted = true;
+  if (instance.disks.some((disk) => disk.isActive && !disk.isMounted)) record(context, "start-without-disk", instance);
   for (const process of vm.processes) process.state = process.hasJobDirectory ? "starting" : "failing";
   // monit goes on starting them even if the director dies now.
   context.clock.after(startMs, () => settleProcesses(instance, vm));

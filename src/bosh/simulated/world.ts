@@ -96,9 +96,9 @@ export interface ManifestVersion {
   readonly stemcellVersion: string;
 }
 
-/** The director stopped an instance's jobs, or deleted, created or rebooted its VM. */
+/** The director stopped an instance's jobs, deleted, created or rebooted its VM, or started its jobs with no persistent disk mounted. */
 export interface InstanceOperation {
-  readonly kind: "stop" | "delete" | "create" | "reboot";
+  readonly kind: "stop" | "delete" | "create" | "reboot" | "start-without-disk";
   readonly instance: SimulatedInstance;
   readonly task: { readonly id: number; readonly user: string; readonly description: string };
 }

@@ -18,7 +18,6 @@ import {
   setUpdateBlock,
   startErrand,
 } from "../../../src/bosh/simulated/situations";
-import { realTimings } from "../../../src/bosh/simulated/timings";
 import { jobState, nameOf, type SimulatedInstance } from "../../../src/bosh/simulated/world";
 import { estimatePlanMs } from "../../../src/bosh/step";
 import { renderBoshPlan } from "../../../src/bosh/text/plan-text";
@@ -43,7 +42,7 @@ class Site {
   declaration = declared;
 
   constructor(options: Parameters<typeof practiceDirector>[0] = {}) {
-    this.director = practiceDirector({ timings: { ...realTimings, preStartMs: 26_000 }, ...options });
+    this.director = practiceDirector(options);
     const { instances } = this.director.deployment(deployment);
     this.worker = instances.find(({ group }) => group === "worker") ?? expect.fail("no worker");
     this.masters = instances.filter(({ group }) => group === "master");

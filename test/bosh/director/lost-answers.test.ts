@@ -21,7 +21,6 @@ describe("a lost answer, where the director stores no context id", () => {
   /** Serves a director that starts the next task and then closes the connection. */
   async function loseAnswer(isLost: (method: string, url: string) => boolean, meanwhile = () => {}): Promise<void> {
     director = practiceDirector();
-    director.storesEveryContextId = false;
     let isArmed = true;
     const faultFor = (method: string, url: string) => {
       if (!isArmed || !isLost(method, url)) return undefined;
