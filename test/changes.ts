@@ -87,6 +87,7 @@ export const changeRules: readonly ChangeRule[] = [
     run: ["real/ansible/"],
     note: "`QUORATE_TEST_GOLDEN=update` rewrites golden files: read the diff",
   },
+  { change: ["src/adapters/proxy", "src/bosh/director"], run: ["real/host/bosh-proxy"] },
   { change: ["src/cli/trust.ts"], run: ["real/host/trust"] },
   { change: ["src/cli/undo"], run: ["real/host/undo"] },
   { change: ["src/cli/capture.ts", "src/cli/init.ts"], run: ["real/host/bundle", "real/lab/adopt"] },
