@@ -4,6 +4,7 @@ import { knownFields } from "../../core/known-fields";
 import { type BoshAttempt, untouchedOf } from "../attempt";
 import type { BoshBlocker, BoshBlockerReason, BoshDeploymentDeclaration, BoshObservation } from "../bosh-plan";
 import type { DiagnosedInstance } from "../condition";
+import { type BoshInstance, isSameInstance } from "../deployment";
 import type { ResolutionPreference } from "../resolution";
 import { type BoshStep, harmOf, remedyNoun } from "../step";
 
@@ -63,6 +64,11 @@ export function waitForInstance(
   timeoutMs = startTimeoutMs,
 ): BoshStep {
   return { kind: "waitForInstance", deployment, instance, timeoutMs, reason };
+}
+
+/** Returns the instance's row of the full listing. */
+export function listingOf({ observation, instance }: InstanceCase): BoshInstance | undefined {
+  return observation.instances?.find((listed) => isSameInstance(listed.instance, instance));
 }
 
 // Once may be chance: the director restarted, or somebody else's scan numbered the problems anew.

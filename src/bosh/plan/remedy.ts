@@ -4,7 +4,7 @@
 import { unreachable } from "../../core/errors";
 import { attemptsOn } from "../attempt";
 import { type DiagnosedInstance, type FailingProcess, isEtcdFailing, isTrouble } from "../condition";
-import { type BoshInstance, instanceName, isSameInstance } from "../deployment";
+import { instanceName } from "../deployment";
 import { canChangeOneInstance } from "../director-version";
 import type { BoshStep } from "../step";
 import {
@@ -12,6 +12,7 @@ import {
   type DeploymentCase,
   exhausted,
   type InstanceCase,
+  listingOf,
   notCarriedOut,
   type Remedy,
   remedyOf,
@@ -67,10 +68,6 @@ function leftToEtcdPlan(name: string, processes: readonly FailingProcess[]): str
   const others = processes.map((process) => process.name).filter((process) => process !== "etcd");
   const later = others.length === 0 ? "" : `, and ${others.join(", ")} after it`;
   return `etcd of ${name} does not run: that is left to the plan of its ControlPlane, which counts votes before it starts it${later}`;
-}
-
-function listingOf({ observation, instance }: InstanceCase): BoshInstance | undefined {
-  return observation.instances?.find((listed) => isSameInstance(listed.instance, instance));
 }
 
 /** monit also watches files and the system, and may itself not answer: no new VM for what nobody saw failing. */

@@ -5,7 +5,15 @@ import { canChangeOneInstance } from "../director-version";
 import type { BoshStep } from "../step";
 import type { UnfinishedAction } from "../unfinished-action";
 import { describeCondition } from "./diagnosis";
-import { blocked, exhausted, type InstanceCase, type Remedy, remedyOf, waitForInstance } from "./remedy-parts";
+import {
+  blocked,
+  exhausted,
+  type InstanceCase,
+  listingOf,
+  type Remedy,
+  remedyOf,
+  waitForInstance,
+} from "./remedy-parts";
 
 export function startOrNote(given: InstanceCase): Remedy {
   const { name } = given;
@@ -60,6 +68,11 @@ function start(given: InstanceCase, reason: string): Remedy {
       describeStart(given),
     );
   if (tried.some(({ step, isDone }) => step.kind === "startInstance" && !isDone)) return exhausted(given, tried);
-  const step: BoshStep = { kind: "startInstance", deployment: declaration.deployment, instance, reason };
+  const { deployment } = declaration;
+  // A recreate unmounts the disk before it deletes the VM. A start mounts nothing, so the jobs would run without their data.
+  const step: BoshStep =
+    listingOf(given)?.isDiskMounted === false
+      ? { kind: "recreateInstance", deployment, instance, reason: `${reason}, and its persistent disk is not mounted` }
+      : { kind: "startInstance", deployment, instance, reason };
   return remedyOf([step, waitForInstance(given, reason)]);
 }

@@ -175,6 +175,7 @@ describe("a director that restarts during our recreate", () => {
       const isRunning = site.worker.vm !== undefined && jobState(site.worker.vm) === "running";
       expect(plan.drifts.length + failures.length === 0).to.equal(isRunning);
       await site.repairs();
+      expect(site.director.world.operations.map(({ kind }) => kind)).not.to.include("start-without-disk");
     });
   }
 
