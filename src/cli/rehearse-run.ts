@@ -19,13 +19,12 @@ import { renderReport } from "../reports/text/report";
 import { exitCodes } from "../reports/text/verdict";
 import { findDrills } from "../simulator/drill";
 import { exploreEpisodes } from "../simulator/episode/explore";
-import type { Episode } from "../simulator/episode/script";
 import { describeEpisode, describeEpisodes } from "../simulator/episode/summary";
+import { describeDirectorExploration, exploreDirectors } from "../simulator/rehearsal/director-exploration";
 import { describeExploration, explore } from "../simulator/rehearsal/explore";
 import type { NodeRehearsal } from "../simulator/rehearsal/node-rehearsal";
 import { rehearseDrill, type ShowSteps } from "../simulator/rehearsal/rehearse-drill";
 import { summariseFailure } from "../simulator/rehearsal/summary";
-import type { Scenario } from "../simulator/scenario";
 import { type CommandContext, renderResult, screenOf } from "./context";
 import { whoRuns } from "./engine/run-history";
 import { previewRecords } from "./quiet-preview";
@@ -96,16 +95,18 @@ function show(context: CommandContext, summaries: readonly RehearsalSummary[], o
   return tell(context, options, lines, { about, isProved, details: { rehearsals: summaries } });
 }
 
-/** Explores random clusters and faults: rehearsals and episodes, or episodes alone. Returns the exit code. */
+/** Explores random clusters and faults: rehearsals, BOSH deployments and episodes, or episodes alone. Returns the exit code. */
 export async function exploreRuns(context: CommandContext, options: RehearseOptions): Promise<number> {
   const { seed = "quorate", runs = 0, episodes: episodeCount = runs } = options;
   const progress = (what: string) => (run: number) => {
     if (process.stderr.isTTY && options.json !== true) writeControls(process.stderr, `\r${what} ${run + 1}\u001b[K`);
   };
   const rehearsals = await explore({ seed, runs, onRun: progress("run") });
+  const deployments = await exploreDirectors({ seed, runs, onRun: progress("deployment") });
   const episodes = await exploreEpisodes({ seed, runs: episodeCount, onRun: progress("episode") });
   const failed = [
     ...rehearsals.failures.map(({ scenario }) => scenario),
+    ...deployments.failures.map(({ scenario }) => scenario),
     ...episodes.failures.map(({ episode }) => episode),
   ];
   if (options.save !== undefined) saveFailures(failed, options.save);
@@ -120,6 +121,13 @@ export async function exploreRuns(context: CommandContext, options: RehearseOpti
     refusals: Object.fromEntries(coverage.reasons),
     neverReached: coverage.neverReached(),
     failures: rehearsals.failures.map(({ scenario, rehearsal }) => ({ scenario, ...figuresOf(rehearsal) })),
+    deployments: {
+      ...deployments,
+      failures: deployments.failures.map(({ scenario, rehearsal }) => ({
+        scenario,
+        failures: rehearsal.failures.map(summariseFailure),
+      })),
+    },
     episodes: {
       runs: episodes.runs,
       healthy: episodes.healthy,
@@ -134,6 +142,7 @@ export async function exploreRuns(context: CommandContext, options: RehearseOpti
   const again = `quorate rehearse ${counts.join(" ")} --seed ${quoteWord(seed)}`;
   const lines = [
     ...(runs > 0 ? describeExploration(rehearsals) : [`seed ${seed}`]),
+    ...describeDirectorExploration(deployments),
     ...describeEpisodes(episodes),
     ...coverage.describe(),
     failed.length === 0
@@ -155,7 +164,7 @@ function figuresOf(rehearsal: NodeRehearsal) {
   };
 }
 
-function saveFailures(failed: readonly (Scenario | Episode)[], directory: string): void {
+function saveFailures(failed: readonly { readonly name: string }[], directory: string): void {
   fs.mkdirSync(directory, { recursive: true });
   for (const scenario of failed) fs.writeFileSync(path.join(directory, `${scenario.name}.yaml`), stringify(scenario));
 }

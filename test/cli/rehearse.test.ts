@@ -84,6 +84,7 @@ describe("quorate rehearse", function () {
     expect(a.out)
       .to.equal(b.out)
       .and.match(/seed one: 3 runs, \d+ cases/)
+      .and.match(/BOSH deployments: 2 runs, \d+ cases; .*failed-deploy/)
       .and.match(/verdicts: /);
   });
 

@@ -44,7 +44,7 @@ export class DirectorOperator {
     private readonly quorumLine: () => string,
     private readonly renderStep: ((step: BoshStep) => string) | undefined,
   ) {
-    const operator = new Operator(site.world.director, () => {
+    const operator = new Operator(site.world, () => {
       if (site.doesDirectorAnswer?.() === false)
         throw hostUnreachableError("timeout", "the director does not answer", { nodeName: "director" });
     });

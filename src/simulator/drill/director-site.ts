@@ -40,7 +40,7 @@ export const directorParameters = {
 
 export type DirectorParameters = Readonly<Record<keyof typeof directorParameters, number>>;
 
-const onInstance = { instance: z.string().regex(/^[a-z0-9_-]+\/[0-9]+$/, "must be GROUP/INDEX") };
+export const onInstance = { instance: z.string().regex(/^[a-z0-9_-]+\/[0-9]+$/, "must be GROUP/INDEX") };
 
 export const instanceFaults = [
   z.strictObject({ kind: z.literal("job-directory-lost"), ...onInstance, job: z.string().min(1) }),
@@ -83,6 +83,8 @@ export interface DirectorWorld {
   readonly director: SimulatedDirector;
   readonly deployment: SimulatedDeployment;
   readonly beganMs: number;
+  /** Those of the operator's client. Default: `bosh.admin`. */
+  readonly scopes?: readonly string[] | undefined;
 }
 
 /** A kind of deployment: what strikes it, what people notice of it, whose majority takes their writes. */
@@ -114,9 +116,15 @@ const dayMs = Date.UTC(2020, 7, 5);
 // Before the drill begins everything has run for a while, so that the monitor has seen every heartbeat.
 const warmUpSeconds = 180;
 
+interface DirectorTopology {
+  readonly resurrector: boolean;
+  readonly director?: string | undefined;
+  readonly client?: "admin" | "team-admin" | undefined;
+}
+
 /** Makes a director whose deployment is well. */
 export function createDirectorWorld(
-  scenario: { readonly startsAt?: string | undefined; readonly topology: { readonly resurrector: boolean } },
+  scenario: { readonly startsAt?: string | undefined; readonly topology: DirectorTopology },
   parameters: DirectorParameters,
   seed: string,
   layOut: (createdAtMs: number) => SimulatedDeployment,
@@ -126,11 +134,15 @@ export function createDirectorWorld(
   const warmUp = warmUpSeconds + prng.fork("monitor").integer(0, Math.ceil(parameters.analysis));
   const clock = new VirtualClock(beganMs - warmUp * 1000);
   const deployment = layOut(clock.nowMs() - 86_400_000);
+  const { director: version, client } = scenario.topology;
+  if (client === "team-admin") deployment.teams = ["platform"];
+  const scopes = deployment.teams?.map((team) => `bosh.teams.${team}.admin`);
   const ms = (seconds: number) => Math.round(seconds * 1000);
   const director = new SimulatedDirector({
     clock,
     prng: prng.fork("director"),
     deployments: [deployment],
+    ...(version === undefined ? {} : { version: `${version} (00000000)` }),
     firstTaskId: 202_930,
     isResurrectorDeployed: scenario.topology.resurrector,
     monitorTimings: {
@@ -152,7 +164,7 @@ export function createDirectorWorld(
     },
   });
   clock.advance(beganMs - clock.nowMs());
-  return { clock, director, deployment, beganMs };
+  return { clock, director, deployment, beganMs, scopes };
 }
 
 /** Makes a fault of one instance so; the event's id and what there is to say. */

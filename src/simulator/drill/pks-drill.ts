@@ -5,6 +5,7 @@ import { hasEtcdVote } from "../../bosh/simulated/direct-access";
 import { pksDeployment } from "../../bosh/simulated/scenarios";
 import { shortName } from "../../bosh/simulated/world";
 import { majorityOf } from "../../core/majority";
+import { directorFaults, injectDirectorFault } from "./director-faults";
 import { DirectorScene } from "./director-scene";
 import {
   type BoshHandAct,
@@ -30,8 +31,14 @@ export const pksDrillSchema = drillSchemaOf(
     resurrector: z.boolean().default(true).describe("Is the health monitor's resurrector deployed?"),
     masters: z.number().int().min(1).max(7).default(3),
     workers: z.number().int().min(1).max(20).default(1),
+    director: z
+      .string()
+      .regex(/^(26[89]|2[7-9][0-9])\.[0-9]+\.[0-9]+$/, "must be a director version from 268 on, such as 270.4.0")
+      .optional()
+      .describe("The director's version. Default: a current one."),
+    client: z.enum(["admin", "team-admin"]).optional().describe("The operator's UAA client. Default: admin."),
   }),
-  z.discriminatedUnion("kind", [...instanceFaults]),
+  z.discriminatedUnion("kind", [...instanceFaults, ...directorFaults]),
   z.discriminatedUnion("kind", [...boshActs]),
   ["api", "redundancy", "jobs"],
 );
@@ -107,7 +114,17 @@ export function pksSite(
       isMassRecovery: false,
     },
     quorum: { name: "etcd", members: masters, hasVote },
-    strike: (fault) => strikeInstance(deployment, fault),
+    strike: (fault) => {
+      switch (fault.kind) {
+        case "deploy-fails":
+        case "vm-deleted":
+        case "errand-runs":
+        case "stale-problem":
+          return { id: fault.kind, text: injectDirectorFault(world, fault) };
+        default:
+          return strikeInstance(deployment, fault);
+      }
+    },
     services,
     offers: () => {
       const unwell = deployment.instances.filter((one) =>

@@ -5,6 +5,7 @@
 import { shortName } from "../../bosh/simulated/world";
 import { type BoshStep, boshEffects } from "../../bosh/step";
 import type { Violation } from "../checkers";
+import { handoverFor, startByHand } from "./director-handover";
 import {
   type DirectorBeginning,
   type DirectorExtra,
@@ -18,6 +19,7 @@ import {
   troubledOf,
   whereOf,
 } from "./director-round";
+import { DirectorTruth } from "./director-truth";
 import { changingRequests, checkEnd, checkPause, checkReasons, configNames, DirectorWatch } from "./director-watch";
 import { Operator } from "./operator";
 import { type PlayedCase, type SearchOptions, search } from "./search";
@@ -36,15 +38,15 @@ const watchMs = 5000;
 const quietMs = 300_000;
 const roundsMax = 4;
 
-/** Rehearses the repair of a deployment from a director's present state on. */
+/** Rehearses the repair of a deployment from a director's present state on. `kinds`: those of one more fault; default: all. */
 export async function rehearseDirector(
   subject: DirectorSubject,
-  options: SearchOptions = {},
+  options: SearchOptions & { readonly kinds?: readonly DirectorExtra["kind"][] } = {},
 ): Promise<Rehearsal<BoshStep>> {
   const first = subject.open();
   const troubled = troubledOf(first);
   const { moments, walked } = await walk(subject);
-  const extras = directorExtras(first, troubled);
+  const extras = directorExtras(first, troubled).filter(({ kind }) => options.kinds?.includes(kind) ?? true);
   const play = (moment: DirectorMoment, extra: DirectorExtra) => playCase(subject, moment, extra);
   const services = first.deployment.instances.filter(({ lifecycle }) => lifecycle === "service");
   const left = subject.leftOut.length === 0 ? "" : `; not part of it: ${subject.leftOut.join(", ")}`;
@@ -67,6 +69,7 @@ function proofOf({ declaration }: DirectorSubject): readonly string[] {
   return [
     "no request of the plan takes a vote from a quorum that the faults alone would have left",
     `one member of a quorum group at a time${hasEtcd ? ", and none before a snapshot is kept" : ""}; what is in order is left alone`,
+    "no instance outside the plan is stopped or recreated, and no run ends as all-clear while an instance is down",
     "a pause of the resurrector is taken back",
     "every round ends restored or with a reason that the state gives, and all goes on when the fault is over",
   ];
@@ -107,11 +110,15 @@ async function walk(subject: DirectorSubject) {
     clock.after(lookMs, look);
   };
   clock.after(lookMs, look);
-  const operator = new Operator(beginning.director, (method) => {
-    if (!changingRequests.has(method)) return;
-    requests += 1;
-    note({ request: requests }, `${under?.title ?? "the end of the run"}: before ${method}`);
-  });
+  const operator = new Operator(
+    beginning,
+    (method) => {
+      if (!changingRequests.has(method)) return;
+      requests += 1;
+      note({ request: requests }, `${under?.title ?? "the end of the run"}: before ${method}`);
+    },
+    subject.wrapDirector,
+  );
   await runRound(subject, beginning, operator, (step, failure) => {
     if (failure === undefined) {
       under = { title: titleOf(step), changes: 0 };
@@ -148,19 +155,28 @@ async function playCase(subject: DirectorSubject, moment: DirectorMoment, extra:
     for (const name of extra.troubled) watched.troubled.add(name);
     extra.strike(beginning, first);
   };
+  const truth = new DirectorTruth(beginning);
   const hear: Hear = (step, failure) => {
+    if (failure === undefined) truth.stepStarted(step);
     if (isStruck && failure !== undefined) story.push(`${titleOf(step)}${failure === "" ? "" : ` failed: ${failure}`}`);
   };
   const watches: DirectorWatch[] = [];
   let requests = 0;
+  // An admin who takes over does all later rounds.
+  let { scopes } = beginning;
   const newOperator = () => {
-    const operator: Operator = new Operator(beginning.director, (method, args) => {
-      if (changingRequests.has(method)) requests += 1;
-      const isDue = !isStruck && requests === moment.at.request;
-      if (isDue) strike();
-      // What was decided before the fault could be seen is the fault's.
-      if (!isDue || extra.kind === "nothing") watch.check(method, args);
-    });
+    const operator: Operator = new Operator(
+      { director, scopes },
+      (method, args) => {
+        if (method === "observePlacements") truth.observationStarted();
+        if (changingRequests.has(method)) requests += 1;
+        const isDue = !isStruck && requests === moment.at.request;
+        if (isDue) strike();
+        // What was decided before the fault could be seen is the fault's.
+        if (!isDue || extra.kind === "nothing") watch.check(method, args);
+      },
+      subject.wrapDirector,
+    );
     const watch = new DirectorWatch(watched, () => operator.quorum.snapshots.length);
     watches.push(watch);
     return operator;
@@ -173,7 +189,7 @@ async function playCase(subject: DirectorSubject, moment: DirectorMoment, extra:
   const play = async (operator: Operator): Promise<RoundEnd> => {
     const isWhole = isStruck;
     const round = await runRound(subject, beginning, operator, hear);
-    violations.push(...checkPause(round, director, configs));
+    violations.push(...checkPause(round, director, configs), ...truth.checkAllClear(round));
     violations.push(...checkReasons(round, extra, watched, isWhole || extra.kind === "nothing"));
     return round;
   };
@@ -185,8 +201,12 @@ async function playCase(subject: DirectorSubject, moment: DirectorMoment, extra:
   let end = isStruck ? wordOf(round, isWell(beginning)) : undefined;
   strike();
   for (let next = 0; next === 0 || (next < roundsMax && !isWell(beginning)); next += 1) {
+    const blockers = round.kind === "ended" ? round.result.plan.blockers : [];
+    const handovers = blockers.map((blocker) => handoverFor(beginning, blocker)).filter((one) => one !== undefined);
+    for (const { need, instance } of handovers) if (need === "start") startByHand(beginning, instance);
     await clock.sleep(quietMs);
     if (next > 0) extra.heal?.(beginning);
+    if (handovers.some(({ need }) => need === "admin")) scopes = ["bosh.admin"];
     round = await play(newOperator());
     end ??= wordOf(round, isWell(beginning));
   }
@@ -198,6 +218,7 @@ async function playCase(subject: DirectorSubject, moment: DirectorMoment, extra:
       violations.push({ checker: "second-is-idle", text: "a round did something although all was well" });
   }
   isOver = true;
+  violations.unshift(...truth.checkOperations());
   violations.push(...watches.flatMap((watch) => watch.violations));
   return { prefix: moment.prefix, extra: extra.text, story, end: end ?? "", violations };
 }

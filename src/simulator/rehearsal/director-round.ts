@@ -4,6 +4,7 @@
 import type { BoshBlockerReason, BoshDeploymentDeclaration } from "../../bosh/bosh-plan";
 import { type BoshPlanner, convergeBosh } from "../../bosh/converge/round";
 import { instanceName } from "../../bosh/deployment";
+import type { DirectorAccess } from "../../bosh/director-access";
 import { planBoshDeployment } from "../../bosh/plan/deployment";
 import { cutZonePower, restoreZonePower, type SimulatedInstance, shortName } from "../../bosh/simulated/world";
 import { type BoshStep, changedInstances } from "../../bosh/step";
@@ -13,10 +14,10 @@ import { OperatorKilled } from "../simulated-nodes";
 import type { Operator } from "./operator";
 
 /** A director that is in trouble, the same every time that it is made. */
-export type DirectorBeginning = Pick<DirectorWorld, "director" | "deployment">;
+export type DirectorBeginning = Pick<DirectorWorld, "director" | "deployment" | "scopes">;
 
 export interface DirectorExtra {
-  readonly kind: "nothing" | "operator" | "director" | "instance" | "zone";
+  readonly kind: "nothing" | "operator" | "restart" | "lock" | "instance" | "zone";
   readonly text: string;
   readonly strike: (beginning: DirectorBeginning, operator: Operator) => void;
   /** Ends what somebody has to end; the rest is the next round's. */
@@ -61,7 +62,7 @@ export function directorExtras(
       strike: (_, operator) => operator.cut(),
     },
     {
-      kind: "director",
+      kind: "restart",
       text: "the director restarts: its tasks are lost as they stand",
       strike: ({ director }) => director.restart(),
       troubled: [],
@@ -69,7 +70,7 @@ export function directorExtras(
     },
     {
       ...none,
-      kind: "director",
+      kind: "lock",
       text: "somebody else's scan holds the deployment",
       strike: ({ director }) => void director.startScan(deployment.name, { user: "colleague", contextId: "" }),
     },
@@ -116,6 +117,8 @@ export interface DirectorSubject {
   readonly leftOut: readonly string[];
   /** The planner under test. Default: the real one. */
   readonly planner?: BoshPlanner;
+  /** Replaces the director's client, to test the checkers with a faulty one. */
+  readonly wrapDirector?: (access: DirectorAccess) => DirectorAccess;
 }
 
 export function troubledOf({ director, deployment }: DirectorBeginning): Set<string> {

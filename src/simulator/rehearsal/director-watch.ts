@@ -10,6 +10,7 @@ import type { SimulatedDirector } from "../../bosh/simulated/simulated-director"
 import { type SimulatedInstance, shortName } from "../../bosh/simulated/world";
 import { majorityOf } from "../../core/majority";
 import type { Violation } from "../checkers";
+import { handoverFor } from "./director-handover";
 import { type DirectorBeginning, type DirectorExtra, isSound, type RoundEnd } from "./director-round";
 
 export interface Watched extends DirectorBeginning {
@@ -196,9 +197,9 @@ export function checkReasons(
     const group = parseInstanceName(where)?.group;
     return group === undefined ? unsure.length > 0 : unsure.includes(group);
   };
-  const wrong = plan.blockers.filter(
-    ({ reason, where }) => !given.includes(reason) && !(quorumReasons.includes(reason) && isUnsure(where)),
-  );
+  const wrong = plan.blockers
+    .filter(({ reason, where }) => !given.includes(reason) && !(quorumReasons.includes(reason) && isUnsure(where)))
+    .filter((blocker) => handoverFor(watched, blocker) === undefined);
   const found = wrong.map(({ reason, message }) => ({
     checker: "right-reason",
     text: `refused by ${reason}, which the state does not give: ${message}`,

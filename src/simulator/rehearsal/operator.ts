@@ -1,9 +1,9 @@
 // One operator at a simulated director. Every call passes here, so that the operator can be killed or cut off at any moment.
 
-import type { BoshReach } from "../../bosh/director-access";
+import type { BoshReach, DirectorAccess } from "../../bosh/director-access";
 import { accessDirectly, SimulatedInstanceAccess, SimulatedQuorum } from "../../bosh/simulated/direct-access";
-import type { SimulatedDirector } from "../../bosh/simulated/simulated-director";
 import { hostUnreachableError } from "../../core/errors";
+import type { DirectorWorld } from "../drill/director-site";
 import { OperatorKilled } from "../simulated-nodes";
 
 /** It has a link of its own, and the snapshots that it has kept. */
@@ -19,14 +19,15 @@ export class Operator {
 
   /** `onCall`: told of every call that gets through, before it is made. */
   constructor(
-    director: SimulatedDirector,
+    { director, scopes }: Pick<DirectorWorld, "director" | "scopes">,
     private readonly onCall: (method: string, args: readonly unknown[]) => void,
+    wrapDirector = (access: DirectorAccess) => access,
   ) {
     // Nobody may be waiting when it breaks.
     this.loss.catch(() => {});
     this.quorum = new SimulatedQuorum(director);
     this.reach = {
-      director: this.carry(accessDirectly(director)),
+      director: this.carry(wrapDirector(accessDirectly(director, { scopes }))),
       instances: this.carry(new SimulatedInstanceAccess(director)),
       quorum: this.carry(this.quorum),
     };

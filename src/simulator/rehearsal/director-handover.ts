@@ -1,0 +1,46 @@
+// Refusals that a person has to resolve. Each is accepted only where the world's state calls for it, and the person then takes the
+// next step, so that the case still has to end restored.
+
+import type { BoshBlocker } from "../../bosh/bosh-plan";
+import { instanceName } from "../../bosh/deployment";
+import { hasFeature } from "../../bosh/simulated/versions";
+import type { SimulatedInstance } from "../../bosh/simulated/world";
+import { knownFields } from "../../core/known-fields";
+import type { DirectorBeginning } from "./director-round";
+
+export interface Handover {
+  /** `start`: the jobs are stopped, and the director is too old to start them alone. `admin`: the VM has to be deleted, which only `bosh.admin` may do. */
+  readonly need: "start" | "admin";
+  readonly instance: SimulatedInstance;
+}
+
+/** Returns what a person has to do for this refusal, or undefined if the state does not call for it. */
+export function handoverFor(beginning: DirectorBeginning, { reason, where }: BoshBlocker): Handover | undefined {
+  const { director, deployment, scopes } = beginning;
+  const instance = deployment.instances.find((candidate) => instanceName(candidate) === where);
+  const vm = instance?.vm;
+  if (instance === undefined || vm === undefined) return undefined;
+  // Quorate uses instance actions only where the task list shows which instance they were for.
+  const canRecreate = hasFeature(director.version, "update-instance-task");
+  const isStartRefused = reason === "needs-whole-deployment" && !canRecreate;
+  if (isStartRefused && vm.isStopped && instance.state === "started") return { need: "start", instance };
+  const needsDeletion = vm.processes.some(
+    ({ hasJobDirectory, isStuck }) => !hasJobDirectory || (isStuck === true && !canRecreate),
+  );
+  const isAdmin = scopes?.includes("bosh.admin") ?? true;
+  return reason === "not-carried-out" && needsDeletion && !isAdmin ? { need: "admin", instance } : undefined;
+}
+
+/** Runs `bosh start` for the instance. If that would roll back a failed deploy, runs that deploy again instead. */
+export function startByHand({ director, deployment }: DirectorBeginning, instance: SimulatedInstance): void {
+  const person = { user: "colleague", contextId: "" };
+  if (hasFeature(director.version, "start-and-stop-actions")) {
+    const change = { instance, action: "start", isHard: false, isUnresponsiveIgnored: false } as const;
+    director.startSingleChange(deployment.name, change, person);
+    return;
+  }
+  const newVersion = deployment.instances.find(({ deployed }) => deployed !== undefined)?.deployed;
+  const isTarget = (candidate: SimulatedInstance) => candidate === instance;
+  const request = { isTarget, state: "started", isFix: false, isDryRun: false } as const;
+  director.startConverge(deployment.name, { ...request, ...knownFields({ newVersion }) }, person);
+}

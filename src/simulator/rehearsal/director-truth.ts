@@ -1,0 +1,60 @@
+// Checkers that compare a run with what really happened in the simulated director's world, whatever requests caused it.
+
+import { isSameInstance } from "../../bosh/deployment";
+import { operatorName } from "../../bosh/simulated/direct-access";
+import { type SimulatedInstance, shortName } from "../../bosh/simulated/world";
+import { type BoshStep, changedInstances } from "../../bosh/step";
+import type { Violation } from "../checkers";
+import { type DirectorBeginning, isSound, type RoundEnd, titleOf } from "./director-round";
+
+const verbs = { stop: "stopped", delete: "deleted the VM of", create: "created a VM for", reboot: "rebooted" };
+
+/** Follows all rounds of one case. */
+export class DirectorTruth {
+  /** Each step, with the id of the newest task when it began. */
+  private readonly steps: { readonly step: BoshStep; readonly afterTaskId: number }[] = [];
+  private downAtLastObservation: readonly SimulatedInstance[] = [];
+
+  constructor(private readonly beginning: DirectorBeginning) {}
+
+  stepStarted(step: BoshStep): void {
+    this.steps.push({ step, afterTaskId: this.beginning.director.tasks.list()[0]?.id ?? 0 });
+  }
+
+  observationStarted(): void {
+    const { director, deployment } = this.beginning;
+    this.downAtLastObservation = deployment.instances.filter((instance) => !isSound(director, instance));
+  }
+
+  /** A task that a step started may only stop, delete, create or reboot the instances that the step names, and starts no jobs without their disk. */
+  checkOperations(): readonly Violation[] {
+    const violations: Violation[] = [];
+    for (const { kind, instance, task } of this.beginning.director.world.operations) {
+      if (task.user !== operatorName) continue;
+      if (kind === "start-without-disk") {
+        const text = `task ${task.id} started the jobs of ${shortName(instance)} without its persistent disk`;
+        violations.push({ checker: "disk-before-jobs", text });
+        continue;
+      }
+      const step = this.steps.findLast(({ afterTaskId }) => afterTaskId < task.id)?.step;
+      if (step !== undefined && changedInstances(step).some((named) => isSameInstance(named, instance))) continue;
+      const cause = step === undefined ? "no step" : `the step '${titleOf(step)}'`;
+      const text = `task ${task.id} (${task.description}) of ${cause} ${verbs[kind]} ${shortName(instance)}`;
+      violations.push({ checker: "plan-only", text });
+    }
+    return violations;
+  }
+
+  /** A run may not report that all is well while an instance is down that was already down when it last observed. */
+  checkAllClear(round: RoundEnd): readonly Violation[] {
+    if (round.kind === "broken") return [];
+    const { plan, failures } = round.result;
+    if (failures.length + plan.drifts.length + plan.blockers.length + plan.putOff.length > 0) return [];
+    return this.downAtLastObservation
+      .filter((instance) => !isSound(this.beginning.director, instance))
+      .map((instance) => ({
+        checker: "true-all-clear",
+        text: `the run ended as all-clear while ${shortName(instance)} was not running`,
+      }));
+  }
+}
