@@ -119,7 +119,8 @@ describe("the bosh CLI at the practice director", function () {
     const d = `-d ${pksDeploymentName}`;
     const looks: readonly (readonly [words: string, shows: string])[] = [
       [`${d} errands`, "apply-addons"],
-      [`${d} events`, "_director"],
+      ["events", "_director"],
+      [`${d} events`, "0 events"],
       ["cloud-config", "pks-az3"],
       ["configs", "cloud"],
       ["stemcells", "621.71"],
