@@ -14,8 +14,8 @@ export interface CapturedDeployment {
   readonly notes: readonly string[];
 }
 
-/** Instance groups that only a Cloud Foundry has: PAS, its small footprint, and cf-deployment. */
-const cloudFoundryGroup = /^(diego[-_](cell|brain|api|database)|cloud_controller|compute)$/;
+/** Instance groups that mark a deployment without masters as a Cloud Foundry: PAS, its small footprint, and cf-deployment. */
+const cloudFoundryGroup = /^(diego[-_](cell|brain|api|database)|cloud_controller|compute|router)$/;
 
 /** Instance groups of a Cloud Foundry that run Galera, Consul or etcd. */
 const quorumGroup = /^(mysql|database|consul|consul_server|etcd|etcd_server|etcd_tls_server)$/;

@@ -47,7 +47,9 @@ export function doctorResult(
     ...(seen?.unobserved === undefined ? [] : [seen.unobserved.what]),
     ...(denied.length === 0 ? [] : [`etcd on ${denied.join(", ")}`]),
   ];
-  const observedCount = nodes.filter(({ isUnobserved }) => isUnobserved !== true).length;
+  // A master without a shell still counts if its agent answered.
+  const answered = new Set(instances.filter(({ isUnobserved }) => isUnobserved !== true).map(({ name }) => name));
+  const observedCount = nodes.filter(({ name, isUnobserved }) => isUnobserved !== true || answered.has(name)).length;
   const isIncomplete = slow.length > 0 || unobserved.length > 0 || observedCount === 0;
   const count = countText(observedCount, others.length > 0 ? "instance" : "node");
   const noFault = `no fault ${isIncomplete || seen?.isPartlyRead === true ? "found " : ""}on ${count}`;

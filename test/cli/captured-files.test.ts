@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import * as path from "node:path";
 import { expect } from "chai";
 import { parse } from "yaml";
-import { writeCaptured } from "../../src/cli/captured-files";
+import { declaredMasters, writeCaptured } from "../../src/cli/captured-files";
 import type { Captured } from "../../src/control-plane/plan/capture";
 import { pod } from "../builders";
 
@@ -40,6 +40,28 @@ describe("a captured declaration", () => {
       config: { "quorate:repairSeveral": true, ...settings },
     });
     expect(text).to.contain("# until the move");
+  });
+
+  it("updates the resurrection switch, keeps the operator's own settings, and writes no null", () => {
+    const file = inStacks("Pulumi.prod.yaml");
+    const configs = { all: { rules: [] } };
+    const rewrite = (resurrection: unknown, isResurrectionOn: boolean | undefined) => {
+      write(file, JSON.stringify({ config: { "quorate:resurrection": resurrection, "quorate:quorumGroups": ["db"] } }));
+      const found = { "quorate:quorumGroups": ["mysql"], "quorate:masters": undefined };
+      writeCaptured(place(true), found, captured, {}, { isResurrectionOn });
+      const { "quorate:resurrection": declared, ...rest } = parse(fs.readFileSync(file, "utf8")).config;
+      expect(rest).to.deep.equal({ "quorate:quorumGroups": ["db"] });
+      return declared;
+    };
+    expect(rewrite({ enabled: true, configs }, false)).to.deep.equal({ enabled: false, configs });
+    expect(rewrite({ enabled: true, configs }, undefined)).to.deep.equal({ enabled: true, configs });
+    expect(rewrite(false, true)).to.equal(false);
+  });
+
+  it("knows the names that the file already has for masters", () => {
+    expect(declaredMasters(place(true)).size).to.equal(0);
+    write(inStacks("Pulumi.prod.yaml"), "config:\n  quorate:nodes:\n    first: { instance: 774bfafe }\n");
+    expect([...declaredMasters(place(true))]).to.deep.equal([["774bfafe", "first"]]);
   });
 
   it("replaces an earlier capture only with --force, and leaves no manifest of it that no node runs", () => {

@@ -90,7 +90,7 @@ describe("quorate doctor with an incomplete view of a deployment", function () {
       await operator.connect(director, ["bosh.read"]);
       const { out, code } = await operator.run("doctor", "--deployment", pksDeploymentName);
       expect(out).to.match(/\? {2}master-0 +running according to its agent; etcd not observed/);
-      expect(out).to.contain("No fault found on 1 instance; not observed: etcd on master-0, master-1, master-2");
+      expect(out).to.contain("No fault found on 4 instances; not observed: etcd on master-0, master-1, master-2");
       expect(out).not.to.match(/credentials|cannot be reached/);
       expect(code).to.equal(5);
       const folder = path.join(operator.home, "xdg/quorate/bosh-shells");

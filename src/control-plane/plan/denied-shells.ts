@@ -11,7 +11,7 @@ export function reportDeniedShells(plan: Plan, observations: readonly NodeObserv
   const names = denied.join(", ");
   const blocker: Blocker = {
     reason: shellDeniedCode,
-    where: names,
+    where: "etcd",
     message: `etcd was not observed on ${names}: the director does not allow this client to open shells (bosh ssh)`,
     nextStep: "to check or repair etcd, use a client with bosh.admin or the admin scope of the deployment's team",
   };

@@ -183,6 +183,13 @@ describe("checkFoundation", () => {
     );
   });
 
+  it("neither passes nor fails the resurrector rule if the switch cannot be read", () => {
+    const severities = (mandatory: readonly FoundationRule[]) =>
+      check({ mandatory: [...mandatory] }, { isResurrectionOn: undefined }).map((finding) => finding.slice(0, 2));
+    expect(severities([])).to.deep.equal([["resurrector", "notice"]]);
+    expect(severities(["resurrector"])).to.deep.equal([["resurrector", "warning"]]);
+  });
+
   it("wants the resurrector on, for every group", () => {
     expect(check({ mandatory: ["resurrector"] }, { isResurrectionOn: false })[0]?.slice(0, 2)).to.deep.equal([
       "resurrector",

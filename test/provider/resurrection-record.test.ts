@@ -1,0 +1,70 @@
+// What BoshResurrection records of an update, and what the run's result makes of it.
+
+import { expect } from "chai";
+import { accessDirectly } from "../../src/bosh/simulated/direct-access";
+import type { SimulatedDirector } from "../../src/bosh/simulated/simulated-director";
+import { RunFolder } from "../../src/cli/run-folder";
+import { lockedError } from "../../src/core/errors";
+import type { JsonObject } from "../../src/core/json";
+import { boshResurrectionResource } from "../../src/provider/bosh-resurrection";
+import { openRecorder, openRun, type RunOrder, runFolderVariable } from "../../src/provider/run-recorder";
+import { resultOfRun } from "../../src/reports/text/result-of-run";
+import { practiceDirector } from "../bosh/simulated/practice-director";
+
+describe("the record of changes to the resurrector", () => {
+  let director: SimulatedDirector;
+
+  beforeEach(() => {
+    director = practiceDirector();
+    director.isResurrectionOn = false;
+  });
+
+  const update = async (inputs: JsonObject, order: Partial<RunOrder> = {}, access = accessDirectly(director)) => {
+    const folder = new RunFolder(order);
+    try {
+      const about = { urn: "urn", type: "BoshResurrection", name: "resurrector", phase: "converge" } as const;
+      const ordered = openRun(folder.environment[runFolderVariable] ?? "");
+      const { reasons } = await boshResurrectionResource(() => access).converge(inputs, {
+        recorded: {},
+        log: async () => undefined,
+        status: async () => undefined,
+        isSecret: () => false,
+        isCancelled: () => false,
+        openRecord: (clock) => openRecorder(ordered, about, clock, (text) => text),
+      });
+      const ended = { hasSucceeded: reasons.length === 0, isCancelled: false, resources: [], messages: [] };
+      const run = { stack: "prod", startedAtMs: 0, seconds: 1, ...ended, records: folder.read() };
+      return resultOfRun({ command: "up", hasChanges: true, run });
+    } finally {
+      folder.remove();
+    }
+  };
+
+  it("has each step with its command", async () => {
+    const { steps, verdict, exitCode } = await update({});
+    expect(steps.map(({ where, command, outcome }) => [where, command, outcome])).to.deep.equal([
+      ["director", "bosh -n update-resurrection on", "done"],
+    ]);
+    expect(verdict).to.contain("1 director-wide change made");
+    expect(exitCode).to.equal(0);
+  });
+
+  it("counts a change that was made before a later one failed", async () => {
+    const access = { ...accessDirectly(director), writeConfig: () => Promise.reject(lockedError("it is locked")) };
+    const { steps, verdict, exitCode } = await update({ configs: { all: { rules: [] } } }, {}, access);
+    expect(steps.map(({ outcome, message }) => [outcome, message])).to.deep.equal([
+      ["done", ""],
+      ["failed", "it is locked"],
+    ]);
+    expect(verdict).to.contain("1 director-wide change made");
+    expect(exitCode).to.equal(1);
+  });
+
+  it("leaves a switch alone that was turned off after the operator confirmed the preview", async () => {
+    const { steps, verdict, exitCode } = await update({}, { isAgreed: true, shown: [] });
+    expect(director.isResurrectionOn).to.equal(false);
+    expect(steps).to.deep.equal([]);
+    expect(verdict).to.contain("not in the preview that was confirmed");
+    expect(exitCode).to.equal(1);
+  });
+});
