@@ -8,7 +8,7 @@ import type { ResurrectionDrift } from "../plan/resurrection";
 import { renderRules } from "../resurrection";
 
 /** `reason` is a whole sentence about the difference. */
-export type ResurrectionStep = Required<Pick<PlannedStep, "kind" | "subject" | "title" | "reason" | "command">>;
+type ResurrectionStep = Required<Pick<PlannedStep, "kind" | "subject" | "title" | "reason" | "command">>;
 
 export function resurrectionStep(drift: ResurrectionDrift): ResurrectionStep {
   switch (drift.kind) {
