@@ -55,7 +55,7 @@ export const boshReasons = {
   "needs-whole-deployment": {
     meaning: "The instance is not started, because the director cannot start it alone.",
     cause: "Before version 270.5, `bosh start` deploys the last successful manifest to every instance.",
-    act: "Check that the last deploy succeeded, then run `bosh start` for the instance yourself.",
+    act: "If the last deploy failed, fix it and deploy again. Otherwise run `bosh start` for the instance yourself.",
     avoid: "Do not run it after a deploy that failed half way. It would roll the updated instances back.",
   },
   "not-carried-out": {

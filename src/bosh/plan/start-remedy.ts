@@ -51,7 +51,7 @@ export function startStoppedJobs(given: InstanceCase): Remedy {
 /** Returns the advice to start an instance by hand. */
 function describeStart({ name, declaration: { deployment }, observation }: InstanceCase): string {
   if (canChangeOneInstance(observation.version)) return `run \`bosh -d ${deployment} start --no-converge ${name}\``;
-  return `check that the last deploy succeeded (\`bosh -d ${deployment} tasks --recent\`), and run \`bosh -d ${deployment} start ${name}\``;
+  return `if the last deploy failed (\`bosh -d ${deployment} tasks --recent\`), fix it and deploy again; only if it succeeded, run \`bosh -d ${deployment} start ${name}\``;
 }
 
 function mustRun({ declaration, instance }: InstanceCase): boolean {
