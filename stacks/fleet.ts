@@ -1,9 +1,10 @@
 // Many clusters from one declaration: a stack that fleet.yaml names has its settings from there, whichever engine runs it.
 
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { isRecoveryError } from "../src/core/errors";
+import { readUserText } from "../src/core/user-file";
 import { type Cluster, clusterVariable, fleetFileName, overlay, parseFleet } from "../src/fleet/declaration";
 import { noteSource, stackSettings } from "./stack-config";
 
@@ -25,7 +26,7 @@ function findCluster(file: string, stack: string): Cluster | undefined {
   if (handed.name === stack) return handed;
   if (!existsSync(file)) return undefined;
   try {
-    return parseFleet(file, readFileSync(file, "utf8")).find(({ name }) => name === stack);
+    return parseFleet(file, readUserText(file)).find(({ name }) => name === stack);
   } catch (error) {
     throw isRecoveryError(error) ? new pulumi.RunError([error.message, ...error.problems].join("\n  * ")) : error;
   }

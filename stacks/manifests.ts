@@ -3,7 +3,9 @@
 
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { parseDocument } from "yaml";
+import { isRecoveryError } from "../src/core/errors";
+import type { JsonObject } from "../src/core/json";
+import { parseDeclaredManifest, readManifestText } from "../src/nodes/declared-manifest";
 import { fillTemplate, placeholdersIn, placeholderValue } from "../src/nodes/pod-template";
 import type { NodeValues, Pod, PodTemplate } from "../src/resources";
 
@@ -36,12 +38,14 @@ function readManifest(
   file: string,
   nodes: readonly NodeValues[],
 ): { readonly pod?: readonly [string, PodTemplate]; readonly mistakes: readonly string[] } {
-  const document = parseDocument(fs.readFileSync(file, "utf8"));
-  const error = document.errors[0];
-  if (error !== undefined) return { mistakes: [`${file}: not YAML: ${error.message.split("\n")[0]}`] };
-  const pod: unknown = document.toJS();
+  let pod: JsonObject;
+  try {
+    pod = parseDeclaredManifest(file, readManifestText(file)).pod;
+  } catch (error) {
+    if (isRecoveryError(error)) return { mistakes: [error.message] };
+    throw error;
+  }
   const name = path.basename(file).replace(/\.ya?ml$/, "");
-  if (typeof pod !== "object" || pod === null) return { mistakes: [`${file}: holds no Pod`] };
   const missing = [
     ...new Set(
       nodes.flatMap((node) =>

@@ -3,12 +3,15 @@
 
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { type Document, isMap, isScalar, stringify } from "yaml";
+import { type Document, isMap, isScalar } from "yaml";
 import type { Captured } from "../control-plane/plan/capture";
 import { inputError } from "../core/errors";
 import { isJsonObject, objectAt, textAt } from "../core/json";
 import { knownFields } from "../core/known-fields";
+import { renderUserDocument } from "../core/user-yaml";
+import { checkedAliases } from "../core/yaml-text";
 import { readConfigDocument, setConfigValue } from "../engine/stack-config";
+import { renderDeclaredManifest } from "../nodes/declared-manifest";
 
 /** Where a declaration is written. */
 export interface CapturePlace {
@@ -56,7 +59,9 @@ export function writeCaptured(
   const folder = path.join(cwd, "stacks", stack, "manifests");
   const manifests = new Map(
     [["", captured.common] as const, ...Object.entries(captured.own)].flatMap(([node, pods]) =>
-      Object.entries(pods).map(([name, pod]) => [path.join(folder, node, `${name}.yaml`), stringify(pod)] as const),
+      Object.entries(pods).map(
+        ([name, pod]) => [path.join(folder, node, `${name}.yaml`), renderDeclaredManifest(pod)] as const,
+      ),
     ),
   );
   const document = readConfigDocument(stackFile);
@@ -67,7 +72,7 @@ export function writeCaptured(
     throw inputError(`${isCaptured ? stackFile : earlier[0]} is there already: nothing was written`, {
       hint: "give --force to replace what an earlier capture wrote, or another --stack; `quorate capture --update` adopts only the live changes",
     });
-  const before = objectAt(document.toJS(), "config");
+  const before = objectAt(document.toJS(checkedAliases), "config");
   const etcd = before["quorate:etcd"];
   for (const key of capturedKeys) if (isCaptured) document.deleteIn(["config", key]);
   for (const [key, value] of Object.entries(settings)) {
@@ -79,7 +84,7 @@ export function writeCaptured(
   }
   const resurrection = director && declareResurrection(document, before[resurrectionKey], director.isResurrectionOn);
   markNodes(document, marks);
-  const files = new Map([[stackFile, document.toString({ lineWidth: 0 })], ...manifests]);
+  const files = new Map([[stackFile, renderUserDocument(document)], ...manifests]);
   for (const [file, text] of files) {
     fs.mkdirSync(path.dirname(file), { recursive: true });
     fs.writeFileSync(file, text);
@@ -104,7 +109,7 @@ function declareResurrection(document: Document, declared: unknown, isOn: boolea
 
 /** Returns UUID -> node name for the masters that the stack's file declares. A restore and the state refer to those names. */
 export function declaredMasters(place: CapturePlace): ReadonlyMap<string, string> {
-  const nodes = objectAt(readConfigDocument(stackFileOf(place)).toJS(), "config", "quorate:nodes");
+  const nodes = objectAt(readConfigDocument(stackFileOf(place)).toJS(checkedAliases), "config", "quorate:nodes");
   const names = new Map<string, string>();
   for (const [name, node] of Object.entries(nodes)) {
     const id = textAt(node, "instance");

@@ -1,6 +1,5 @@
 // `quorate restore-pki`: the certificates and keys of a backup onto a node that lost them, before anything there makes new ones.
 
-import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Command } from "commander";
 import { localFiles } from "../adapters/local-files";
@@ -8,8 +7,9 @@ import type { BackupFile, BackupRecord } from "../backup/backup";
 import { readBackupRecord, readSealedRecord } from "../backup/store/local-backup-store";
 import type { DeliverPkiStep } from "../certificates/steps/deliver-pki";
 import { renderPkiStep } from "../certificates/text/step-command";
-import { convergenceError, inputError } from "../core/errors";
+import { convergenceError, inputError, isRecoveryError } from "../core/errors";
 import { knownFields } from "../core/known-fields";
+import { readUserBytes } from "../core/user-file";
 import { openNodes } from "../provider/real-nodes";
 import { collect } from "./context";
 import { controlPlaneOfNodes } from "./node-option";
@@ -177,8 +177,11 @@ function archiveOf(record: BackupRecord, node: string, isDefault: boolean): Back
 
 function readPassphrase(file: string): string {
   try {
-    return fs.readFileSync(file, "utf8").replace(/\r?\n$/, "");
-  } catch {
+    return readUserBytes(file)
+      .toString("utf8")
+      .replace(/\r?\n$/, "");
+  } catch (error) {
+    if (isRecoveryError(error)) throw error;
     throw inputError(`the file ${file} cannot be read`, {
       hint: "--passphrase-file names a file that holds the passphrase",
     });

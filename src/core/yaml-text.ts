@@ -1,75 +1,170 @@
-// YAML that comes from outside. The parser's time grows with the square of some texts: with their depth, which uses up its stack
-// too, with the keys of a mapping, and with the errors that it describes. While it works nothing else does.
+// Parses YAML from outside within the limits. The parser's time grows quadratically with depth, keys, aliases and errors, and it
+// blocks the process, so a text is measured before it is parsed and its aliases before they are expanded.
 
 import {
   type Document,
   type DocumentOptions,
+  isAlias,
   isCollection,
-  LineCounter,
+  isMap,
+  isNode,
+  isPair,
+  isScalar,
   type ParseOptions,
   parseDocument,
   type SchemaOptions,
-  visit,
+  type YAMLMap,
 } from "yaml";
+import { exceeds, type Limit, limits, valuesInString } from "./limits";
 
-type YamlOptions = ParseOptions & DocumentOptions & SchemaOptions;
+export type YamlOptions = ParseOptions & DocumentOptions & SchemaOptions;
 
-/** Files with a thousand settings have less. */
-const marksMax = 10_000;
-const depthMax = 200;
-
-/** Why a text must not be parsed, as the end of a sentence that begins with the text; undefined: it may be parsed. */
-export function findYamlExcess(text: string, marksAllowed = marksMax): string | undefined {
-  let marks = 0;
-  let depth = 0;
-  // Quotes are ignored: no real file quotes hundreds of brackets that are never closed.
-  for (const [mark] of text.matchAll(/[\n"'[\]{}&*!,]|(?:[-?:][ \t]+){200}/g)) {
-    marks += 1;
-    if (mark === "[" || mark === "{") depth += 1;
-    else if (mark === "]" || mark === "}") depth = Math.max(0, depth - 1);
-    if (depth > depthMax || mark.length > 1) return "is nested too deeply";
-  }
-  if (marks <= marksAllowed) return undefined;
-  return `has ${marks} lines, quotes, commas and brackets, and no such file has more than ${marksAllowed}`;
+/** Limits that replace the general ones for one kind of file. */
+export interface YamlLimits {
+  readonly tokens?: Limit;
+  readonly aliasValues?: Limit;
 }
 
-/**
- * The parser's document, with errors that tell no more than their place. There may be one for each character, and their stacks and
- * descriptions would take most of its time.
- */
+/** A text is past a limit. */
+export class YamlLimitError extends Error {
+  constructor(readonly limit: Limit) {
+    super(`it ${exceeds(limit)}`);
+  }
+}
+
+/** A text is not valid YAML. The message is one line, and quotes nothing of the text. */
+export class YamlSyntaxError extends Error {
+  readonly line: number;
+
+  constructor(reason: string, text: string, offset: number) {
+    const { line, column } = positionIn(text, offset);
+    super(`${reason} at line ${line}, column ${column}`);
+    this.line = line;
+  }
+}
+
+/** Returns the line and column of an offset, both starting at 1. */
+export function positionIn(text: string, offset: number): { readonly line: number; readonly column: number } {
+  const lines = text.slice(0, offset).split("\n");
+  return { line: lines.length, column: (lines.at(-1)?.length ?? 0) + 1 };
+}
+
+/** Returns the limit that forbids parsing a text, if any. */
+export function findYamlExcess(text: string, tokenLimit: Limit = limits.yamlTokens): Limit | undefined {
+  let tokens = 0;
+  let indicators = 0;
+  let brackets = 0;
+  const indents: number[] = [];
+  // Quoting is ignored: no real file quotes hundreds of brackets that are never closed.
+  for (const [token] of text.matchAll(/\n *|["'[\]{}&*!,]|(?:[-?:][ \t]+){1,200}/g)) {
+    const first = token.charAt(0);
+    let depth = 0;
+    if ("-?:".includes(first)) {
+      depth = token.replace(/[ \t]/g, "").length;
+      indicators += depth;
+    } else tokens += 1;
+    if (first === "[" || first === "{") brackets += 1;
+    if (first === "]" || first === "}") brackets = Math.max(0, brackets - 1);
+    if (first === "\n") {
+      while ((indents.at(-1) ?? 0) >= token.length) indents.pop();
+      indents.push(token.length);
+    }
+    if (Math.max(depth + 1, brackets, indents.length - 1) > limits.nesting.max) return limits.nesting;
+    // A line such as `- name: x` has two indicators.
+    if (Math.max(tokens, indicators / 2) > tokenLimit.max) return tokenLimit;
+  }
+  return undefined;
+}
+
+/** There may be an error for each character, and their stacks and descriptions would take most of the parser's time. */
 function parseWithPlainErrors(text: string, options: YamlOptions): Document.Parsed {
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 0;
   try {
-    return parseDocument(text, { ...options, prettyErrors: false });
+    // The parser's own check for duplicate keys is quadratic.
+    return parseDocument(text, { ...options, prettyErrors: false, uniqueKeys: false });
   } finally {
     Error.stackTraceLimit = stackTraceLimit;
   }
 }
 
-/** Parses a text. @throws Error with its first flaw, in one line that says where; it quotes nothing of the text. */
-export function parseYamlDocument(text: string, options: YamlOptions = {}, marksAllowed = marksMax): Document.Parsed {
-  const excess = findYamlExcess(text, marksAllowed);
-  if (excess !== undefined) throw new Error(`it ${excess}`);
-  const lineCounter = new LineCounter();
-  const document = parseWithPlainErrors(text, { ...options, lineCounter });
+/** Parses a text. @throws YamlLimitError, or YamlSyntaxError for its first error. */
+export function parseYamlDocument(text: string, options: YamlOptions = {}, own: YamlLimits = {}): Document.Parsed {
+  const excess = findYamlExcess(text, own.tokens);
+  if (excess !== undefined) throw new YamlLimitError(excess);
+  const document = parseWithPlainErrors(text, options);
+  if (document.errors.some(({ code }) => code === "RESOURCE_EXHAUSTION")) throw new YamlLimitError(limits.nesting);
   const [error] = document.errors;
-  if (error === undefined) return document;
-  const { line, col } = lineCounter.linePos(error.pos[0]);
-  throw new Error(`${error.message} at line ${line}, column ${col}`);
+  if (error !== undefined) throw new YamlSyntaxError(error.message, text, error.pos[0]);
+  new StructureCheck(text, options.uniqueKeys !== false, own.aliasValues).measure(document.contents, 0);
+  return document;
 }
 
-/**
- * What a text stands for, as plain data.
- * @throws Error as {@link parseYamlDocument}, and for a key that is not a single value, or aliases that lead nowhere or stand for too much.
- */
-export function parseYamlText(text: string, marksAllowed = marksMax): unknown {
-  const document = parseYamlDocument(text, {}, marksAllowed);
-  // It would be written out as text, and all that it holds again for each level that it is deep.
-  visit(document, {
-    Pair: (_, { key }) => {
-      if (isCollection(key)) throw new Error("a key of it is a list or a mapping");
-    },
-  });
-  return document.toJS();
+/** The size of a node with its aliases expanded. */
+interface Extent {
+  values: number;
+  levels: number;
+}
+
+/** Checks keys, nesting and aliases in one pass that expands nothing. */
+class StructureCheck {
+  private readonly anchors = new Map<string, Extent>();
+  private aliases = 0;
+  private aliasValues = 0;
+
+  constructor(
+    private readonly text: string,
+    private readonly needsUniqueKeys: boolean,
+    private readonly expansion: Limit = limits.aliasValues,
+  ) {}
+
+  measure(node: unknown, depth: number): Extent {
+    if (depth > limits.nesting.max) throw new YamlLimitError(limits.nesting);
+    if (isAlias(node)) {
+      const target = this.anchors.get(node.source);
+      if (target === undefined) throw this.errorAt(node, "an alias has no anchor before it");
+      this.aliases += 1;
+      this.aliasValues += target.values;
+      if (depth + target.levels > limits.nesting.max) throw new YamlLimitError(limits.nesting);
+      if (this.aliases > limits.aliases.max) throw new YamlLimitError(limits.aliases);
+      if (this.aliasValues > this.expansion.max) throw new YamlLimitError(this.expansion);
+      return target;
+    }
+    // An alias inside its own anchor is nested without end.
+    const extent = { values: isScalar(node) ? valuesInString(node.source ?? "") : 1, levels: Number.POSITIVE_INFINITY };
+    if (isNode(node) && node.anchor !== undefined) this.anchors.set(node.anchor, extent);
+    if (isMap(node)) this.checkKeys(node);
+    let levels = 0;
+    const items: readonly unknown[] = isCollection(node) ? node.items : [];
+    for (const child of items.flatMap((item) => (isPair(item) ? [item.key, item.value] : [item]))) {
+      const inner = this.measure(child, depth + 1);
+      extent.values += inner.values;
+      levels = Math.max(levels, inner.levels + 1);
+    }
+    extent.levels = levels;
+    return extent;
+  }
+
+  private checkKeys(map: YAMLMap): void {
+    const seen = new Set<unknown>();
+    for (const { key } of map.items) {
+      // Such a key would be converted to a string again for each level above it.
+      if (isCollection(key)) throw this.errorAt(key, "a key is a list or a mapping");
+      if (!this.needsUniqueKeys || !isScalar(key)) continue;
+      if (seen.has(key.value)) throw this.errorAt(key, "Map keys must be unique");
+      seen.add(key.value);
+    }
+  }
+
+  private errorAt(node: { readonly range?: readonly number[] | null }, reason: string): YamlSyntaxError {
+    return new YamlSyntaxError(reason, this.text, node.range?.[0] ?? 0);
+  }
+}
+
+/** Options for `toJS` on a document from {@link parseYamlDocument}, which has checked the aliases against our limits. */
+export const checkedAliases = { maxAliasCount: -1 } as const;
+
+/** Returns a text as plain data. @throws as {@link parseYamlDocument}. */
+export function parseYamlText(text: string): unknown {
+  return parseYamlDocument(text).toJS(checkedAliases);
 }

@@ -1,9 +1,9 @@
 // The passphrase secrets provider of Pulumi: PBKDF2 and AES-256-GCM. Also where the passphrase comes from.
 
 import { createCipheriv, createDecipheriv, createHash, pbkdf2, randomBytes } from "node:crypto";
-import { readFileSync } from "node:fs";
 import { promisify } from "node:util";
-import { inputError, stateError } from "../core/errors";
+import { inputError, isRecoveryError, stateError } from "../core/errors";
+import { readUserBytes } from "../core/user-file";
 
 const derive = promisify(pbkdf2);
 /** What Pulumi uses; the key cannot be found again with any other number. Source: sdk/go/common/resource/config. */
@@ -107,8 +107,9 @@ export function findPassphrase(env: NodeJS.ProcessEnv): string {
   const file = env.PULUMI_CONFIG_PASSPHRASE_FILE;
   if (file !== undefined && file !== "") {
     try {
-      return readFileSync(file, "utf8").trim();
+      return readUserBytes(file).toString("utf8").trim();
     } catch (cause) {
+      if (isRecoveryError(cause)) throw cause;
       throw inputError(`PULUMI_CONFIG_PASSPHRASE_FILE names ${file}, which cannot be read`, {
         cause,
         hint: "name a readable file that holds the passphrase",

@@ -6,7 +6,8 @@ import { homedir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import { inputError } from "../core/errors";
 import { isJsonList, type JsonObject, type JsonValue, objectAt, textAt, valueAt } from "../core/json";
-import { parseYamlText } from "../core/yaml-text";
+import { readUserText } from "../core/user-file";
+import { parseUserYaml } from "../core/user-yaml";
 import { cliOnlyError } from "./refusals";
 
 /** A plugin that lies in the project, as `plugins.providers` names it. */
@@ -61,13 +62,7 @@ function parseMain(main: unknown, root: string) {
 
 /** The fields of a YAML file; none when it holds something else. @throws RecoveryError "input" when it is not YAML. */
 export function readYamlFields(file: string): JsonObject {
-  const text = readFileSync(file, "utf8");
-  try {
-    return objectAt(parseYamlText(text) as JsonValue);
-  } catch (cause) {
-    const reason = cause instanceof Error ? (cause.message.split("\n")[0] ?? "") : String(cause);
-    throw inputError(`${file} is not YAML: ${reason}`, { cause });
-  }
+  return objectAt(parseUserYaml(file, readUserText(file)) as JsonValue);
 }
 
 /**

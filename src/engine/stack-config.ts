@@ -1,13 +1,15 @@
 // Pulumi.<stack>.yaml: the stack's configuration, its secrets encrypted. Comments survive a change.
 
-import { existsSync, mkdirSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, realpathSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { lock } from "proper-lockfile";
 import type { Document } from "yaml";
 import { replaceFile } from "../core/durable-file";
 import { inputError } from "../core/errors";
 import { isJsonObject, mapValues, parsedJson } from "../core/json";
-import { parseYamlDocument } from "../core/yaml-text";
+import { readUserText } from "../core/user-file";
+import { parseUserDocument, renderUserDocument } from "../core/user-yaml";
+import { checkedAliases } from "../core/yaml-text";
 import { holdsSecret, isSealed, memberOf, refusePart, structureOf } from "./config-value";
 import type { Crypter } from "./passphrase";
 import type { Project } from "./project";
@@ -135,11 +137,11 @@ export class StackConfig {
     // A link goes on leading to the file that several share, and who could read it still can.
     const place = existsSync(this.path) ? realpathSync(this.path) : this.path;
     const mode = existsSync(place) ? { mode: statSync(place).mode & 0o777 } : {};
-    replaceFile(place, this.document.toString({ lineWidth: 0 }), { backup: false, ...mode });
+    replaceFile(place, renderUserDocument(this.document), { backup: false, ...mode });
   }
 
   private field(name: string): unknown {
-    return (this.document.toJS() as Record<string, unknown> | null)?.[name];
+    return (this.document.toJS(checkedAliases) as Record<string, unknown> | null)?.[name];
   }
 
   private stored(): Readonly<Record<string, unknown>> {
@@ -211,16 +213,7 @@ export class StackConfig {
 
 /** The text of a stack's config file, empty where there is none. @throws RecoveryError "input" when it is not YAML. */
 export function readConfigDocument(path: string): Document {
-  const text = existsSync(path) ? readFileSync(path, "utf8") : "";
-  try {
-    const document: Document = parseYamlDocument(text);
-    // What the parser finds only when it follows the aliases: one that leads nowhere, or thousands that stand for each other.
-    document.toJS();
-    return document;
-  } catch (cause) {
-    const reason = cause instanceof Error ? (cause.message.split("\n")[0] ?? "") : String(cause);
-    throw inputError(`${path} is not YAML: ${reason}`, { cause });
-  }
+  return parseUserDocument(path, existsSync(path) ? readUserText(path) : "");
 }
 
 /** Sets one value below `config`, by its full key. Everything else in the file stays, comments too. */

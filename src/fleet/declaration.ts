@@ -14,8 +14,9 @@ import {
   textAt,
   valueAt,
 } from "../core/json";
+import { limits } from "../core/limits";
 import { describeMistake } from "../core/mistake";
-import { parseYamlText } from "../core/yaml-text";
+import { parseUserYaml } from "../core/user-yaml";
 
 /** It lies beside the program. */
 export const fleetFileName = "fleet.yaml";
@@ -28,9 +29,6 @@ export interface Cluster {
   readonly name: string;
   readonly settings: JsonObject;
 }
-
-/** Enough for 10,000 nodes. */
-const marksMax = 200_000;
 
 /** Secrets, and what is decided for one night. */
 const ofStackAlone = [
@@ -102,14 +100,10 @@ const fleetSchema = z.strictObject({
 
 /** The clusters in the order of the file, with the defaults filled in. @throws RecoveryError "input" that lists every mistake. */
 export function parseFleet(file: string, text: string): readonly Cluster[] {
-  let data: unknown;
-  try {
-    data = parseYamlText(text, marksMax);
-    // An alias may stand for what it is a part of.
-    JSON.stringify(data);
-  } catch (cause) {
-    throw inputError(`${file} cannot be read as YAML: ${(cause as Error).message.split("\n")[0]}`, { cause });
-  }
+  const data = parseUserYaml(file, text, {
+    limits: { tokens: limits.fleetTokens },
+    invalid: " cannot be read as YAML",
+  });
   const parsed = fleetSchema.safeParse(data ?? {});
   if (!parsed.success) {
     const problems = parsed.error.issues.map(

@@ -1,8 +1,15 @@
 // A Pod as the text of a manifest. Written the way kubeadm writes its manifests: keys sorted, two spaces, lists not indented.
 
-import { stringify } from "yaml";
+import { stringify, type Tags } from "yaml";
 import { type JsonObject, sortKeys } from "../core/json";
 import { kubeletNumber, refusedCharacter } from "./kubelet-pod";
+
+/** Options that quote every string which the kubelet would read as something else. */
+export const kubeletQuoting = {
+  compat: "yaml-1.1",
+  aliasDuplicateObjects: false,
+  customTags: (tags: Tags): Tags => [...tags, kubeletNumber],
+};
 
 /**
  * The text of a manifest; the same Pod always gives the same text. Words that YAML 1.1 takes for something else
@@ -11,11 +18,9 @@ import { kubeletNumber, refusedCharacter } from "./kubelet-pod";
  */
 export function renderManifest(pod: JsonObject): string {
   const text = stringify(sortKeys(pod), {
-    compat: "yaml-1.1",
+    ...kubeletQuoting,
     lineWidth: 0,
     indentSeq: false,
-    aliasDuplicateObjects: false,
-    customTags: (tags) => [...tags, kubeletNumber],
   });
   return refusedCharacter.test(text) ? `${JSON.stringify(sortKeys(pod), undefined, 2)}\n` : text;
 }

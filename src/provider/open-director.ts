@@ -1,6 +1,6 @@
 // Opens the director of a declaration. What is not declared comes from BOSH_* variables and ~/.bosh/config.
 
-import { readFileSync, realpathSync } from "node:fs";
+import { realpathSync } from "node:fs";
 import { homedir } from "node:os";
 import { systemClock } from "../adapters/system-clock";
 import { type ConnectOptions, connectDirector } from "../bosh/director/connect-director";
@@ -9,6 +9,7 @@ import type { DirectorAccess } from "../bosh/director-access";
 import type { DirectorInput } from "../bosh/director-declaration";
 import type { Clock } from "../core/clock";
 import { replaceFile } from "../core/durable-file";
+import { readUserText } from "../core/user-file";
 
 /** Opens the director of a declaration. @throws RecoveryError `input` when none is named or a file is missing. */
 export type OpenDirector = (input: DirectorInput) => DirectorAccess;
@@ -36,7 +37,7 @@ export const openDirector: OpenDirector = (input) => openDirectorFrom(operatorSo
 
 function readFile(path: string): string | undefined {
   try {
-    return readFileSync(path, "utf8");
+    return readUserText(path);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
     throw error;

@@ -3,10 +3,10 @@
 
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { parse } from "yaml";
 import { inputError } from "../core/errors";
-import { isJsonObject, type JsonObject, mapTexts } from "../core/json";
+import { type JsonObject, mapTexts } from "../core/json";
 import { packageFolder } from "../core/package-folder";
+import { parseDeclaredManifest, readManifestText } from "../nodes/declared-manifest";
 
 const demoManifests = path.join(packageFolder, "stacks/demo/manifests");
 
@@ -18,9 +18,8 @@ export function readPodFolder(folder: string, values: Readonly<Record<string, st
   const names = fs.readdirSync(folder).filter((name) => name.endsWith(".yaml"));
   return names.sort().map((name) => {
     const file = path.join(folder, name);
-    const pod = mapTexts(parse(fs.readFileSync(file, "utf8")), (text) => fill(text, values, file));
-    if (!isJsonObject(pod)) throw inputError(`${file} holds no Pod`);
-    return pod;
+    const { pod } = parseDeclaredManifest(file, readManifestText(file));
+    return mapTexts(pod, (text) => fill(text, values, file)) as JsonObject;
   });
 }
 

@@ -3,8 +3,9 @@
 
 import { z } from "zod";
 import { inputError } from "../core/errors";
+import { limitError, limits } from "../core/limits";
 import { describeMistake } from "../core/mistake";
-import { parseYamlText } from "../core/yaml-text";
+import { parseUserYaml } from "../core/user-yaml";
 import { etcdRunnerNames } from "../etcd/runners";
 import { etcdFaultSchemas } from "../etcd/simulated/etcd-fault";
 
@@ -92,10 +93,18 @@ export const scenarioSchema = z.strictObject({
 
 export type Scenario = Readonly<z.infer<typeof scenarioSchema>>;
 
+interface Timed {
+  readonly at?: string | undefined;
+  readonly plus?: string | undefined;
+}
+
 interface TimedScenario {
   readonly name?: string;
   readonly startsAt?: string | undefined;
-  readonly faults?: readonly { readonly at?: string | undefined }[];
+  readonly faults?: readonly Timed[];
+  readonly operator?: readonly Timed[];
+  readonly byHand?: readonly Timed[];
+  readonly log?: readonly Timed[];
 }
 
 /** Reads a scenario from YAML. @throws RecoveryError "input" with every problem and its path. */
@@ -107,7 +116,7 @@ export function parseScenario(
   source: string,
   schema: z.ZodType<TimedScenario> = scenarioSchema,
 ): TimedScenario {
-  const parsed = schema.safeParse(readYaml(text, source));
+  const parsed = schema.safeParse(parseScenarioYaml(text, source));
   if (!parsed.success)
     throw inputError(`${source} is no scenario`, {
       problems: parsed.error.issues.map(
@@ -119,15 +128,31 @@ export function parseScenario(
     throw inputError(`${source} is no scenario`, {
       problems: ["startsAt: must say when it begins, because its faults have times of day"],
     });
+  checkSimulatedTime(parsed.data, source);
   return parsed.data;
 }
 
-function readYaml(text: string, source: string): unknown {
-  try {
-    return parseYamlText(text);
-  } catch (cause) {
-    const [reason] = (cause instanceof Error ? cause.message : String(cause)).split("\n");
-    throw inputError(`${source} is not YAML: ${reason}`, { hint: "mend it and run again", cause });
+const proseKeys = ["title", "assumptions", "advice", "says", "because"];
+
+/** Returns a scenario file as unchecked data. @throws RecoveryError "input" if it is not YAML. */
+export function parseScenarioYaml(text: string, source: string): unknown {
+  return parseUserYaml(source, text, { proseKeys });
+}
+
+/** A fault or an act may wait for the one before it, so the delays (`plus`) add up. */
+function checkSimulatedTime(scenario: TimedScenario, source: string): void {
+  const check = (path: string, seconds: number) => {
+    if (seconds > limits.simulatedSeconds.max) throw limitError(`${source}: ${path}`, limits.simulatedSeconds);
+  };
+  const { faults = [], operator = [], byHand = [], log = [], startsAt } = scenario;
+  let latest = 0;
+  let delays = 0;
+  for (const [list, entries] of Object.entries({ faults, operator, byHand, log })) {
+    for (const [index, { at = "0s", plus }] of entries.entries()) {
+      latest = Math.max(latest, secondsUntil(at, startsAt));
+      delays += secondsUntil(plus ?? "0s", undefined);
+      check(`${list}.${index}.${plus === undefined ? "at" : "plus"}`, latest + delays);
+    }
   }
 }
 

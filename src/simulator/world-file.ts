@@ -5,9 +5,11 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { lock } from "proper-lockfile";
 import { replaceFile } from "../core/durable-file";
-import { inputError, lockedError } from "../core/errors";
+import { inputError, isRecoveryError, lockedError } from "../core/errors";
 import { parsedJson } from "../core/json";
+import { limits } from "../core/limits";
 import { describeMistake } from "../core/mistake";
+import { readUserText } from "../core/user-file";
 import { type World, type WorldHolder, worldSchema } from "./world";
 
 // A change takes milliseconds; the lock of a process that was killed in the middle of one is taken over after this time.
@@ -60,8 +62,9 @@ async function lockFile(file: string): Promise<() => Promise<void>> {
 
 function readText(file: string): string {
   try {
-    return fs.readFileSync(file, "utf8");
+    return readUserText(file, limits.worldBytes);
   } catch (cause) {
+    if (isRecoveryError(cause)) throw cause;
     throw inputError(`the simulated world ${file} cannot be read`, { hint: "`npm run demo` makes one", cause });
   }
 }

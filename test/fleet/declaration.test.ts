@@ -28,7 +28,7 @@ describe("the declaration of a fleet", () => {
     [`clusters: { a: { etcd: '{"restore":{}}' } }`, "clusters.a.etcd: is written without quotes"],
     ["clusters: {}", "at least one cluster"],
     ["clusters: { a: {}, a: {} }", "must be unique at line 1"],
-    ["clusters: &all { a: *all }", "cannot be read as YAML"],
+    ["clusters: &all { a: *all }", "exceeds the nesting limit"],
     ["clusters: { ../a: {} }", "clusters.../a: must be a letter"],
     ["clusters: { --yes: {} }", "clusters.--yes: must be a letter"],
     ["{ default: {}, clusters: { a: {} } }", "default"],

@@ -1,6 +1,6 @@
 import { expect } from "chai";
+import { parseManifest } from "../../src/nodes/manifest-reader";
 import { renderManifest } from "../../src/nodes/manifest-text";
-import { parseManifest } from "../../src/nodes/probe/manifests";
 import { expectHolds } from "../property/parameters";
 import { podWith, readsBackPod } from "../property/text-properties";
 

@@ -5,8 +5,8 @@ import { expect } from "chai";
 import * as fc from "fast-check";
 import { isEqualJson, type JsonObject } from "../../src/core/json";
 import { quoteDocument, quoteWord } from "../../src/core/quote";
+import { parseManifest } from "../../src/nodes/manifest-reader";
 import { renderManifest } from "../../src/nodes/manifest-text";
-import { parseManifest } from "../../src/nodes/probe/manifests";
 import type { RandomProperty } from "./random-property";
 
 export const readsAnyManifest: RandomProperty<string> = {

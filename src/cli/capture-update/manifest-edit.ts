@@ -1,8 +1,8 @@
 // Edits a manifest file of a stack so that it yields a given Pod on one node. Comments, key order and placeholders stay.
 
-import { type Document, isMap, isNode, isScalar, isSeq, parseDocument, type YAMLMap, type YAMLSeq } from "yaml";
+import { type Document, isMap, isNode, isScalar, isSeq, type YAMLMap, type YAMLSeq } from "yaml";
 import { templateText } from "../../control-plane/plan/capture";
-import { inputError } from "../../core/errors";
+import { inputError, isRecoveryError } from "../../core/errors";
 import {
   isEqualJson,
   isJsonList,
@@ -13,6 +13,9 @@ import {
   ownValue,
 } from "../../core/json";
 import { childPath, type PairElements } from "../../core/property-diff";
+import { renderUserDocument } from "../../core/user-yaml";
+import { checkedAliases } from "../../core/yaml-text";
+import { parseDeclaredManifest } from "../../nodes/declared-manifest";
 import { observedMembershipFlags, withMembershipFlags } from "../../nodes/etcd-pod";
 import { canonicalPod } from "../../nodes/plan/canonical-pod";
 import { podChanges } from "../../nodes/plan/drift";
@@ -21,10 +24,13 @@ import { fillTemplate, placeholdersIn, placeholderValue, type TemplateNode } fro
 
 /** Does the text of a manifest file yield this Pod on the node? */
 export function yieldsPod(text: string, node: TemplateNode, pod: JsonObject): boolean {
-  const document = parseDocument(text);
-  if (document.errors.length > 0) return false;
-  const template: unknown = document.toJS();
-  if (!isJsonObject(template)) return false;
+  let template: JsonObject;
+  try {
+    template = parseDeclaredManifest("the manifest", text).pod;
+  } catch (error) {
+    if (isRecoveryError(error)) return false;
+    throw error;
+  }
   if (placeholdersIn(template).some((key) => placeholderValue(node, key) === undefined)) return false;
   return podChanges(fillTemplate(template, node) as JsonObject, pod).length === 0;
 }
@@ -33,7 +39,7 @@ export function yieldsPod(text: string, node: TemplateNode, pod: JsonObject): bo
 export function editManifest(file: string, text: string, node: TemplateNode, pod: JsonObject): string {
   // Pairing by name keeps each comment with its flag. Pairing by index is exact for any order of arguments.
   for (const pairElements of [pairPodElements, () => undefined]) {
-    const edited = new ManifestEditor(parseDocument(text), node, pairElements).edit(pod, text);
+    const edited = new ManifestEditor(parseDeclaredManifest(file, text).document, node, pairElements).edit(pod, text);
     if (edited !== undefined && yieldsPod(edited, node, pod)) return edited;
   }
   throw inputError(`${file} cannot be edited to match the manifest on ${node.name}: nothing was written`, {
@@ -57,7 +63,7 @@ class ManifestEditor {
     const indent = /^metadata:.*\n(?:\s*#.*\n)*( +)\S/m.exec(original)?.[1]?.length ?? 2;
     try {
       this.merge(document.contents, withMembershipFlags(pod, flags), "");
-      return document.toString({ lineWidth: 0, indent, indentSeq, flowCollectionPadding: /[[{] \S/.test(original) });
+      return renderUserDocument(document, { indent, indentSeq, flowCollectionPadding: /[[{] \S/.test(original) });
     } catch (error) {
       if (error instanceof Error && error.message.startsWith("Unresolved alias")) return undefined;
       throw error;
@@ -65,7 +71,7 @@ class ManifestEditor {
   }
 
   private valueOf(item: unknown): JsonValue {
-    return fillTemplate(isNode(item) ? item.toJS(this.document) : item, this.node) as JsonValue;
+    return fillTemplate(isNode(item) ? item.toJS(this.document, checkedAliases) : item, this.node) as JsonValue;
   }
 
   /** Returns the item, edited in place, or its replacement. */

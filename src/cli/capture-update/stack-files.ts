@@ -3,10 +3,13 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { isJsonObject, type JsonObject, type JsonValue, objectAt, textAt } from "../../core/json";
+import { readUserText } from "../../core/user-file";
+import { checkedAliases } from "../../core/yaml-text";
 import { structureOf } from "../../engine/config-value";
 import type { Project } from "../../engine/project";
 import { readConfigDocument } from "../../engine/stack-config";
 import { fleetFileName, overlay, parseFleet } from "../../fleet/declaration";
+import { readManifestText } from "../../nodes/declared-manifest";
 import type { ManifestFiles } from "./manifest-layout";
 
 const prefix = "quorate:";
@@ -14,7 +17,7 @@ const prefix = "quorate:";
 /** The settings under `quorate:` as the stack's program gets them. Secrets stay encrypted. */
 export function settingsOf(project: Project, stack: string): JsonObject {
   const file = path.join(project.stackConfigDirectory, `Pulumi.${stack}.yaml`);
-  const own = Object.entries(objectAt(readConfigDocument(file).toJS(), "config"))
+  const own = Object.entries(objectAt(readConfigDocument(file).toJS(checkedAliases), "config"))
     .filter(([key]) => key.startsWith(prefix))
     .map(([key, value]) => {
       const structure = structureOf(value);
@@ -25,7 +28,7 @@ export function settingsOf(project: Project, stack: string): JsonObject {
 
 function clustersOf({ programDirectory }: Project) {
   const file = path.join(programDirectory, fleetFileName);
-  return fs.existsSync(file) ? parseFleet(file, fs.readFileSync(file, "utf8")) : [];
+  return fs.existsSync(file) ? parseFleet(file, readUserText(file)) : [];
 }
 
 /** The absolute path of a stack's manifest folder; undefined if it has none. */
@@ -40,7 +43,7 @@ export function readManifestFiles(folder: string, nodes: readonly string[]): Man
     .filter((inner) => fs.existsSync(path.join(folder, inner)))
     .flatMap((inner) => fs.readdirSync(path.join(folder, inner)).map((name) => `${inner}${name}`))
     .filter((file) => /\.ya?ml$/.test(file));
-  return new Map(files.sort().map((file) => [file, fs.readFileSync(path.join(folder, file), "utf8")]));
+  return new Map(files.sort().map((file) => [file, readManifestText(path.join(folder, file))]));
 }
 
 /** Why an edit in this folder could change what another cluster declares; undefined if it cannot. */

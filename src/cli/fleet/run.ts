@@ -1,13 +1,14 @@
 // What `quorate fleet` does once its words are understood. Clusters are looked at side by side, and changed one after the other.
 
 import { setMaxListeners } from "node:events";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import pLimit from "p-limit";
 import { patientLimit } from "../../adapters/patient-limit";
 import { countText } from "../../core/count";
 import { blockedError, inputError, invariantError, isRecoveryError } from "../../core/errors";
 import { objectAt } from "../../core/json";
+import { readUserText } from "../../core/user-file";
 import { type Project, readProject } from "../../engine/project";
 import { type Cluster, fleetFileName, machinesIn, parseFleet } from "../../fleet/declaration";
 import { type ClusterOutcome, fleetResult, hasNews, isWell, letsOthersGoOn } from "../../fleet/outcome";
@@ -229,7 +230,7 @@ function readClusters({ programDirectory }: Project, names: readonly string[]): 
     throw inputError(`there is no ${file}`, {
       hint: "name your stacks in it, such as `clusters: { seoul: {}, busan: {} }` (docs/how-to/fleet.md)",
     });
-  const all = parseFleet(file, readFileSync(file, "utf8"));
+  const all = parseFleet(file, readUserText(file));
   const unknown = names.filter((name) => !all.some((cluster) => cluster.name === name));
   if (unknown.length > 0)
     throw inputError(`${file} has no cluster ${unknown.join(", ")}`, {

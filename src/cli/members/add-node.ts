@@ -11,6 +11,7 @@ import { hostOfUrl } from "../../core/url";
 import { adaptToNode, addMemberLike, type NewNode } from "../../etcd/change-members";
 import { etcdRunnerKinds } from "../../etcd/runners";
 import { accessSchema, objectName } from "../../nodes/declaration";
+import { readManifestText } from "../../nodes/declared-manifest";
 import { isBoshInstance } from "./retire";
 import type { StackEdit } from "./stack-edit";
 
@@ -80,6 +81,6 @@ function copyManifests(edit: StackEdit, added: NewNode, likeAddress: string | un
   for (const name of fs.readdirSync(source).sort()) {
     const target = path.join(directory, added.node, name);
     if (!/\.ya?ml$/.test(name) || fs.existsSync(target)) continue;
-    edit.addFile(target, adaptToNode(fs.readFileSync(path.join(source, name), "utf8"), added, likeAddress));
+    edit.addFile(target, adaptToNode(readManifestText(path.join(source, name)), added, likeAddress));
   }
 }

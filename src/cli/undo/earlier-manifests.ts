@@ -6,7 +6,7 @@ import type { Blocker } from "../../control-plane/control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
 import { type EarlierManifest, judgeEarlier } from "../../control-plane/plan/undo";
-import { parseManifest } from "../../nodes/probe/manifests";
+import { parseManifest } from "../../nodes/manifest-reader";
 import type { RecordedManifest } from "./replaced-manifests";
 
 /** Reads one from its node, by way of a file in `folder`. What cannot or must not be put back is a refusal. */

@@ -1,6 +1,7 @@
 // The probe: one read-only script for one node. Its sections run side by side, each with a deadline of its own, and are
 // told one after the other between lines that hold a random boundary, so that nothing on the node can forge the end of one.
 
+import { limits } from "../../core/limits";
 import { timeoutMarker } from "../../core/probe-output";
 import { defaultProbeTimeoutSeconds, scaleLimit } from "../../core/probe-timeout";
 import { renderTemplate } from "../../core/template";
@@ -14,7 +15,7 @@ import { type ControlPlaneDeclaration, canBeSetUp, probeTimeoutOf } from "../dec
 import { checkedMove } from "../plan/moved-machine";
 
 /** A manifest longer than this is not read, bytes. kubeadm's have 2 to 5 KB. */
-const manifestBytesMax = 1_048_576;
+const manifestBytesMax = limits.manifestBytes.max;
 /** A section that prints more than this is cut, bytes: `/pods` of a full worker has about 2 MB, a third more in base64. */
 const sectionBytesMax = 16_000_000;
 /** The container section begins no new question after this many seconds. */

@@ -1,5 +1,6 @@
 // Prints a manifest that a step has replaced, for the operator's machine to compare it with what is there now.
 
+import { limits } from "../../core/limits";
 import type { StepKind } from "../../core/step-kind";
 
 /** Prints a file of the archive. It changes nothing. */
@@ -13,7 +14,7 @@ export interface CollectArchivedManifestStep {
 }
 
 /** The kubelet's own manifests have 2 to 5 KB. */
-const manifestBytesMax = 1024 * 1024;
+const manifestBytesMax = limits.manifestBytes.max;
 
 export const collectArchivedManifest = {
   kind: "collectArchivedManifest",

@@ -3,11 +3,11 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { editDistance } from "../../core/edit-distance";
-import { inputError } from "../../core/errors";
+import { inputError, isRecoveryError } from "../../core/errors";
 import { type JsonValue, textAt } from "../../core/json";
 import { packageFolder } from "../../core/package-folder";
-import { parseYamlText } from "../../core/yaml-text";
-import { parseScenario } from "../scenario";
+import { readUserText } from "../../core/user-file";
+import { parseScenario, parseScenarioYaml } from "../scenario";
 import type { DrillOptions, DrillSession } from "./drill";
 import { etcdDrills } from "./etcd-drill";
 import { foundationDrillSchema } from "./foundation-drill";
@@ -84,19 +84,15 @@ export function findDrills(name: string): readonly DrillFile[] {
 function readDrill(file: string): DrillFile {
   let text: string;
   try {
-    text = fs.readFileSync(file, "utf8");
+    text = readUserText(file);
   } catch (cause) {
+    if (isRecoveryError(cause)) throw cause;
     throw inputError(`the drill ${file} cannot be read`, {
       hint: "name a file, or a drill of `quorate drill list`",
       cause,
     });
   }
-  let head: JsonValue = null;
-  try {
-    head = parseYamlText(text) as JsonValue;
-  } catch {
-    // Whoever plays it says what is wrong, with the line.
-  }
+  const head = parseScenarioYaml(text, file) as JsonValue;
   return {
     name: textAt(head, "name") ?? path.basename(file),
     title: textAt(head, "title") ?? "",

@@ -3,6 +3,7 @@
 
 import { z } from "zod";
 import { inputError } from "../../core/errors";
+import { exceeds, limits } from "../../core/limits";
 import type { DrillParameter } from "../../reports/drill";
 import { momentSchema, scenarioSchema } from "../scenario";
 
@@ -124,6 +125,8 @@ export function chooseParameters<Table extends ParameterTable>(
 ): Readonly<Record<keyof Table, number>> {
   const problems = Object.entries(changes).flatMap(([name, value]) => {
     if (!Object.hasOwn(table, name)) return [`${name}: there is no such parameter`];
+    if (table[name]?.unit === "seconds" && value > limits.simulatedSeconds.max)
+      return [`${name}: ${value} ${exceeds(limits.simulatedSeconds)}`];
     return Number.isFinite(value) && value > 0 ? [] : [`${name}: must be a number above 0, not ${value}`];
   });
   if (problems.length > 0)

@@ -1,5 +1,6 @@
 import { expect } from "chai";
-import { parseManifest, parseManifests } from "../../../src/nodes/probe/manifests";
+import { parseManifest } from "../../../src/nodes/manifest-reader";
+import { parseManifests } from "../../../src/nodes/probe/manifests";
 import { expectHolds } from "../../property/parameters";
 import { readsAnyManifest, readsAnyManifestBytes } from "../../property/text-properties";
 import { rejected, run } from "./kubelet-manifests";

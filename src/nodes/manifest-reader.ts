@@ -1,0 +1,166 @@
+// Reads a manifest's bytes as the kubelet does, for live manifests and declared ones alike.
+
+import { CST, type Document, Lexer, type Tags } from "yaml";
+import { z } from "zod";
+import { isJsonObject, type JsonValue } from "../core/json";
+import { exceeds, type Limit, limits } from "../core/limits";
+import { explainSyntaxError } from "../core/lookalikes";
+import { encodingOf } from "../core/user-file";
+import {
+  checkedAliases,
+  findYamlExcess,
+  parseYamlDocument,
+  type YamlOptions,
+  YamlSyntaxError,
+} from "../core/yaml-text";
+import { kubeletNumber, podFlaws, refusedCharacter } from "./kubelet-pod";
+import type { ManifestContent } from "./observation";
+
+/** The kubelet's dialect: YAML 1.1, in which the last of two equal keys wins. */
+export const kubeletYaml: YamlOptions = { version: "1.1", uniqueKeys: false, customTags: kubeletTags };
+
+export const manifestLimits = { aliasValues: limits.manifestAliasValues };
+
+/** Returns the limit that a manifest on a node is past, if any. */
+export function findManifestExcess(text: string): Limit | undefined {
+  if (Buffer.byteLength(text) > limits.manifestBytes.max) return limits.manifestBytes;
+  return findYamlExcess(text, limits.manifestTokens);
+}
+
+/** What a manifest's bytes mean to the kubelet. Never throws. */
+export function parseManifest(bytes: Uint8Array): ManifestContent {
+  const encoding = encodingOf(bytes);
+  const text = new TextDecoder(encoding).decode(bytes);
+  const excess = findManifestExcess(text);
+  if (excess !== undefined) return { kind: "unread", reason: `it ${exceeds(excess)}` };
+  const first = firstDocument(text);
+  let flaw: string | undefined;
+  let value: JsonValue;
+  try {
+    flaw = isReadAsJson(bytes) ? flawOfJson(text) : flawOfYaml(bytes, encoding, text);
+    value = kubeletValue(parseYamlDocument(first, kubeletYaml, manifestLimits));
+  } catch (error) {
+    return { kind: "not-yaml", reason: flaw ?? syntaxReason(error, text) };
+  }
+  if (value === null) {
+    if (isBlank(text.slice(first.length))) return { kind: "empty" };
+    return { kind: "not-a-pod", reason: "its first document is empty, and the kubelet reads no other" };
+  }
+  if (!isJsonObject(value))
+    return { kind: "not-a-pod", reason: `it is ${Array.isArray(value) ? "a list" : "one value"}` };
+  if (value.kind !== "Pod" || value.apiVersion !== "v1") {
+    return {
+      kind: "not-a-pod",
+      reason: `it is ${describe(value.kind)} of ${describe(value.apiVersion)}, not Pod of v1`,
+    };
+  }
+  const reason = flaw ?? podFlaws(value).map(({ path, message }) => `${z.core.toDotPath(path)} ${message}`)[0];
+  return reason === undefined ? { kind: "pod", pod: value } : { kind: "not-a-pod", reason, pod: value };
+}
+
+// Source: k8s.io/apimachinery pkg/util/yaml/decoder.go (ToJSON).
+function isReadAsJson(bytes: Uint8Array): boolean {
+  return String.fromCharCode(bytes.find((byte) => byte !== 0x20 && (byte < 0x09 || byte > 0x0d)) ?? 0) === "{";
+}
+
+/** Why the kubelet rejects a text that is JSON to it, whatever it says. */
+function flawOfJson(text: string): string | undefined {
+  try {
+    JSON.parse(text);
+    return undefined;
+  } catch (error) {
+    return `it begins with a brace and is no JSON: ${reasonOf(error)}`;
+  }
+}
+
+/**
+ * Why the kubelet rejects a text that is YAML to it, although the parser here takes it. The kubelet reads ahead: what is
+ * wrong shortly after the first document counts too, and the characters of the whole file are judged here.
+ * Source: sigs.k8s.io/yaml goyaml.v2/readerc.go, parserc.go.
+ */
+function flawOfYaml(bytes: Uint8Array, encoding: string, text: string): string | undefined {
+  try {
+    new TextDecoder(encoding, { fatal: true }).decode(bytes);
+  } catch {
+    return `it holds bytes that are no ${encoding.toUpperCase()}`;
+  }
+  const at = text.search(refusedCharacter);
+  if (at >= 0) {
+    const code = text.charCodeAt(at).toString(16).toUpperCase().padStart(4, "0");
+    return `it holds the control character U+${code} at line ${text.slice(0, at).split("\n").length}`;
+  }
+  const first = firstDocument(text);
+  if (hasTabLine(first)) return "a line of it begins with a tab";
+  const version = /^%YAML\s+(\S+)/m.exec(first)?.[1] ?? "1.1";
+  return version === "1.1" ? undefined : `it is YAML ${version}, and the kubelet reads YAML 1.1 only`;
+}
+
+// The parser passes over a tab before a comment or the end of a line; the kubelet does so only in brackets and in texts.
+function hasTabLine(text: string): boolean {
+  let depth = 0;
+  let isLineStart = true;
+  for (const token of new Lexer().lex(text)) {
+    const type = CST.tokenType(token);
+    if (type === "space" && isLineStart && depth === 0 && token.includes("\t")) return true;
+    if (type === "flow-map-start" || type === "flow-seq-start") depth += 1;
+    if (type === "flow-map-end" || type === "flow-seq-end") depth -= 1;
+    isLineStart = type === "newline" || type === "byte-order-mark" || (isLineStart && type === "space");
+  }
+  return false;
+}
+
+/** The text as far as the end of its first document, with the comments and directives before it. */
+export function firstDocument(text: string): string {
+  const start = /^(?:[^\S\n]*(?:#.*)?\n|%.*\n)*(?:---(?=\s|$))?/.exec(text)?.[0].length ?? 0;
+  const end = text.slice(start).search(/^(?:---|\.\.\.)(?=\s|$)/m);
+  return end < 0 ? text : text.slice(0, start + end);
+}
+
+/** Does a text hold only comments and document markers? */
+export function isBlank(text: string): boolean {
+  return text.split("\n").every((line) => /^\s*(#.*)?$|^(---|\.\.\.)\s*$/.test(line));
+}
+
+/** Returns the value of a document that was parsed with {@link kubeletYaml}. @throws Error if JSON cannot hold it. */
+export function kubeletValue(document: Document): JsonValue {
+  return plainJson(document.toJS({ ...checkedAliases, mapAsMap: true }));
+}
+
+function syntaxReason(error: unknown, text: string): string {
+  const lookalike = error instanceof YamlSyntaxError ? explainSyntaxError(text, error.line) : undefined;
+  return lookalike === undefined ? reasonOf(error) : `line ${lookalike.line} has ${lookalike.name}`;
+}
+
+// Dates and numbers to the base of 60 ("22:22") stay text. Source: sigs.k8s.io/yaml goyaml.v2/resolve.go.
+function kubeletTags(tags: Tags): Tags {
+  const isOther = (tag: Tags[number]) =>
+    typeof tag === "object" &&
+    (tag.tag === "tag:yaml.org,2002:timestamp" || ("format" in tag && tag.format === "TIME"));
+  return [loneDot, ...tags.filter((tag) => !isOther(tag)), kubeletNumber];
+}
+
+// The parser takes it for a number.
+const loneDot = { tag: "tag:yaml.org,2002:str", default: true, test: /^[-+]?\.$/, resolve: (text: string) => text };
+
+/** @throws Error for what the kubelet cannot turn into JSON. */
+function plainJson(value: unknown): JsonValue {
+  if (value instanceof Map)
+    return Object.fromEntries([...value].map(([key, inner]) => [plainKey(key), plainJson(inner)]));
+  if (Array.isArray(value)) return value.map(plainJson);
+  if (typeof value === "number" && !Number.isFinite(value)) throw new Error(`JSON has no number ${value}`);
+  return typeof value === "string" || typeof value === "boolean" || typeof value === "number" ? value : null;
+}
+
+function plainKey(key: unknown): string {
+  if (key === null || typeof key === "object") throw new Error("a key of it is no text");
+  return String(key);
+}
+
+function describe(value: JsonValue | undefined): string {
+  return value === undefined ? "nothing" : JSON.stringify(value).slice(0, 60);
+}
+
+function reasonOf(error: unknown): string {
+  const text = error instanceof Error ? error.message : String(error);
+  return (text.split("\n")[0] ?? "").replace(/:$/, "").slice(0, 200);
+}
