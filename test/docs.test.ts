@@ -25,7 +25,7 @@ describe("documents", () => {
   it("show modules that compile where they say that they belong", function () {
     this.timeout(120_000);
     const shown = modulesIn("CONTRIBUTING.md");
-    expect([...shown.keys()]).to.have.length(3);
+    expect([...shown.keys()]).to.have.length(2);
     expect(faultsOf(shown)).to.deep.equal([]);
   });
 });

@@ -101,9 +101,10 @@ function repetition(step: BoshStep, attempts: readonly BoshAttempt[], round: num
   if (round >= roundsMax) return `given up after ${roundsMax} rounds: ${step.reason}`;
   const key = stepKey(step);
   // What did nothing may be asked for again: the planner counts how often.
-  const earlier = attempts.findLast((attempt) => stepKey(attempt.step) === key && !wasIdle(attempt));
-  if (earlier === undefined) return undefined;
-  const { ifRepeated } = kindOf(step);
+  const same = attempts.filter((attempt) => stepKey(attempt.step) === key && !wasIdle(attempt));
+  const earlier = same.at(-1);
+  const { ifRepeated, repeatsMax = 0 } = kindOf(step);
+  if (earlier === undefined || same.length <= repeatsMax) return undefined;
   if (ifRepeated !== undefined) return ifRepeated(step);
   if (!earlier.isDone) return `${step.reason}, and that failed a moment ago: ${earlier.message ?? ""}`;
   return `${step.reason}, although that was done a moment ago; something else changes it back`;

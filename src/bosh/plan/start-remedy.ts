@@ -2,7 +2,6 @@
 
 import { isSameInstance } from "../deployment";
 import { canChangeOneInstance } from "../director-version";
-import type { BoshStep } from "../step";
 import type { UnfinishedAction } from "../unfinished-action";
 import { describeCondition } from "./diagnosis";
 import {
@@ -14,6 +13,7 @@ import {
   remedyOf,
   waitForInstance,
 } from "./remedy-parts";
+import { createSteps } from "./vm-remedy";
 
 export function startOrNote(given: InstanceCase): Remedy {
   const { name } = given;
@@ -59,7 +59,7 @@ function mustRun({ declaration, instance }: InstanceCase): boolean {
 }
 
 function start(given: InstanceCase, reason: string): Remedy {
-  const { instance, declaration, observation, tried } = given;
+  const { name, instance, vmCid, declaration, observation, tried } = given;
   if (!canChangeOneInstance(observation.version))
     return blocked(
       given,
@@ -69,10 +69,15 @@ function start(given: InstanceCase, reason: string): Remedy {
     );
   if (tried.some(({ step, isDone }) => step.kind === "startInstance" && !isDone)) return exhausted(given, tried);
   const { deployment } = declaration;
-  // A recreate unmounts the disk before it deletes the VM. A start mounts nothing, so the jobs would run without their data.
-  const step: BoshStep =
-    listingOf(given)?.isDiskMounted === false
-      ? { kind: "recreateInstance", deployment, instance, reason: `${reason}, and its persistent disk is not mounted` }
-      : { kind: "startInstance", deployment, instance, reason };
-  return remedyOf([step, waitForInstance(given, reason)]);
+  // A recreate detaches the disk before it deletes the VM. From there a start would run the jobs without their data, and another
+  // recreate fails because the disk is not attached. Source: cloudfoundry/bosh director deployment_plan/steps/detach_disk_step.rb.
+  if (vmCid !== undefined && listingOf(given)?.isDiskMounted === false) {
+    if (tried.some(({ step }) => step.kind === "deleteVm")) return exhausted(given, tried);
+    const why = `${reason}, and its persistent disk is no longer mounted`;
+    return remedyOf([
+      { kind: "deleteVm", deployment, instance, vmCid, reason: why },
+      ...createSteps(given, `${name} has no VM then`),
+    ]);
+  }
+  return remedyOf([{ kind: "startInstance", deployment, instance, reason }, waitForInstance(given, reason)]);
 }

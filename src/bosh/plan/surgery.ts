@@ -68,8 +68,8 @@ function pauseSteps(
     reason: `the health monitor reads resurrection configs every ${intervalSeconds} s`,
   };
   if (observation.isPauseOurs) {
-    const isWaitedFor = observation.attempts.some(({ step }) => step.kind === "waitForMonitor");
-    return isWaitedFor ? [] : [wait];
+    const kinds = observation.attempts.map(({ step }) => step.kind);
+    return kinds.lastIndexOf("waitForMonitor") > kinds.lastIndexOf("pauseResurrection") ? [] : [wait];
   }
   // A pause that was left behind is undone first, so it does not count as one.
   const withoutLeft = {

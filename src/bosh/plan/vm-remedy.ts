@@ -6,7 +6,16 @@ import { chooseResolution, reattachDisk, reattachDiskAndReboot, rebootFirst, rec
 import type { BoshStep } from "../step";
 import { harm } from "../steps/step-kind";
 import { describeCondition } from "./diagnosis";
-import { blocked, exhausted, type InstanceCase, type Remedy, remedyOf, resolve, waitForInstance } from "./remedy-parts";
+import {
+  blocked,
+  exhausted,
+  type InstanceCase,
+  listingOf,
+  type Remedy,
+  remedyOf,
+  resolve,
+  waitForInstance,
+} from "./remedy-parts";
 
 /** A silent agent: rebooted first, recreated when that did not help and the zone is not dark. */
 export function mendAgent(given: InstanceCase): Remedy {
@@ -43,8 +52,9 @@ export function createVm(given: InstanceCase, isForgotten: boolean): Remedy {
   const { name, observation } = given;
   const tried = given.tried.filter(({ step }) => step.kind === "resolveProblems" || step.kind === "createVm");
   if (tried.length > 1) return exhausted(given, tried);
-  // Without a listing it is not known whether the instance is stopped or ignored. A cloud check respects both.
-  const mayStart = isForgotten && observation.instances !== undefined && tried.length === 0;
+  // A start would also start an instance that is stopped on purpose. A cloud check keeps it stopped.
+  const shouldRun = listingOf(given)?.desiredState === "started" || observation.unfinished?.has(name) === true;
+  const mayStart = isForgotten && shouldRun && tried.length === 0;
   const reason = isForgotten ? `${name} has no VM` : `the VM of ${name} is gone from the IaaS`;
   const steps = mayStart ? createSteps(given, reason) : [resolve(given, recreateFirst, reason)];
   // The same answer as for a silent VM does less here, where none is left to lose.

@@ -68,7 +68,13 @@ function* stop(context: ActionContext, change: SingleChange): Work {
   if (!isHard) return;
   yield* phase(context, instance, "Deleting VM", function* () {
     if (instance.vm === undefined) throw new TaskError(100, "undefined method `instance' for nil");
-    // The disks are unmounted first, and a start on the same VM does not mount them again.
+    // Source: deployment_plan/steps/detach_disk_step.rb.
+    const detached = isSkipped ? undefined : instance.disks.find((disk) => disk.isActive && !disk.isMounted);
+    if (detached !== undefined) {
+      const problem = `VM should have persistent disk '${detached.cid}' attached but it doesn't (according to CPI)`;
+      throw new TaskError(100, `'${labelOf(instance)}' ${problem}`);
+    }
+    // The disks are detached first, and a start on the same VM does not attach them again.
     if (!isSkipped) for (const disk of instance.disks) disk.isMounted = false;
     yield* deleteVmOf(context, instance);
     instance.state = "detached";

@@ -4,11 +4,15 @@ import { done, type StepAccess } from "../carry-out";
 import { pauseRules, renderPause, renderRules } from "../resurrection";
 import type { BoshStepKind, DeploymentStep } from "./step-kind";
 
+/** A fault can show only after the pause was removed, for example when the director was restarting. */
+export const pauseRepeatsMax = 2;
+
 type PauseStep<Kind extends string> = DeploymentStep<Kind> & { readonly configName: string };
 
 export const pauseResurrection: BoshStepKind<PauseStep<"pauseResurrection">> = {
   kind: "pauseResurrection",
   effects: ["writeResurrectionConfig"],
+  repeatsMax: pauseRepeatsMax,
   describe: ({ deployment }) => `hold the resurrector off ${deployment}`,
   variables: ({ deployment }) => ({ content: renderRules(pauseRules(deployment)) }),
   carryOut: async ({ configName, deployment }, { director, holder, clock }) => {
@@ -29,6 +33,7 @@ const takingBack = {
 export const resumeResurrection: BoshStepKind<PauseStep<"resumeResurrection">> = {
   ...takingBack,
   kind: "resumeResurrection",
+  repeatsMax: pauseRepeatsMax,
   describe: () => "put the resurrector back",
 };
 

@@ -64,6 +64,8 @@ export interface BoshStepKind<Step extends DeploymentStep> extends Omit<StepKind
   readonly partsStage?: string;
   /** What it means that it is asked for again right after it was done; undefined: nothing. Left out: something undoes it. */
   ifRepeated?(step: Step): string | undefined;
+  /** How often it may be taken again in one run before that counts as a repetition. Default: 0. */
+  readonly repeatsMax?: number;
   /** Does it, once. A director or node that refuses, or cannot be reached, may throw. */
   carryOut(step: Step, access: StepAccess): Promise<StepEnd>;
 }

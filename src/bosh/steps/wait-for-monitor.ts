@@ -1,11 +1,13 @@
 // Waits until the health monitor has read the resurrection configs again. Changes nothing.
 
 import { done } from "../carry-out";
+import { pauseRepeatsMax } from "./resurrection-pause";
 import type { BoshStepKind, DeploymentStep } from "./step-kind";
 
 export const waitForMonitor: BoshStepKind<DeploymentStep<"waitForMonitor"> & { readonly waitMs: number }> = {
   kind: "waitForMonitor",
   effects: [],
+  repeatsMax: pauseRepeatsMax,
   estimateMs: ({ waitMs }) => waitMs,
   describe: ({ waitMs }) => `wait ${Math.ceil(waitMs / 1000)} s for the health monitor`,
   variables: ({ waitMs }) => ({ waitSeconds: Math.ceil(waitMs / 1000) }),

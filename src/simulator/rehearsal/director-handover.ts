@@ -24,9 +24,10 @@ export function handoverFor(beginning: DirectorBeginning, { reason, where }: Bos
   const canRecreate = hasFeature(director.version, "update-instance-task");
   const isStartRefused = reason === "needs-whole-deployment" && !canRecreate;
   if (isStartRefused && vm.isStopped && instance.state === "started") return { need: "start", instance };
-  const needsDeletion = vm.processes.some(
-    ({ hasJobDirectory, isStuck }) => !hasJobDirectory || (isStuck === true && !canRecreate),
-  );
+  const isDetached = vm.isStopped && instance.disks.some(({ isActive, isMounted }) => isActive && !isMounted);
+  const needsDeletion =
+    isDetached ||
+    vm.processes.some(({ hasJobDirectory, isStuck }) => !hasJobDirectory || (isStuck === true && !canRecreate));
   const isAdmin = scopes?.includes("bosh.admin") ?? true;
   return reason === "not-carried-out" && needsDeletion && !isAdmin ? { need: "admin", instance } : undefined;
 }

@@ -193,6 +193,45 @@ describe("a director that restarts during our recreate", () => {
     expect(await site.repairs()).to.deep.equal(["startInstance", "waitForInstance"]);
   });
 
+  it("is finished by deleting the VM if its disk was already detached", async () => {
+    const site = new Site();
+    restartDuring(site.director, "Deleting VM");
+    await site.change("recreate");
+    site.director.clock.advance(600_000);
+    expect(await site.repairs())
+      .to.include.members(["deleteVm", "createVm"])
+      .and.not.to.include("recreateInstance");
+  });
+
+  it("pauses the resurrector again if the fault shows only after the pause was removed", async () => {
+    const site = new Site({ isResurrectorDeployed: true });
+    site.stickWorker();
+    restartDuring(site.director, "Deleting VM");
+    const { access } = site;
+    let isListingDown = true;
+    site.access = {
+      ...access,
+      observeInstances: async (name) => {
+        const [timedOut] = await access.observeTasks(["timeout"]);
+        if (timedOut === undefined || !isListingDown) return access.observeInstances(name);
+        isListingDown = false;
+        return { kind: "not-listed", outcome: { kind: "interrupted", task: timedOut, events: [], message: "timeout" } };
+      },
+    };
+    const pauses = (await site.repairs()).filter((kind) => kind === "pauseResurrection" || kind === "waitForMonitor");
+    expect(pauses).to.have.length(4);
+  });
+
+  it("does not start an instance that is stopped on purpose when it creates its VM", async () => {
+    const site = new Site();
+    await site.change("stop");
+    await site.access.deleteVm(site.worker.vm?.cid ?? "");
+    expect((await site.up()).kinds)
+      .to.include("resolveProblems")
+      .and.not.to.include("createVm");
+    expect([site.worker.state, site.worker.vm?.isStopped]).to.deep.equal(["stopped", true]);
+  });
+
   it("leaves the instance alone once an operator has stopped it", async () => {
     const site = await interrupted();
     await site.change("stop");
