@@ -70,6 +70,15 @@ export function isRecoveryError(error: unknown): error is RecoveryError {
   return typeof error === "object" && error !== null && (error as { mark?: unknown }).mark === recoveryErrorMark;
 }
 
+/** Returns the problems to list below the message. A message may begin with the first problem, which is then left out. */
+export function problemsBeyondMessage({
+  message,
+  problems,
+}: Pick<RecoveryError, "message" | "problems">): readonly string[] {
+  const [first, ...others] = problems;
+  return first !== undefined && message.startsWith(first) ? others : problems;
+}
+
 function errorOf(code: ErrorCode, retriable = false) {
   return (message: string, options: ErrorOptions = {}) => new RecoveryError({ code, message, retriable, ...options });
 }

@@ -15,7 +15,7 @@ import { plannedSteps } from "../control-plane/plan/planned-steps";
 import { Planner, type PlannerInput, type PlannerOptions } from "../control-plane/plan/planner";
 import { withoutRetired } from "../control-plane/plan/retirement";
 import { findingsOf } from "../control-plane/text/findings";
-import { renderNote, renderStepLine } from "../control-plane/text/plan-text";
+import { renderNote, renderStepLine, renderWaitLine } from "../control-plane/text/plan-text";
 import { renderBlocker } from "../core/blocker";
 import type { Finding } from "../core/finding";
 import { isJsonObject, type JsonObject } from "../core/json";
@@ -235,7 +235,7 @@ const progressEverySeconds = 10;
 function logProgress(event: ConvergeEvent, context: ResourceContext): void {
   if (event.kind === "step-started") void context.log("info", renderStepLine(event.step));
   if (event.kind === "waiting" && event.waitedSeconds % progressEverySeconds === 0)
-    void context.status(`${renderStepLine(event.step)}, ${event.waitedSeconds} s so far`);
+    void context.status(renderWaitLine(event.step, event.waitedSeconds));
   if (event.kind === "waiting-for-node")
     void context.status(`${event.message}: waiting for that to pass, ${event.waitedSeconds} s so far`);
 }

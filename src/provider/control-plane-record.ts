@@ -61,7 +61,9 @@ export function seenEntry(
     }),
   );
   const named = { instances: Object.fromEntries(instances), certificateEnds, certificateDays };
-  return { kind: "seen", of: "nodes", places, ...named, ...whole, ...(unobserved.length > 0 && { unobserved }) };
+  const isSimulated = Object.values(controlPlane.nodes).some(({ access }) => access.kind === "simulated");
+  const optional = { ...(unobserved.length > 0 && { unobserved }), ...(isSimulated && { isSimulated }) };
+  return { kind: "seen", of: "nodes", places, ...named, ...whole, ...optional };
 }
 
 function etcdHealth({ etcd }: Plan, isUnobserved: boolean): Extract<NewEntry, { kind: "seen" }>["whole"] {

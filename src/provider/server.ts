@@ -15,12 +15,12 @@ import { ResourceProviderService } from "@pulumi/pulumi/proto/provider_grpc_pb";
 import * as wire from "@pulumi/pulumi/proto/provider_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
-import { blockedError, inputError, isRecoveryError, unsupportedError } from "../core/errors";
+import { blockedError, inputError, isRecoveryError, problemsBeyondMessage, unsupportedError } from "../core/errors";
 import type { JsonObject } from "../core/json";
 import { printable } from "../core/printable";
-import type { PropertyChange } from "../core/property-diff";
 import { listenAtSocket, listenOnLoopback, socketScheme } from "../wire/own-listener";
 import { objectOf, structOf } from "../wire/struct";
+import { diffResponse } from "./diff-response";
 import type { EngineLog } from "./engine-log";
 import { initFailedError } from "./init-failed";
 import { markKnownSecrets } from "./known-secrets";
@@ -81,8 +81,7 @@ class Provider {
       create: unary((request: wire.CreateRequest) => this.create(request)),
       read: unary((request: wire.ReadRequest) => this.read(request)),
       update: unary((request: wire.UpdateRequest) => this.update(request)),
-      // Deleting only forgets: the control plane itself stays as it is.
-      delete: unary(async () => new Empty()),
+      delete: unary((request: wire.DeleteRequest) => this.forget(request)),
     };
     const others = Object.keys(ResourceProviderService).filter((name) => !(name in methods));
     return { ...methods, ...Object.fromEntries(others.map((name) => [name, refuse(name)])) };
@@ -129,6 +128,13 @@ class Provider {
 
   private async update(request: wire.UpdateRequest): Promise<wire.UpdateResponse> {
     return this.converge(request, new wire.UpdateResponse(), request.getNews(), request.getOlds());
+  }
+
+  // Both engines print "deleting", so the resource says what that means.
+  private async forget(request: wire.DeleteRequest): Promise<Empty> {
+    const note = "removed from the stack's state only: nodes, BOSH deployments and backups are not touched";
+    await this.options.engineLog.log(request.getUrn(), "info", note);
+    return new Empty();
   }
 
   private async read(request: wire.ReadRequest): Promise<wire.ReadResponse> {
@@ -248,7 +254,9 @@ function toStatus(error: unknown): Partial<StatusObject> {
   if (typeof error === "object" && error !== null && "metadata" in error) return error as Partial<StatusObject>;
   if (!isRecoveryError(error))
     return { code: code.UNKNOWN, details: error instanceof Error ? error.message : String(error) };
-  const problems = error.problems.map((problem) => `\n  * ${problem}`).join("");
+  const problems = problemsBeyondMessage(error)
+    .map((problem) => `\n  * ${problem}`)
+    .join("");
   const hint = error.hint === undefined ? "" : `\n  next: ${error.hint}`;
   return { code: code.UNKNOWN, details: printable(`${error.message}${problems}${hint}`) };
 }
@@ -269,24 +277,6 @@ function withSecrets(state: ResourceState, known: PlainProperties): ResourceStat
     // The engine keeps them in state: a container's last words may well repeat its command.
     reasons: state.reasons.map((reason) => printable(maskSecrets(reason, known))),
   };
-}
-
-function diffResponse(changes: readonly PropertyChange[]): wire.DiffResponse {
-  const { DIFF_SOME, DIFF_NONE } = wire.DiffResponse.DiffChanges;
-  const { ADD, DELETE, UPDATE } = wire.PropertyDiff.Kind;
-  const response = new wire.DiffResponse().setChanges(changes.length > 0 ? DIFF_SOME : DIFF_NONE);
-  const roots = changes.map((change) => /^[^.[]+/.exec(change.path)?.[0] ?? change.path);
-  response.setDiffsList([...new Set(roots)]).setHasdetaileddiff(true);
-  // The engine looks both values up at one path, so a value that has also moved is a deletion and an addition.
-  const deleted = new Set(
-    changes.filter((one) => one.observed !== undefined).map((one) => one.observedPath ?? one.path),
-  );
-  const added = new Set(changes.filter((one) => one.desired !== undefined).map((one) => one.path));
-  for (const path of new Set([...deleted, ...added])) {
-    const kind = !deleted.has(path) ? ADD : added.has(path) ? UPDATE : DELETE;
-    response.getDetaileddiffMap().set(path, new wire.PropertyDiff().setKind(kind));
-  }
-  return response;
 }
 
 function nameOf(urn: string): string {

@@ -147,7 +147,7 @@ export interface ReportAuthor {
 }
 
 export interface Report {
-  readonly origin: "doctor" | "drill" | "rehearsal" | "up";
+  readonly origin: "doctor" | "drill" | "rehearsal" | "up" | "simulated-up";
   /** What it is about. */
   readonly title: string;
   /** How it ended: the one sentence for who reads no further. */

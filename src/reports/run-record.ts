@@ -71,6 +71,7 @@ export const runEntrySchema = z.discriminatedUnion("kind", [
     ...at,
     of: z.enum(["nodes", "instances"]).default("nodes").describe("Places are nodes, or groups of instances."),
     places: z.array(placeSchema).readonly(),
+    isSimulated: z.boolean().optional().describe("True: the nodes are those of a simulated world."),
     instances: z
       .record(z.string(), z.string())
       .optional()

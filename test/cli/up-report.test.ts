@@ -50,7 +50,7 @@ describe("quorate up --report", function () {
     const file = path.join(folder, "page.html");
     const page = fs.readFileSync(file, "utf8");
     for (const part of [
-      "A real run",
+      "A simulated run",
       "All 3 nodes are as declared; cp-0, cp-1 repaired.",
       "# effect: installManifest",
       "Write the manifest of kube-scheduler",

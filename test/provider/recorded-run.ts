@@ -19,6 +19,12 @@ export interface RecordedRunOptions {
   readonly folder?: string | undefined;
   /** Parts that are declared beside nodes and etcd. */
   readonly declared?: JsonObject;
+  /** Default: 3. */
+  readonly nodeCount?: number;
+  /** Only plans the repair. */
+  readonly isPreview?: boolean;
+  /** Receives each line of progress. */
+  readonly onStatus?: (message: string) => void;
 }
 
 /** Repairs three nodes on which these things went wrong a minute ago; what was left behind. */
@@ -26,7 +32,8 @@ export async function recordedRun(
   faults: readonly Fault[],
   options: RecordedRunOptions = {},
 ): Promise<{ readonly entries: readonly RunEntry[]; readonly text: string; readonly reasons: readonly string[] }> {
-  const holder = memoryWorld(advance(faults.reduce(injectFault, kubeadmWorld(3)), 60));
+  const { nodeCount = 3, isPreview = false } = options;
+  const holder = memoryWorld(advance(faults.reduce(injectFault, kubeadmWorld(nodeCount)), 60));
   const resource = controlPlaneResource(async (controlPlane) => ({
     nodes: simulatedNodes(holder, { controlPlane }),
     clock: simulatedClock(holder),
@@ -34,11 +41,16 @@ export async function recordedRun(
   const own = fs.mkdtempSync(path.join(os.tmpdir(), "quorate-recorded-"));
   const folder = "folder" in options ? options.folder : own;
   const order = { rehearse: false, showSecrets: false, nodes: [], shownNodes: [], digestKey: "", isAgreed: false };
-  const about = { urn: "urn:it", type: resource.name, name: "control-plane", phase: "converge" } as const;
+  const about = {
+    urn: "urn:it",
+    type: resource.name,
+    name: "control-plane",
+    phase: isPreview ? "preview" : "converge",
+  } as const;
   const context: ResourceContext = {
     recorded: {},
     log: async () => {},
-    status: async () => {},
+    status: async (message) => options.onStatus?.(message),
     isSecret: options.isSecret ?? (() => false),
     isCancelled: () => false,
     openRecord: (clock) =>
@@ -47,8 +59,9 @@ export async function recordedRun(
         : openRecorder({ folder, order }, about, clock, options.mask ?? ((text) => text)),
   };
   try {
-    const inputs = { ...(kubeadmDeclaration(3) as unknown as JsonObject), ...options.declared };
-    const { reasons } = await resource.converge(inputs, context);
+    const inputs = { ...(kubeadmDeclaration(nodeCount) as unknown as JsonObject), ...options.declared };
+    if (isPreview) await resource.preview(inputs, context);
+    const reasons = isPreview ? [] : (await resource.converge(inputs, context)).reasons;
     const text = fs
       .readdirSync(own)
       .map((name) => fs.readFileSync(path.join(own, name), "utf8"))

@@ -68,6 +68,7 @@ describe("a preview after a refresh that recorded a fault", function () {
         new RegExp(`\nWhat is recorded of 1 resource ${word} forgotten; the nodes stay as they are.\n$`),
       );
       expect(output).not.to.contain("up would take");
+      expect(output.includes("nodes, BOSH deployments and backups are not touched")).to.equal(word === "is");
     }
     expect(await site.project.succeed("history", "--stack", "prod")).to.contain("is forgotten; the nodes stay");
   });

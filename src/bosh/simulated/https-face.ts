@@ -4,6 +4,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer, type Server } from "node:https";
 import type { AddressInfo } from "node:net";
+import { inputError } from "../../core/errors";
 import type { FaceAuthentication, TokenIssuer } from "./face-authentication";
 import { answerSent, type FrontDoor, typeOf } from "./front-door";
 import { type DirectorAnswer, plainAnswer } from "./route";
@@ -49,6 +50,19 @@ interface Face extends FaceOptions, FrontDoor {
   readonly requests: ServedRequest[];
 }
 
+const listenFailures: Readonly<Record<string, string>> = {
+  EADDRINUSE: "the port is in use",
+  EACCES: "this user may not use the port",
+};
+
+function listenError(cause: NodeJS.ErrnoException, address: string): Error {
+  const reason = listenFailures[cause.code ?? ""] ?? cause.message;
+  return inputError(`cannot listen on ${address}: ${reason}`, {
+    cause,
+    hint: "choose another port, or give 0 for a free one",
+  });
+}
+
 export async function serveDirector(director: SimulatedDirector, options: FaceOptions): Promise<ServedDirector> {
   const requests: ServedRequest[] = [];
   const { privateKey, certificate } = options.certificate;
@@ -62,7 +76,7 @@ export async function serveDirector(director: SimulatedDirector, options: FaceOp
   });
   const host = "127.0.0.1";
   await new Promise<void>((resolve, reject) => {
-    server.once("error", reject);
+    server.once("error", (error) => reject(listenError(error, `${host}:${options.port}`)));
     server.listen(options.port, host, resolve);
   });
   const { port } = server.address() as AddressInfo;

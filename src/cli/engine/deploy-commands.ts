@@ -14,7 +14,7 @@ const descriptions: Readonly<Record<DeploymentKind, string>> = {
   preview: "show what differs on the live nodes and what up would do; changes nothing",
   up: "bring everything to what the program declares",
   refresh: "read the live state and record it; changes no node",
-  destroy: "forget or delete everything of the stack",
+  destroy: "remove the stack's resources from its state; nodes are not touched",
 };
 
 const examples: Readonly<Record<DeploymentKind, string>> = {

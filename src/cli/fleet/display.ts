@@ -1,5 +1,6 @@
 // A fleet on the screen: all that there is to say of the clusters that need attention, then one line for each.
 
+import { problemsBeyondMessage } from "../../core/errors";
 import { printable } from "../../core/printable";
 import { tableLines } from "../../core/table";
 import { type ClusterOutcome, isWell } from "../../fleet/outcome";
@@ -36,7 +37,7 @@ export function renderFleet(
 function errorLines({ message, problems, hint }: NonNullable<RunResult["error"]>): readonly string[] {
   return [
     `  error: ${message}`,
-    ...problems.map((one) => `    * ${one}`),
+    ...problemsBeyondMessage({ message, problems }).map((one) => `    * ${one}`),
     ...(hint === undefined ? [] : [`  next: ${hint}`]),
     "",
   ].map(printable);

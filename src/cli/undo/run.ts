@@ -4,7 +4,7 @@ import { systemClock } from "../../adapters/system-clock";
 import type { ConvergeResult } from "../../control-plane/converge/round";
 import { plannedSteps } from "../../control-plane/plan/planned-steps";
 import { findingsOf } from "../../control-plane/text/findings";
-import { renderDrift, renderStepLine } from "../../control-plane/text/plan-text";
+import { renderDrift, renderStepLine, renderWaitLine } from "../../control-plane/text/plan-text";
 import { type Blocker, renderBlocker } from "../../core/blocker";
 import { countText } from "../../core/count";
 import { quoteWord } from "../../core/quote";
@@ -137,8 +137,8 @@ async function goOne(
   const record = openRecorder(openRun(log.environment[runFolderVariable] ?? ""), began, systemClock(), mask);
   const result = await goBack(way, tell, isCancelled, (event) => {
     record.add(eventEntry(event, controlPlane, secrets));
-    const isNew = event.kind === "step-started" || (event.kind === "waiting" && event.waitedSeconds === 0);
-    if (isNew) print(renderStepLine(event.step));
+    if (event.kind === "step-started") print(renderStepLine(event.step));
+    if (event.kind === "waiting" && event.waitedSeconds === 0) print(renderWaitLine(event.step, 0));
   });
   const reasons = repairReasons(result, reasonsOf(result.plan)).map(mask);
   const other = way.manifests.map(

@@ -12,7 +12,7 @@ import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import type { LookWish, NodeAccess } from "../node-access";
 import { withoutRetired } from "../plan/retirement";
-import { type ChangeStep, isWait, type Step } from "../step";
+import { type ChangeStep, isWait, type Step, type WaitStep } from "../step";
 import { type EndedStep, withGiveUpRefusal } from "./given-up";
 import { skippingAbsentRetired } from "./observe-retired";
 import { obstacleFinder } from "./obstacle-finder";
@@ -30,7 +30,7 @@ export type ConvergeEvent =
   | { readonly kind: "planned"; readonly plan: Plan; readonly observations: readonly NodeObservation[] }
   | { readonly kind: "step-started"; readonly step: ChangeStep }
   | { readonly kind: "step-ended"; readonly step: ChangeStep; readonly outcome: StepOutcome }
-  | { readonly kind: "waiting"; readonly step: Step; readonly waitedSeconds: number }
+  | { readonly kind: "waiting"; readonly step: WaitStep; readonly waitedSeconds: number }
   | PassingWait;
 
 export interface ConvergeOptions {

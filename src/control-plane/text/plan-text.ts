@@ -5,7 +5,7 @@ import type { PropertyChange } from "../../core/property-diff";
 import { renderEtcdDrift } from "../../etcd/text/etcd-text";
 import type { Note } from "../../nodes/drift";
 import type { Drift } from "../control-plane-plan";
-import { type Step, stepKind } from "../step";
+import { type Step, stepKind, type WaitStep } from "../step";
 
 /** A value longer than this is cut on the screen, characters; the detailed diff shows it whole. */
 const valueCharactersMax = 160;
@@ -53,6 +53,25 @@ export function renderChange(change: PropertyChange): string {
 
 export function renderStepLine(step: Step): string {
   return `${step.node}: ${stepKind(step).describe(step)} (${step.reason})`;
+}
+
+/** Describes a wait that is under way. It leaves out the step's timeout, which every new plan computes again from the node's state. */
+export function renderWaitLine(step: WaitStep, waitedSeconds: number): string {
+  const elapsed = waitedSeconds === 0 ? "" : `, ${waitedSeconds} s so far`;
+  return `${step.node}: waiting for ${goalOf(step)}${elapsed} (${step.reason})`;
+}
+
+function goalOf(step: WaitStep): string {
+  switch (step.kind) {
+    case "waitForPod":
+      return `pod ${step.pod}`;
+    case "waitForService":
+      return step.service;
+    case "waitForNode":
+      return "the kubelet to report to the API server";
+    case "etcdWaitForMember":
+      return "etcd";
+  }
 }
 
 function withEvidence(text: string, evidence: string | undefined): string {

@@ -81,7 +81,8 @@ function planFile(
   const manifest = manifestToWrite(wanted, node);
   const mode = manifestOf(node, pod)?.mode ?? kubeadmManifestMode;
   const attributes = { owner: declared.manifestOwner, mode, reason: describeManifestDrift(drift) };
-  return [{ kind: "writeManifest", ...target, archiveDirectory, manifest, ...attributes }];
+  const missing = drift.kind === "manifest-missing" && { isMissing: true };
+  return [{ kind: "writeManifest", ...target, archiveDirectory, manifest, ...attributes, ...missing }];
 }
 
 function planServices(declared: NodeDeclaration, node: ObservedNode, limits: NodeLimits): readonly NodeStep[] {

@@ -2,6 +2,7 @@
 
 import { dirname, join } from "node:path";
 import type { JsonObject } from "../../core/json";
+import { silent } from "../../core/step-kind";
 import { stagedFilePrefix } from "../declaration";
 import { renderManifest } from "../manifest-text";
 import { archiveManifest, putManifest } from "../world/manifest-files";
@@ -19,6 +20,8 @@ export interface WriteManifestStep extends ManifestStep<"writeManifest"> {
   readonly owner: string;
   /** Octal mode of the new file. */
   readonly mode: string;
+  /** True if there was no file to replace when the step was planned. */
+  readonly isMissing?: boolean;
 }
 
 /** Where a manifest waits until it is renamed in: beside the manifest directory, so on the same file system. */
@@ -31,7 +34,10 @@ export const writeManifest: NodeStepKind<WriteManifestStep, "stageManifest" | "a
   effects: ["stageManifest", "archiveManifest", "installManifest"],
   subject: (step) => step.fileName,
   reach: (step) => ({ kind: "pod-written", pod: step.manifest }),
-  describe: (step) => `write ${manifestPath(step)}, the old file goes to ${step.archiveDirectory}`,
+  describe: (step) =>
+    step.isMissing === true
+      ? `write ${manifestPath(step)}`
+      : `write ${manifestPath(step)}, the old file goes to ${step.archiveDirectory}`,
   variables(step) {
     const manifest = step.text ?? renderManifest(step.manifest);
     return {
@@ -44,12 +50,14 @@ export const writeManifest: NodeStepKind<WriteManifestStep, "stageManifest" | "a
   },
   guide: (step) => ({
     title: `Write the manifest of ${step.pod}`,
-    expected: "Where the old manifest is kept, if there was one.",
+    expected: step.isMissing === true ? silent : "Where the old manifest is kept, if there was one.",
     verification: {
       command: `${containersCommand(step.pod)} # without crictl: ctr -n k8s.io containers ls`,
       shows: "within two minutes a container that is younger than the manifest and stays Running",
     },
-    stop: "Stop if the container has not come within two minutes or restarts: the old manifest is in the archive directory.",
+    stop: `Stop if the container has not come within two minutes or restarts: ${
+      step.isMissing === true ? "read its log in /var/log/pods" : "the old manifest is in the archive directory"
+    }.`,
   }),
   act(world, step, effect) {
     const { node, fileName, owner, mode } = step;

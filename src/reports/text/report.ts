@@ -60,10 +60,11 @@ const commandLinesShown = 6;
 
 function viewOf(report: Report, log: readonly LogRow[]): object {
   const spans = report.lanes.flatMap((lane) => lane.spans);
+  const isRun = report.origin === "up" || report.origin === "simulated-up";
   return {
     ...report,
     words: words[report.origin],
-    about: `${words[report.origin].origin}${report.origin === "up" ? "" : `: ${report.title}`}`,
+    about: `${words[report.origin].origin}${isRun ? "" : `: ${report.title}`}`,
     health: report.isGood ? "up" : "down",
     actions: report.actions.map((action) => ({ ...action, command: action.command ?? "" })),
     figures: report.figures.map((figure) => ({
@@ -92,6 +93,7 @@ function viewOf(report: Report, log: readonly LogRow[]): object {
   };
 }
 
+const runWords = { begun: "Begun", actions: "What is left to do", log: "What happened" } as const;
 const words = {
   doctor: { origin: "A look at the nodes", begun: "Looked", actions: "What is wrong", log: "" },
   drill: {
@@ -101,7 +103,9 @@ const words = {
     log: "What happened, by the drill's own clock",
   },
   rehearsal: { origin: "A rehearsal in the simulator", begun: "Played", actions: "What breaks", log: "The plan" },
-  up: { origin: "A real run", begun: "Begun", actions: "What is left to do", log: "What happened" },
+  // Not called real: an older record does not say, and a director may be the one that a drill serves.
+  up: { origin: "A recorded run", ...runWords },
+  "simulated-up": { origin: "A simulated run", ...runWords },
 } as const;
 const healths: readonly ReportHealth[] = ["down", "partial", "unknown", "up"];
 // Told apart without colour.

@@ -1,4 +1,4 @@
-// A real `up` as a report: what every resource left behind of its run, and what the engine told of the others.
+// An `up` as a report: what every resource left behind of its run, and what the engine told of the others.
 
 import type { Report, ReportAction, ReportAuthor, ReportEvent, ReportStep, ReportTopology } from "../report";
 import type { UpResource, UpRun } from "../up-run";
@@ -32,7 +32,7 @@ export function reportOfUp(run: UpRun, author?: UpAuthor): Report {
   // A little more, so that the end can be seen.
   const endSeconds = seconds * 1.03 + 1;
   return {
-    origin: "up",
+    origin: runs.flatMap(looksOf).some(({ isSimulated }) => isSimulated === true) ? "simulated-up" : "up",
     title: `quorate ${command}: ${run.stack}`,
     summary: sentenceOfRun({ command, isOver, run }),
     isGood,

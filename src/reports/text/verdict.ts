@@ -53,14 +53,11 @@ const namesShown = 4;
 
 /** How things are in one sentence, and the exit code. */
 export function verdictOf(outcome: RunOutcome): Pick<RunResult, "verdict" | "exitCode"> {
-  const errors = errorsSaid(outcome);
-  // What failed may have kept the declaration from being read: that all is as it was last declared would sound like an all-clear.
-  const isUntold =
-    errors.length > 0 &&
-    outcome.resources.every(({ operation }) => operation === "refresh") &&
-    outcome.nodes.every(({ health }) => health === "up");
-  const ofNodes = isUntold ? errors : [...errors, ...nodesSaid(outcome)];
-  const nodes = outcome.nodes.length === 0 ? resourcesSaid(outcome) : ofNodes;
+  const exitCode = exitCodeOf(outcome);
+  const nodes =
+    outcome.nodes.length === 0
+      ? resourcesSaid(outcome)
+      : [...errorsSaid(outcome), ...stateSaid(outcome, exitCode), ...workSaid(outcome, exitCode)];
   const stopped = outcome.isCancelled ? ["stopped by the operator"] : outcome.isCutOff ? ["cut off"] : [];
   const outdated = outcome.outdated === undefined ? [] : [outdatedVerdict];
   const text = [
@@ -73,19 +70,23 @@ export function verdictOf(outcome: RunOutcome): Pick<RunResult, "verdict" | "exi
     ...clustersSaid(outcome),
     ...outdated,
   ].join("; ");
-  return { verdict: sentence(text), exitCode: exitCodeOf(outcome) };
+  return { verdict: sentence(text), exitCode };
 }
 
 /** Of a stack whose resources are taken out of its state. How its nodes are does not matter to that. */
 export function verdictOfForgetting(outcome: RunOutcome): Pick<RunResult, "verdict" | "exitCode"> {
   const { hasSucceeded, isPreview, resources } = outcome;
   const errors = errorsSaid(outcome);
-  if (!hasSucceeded) return { verdict: sentence(errors[0] ?? "not all is forgotten"), exitCode: exitCodes.error };
+  const untouched = "the nodes stay as they are";
+  if (!hasSucceeded) {
+    const failure = errors[0] ?? "not all resources were removed from the state";
+    return { verdict: sentence(`${failure}; ${untouched}`), exitCode: exitCodes.error };
+  }
   const count = resources.filter(
     ({ operation, type }) => operation === "delete" && type !== "pulumi:pulumi:Stack",
   ).length;
   const what = `what is recorded of ${countText(count, "resource")} ${isPreview ? "would be" : "is"} forgotten`;
-  return { verdict: sentence(`${what}; the nodes stay as they are`), exitCode: exitCodes.asWanted };
+  return { verdict: sentence(`${what}; ${untouched}`), exitCode: exitCodes.asWanted };
 }
 
 function exitCodeOf(outcome: RunOutcome): number {
@@ -116,39 +117,69 @@ function isWhole({ health }: ResultPart): boolean {
   return health === "up";
 }
 
-function nodesSaid(outcome: RunOutcome): readonly string[] {
-  const { nodes, noun, steps, plan, isPreview, isNew, blockers, resources } = outcome;
+function isAllClear(exitCode: number): boolean {
+  return exitCode === exitCodes.asWanted || exitCode === exitCodes.unexpectedChanges;
+}
+
+/** Returns the nodes that were observed and differ from the declaration or do not work. */
+function faultyNodes({ nodes, blockers }: RunOutcome): readonly ResultPart[] {
   const absent = new Set(blockers.filter((one) => isAbsence(one) || isTimeout(one)).map(({ where }) => where));
-  const off = nodes.filter((node) => !isWhole(node) && !isUnobserved(node) && !absent.has(node.name));
-  const unobserved = nodes.filter(isUnobserved);
-  const isNoneObserved = unobserved.length === nodes.length;
-  const wasNotObserved = `${unobserved.length === 1 ? "was" : "were"} not observed`;
-  const state = isNoneObserved ? `${countText(nodes.length, noun)} ${wasNotObserved}` : stateSaid(outcome);
+  return nodes.filter((node) => !isWhole(node) && !isUnobserved(node) && !absent.has(node.name));
+}
+
+/** Says how many nodes are as declared. "All" is only said of a run that went well, as it reads as an all-clear. */
+function stateSaid(outcome: RunOutcome, exitCode: number): readonly string[] {
+  const { nodes, noun } = outcome;
+  const whole = nodes.filter(isWhole).length;
+  const count = countText(nodes.length, noun);
+  const isSingle = nodes.length === 1;
+  if (nodes.every(isUnobserved)) return [`${count} ${isSingle ? "was" : "were"} not observed`];
+  if (whole === nodes.length) {
+    if (!isAllClear(exitCode)) return troubleSaid(outcome, exitCode);
+    return [isSingle ? `the ${noun} is as declared` : `all ${count} are as declared`];
+  }
+  if (!isSingle) return [`${whole} of ${count} ${whole === 1 ? "is" : "are"} as declared`];
+  return [
+    faultyNodes(outcome).length > 0 ? `${noun} ${names(nodes)} is not as declared` : `1 ${noun} was not observed`,
+  ];
+}
+
+/** Says why a run did not go well although no node has a fault, unless another part of the verdict opens with it. */
+function troubleSaid(outcome: RunOutcome, exitCode: number): readonly string[] {
+  if (errorsSaid(outcome).length > 0 || outcome.isCancelled || outcome.isCutOff) return [];
+  if (exitCode === exitCodes.error) return ["it failed"];
+  if (exitCode !== exitCodes.findings) return [outcome.isPreview ? "up would not finish" : "it did not finish"];
+  const faults = outcome.findings.filter(({ severity }) => severity === "fault");
+  return [`${countText(faults.length, "problem")} found`];
+}
+
+/** Says what was or would be done, and names the nodes that are left. */
+function workSaid(outcome: RunOutcome, exitCode: number): readonly string[] {
+  const { nodes, steps, plan, isPreview, isNew, resources } = outcome;
+  // The state has named a single node already.
+  const off = nodes.length === 1 ? [] : faultyNodes(outcome);
+  const unobserved = nodes.every(isUnobserved) ? [] : nodes.filter(isUnobserved);
   const rest = [
     ...(off.length === 0 ? [] : [`${names(off)} ${off.length === 1 ? "is" : "are"} not`]),
-    ...(unobserved.length === 0 || isNoneObserved ? [] : [`${names(unobserved)} ${wasNotObserved}`]),
+    ...(unobserved.length === 0
+      ? []
+      : [`${names(unobserved)} ${unobserved.length === 1 ? "was" : "were"} not observed`]),
   ];
   if (isPreview) {
-    const adopting = isNew && plan.length === 0 && nodes.every(isWhole) ? ["up records that and touches nothing"] : [];
-    return [state, ...rest, ...(plan.length === 0 ? adopting : [`up would take ${countText(plan.length, "step")}`])];
+    if (plan.length > 0) return [...rest, `up would take ${countText(plan.length, "step")}`];
+    return isNew && nodes.every(isWhole) && isAllClear(exitCode) ? ["up records that and touches nothing"] : rest;
   }
+  // The program failed before any resource was reached.
+  const isOnlyRead = resources.every(({ operation }) => operation === "refresh");
+  if (isOnlyRead && errorsSaid(outcome).length > 0 && nodes.every(isWhole)) return [];
   const failed = steps.filter(({ outcome }) => outcome !== "done").length;
   const others = resources.filter(({ isDone, isTold }) => !isDone && !isTold);
   return [
-    state,
     ...repairsSaid(outcome),
     ...rest,
     ...(failed === 0 ? [] : [`${countText(failed, "step")} failed`]),
     ...(others.length === 0 ? [] : [`${names(others)} failed`]),
   ];
-}
-
-function stateSaid({ nodes, noun }: RunOutcome): string {
-  const whole = nodes.filter(isWhole).length;
-  const count = countText(nodes.length, noun);
-  if (whole < nodes.length)
-    return `${whole} of ${count} ${whole === 1 || nodes.length === 1 ? "is" : "are"} as declared`;
-  return nodes.length === 1 ? `the ${noun} is as declared` : `all ${count} are as declared`;
 }
 
 /** Names the nodes that were repaired or, if there are none, the places that were changed. */

@@ -40,7 +40,9 @@ describe("renderReport", function () {
 
   it("begins with how it ended, which cluster, when by the local clock, by whom and with which version", async () => {
     const head = textIn(renderReport([reportOfUp(await upRun(), kim)]), "<header", "</header>");
-    expect(head).to.match(/A real run 2 of 3 nodes are as declared; cp-0, cp-1 repaired; cp-2 cannot be reached\./);
+    expect(head).to.match(
+      /A simulated run 2 of 3 nodes are as declared; cp-0, cp-1 repaired; cp-2 cannot be reached\./,
+    );
     expect(head).to.match(
       /Cluster demo of quorate-demo Begun \d+ \w+ \d{4}, \d\d:\d\d:\d\d \(.*\) By kim on lap Version quorate 1\.2\.3/,
     );

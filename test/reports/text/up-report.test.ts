@@ -72,7 +72,7 @@ describe("the report of a real up", () => {
         messages: [{ atSeconds: 9, severity: "error", resource: "", text: "exit status 1" }],
       }),
     );
-    expect(report.summary).to.match(/^It failed: exit status 1; all 3 nodes are as declared; .*smoke failed\.$/);
+    expect(report.summary).to.match(/^It failed: exit status 1; nothing was touched; smoke failed\.$/);
     expect(report.actions.map(({ why }) => why)).to.deep.equal(["exit status 1"]);
   });
 

@@ -1,0 +1,146 @@
+// What a new user reads first must be true: verdicts, headings, plan lines, progress and errors.
+
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
+import { expect } from "chai";
+import { Command } from "commander";
+import { register as registerEngine } from "../../src/cli/engine";
+import type { JsonObject } from "../../src/core/json";
+import type { RunEntry } from "../../src/reports/run-record";
+import { renderReport } from "../../src/reports/text/report";
+import { resultOfRun } from "../../src/reports/text/result-of-run";
+import { reportOfUp } from "../../src/reports/text/up-report";
+import type { UpRun } from "../../src/reports/up-run";
+import type { Fault } from "../../src/simulator";
+import { recordedRun } from "../provider/recorded-run";
+import { upRun } from "../reports/text/up-runs";
+import { etcdDeclaration, misspeltScheduler } from "../simulator/worlds";
+import { quorateDrill } from "./run-drill";
+import { TestContext } from "./test-context";
+
+type Ended = Extract<RunEntry, { kind: "ended" }>;
+
+async function resultOf(command: string, entries: readonly RunEntry[], change: Partial<UpRun> = {}) {
+  const resources = (await upRun()).resources.slice(0, 1);
+  const run = await upRun({ records: [entries], resources, hasSucceeded: true, ...change });
+  return resultOfRun({ command, run, hasChanges: true, forgets: command === "destroy" });
+}
+
+describe("the verdict on a cluster of one node", () => {
+  const single = { nodeCount: 1, declared: etcdDeclaration({}, 1) as unknown as JsonObject };
+  const cases: readonly [name: string, faults: readonly Fault[], command: string, verdict: string][] = [
+    ["healthy, to be adopted", [], "preview", "The node is as declared; up records that and touches nothing."],
+    ["healthy, adopted", [], "up", "The node is as declared; nothing was touched."],
+    ["broken", [misspeltScheduler("cp-0")], "preview", "Node cp-0 is not as declared; up would take 2 steps."],
+  ];
+  for (const [name, faults, command, verdict] of cases)
+    it(name, async () => {
+      const { entries } = await recordedRun(faults, { ...single, isPreview: command === "preview" });
+      expect(await resultOf(command, entries)).to.include({ verdict, exitCode: 0 });
+    });
+
+  it("unreachable", async () => {
+    const { entries } = await recordedRun([{ kind: "power-lost", node: "cp-0" }], { nodeCount: 1, isPreview: true });
+    expect((await resultOf("preview", entries)).verdict).to.equal("1 node was not observed; cp-0 cannot be reached.");
+  });
+});
+
+describe("the verdict on a failed run whose nodes are healthy", () => {
+  const error = { atSeconds: 1, severity: "error", resource: "", text: "exit status 1" };
+  const blocker = { reason: "not-agreed", where: "etcd", message: "refused", nextStep: "run it again" };
+  const fault = { severity: "fault", where: "etcd", cause: "alarm NOSPACE" } as const;
+  const cases: readonly [name: string, run: Partial<UpRun>, end: Partial<Ended>, begins: RegExp, exitCode: number][] = [
+    ["an error", { messages: [error] }, {}, /^It failed: exit status 1/, 1],
+    ["a failure without a message", {}, {}, /^It failed/, 1],
+    ["a repair that gave up", {}, { failures: ["node cp-1: timed out"] }, /^It failed: node cp-1: timed out/, 1],
+    ["Ctrl-C", { isCancelled: true }, {}, /^Stopped by the operator/, 1],
+    ["a fault of the whole cluster", {}, { findings: [fault] }, /^1 problem found/, 2],
+    ["a refusal", {}, { blockers: [blocker] }, /^(It did|Up would) not finish.*refused: not-agreed/, 3],
+  ];
+  let healthy: readonly RunEntry[] = [];
+  before(async () => {
+    healthy = (await recordedRun([])).entries;
+  });
+  for (const [name, run, end, begins, exitCode] of cases)
+    it(`is no all-clear after ${name}`, async () => {
+      const entries = healthy.map((entry) => (entry.kind === "ended" ? { ...entry, ...end } : entry));
+      for (const command of ["preview", "up"]) {
+        const result = await resultOf(command, entries, { hasSucceeded: false, ...run });
+        expect(result.verdict)
+          .to.match(begins)
+          .and.not.to.match(/as declared|up records/);
+        expect(result.exitCode).to.equal(exitCode);
+      }
+    });
+
+  it("says of a failed destroy too that the nodes stay", async () => {
+    const { verdict } = await resultOf("destroy", healthy, { hasSucceeded: false, messages: [error] });
+    expect(verdict).to.equal("It failed: exit status 1; the nodes stay as they are.");
+  });
+});
+
+describe("the page of a run", () => {
+  it("says that the nodes were simulated, and claims nothing where the record does not say", async () => {
+    const run = await upRun();
+    expect(renderReport([reportOfUp(run)])).to.contain("A simulated run");
+    const records = run.records.map((entries) => entries.map((entry) => ({ ...entry, isSimulated: undefined })));
+    expect(renderReport([reportOfUp({ ...run, records })]))
+      .to.contain("A recorded run")
+      .and.not.to.match(/A (real|simulated) run/);
+  });
+});
+
+describe("the step that writes a manifest", () => {
+  it("mentions the old file only if there is one, in the plan and in the runbook", async () => {
+    const describeRepair = async (fault: Fault) => {
+      const { entries } = await recordedRun([fault], { isPreview: true });
+      const title = entries.findLast((entry) => entry.kind === "ended")?.plan[0]?.title;
+      return { title, runbook: entries.find((entry) => entry.kind === "runbook")?.text };
+    };
+    const write = "write /etc/kubernetes/manifests/kube-scheduler.yaml";
+    const missing = await describeRepair({ kind: "manifest-removed", node: "cp-0", fileName: "kube-scheduler.yaml" });
+    expect(missing.title).to.equal(write);
+    expect(missing.runbook)
+      .to.contain("Write the manifest")
+      .and.not.to.match(/old (file|manifest)/);
+    const broken = await describeRepair(misspeltScheduler("cp-0"));
+    expect(broken.title).to.equal(`${write}, the old file goes to /var/lib/quorate/archive`);
+    expect(broken.runbook).to.contain("the old manifest is in the archive directory");
+  });
+});
+
+describe("the progress of a wait", () => {
+  it("has one count of seconds, which rises", async () => {
+    const lines: string[] = [];
+    const fault = { ...misspeltScheduler("cp-0"), fileName: "kube-apiserver.yaml" };
+    await recordedRun([fault], { onStatus: (line) => lines.push(line) });
+    const waits = lines.filter((line) => line.includes("pod kube-apiserver")).map((line) => line.split(" (")[0]);
+    expect(waits).to.deep.equal([
+      "cp-0: waiting for pod kube-apiserver",
+      "cp-0: waiting for pod kube-apiserver, 10 s so far",
+      "cp-0: waiting for pod kube-apiserver, 20 s so far",
+    ]);
+  });
+});
+
+describe("errors and help", () => {
+  it("reports a busy port of drill --serve-director as the user's to change", async () => {
+    const server = createServer().listen(0, "127.0.0.1");
+    await once(server, "listening");
+    try {
+      const { port } = server.address() as AddressInfo;
+      const { code, err } = await quorateDrill(["seed-000", "--serve-director", String(port)]);
+      expect(code).to.equal(1);
+      expect(err).to.contain(`cannot listen on 127.0.0.1:${port}: the port is in use`).and.contain("another port");
+    } finally {
+      server.close();
+    }
+  }).timeout(60_000);
+
+  it("says in the help of destroy that nodes are not touched", () => {
+    const program = new Command("quorate");
+    registerEngine(program, new TestContext());
+    const destroy = program.commands.find((command) => command.name() === "destroy");
+    expect(destroy?.description()).to.contain("nodes are not touched");
+  });
+});
