@@ -12,7 +12,13 @@ const hostNames = z.array(z.string().min(1, "must be a host's name"));
 /** All that the configuration may say. */
 export const recoveryConfig = z.strictObject({
   topology: z.literal("kubespray"),
-  inventory: filePath.describe("The site's inventory, INI or YAML, with group_vars and host_vars beside it."),
+  inventory: filePath.describe(
+    "The site's inventory: an INI or YAML file with group_vars and host_vars beside it, or a directory.",
+  ),
+  additionalInventories: z
+    .array(filePath)
+    .optional()
+    .describe("More files or directories, merged after `inventory` in this order, like a repeated `-i` of Ansible."),
   output: filePath.describe("Folder to write the recovery to."),
   brokenEtcd: hostNames
     .optional()

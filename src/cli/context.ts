@@ -9,6 +9,7 @@ import type { StackLocation } from "../engine/stack";
 import type { Screen } from "../reports/text/result-text";
 import { exitCodes } from "../reports/text/verdict";
 import { fileFaultOf } from "./file-fault";
+import { addsUp, union } from "./repeated-options";
 
 /** A stream that text goes to. */
 export interface Output {
@@ -229,10 +230,8 @@ export function requireConsent(
   throw inputError(`${what} changes things and ${why}`, { hint: "agree beforehand with --yes" });
 }
 
-/** Collects an option that may be repeated. */
-export function collect(value: string, previous: readonly string[]): readonly string[] {
-  return [...previous, value];
-}
+/** Collects the values of an option that may be repeated, each once. */
+export const collect = addsUp((value: string, previous: readonly string[] = []) => union(previous, [value]));
 
 /** A run that ^C ends: the first one gently, the second one at once. */
 export function listenForInterrupts(context: CommandContext) {

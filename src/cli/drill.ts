@@ -2,6 +2,7 @@
 
 import { type Command, InvalidArgumentError } from "commander";
 import type { CommandContext } from "./context";
+import { addsUp } from "./repeated-options";
 
 export interface DrillCommandOptions {
   readonly set: Readonly<Record<string, number>>;
@@ -20,7 +21,12 @@ export function register(program: Command, context: CommandContext): void {
     .command("drill")
     .description("play an outage in the simulator: time line, recovery times against the objective, what to do when")
     .argument("[name]", "a drill, a YAML file of your own, or `list`", "list")
-    .option("--set <parameter=value>", "another value for a parameter of the model; repeat it", collectValue, {})
+    .option(
+      "--set <parameter=value>",
+      "another value for a parameter of the model; repeat it",
+      addsUp(collectValue),
+      {},
+    )
     .option("--seed <text>", "of all chance in it (default: the scenario's)")
     .option("--compare <design>", "two designs side by side: resurrector, zones, masters or operator")
     .option("--interactive", "stop at each event and choose what to do")
@@ -44,6 +50,8 @@ function collectValue(text: string, all: Readonly<Record<string, number>>): Read
   const [, name, value] = match ?? [];
   if (name === undefined || value === undefined || Number.isNaN(Number(value)))
     throw new InvalidArgumentError("write it as PARAMETER=NUMBER, for example vmReboot=60");
+  if (Object.hasOwn(all, name) && all[name] !== Number(value))
+    throw new InvalidArgumentError(`${name} is already set to ${all[name]}; set it once`);
   return { ...all, [name]: Number(value) };
 }
 

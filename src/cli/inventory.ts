@@ -17,7 +17,8 @@ import { findAnsibleFault } from "../provider/ansible-version";
 import { type ObserveSite, observeSite } from "../provider/observe-site";
 import { type RunResult, runResult } from "../reports/run-result";
 import { exitCodes } from "../reports/text/verdict";
-import { type CommandContext, collect, renderResult, runCommand } from "./context";
+import { type CommandContext, renderResult, runCommand } from "./context";
+import { addsUp, collectInOrder, union } from "./repeated-options";
 import { writeData } from "./screen";
 
 interface InventoryOptions extends RecoveryOrder {
@@ -37,20 +38,25 @@ export function register(program: Command, context: CommandContext, observe: Obs
     .description("derive a kubespray recovery inventory and prove it before ansible runs")
     .requiredOption(
       "-i, --inventory <file>",
-      "the site's inventory, INI or YAML, with group_vars and host_vars beside it",
+      "the site's inventory: an INI or YAML file, or a directory; repeat it to merge sources as Ansible does",
+      collectInOrder,
     )
-    .option("--broken-etcd <hosts>", "hosts whose etcd is broken, separated by commas", parseList)
-    .option("--broken-control-plane <hosts>", "hosts whose control plane is broken, separated by commas", parseList)
+    .option("--broken-etcd <hosts>", "hosts whose etcd is broken, separated by commas (repeatable)", addsUp(parseList))
+    .option(
+      "--broken-control-plane <hosts>",
+      "hosts whose control plane is broken, separated by commas (repeatable)",
+      addsUp(parseList),
+    )
     .option("--facts <file>", "facts observed before, as JSON, instead of looking at the hosts")
     .option(
       "--replace <old=new:ip>",
       "a host that takes the place of another under a new name (repeatable)",
-      parseReplacement,
+      addsUp(parseReplacement),
       [],
     )
     .addOption(new Option("--snapshot <file>", "without quorum: restore this snapshot").conflicts("sourceSurvivor"))
     .option("--source-survivor <host>", "without quorum: start from this survivor's data")
-    .option("--extra-vars <file>", "the site's own -e @FILE (repeatable)", collect, [])
+    .option("--extra-vars <file>", "the site's own -e @FILE (repeatable)", collectInOrder, [])
     .option("--kubespray-dir <dir>", "the kubespray (or tacoplay) tree that will be used")
     .option("--kubespray-version <tag>", "its tag, if the tree is not on this machine", parseVersion)
     .addOption(new Option("--flavor <name>", "whose playbook").choices(["kubespray", "taco"]).default("kubespray"))
@@ -88,10 +94,10 @@ async function runInventory(options: InventoryOptions, context: CommandContext, 
     unfit === undefined
       ? derived
       : { kind: "refused", violations: [...(derived.kind === "refused" ? derived.violations : []), unfit] };
-  if (result.kind === "proven") writeRecovery(folder, result.files, order.originalFolder);
-  if (options.json === true) writeData(context.stdout, renderResult(resultOf(result, folder, options.inventory)));
+  if (result.kind === "proven") writeRecovery(folder, result.files, site);
+  if (options.json === true) writeData(context.stdout, renderResult(resultOf(result, folder, site.inventory.path)));
   else if (result.kind === "proven") writeData(context.stdout, proofText(result, folder));
-  else context.stderr.write(refusalText(result, options.inventory));
+  else context.stderr.write(refusalText(result, site.inventory.path));
   return result.kind === "proven" ? exitCodes.asWanted : exitCodes.blocked;
 }
 
@@ -160,11 +166,12 @@ function resultOf(result: RecoveryResult, folder: string, inventory: string): Ru
   return runResult({ ...told, verdict, exitCode: exitCodes.asWanted, details });
 }
 
-function parseList(text: string): readonly string[] {
-  return text
-    .split(",")
-    .map((name) => name.trim())
-    .filter((name) => name !== "");
+function parseList(text: string, previous: readonly string[] = []): readonly string[] {
+  const names = text.split(",").map((name) => name.trim());
+  return union(
+    previous,
+    names.filter((name) => name !== ""),
+  );
 }
 
 function parseReplacement(text: string, all: readonly HostReplacement[]): readonly HostReplacement[] {
@@ -173,7 +180,7 @@ function parseReplacement(text: string, all: readonly HostReplacement[]): readon
   if (oldHost === undefined || newHost === undefined || address === undefined) {
     throw new InvalidArgumentError("write it as OLD=NEW:ADDRESS, for example cp2=cp4:10.0.0.14");
   }
-  return [...all, { oldHost, newHost, address }];
+  return union(all, [{ oldHost, newHost, address }]);
 }
 
 function parseVersion(text: string): string {

@@ -3,6 +3,7 @@
 import { setFlagsFromString } from "node:v8";
 import { Command } from "commander";
 import { packageVersion } from "../core/package-folder";
+import { guardArguments } from "./argument-guard";
 import { type CommandGroup, commandGroups } from "./command-groups";
 import { type CommandContext, processContext, reportError } from "./context";
 import { arrangeHelp } from "./help-sections";
@@ -20,6 +21,7 @@ function createProgram(groups: readonly CommandGroup[], context: CommandContext)
       "\nExit codes:\n  0  as wanted                            4  a node cannot be reached\n  1  an error                             5  timed out, or not observed\n  2  findings                             7  changes where --expect-no-changes expects none\n  3  refused, with the next safe step",
     );
   for (const { load } of groups) load()(program, context);
+  guardArguments(program, context.stderr);
   arrangeHelp(program);
   return program;
 }

@@ -14,6 +14,7 @@ import { knownFields } from "../core/known-fields";
 import type { AccessDeclaration } from "../nodes/declaration";
 import { renderIssue } from "../provider/check-inputs";
 import { collect } from "./context";
+import { collectInOrder } from "./repeated-options";
 import type { SignOfLife } from "./sign-of-life";
 
 /** Nodes as they are given to commands that need no stack. */
@@ -21,7 +22,7 @@ export interface NodeOptions {
   readonly node: readonly string[];
   readonly service: readonly string[];
   readonly sshConfig?: string;
-  readonly inventory?: string;
+  readonly inventory?: readonly string[];
   readonly deployment?: string;
   /** The instance group of a deployment's masters. */
   readonly masters?: string;
@@ -36,7 +37,11 @@ export function withNodes(command: Command): Command {
       collect,
       [],
     )
-    .option("-i, --inventory <file>", "or: the etcd and control plane hosts of a kubespray inventory")
+    .option(
+      "-i, --inventory <file>",
+      "or: the etcd and control plane hosts of a kubespray inventory, a file or a directory; repeat it",
+      collectInOrder,
+    )
     .option("--deployment <name>", "or: the masters of a BOSH deployment; the director as the bosh CLI finds it")
     .option("--masters <group>", "with --deployment: their instance group (default: master)")
     .option(
@@ -103,7 +108,7 @@ export async function nodesOf(
 }
 
 function nodesOfInventory(
-  file: string,
+  sources: readonly string[],
   services: readonly string[],
   sshConfig: string | undefined,
 ): ControlPlaneDeclaration {
@@ -112,10 +117,10 @@ function nodesOfInventory(
     require("../kubespray/read/kubespray-version") as typeof import("../kubespray/read/kubespray-version");
   const { controlPlaneOfSite } =
     require("../kubespray/derive/observed-control-plane") as typeof import("../kubespray/derive/observed-control-plane");
-  const site = readSite(file, { paths: [], playbookFolder: undefined });
+  const site = readSite(sources, { paths: [], playbookFolder: undefined });
   const tree = { flavor: "kubespray", major: 2, minor: newestMinor, patch: 0 } as const;
   const { controlPlane, notes } = controlPlaneOfSite(site, tree, { sshConfig, baseFolder: process.cwd() });
-  for (const note of notes) process.stderr.write(`note: ${note}\n`);
+  for (const note of [...site.inventory.remarks, ...notes]) process.stderr.write(`note: ${note}\n`);
   return declareNodes(
     mapValues(controlPlane.nodes, ({ access }) => access),
     services,

@@ -79,8 +79,9 @@ export interface InventoryRepetition {
   readonly again: SourcePosition;
 }
 
-/** A whole inventory file. */
+/** A whole inventory, of one file or merged from several. */
 export interface Inventory {
+  /** The sources as the user gave them, separated by commas. */
   readonly path: string;
   readonly format: "ini" | "yaml";
   /** In order of first appearance. */
@@ -98,14 +99,23 @@ export interface VariablesFile {
   readonly kind: "group" | "host";
   /** Group or host it belongs to. */
   readonly owner: string;
-  /** Path below the inventory's folder, with `/`: `group_vars/all/etcd.yml`. */
+  /** Path of its copy in the recovery directory, with `/`: `group_vars/all/etcd.yml`. */
   readonly path: string;
+  /** Position of its directory among those with variables; a later one wins. Default: 0. */
+  readonly layer?: number;
   /** Top-level variables; undefined when the file is vaulted as a whole and was not read. */
   readonly variables: readonly InventoryVariable[] | undefined;
 }
 
 /** A file given with `-e @FILE`; its path is as on the command line, without the `@`. */
 export type ExtraVarsFile = Pick<VariablesFile, "path" | "variables">;
+
+/** A directory of the site that is copied into the recovery directory. It may be absent. */
+export interface CopiedFolder {
+  readonly from: string;
+  /** Below the recovery directory. */
+  readonly to: string;
+}
 
 /** An inventory with all that stands beside it. */
 export interface Site {
@@ -114,4 +124,11 @@ export interface Site {
   readonly variablesFiles: readonly VariablesFile[];
   /** In the order in which they are passed. */
   readonly extraVars: readonly ExtraVarsFile[];
+  /** Default: none. */
+  readonly copies?: readonly CopiedFolder[];
+  /**
+   * Inventory files without hosts, below the recovery directory. Each is passed to Ansible before the recovery inventory, so that
+   * it reads the variables copied next to that file. Default: none.
+   */
+  readonly variablesSources?: readonly string[];
 }

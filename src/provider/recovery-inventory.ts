@@ -77,7 +77,7 @@ export function recoveryInventoryResource(observe: ObserveSite): ResourceType {
       } else if (hasToBeWritten(derived, result)) {
         const aside = isSetAside(derived) ? setAsideStarted(order.folder) : undefined;
         if (aside !== undefined) await context.log("info", `the recovery that was started before is kept in ${aside}`);
-        writeRecovery(order.folder, result.files, order.originalFolder);
+        writeRecovery(order.folder, result.files, order.site);
         await context.log("info", `written and proven by ${result.proof.rules.length} rules: ${order.folder}`);
       }
       return { inputs, outputs: outputsOf(inputs, derived), reasons: [] };

@@ -26,7 +26,13 @@ const replacementSchema = z
 export const orderSchema = z
   .strictObject({
     programFolder: filePath.describe("Folder that relative paths start at: the program's own."),
-    inventory: filePath.describe("The site's inventory, INI or YAML, with group_vars and host_vars beside it."),
+    inventory: filePath.describe(
+      "The site's inventory: an INI or YAML file with group_vars and host_vars beside it, or a directory.",
+    ),
+    additionalInventories: z
+      .array(filePath)
+      .optional()
+      .describe("More files or directories, merged after `inventory` in this order, like a repeated `-i` of Ansible."),
     output: filePath.describe("Folder to write. It may be absent, or hold an earlier recovery that was not started."),
     flavor: z
       .enum(["kubespray", "taco"])
@@ -125,7 +131,8 @@ export async function deriveOrder(inputs: JsonObject, observe: ObserveSite): Pro
     sshConfig,
     ...rest
   } = orderSchema.parse({ ...inputs, unproven: {} });
-  const asked = { ...rest, baseFolder: programFolder };
+  const inventory = [rest.inventory, ...(rest.additionalInventories ?? [])];
+  const asked = { ...rest, inventory, baseFolder: programFolder };
   const first = readOrder(asked);
   const earlier = findEarlierRecoveries(first.folder);
   // Without an observation the site counts as it was before earlier attempts.

@@ -221,7 +221,8 @@ describe("readSite", () => {
     expect(problem("run.sh")).to.equal("run.sh:1: this is a script that prints an inventory");
     expect(problem("secret.ini")).to.equal("secret.ini is vaulted as a whole");
     expect(problem("disk.ini")).to.equal("disk.ini:1: this is a binary file, not an inventory");
-    expect(problem("")).to.match(/is a folder; name one file as the inventory$/);
+    mkdirSync(join(folder, "empty"));
+    expect(problem("empty")).to.equal("the directory empty has no inventory file");
   });
 
   it("names the line that is not UTF-8, and a byte order mark where Ansible takes it for text", () => {

@@ -94,6 +94,7 @@ const stacks: Readonly<Record<string, Stack>> = {
       replacements: [{ oldHost: "a", newHost: "b", address: "10.0.0.2" }],
       snapshot: "snapshot.db",
       sourceSurvivor: "b",
+      additionalInventories: ["more.ini"],
       extraVars: ["vars.yaml"],
       kubesprayDirectory: "kubespray",
       kubesprayVersion: "v2.31.0",

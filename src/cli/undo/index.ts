@@ -1,11 +1,18 @@
 // `quorate undo RUN`: the manifests that a run replaced come back from the archives of their nodes, shown first.
 
 import type { Command } from "commander";
-import { type CommandContext, type LocationOptions, requireConsent, runCommand, withLocation } from "../context";
+import {
+  type CommandContext,
+  collect,
+  type LocationOptions,
+  requireConsent,
+  runCommand,
+  withLocation,
+} from "../context";
 
 export interface UndoOptions extends LocationOptions {
-  readonly node?: string;
-  readonly file?: string;
+  readonly node?: readonly string[];
+  readonly file?: readonly string[];
   readonly previewOnly?: boolean;
   readonly yes?: boolean;
   readonly json?: boolean;
@@ -15,8 +22,8 @@ export function register(program: Command, context: CommandContext): void {
   withLocation(
     program.command("undo <run>").description("put back the manifests that a run replaced, from the nodes' archives"),
   )
-    .option("-n, --node <name>", "only those of this node")
-    .option("--file <name>", "only this one, such as kube-scheduler.yaml")
+    .option("-n, --node <name>", "only those of this node; repeat it", collect)
+    .option("--file <name>", "only this one, such as kube-scheduler.yaml; repeat it", collect)
     .option("--preview-only", "only show what would be put back")
     .option("-y, --yes", "agree beforehand; needed without a terminal")
     .option("-j, --json", "print JSON; needs --yes or --preview-only")

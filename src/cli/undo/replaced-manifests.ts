@@ -33,11 +33,16 @@ export function chooseManifests(
     throw inputError(`run ${id} replaced no manifest, so that there is nothing to put back`, {
       hint: `\`quorate show ${id}\` tells what it did`,
     });
+  const fileNames = file?.map((path) => basename(path));
   const chosen = all.filter(
-    (one) => (node === undefined || one.node === node) && (file === undefined || basename(one.path) === basename(file)),
+    (manifest) => (node?.includes(manifest.node) ?? true) && (fileNames?.includes(basename(manifest.path)) ?? true),
   );
-  if (chosen.length > 0) return chosen;
-  throw inputError(`run ${id} replaced no such manifest`, {
+  const unmatched = [
+    ...(node ?? []).filter((name) => !chosen.some((manifest) => manifest.node === name)),
+    ...(fileNames ?? []).filter((name) => !chosen.some((manifest) => basename(manifest.path) === name)),
+  ];
+  if (unmatched.length === 0) return chosen;
+  throw inputError(`run ${id} replaced no such manifest: ${unmatched.join(", ")}`, {
     hint: `it replaced ${all.map((one) => `${basename(one.path)} on ${one.node}`).join(", ")}`,
   });
 }

@@ -75,6 +75,11 @@ export function followUpWork(situation: Situation, derived: DerivedInventory): r
     "Look at --etcd-servers in /etc/kubernetes/manifests/kube-apiserver.yaml, at kubeadm-config in kube-system and at cluster-info in kube-public.",
     "Use the written inventory from now on: the original numbers the members otherwise.",
   );
+  const { variablesSources = [] } = situation.site;
+  if (variablesSources.length > 0)
+    work.push(
+      `Always pass ${variablesSources.join(", ")} with -i before it, for the variables of the earlier sources.`,
+    );
   if (derived.isApiGone && situation.brokenControlPlane.length > 0) {
     const nodes = situation.brokenControlPlane.filter((host) => !derived.controlPlane.includes(host));
     work.push(

@@ -81,6 +81,11 @@ function derive(site: Site, request: RecoveryRequest, facts: EtcdFacts | undefin
   ]);
   if (command.variables.length > 0)
     texts.set("recovery-vars.yml", renderInventoryTemplate("recovery-vars.yml.hbs", command));
+  for (const path of site.variablesSources ?? [])
+    texts.set(
+      path,
+      "# No hosts. Passing this file with -i makes Ansible read the group_vars and host_vars next to it.\n",
+    );
   return { kind: "derived" as const, situation, chosen, derived, command, preparation, inventoryPath, texts };
 }
 

@@ -25,7 +25,7 @@ export class EffectiveVariables {
   of(host: string): Variables {
     const variables = new Map(this.fromGroups(host));
     for (const variable of this.hosts.get(host)?.variables ?? []) variables.set(variable.name, variable);
-    this.addFiles(variables, "host", host);
+    this.addFiles(variables, "host", [host]);
     return variables;
   }
 
@@ -52,14 +52,20 @@ export class EffectiveVariables {
     }
     // It only orders groups and reaches no host.
     variables.delete("ansible_group_priority");
-    this.addFiles(variables, "group", "all");
-    for (const name of names) if (name !== "all") this.addFiles(variables, "group", name);
+    this.addFiles(variables, "group", ["all"]);
+    this.addFiles(
+      variables,
+      "group",
+      names.filter((name) => name !== "all"),
+    );
     this.ofGroups.set(key, variables);
     return variables;
   }
 
-  private addFiles(into: Map<string, InventoryVariable>, kind: VariablesFile["kind"], owner: string): void {
-    for (const file of this.files.get(`${kind} ${owner}`) ?? []) {
+  /** The order of the sources counts before the order of the owners. */
+  private addFiles(into: Map<string, InventoryVariable>, kind: VariablesFile["kind"], owners: readonly string[]): void {
+    const files = owners.flatMap((owner) => this.files.get(`${kind} ${owner}`) ?? []);
+    for (const file of files.sort((a, b) => (a.layer ?? 0) - (b.layer ?? 0))) {
       for (const variable of file.variables ?? []) into.set(variable.name, variable);
     }
   }

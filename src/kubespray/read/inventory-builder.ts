@@ -30,7 +30,7 @@ export class EntryProblem {
   constructor(readonly message: string) {}
 }
 
-/** Collects one inventory file. */
+/** Collects the files of one inventory. */
 export class InventoryBuilder {
   readonly comments: InventoryComment[] = [];
   private readonly hosts = new Map<string, Draft<InventoryHost>>();
@@ -41,7 +41,17 @@ export class InventoryBuilder {
   /** Of all, also those whose text is not kept: what is named by mistake may be any file. */
   private problemsCount = 0;
 
-  constructor(private readonly path: string) {}
+  /** `sources`: the files and directories as the user gave them. */
+  constructor(private readonly sources: readonly string[]) {}
+
+  private get path(): string {
+    return this.sources.join(", ");
+  }
+
+  /** The groups that are known so far. */
+  groupNames(): readonly string[] {
+    return [...this.groups.keys()];
+  }
 
   /** Reads one entry; if it throws an {@link EntryProblem}, that is collected. */
   read(position: SourcePosition, entry: () => void): void {
@@ -71,9 +81,22 @@ export class InventoryBuilder {
     return draft;
   }
 
-  /** A host that a group lists, with the variables beside it. */
-  host(name: string, groupName: string, position: SourcePosition, variables: readonly InventoryVariable[]): void {
-    const host = this.hosts.get(name) ?? { name, position, variables: new Map() };
+  /** A host that a group lists, with the variables beside it. `port` is that of `host:port`. */
+  host(
+    name: string,
+    groupName: string,
+    position: SourcePosition,
+    listed: readonly InventoryVariable[],
+    port?: InventoryVariable,
+  ): void {
+    const known = this.hosts.get(name);
+    const variables = known === undefined && port !== undefined ? [port, ...listed] : listed;
+    if (known !== undefined && port !== undefined && known.variables.get(port.name)?.value !== port.value)
+      this.remark(
+        position,
+        `Ansible ignores the port of '${name}', because the host was named before; set ansible_port.`,
+      );
+    const host = known ?? { name, position, variables: new Map() };
     this.hosts.set(name, host);
     if (!impliedGroups.has(groupName)) {
       const { hosts } = this.group(groupName, position);
@@ -122,7 +145,11 @@ export class InventoryBuilder {
         variables: [...group.variables.values()],
       }))
       .filter((group) => !impliedGroups.has(group.name) || group.children.length + group.variables.length > 0);
-    const { path, comments, repetitions, remarks } = this;
+    const { path, repetitions, remarks } = this;
+    // YAML has no `;` comments, which an INI file among the sources may bring.
+    const comments = this.comments.map((comment) =>
+      format === "yaml" ? { ...comment, text: comment.text.replace(/^;/, "#") } : comment,
+    );
     return { path, format, hosts, groups, comments, repetitions, remarks };
   }
 
@@ -134,7 +161,7 @@ export class InventoryBuilder {
     const problems = [...this.problems, ...(left > 0 ? [`${this.path}: ${left} more lines like these`] : [])];
     throw inputError(more === 0 ? first : `${first} (and ${countText(more, "more problem")})`, {
       problems,
-      hint: `correct ${this.path}, or check it with: ansible-inventory -i ${this.path} --list`,
+      hint: `correct ${this.path}, or check it with: ansible-inventory -i ${this.sources.join(" -i ")} --list`,
     });
   }
 

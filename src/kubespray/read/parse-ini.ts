@@ -32,27 +32,36 @@ interface Entry {
  * @throws RecoveryError "input" with every problem found, each with file and line.
  */
 export function parseIniInventory(path: string, text: string): Inventory {
-  return new IniReader(path).read(text);
+  const builder = new InventoryBuilder([path]);
+  addIniInventory(builder, path, text);
+  return builder.build("ini");
+}
+
+/** Adds the text of an INI inventory to what was read before, whose groups it may refer to. */
+export function addIniInventory(builder: InventoryBuilder, path: string, text: string): void {
+  new IniReader(builder, path).read(text);
 }
 
 class IniReader {
-  private readonly builder: InventoryBuilder;
   private position: SourcePosition;
   private group = "ungrouped";
   private part: SectionPart = "hosts";
   private isInSection = false;
   /** Those since the last entry. */
   private comments: string[] = [];
-  private readonly declared = new Set(["all", "ungrouped"]);
+  private readonly declared: Set<string>;
   /** Groups that sections of these parts name, each with its first place: they may be declared later. */
   private readonly named = { children: new Map<string, Naming>(), vars: new Map<string, Naming>() };
 
-  constructor(path: string) {
-    this.builder = new InventoryBuilder(path);
+  constructor(
+    private readonly builder: InventoryBuilder,
+    path: string,
+  ) {
+    this.declared = new Set(["all", "ungrouped", ...builder.groupNames()]);
     this.position = { file: path, line: 0 };
   }
 
-  read(text: string): Inventory {
+  read(text: string): void {
     for (const raw of text.split(lineBreak)) {
       this.position = { ...this.position, line: this.position.line + 1 };
       const line = raw.trim();
@@ -64,7 +73,6 @@ class IniReader {
       if (!this.declared.has(group))
         this.builder.problem(position, `${words} declared nowhere: add a section [${group}]`);
     }
-    return this.builder.build("ini");
   }
 
   private readLine(line: string): void {
@@ -135,14 +143,15 @@ class IniReader {
       comment,
     } = splitHostLine(line);
     const { names, port } = parseHostPattern(pattern);
-    const variables = port === undefined ? [] : [this.variable("ansible_port", String(port))];
+    const portVariable = port === undefined ? undefined : this.variable("ansible_port", String(port));
+    const variables: InventoryVariable[] = [];
     for (const assignment of assignments) {
       const at = assignment.indexOf("=");
       if (at < 1)
         throw new EntryProblem(`expected key=value after the host '${shown(pattern)}', found '${shown(assignment)}'`);
       variables.push(this.variable(assignment.slice(0, at), assignment.slice(at + 1)));
     }
-    for (const name of names) this.builder.host(name, this.group, this.position, variables);
+    for (const name of names) this.builder.host(name, this.group, this.position, variables, portVariable);
     return { name: names[0], comment };
   }
 

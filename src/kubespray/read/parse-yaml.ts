@@ -106,7 +106,7 @@ export function parseVariables(path: string, text: string): readonly InventoryVa
   });
 }
 
-/** What to do with an inventory that is not one file. The order of the etcd hosts names the members, and Ansible's YAML sorts them. */
+/** What to do with a dynamic inventory. The order of the etcd hosts names the members, and Ansible's YAML sorts them. */
 export function hintToWriteOneFile(path: string): string {
   return `write what Ansible finds to one file: ansible-inventory -i ${path} --list --yaml > hosts.yml; then put the hosts of etcd there into the order that \`ansible -i ${path} etcd --list-hosts\` prints`;
 }
@@ -116,6 +116,16 @@ export function hintToWriteOneFile(path: string): string {
  * @throws RecoveryError "input" with every problem found, each with file and line.
  */
 export function parseYamlInventory(path: string, text: string): Inventory {
+  const builder = new InventoryBuilder([path]);
+  addYamlInventory(builder, path, text);
+  return builder.build("yaml");
+}
+
+/**
+ * Adds the text of a YAML (or JSON) inventory to what was read before.
+ * @throws RecoveryError "input" when it is no inventory at all.
+ */
+export function addYamlInventory(builder: InventoryBuilder, path: string, text: string): void {
   const file = new YamlFile(path, text);
   const { root } = file;
   if (root.kind !== "map")
@@ -124,7 +134,6 @@ export function parseYamlInventory(path: string, text: string): Inventory {
     throw inputError(`${path}:1: this configures an inventory plugin and lists no hosts`, {
       hint: hintToWriteOneFile(path),
     });
-  const builder = new InventoryBuilder(path);
   readGroups(file, builder, file.itemsOf(root));
   // Comments have no fixed place in a written YAML file; they are written together at its head.
   for (const line of text.split(/\r?\n/)) {
@@ -132,7 +141,6 @@ export function parseYamlInventory(path: string, text: string): Inventory {
     if (comment !== undefined)
       builder.comments.push({ text: comment, group: undefined, part: "hosts", before: undefined });
   }
-  return builder.build("yaml");
 }
 
 /** `parent`: the group that these are children of, below the first level. */
@@ -193,6 +201,6 @@ function readHosts(file: YamlFile, builder: InventoryBuilder, group: string, ent
   if (!isNothing(data) && data.kind !== "map")
     throw new EntryProblem(`the variables of host '${entry.key.text}' must be a mapping (name: value)`);
   const variables = data.kind === "map" ? file.itemsOf(data).map((pair) => file.variableOf(pair)) : [];
-  if (port !== undefined) variables.unshift({ name: "ansible_port", value: port, position });
-  for (const name of names) builder.host(name, group, position, variables);
+  const portVariable = port === undefined ? undefined : { name: "ansible_port", value: port, position };
+  for (const name of names) builder.host(name, group, position, variables, portVariable);
 }

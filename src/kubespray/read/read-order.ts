@@ -2,10 +2,11 @@
 // it the request that the rules are about.
 
 import { existsSync, readFileSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { dirname, join, resolve, sep } from "node:path";
 import { inputError } from "../../core/errors";
 import type { DataSource, EtcdFacts, HostReplacement, KubesprayTree, RecoveryRequest } from "../recovery";
 import { parseFacts } from "./facts-file";
+import { isDirectory } from "./inventory-sources";
 import { readKubesprayTree } from "./kubespray-tree";
 import { parseKubesprayVersion } from "./kubespray-version";
 import { readSite } from "./read-site";
@@ -15,7 +16,8 @@ export interface RecoveryOrder
   extends Pick<RecoveryRequest, "flavor" | "brokenEtcd" | "brokenControlPlane" | "pkiBackup" | "ansible" | "attempt"> {
   /** Folder that relative paths start from; undefined: the working directory, and messages name paths as given. */
   readonly baseFolder?: string | undefined;
-  readonly inventory: string;
+  /** Files and directories, in the order in which they are merged. */
+  readonly inventory: readonly string[];
   /** Folder to write. */
   readonly output: string;
   readonly replacements?: readonly HostReplacement[] | undefined;
@@ -51,9 +53,10 @@ export function readOrder(order: RecoveryOrder) {
     path === undefined ? undefined : resolve(from(path));
   const tree = treeOf(order, from);
   const extraVars = (order.extraVars ?? []).map((path) => extraVarsPath(path, tree?.directory, from));
-  const inventory = from(order.inventory);
-  const site = readSite(inventory, { paths: extraVars, playbookFolder: tree?.directory });
+  const sources = order.inventory.map(from);
   const folder = resolve(from(order.output));
+  refuseOutputInSource(folder, sources);
+  const site = readSite(sources, { paths: extraVars, playbookFolder: tree?.directory });
   const inventoryAs = order.inventoryAs ?? join(folder, site.inventory.format === "ini" ? "hosts.ini" : "hosts.yml");
   const { flavor, brokenEtcd, brokenControlPlane, attempt } = order;
   const request: RecoveryRequest = {
@@ -72,7 +75,16 @@ export function readOrder(order: RecoveryOrder) {
   };
   const facts = order.facts === undefined ? undefined : readFacts(from(order.facts));
   /** `folder` is the one to write, absolute. */
-  return { site, request, facts, folder, originalFolder: dirname(inventory) };
+  return { site, request, facts, folder };
+}
+
+/** The next read of that directory, by quorate or by Ansible, would merge the recovery's files into the site. */
+function refuseOutputInSource(output: string, sources: readonly string[]): void {
+  const source = sources.find((path) => isDirectory(path) && join(output, sep).startsWith(join(resolve(path), sep)));
+  if (source === undefined) return;
+  throw inputError(`the output directory ${output} is inside the inventory directory ${source}`, {
+    hint: "name an output directory outside it; nothing was written",
+  });
 }
 
 function treeOf(order: RecoveryOrder, from: (path: string) => string): KubesprayTree | undefined {

@@ -2,11 +2,15 @@
 
 import { isUtf8 } from "node:buffer";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { basename, dirname, extname, join, resolve } from "node:path";
+import { basename, extname, join, resolve } from "node:path";
 import { inputError } from "../../core/errors";
 import type { ExtraVarsFile, Inventory, Site, VariablesFile } from "../inventory";
-import { parseIniInventory } from "./parse-ini";
-import { hintToWriteOneFile, parseVariables, parseYamlInventory } from "./parse-yaml";
+import { GroupTree } from "./group-tree";
+import { InventoryBuilder } from "./inventory-builder";
+import { type InventoryFile, isDirectory, listInventoryFiles } from "./inventory-sources";
+import { addIniInventory } from "./parse-ini";
+import { addYamlInventory, hintToWriteOneFile, parseVariables } from "./parse-yaml";
+import { copiedFolders, variablesLayers } from "./site-folders";
 
 /** Extra variables as they are passed. */
 export interface ExtraVarsOption {
@@ -16,22 +20,65 @@ export interface ExtraVarsOption {
 }
 
 /**
- * Reads a site.
+ * Reads a site from one source or several, each a file or a directory.
  * @throws RecoveryError "input" naming file and line.
  */
-export function readSite(inventoryPath: string, extraVars: ExtraVarsOption): Site {
-  const inventory = readInventory(inventoryPath);
-  const folder = dirname(inventoryPath);
+export function readSite(source: string | readonly string[], extraVars: ExtraVarsOption): Site {
+  const sources = [source].flat();
+  const inventory = readInventory(sources);
+  const layers = variablesLayers(sources);
+  const variablesFiles = layers.flatMap(({ folder, copy }, layer) => {
+    const files = [...readVariablesFiles(folder, "group"), ...readVariablesFiles(folder, "host")];
+    return files.map((file) => ({ ...file, path: join(copy, file.path), layer }));
+  });
   return {
     inventory,
-    variablesFiles: [...readVariablesFiles(folder, "group"), ...readVariablesFiles(folder, "host")],
+    variablesFiles,
     extraVars: extraVars.paths.map((path) => readExtraVars(path, extraVars.playbookFolder)),
+    copies: copiedFolders(sources, inventory),
+    variablesSources: layers.slice(0, -1).map(({ copy }) => join(copy, "hosts.ini")),
   };
 }
 
-/** Reads the inventory file alone, as INI or YAML by its name, else by its first lines. */
-export function readInventory(path: string): Inventory {
-  const text = readText(path, "the inventory");
+/**
+ * Reads and merges the inventory files alone. In a directory, Ansible skips `.ini` files up to 2.18, and with kubespray's
+ * ansible.cfg in every version. Plain Ansible 2.19 reads them. A site that has no etcd hosts without them must rely on that.
+ */
+export function readInventory(source: string | readonly string[]): Inventory {
+  const sources = [source].flat();
+  const files = listInventoryFiles(sources);
+  const iniFiles = files.filter(({ path, isFound }) => isFound && path.endsWith(".ini"));
+  const others = mergeFiles(
+    sources,
+    files.filter((file) => !iniFiles.includes(file)),
+  );
+  if (iniFiles.length === 0) return others;
+  const isComplete = new GroupTree(others).hostsOf("etcd").length > 0;
+  const inventory = isComplete ? others : mergeFiles(sources, files);
+  const remarks = iniFiles.map(({ path }) =>
+    isComplete
+      ? `${path} was not read: kubespray's ansible.cfg skips .ini files in a directory. Name the file to read it.`
+      : `${path} was read, as by Ansible 2.19. Older versions and kubespray's ansible.cfg skip .ini files in a directory.`,
+  );
+  return { ...inventory, remarks: [...remarks, ...inventory.remarks] };
+}
+
+/** The result is INI if all files are. Otherwise it is YAML, which can hold every value. */
+function mergeFiles(sources: readonly string[], files: readonly InventoryFile[]): Inventory {
+  const builder = new InventoryBuilder(sources);
+  let format: Inventory["format"] = "ini";
+  for (const { path } of files) {
+    const text = readText(path, "the inventory");
+    // An emptied YAML file is an error by itself, and harmless among others.
+    const isEmpty = text.split("\n").every((line) => /^\s*(#|$)|^---\s*$/.test(line));
+    if (isEmpty && files.length > 1 && !text.startsWith("#!")) continue;
+    if (addFile(builder, path, text) === "yaml") format = "yaml";
+  }
+  return builder.build(format);
+}
+
+/** Adds one file, as INI or YAML by its name, else by its first lines. Returns its format. */
+function addFile(builder: InventoryBuilder, path: string, text: string): Inventory["format"] {
   if (text.startsWith("$ANSIBLE_VAULT;")) {
     throw inputError(`${path} is vaulted as a whole`, { hint: `decrypt it first: ansible-vault decrypt ${path}` });
   }
@@ -42,7 +89,10 @@ export function readInventory(path: string): Inventory {
     });
   }
   if (text.includes("\u0000")) throw inputError(`${path}:1: this is a binary file, not an inventory`);
-  if (isYaml(path, text)) return parseYamlInventory(path, text);
+  if (isYaml(path, text)) {
+    addYamlInventory(builder, path, text);
+    return "yaml";
+  }
   if (text.startsWith("\ufeff")) {
     throw inputError(
       `${path}:1: the file begins with a byte order mark, which Ansible takes for a part of the first line`,
@@ -51,7 +101,8 @@ export function readInventory(path: string): Inventory {
       },
     );
   }
-  return parseIniInventory(path, text);
+  addIniInventory(builder, path, text);
+  return "ini";
 }
 
 function isYaml(path: string, text: string): boolean {
@@ -65,11 +116,7 @@ function isYaml(path: string, text: string): boolean {
 
 function readText(path: string, what: string): string {
   try {
-    if (statSync(path).isDirectory()) {
-      throw inputError(`${path} is a folder; name one file as ${what}`, {
-        hint: hintToWriteOneFile(path),
-      });
-    }
+    if (statSync(path).isDirectory()) throw inputError(`${path} is a folder; name one file as ${what}`);
     return decode(path, readFileSync(path));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
@@ -125,7 +172,7 @@ function variablePaths(folder: string, path: string): readonly string[] {
 }
 
 function listFolder(path: string): readonly string[] {
-  return existsSync(path) && statSync(path).isDirectory() ? readdirSync(path).sort() : [];
+  return isDirectory(path) ? readdirSync(path).sort() : [];
 }
 
 function isVariablesName(name: string): boolean {

@@ -6,10 +6,18 @@ import type { DataSource, Violation } from "../recovery";
 
 const decisiveVariables = ["etcd_member_name", "ip", "access_ip", "ansible_host", "main_ip"];
 
-/** Where two values of one variable contradict each other and the recovery hangs on it. */
+function isDecisive({ kind, subject }: InventoryRepetition): boolean {
+  return kind === "variable" && decisiveVariables.includes(subject);
+}
+
+function isInOneFile({ first, again }: InventoryRepetition): boolean {
+  return first.file === again.file;
+}
+
+/** Where one file gives a variable two values and the recovery depends on it. A later file may override an earlier one. */
 export function repetitionViolations(repetitions: readonly InventoryRepetition[]): readonly Violation[] {
   return repetitions
-    .filter(({ kind, subject }) => kind === "variable" && decisiveVariables.includes(subject))
+    .filter((repetition) => isDecisive(repetition) && isInOneFile(repetition))
     .map(({ host, subject, first, again }) => ({
       code: "contradicting-variable",
       message: `${again.file}:${again.line}: '${subject}' of host '${host}' contradicts line ${first.line}; Ansible silently takes the last`,
@@ -24,7 +32,13 @@ export function repetitionNotes({ inventory, variablesFiles }: Site, groups: Rea
     .filter(({ kind, subject }) => kind === "host" && groups.has(subject))
     .map(
       ({ again, host, subject, first }) =>
-        `${again.file}:${again.line}: '${host}' is in [${subject}] again; its first place (line ${first.line}) counts.`,
+        `${again.file}:${again.line}: '${host}' is in [${subject}] again; its first place (${first.file === again.file ? "line " : `${first.file}:`}${first.line}) counts.`,
+    );
+  const overrides = inventory.repetitions
+    .filter((repetition) => isDecisive(repetition) && !isInOneFile(repetition))
+    .map(
+      ({ again, host, subject, first }) =>
+        `${again.file}:${again.line}: '${subject}' of '${host}' overrides ${first.file}:${first.line}, as in Ansible.`,
     );
   const variables = variablesFiles.flatMap((file) =>
     (file.variables ?? []).flatMap(({ name, position, replaces }) =>
@@ -35,7 +49,7 @@ export function repetitionNotes({ inventory, variablesFiles }: Site, groups: Rea
           ],
     ),
   );
-  return [...inventory.remarks, ...hosts, ...variables];
+  return [...inventory.remarks, ...hosts, ...overrides, ...variables];
 }
 
 /** Variables that differ from host to host and that the recovery depends on. */

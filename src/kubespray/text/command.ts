@@ -1,5 +1,6 @@
 // The exact ansible-playbook command of a recovery, and the variables that go with it.
 
+import { dirname, join } from "node:path";
 import { quoteWord } from "../../core/quote";
 import type { ChosenProcedure } from "../derive/procedure";
 import type { Situation } from "../derive/situation";
@@ -19,7 +20,9 @@ export function recoveryCommand({ request, site, traits }: Situation, { procedur
     ...(isRestored ? [{ name: "etcd_snapshot", value: request.source.path }] : []),
     { name: "etcd_retries", value: etcdRetries },
   ];
-  const base = ["ansible-playbook", "-b", "-i", quoteWord(request.inventoryAs)];
+  const base = ["ansible-playbook", "-b"];
+  for (const path of site.variablesSources ?? []) base.push("-i", quoteWord(join(dirname(request.inventoryAs), path)));
+  base.push("-i", quoteWord(request.inventoryAs));
   for (const file of site.extraVars) base.push("-e", quoteWord(`@${file.path}`));
   if (!isTaco) base.push("-e", quoteWord(`@${request.recoveryVarsAs}`));
   const recovery = request.tree?.playbook ?? playbookNames[request.flavor][0];

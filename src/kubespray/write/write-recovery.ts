@@ -4,32 +4,26 @@
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { inputError } from "../../core/errors";
+import type { Site } from "../inventory";
 import type { RenderedFile } from "../recovery";
 
 /** First line of a PROOF.md of ours: a folder that holds one may be replaced. */
 const proofMark = "# Proof of the recovery inventory";
 
 /**
- * Folders that belong to an inventory. kubespray stores generated secrets in `credentials` beside it and would make new
- * ones, among them the key of the encryption at rest, in a folder without it.
- */
-export const siblingFolders: readonly string[] = ["group_vars", "host_vars", "credentials", "patches"];
-
-/**
  * Writes the files and copies what stood beside the original inventory. The folder appears complete or not at all.
  * @throws RecoveryError "input" when the folder exists and is not an earlier recovery.
  */
-export function writeRecovery(folder: string, files: readonly RenderedFile[], originalFolder: string): void {
+export function writeRecovery(folder: string, files: readonly RenderedFile[], { copies = [] }: Site): void {
   const target = resolve(folder);
   refuseForeignFolder(target);
   mkdirSync(dirname(target), { recursive: true });
   // Beside the target, so that the rename stays on one file system.
   const temporary = mkdtempSync(join(dirname(target), `.${basename(target)}-`));
   try {
-    for (const name of siblingFolders) {
-      const from = join(originalFolder, name);
+    for (const { from, to } of copies) {
       if (existsSync(from))
-        cpSync(from, join(temporary, name), { recursive: true, dereference: true, preserveTimestamps: true });
+        cpSync(from, join(temporary, to), { recursive: true, dereference: true, preserveTimestamps: true });
     }
     for (const file of files) {
       writeFileSync(join(temporary, file.path), file.text, { mode: file.isExecutable ? 0o700 : 0o600 });

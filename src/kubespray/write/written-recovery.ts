@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { checkWrittenInventory } from "../prove/recovery";
 import type { ReadOrder } from "../read/read-order";
 import type { RecoveryResult } from "../recovery";
-import { siblingFolders } from "./write-recovery";
 
 /** Why a recovery on disk does not prove any more: file or violation code -> what is wrong. Empty: it proves. */
 export type Unproven = Readonly<Record<string, string>>;
@@ -35,15 +34,15 @@ export function diffWrittenRecovery(order: ReadOrder, result: RecoveryResult): U
 }
 
 /** The variables that were copied from beside the original. kubespray adds credentials of its own while it runs. */
-function diffSiblings({ folder, originalFolder }: ReadOrder): Unproven {
+function diffSiblings({ folder, site }: ReadOrder): Unproven {
   const unproven: Record<string, string> = {};
-  for (const sibling of siblingFolders) {
-    const original = listFiles(join(originalFolder, sibling));
+  for (const { from, to: sibling } of site.copies ?? []) {
+    const original = listFiles(from);
     for (const name of original) {
       const path = `${sibling}/${name}`;
       const copy = join(folder, path);
       if (!existsSync(copy)) unproven[path] = "is missing";
-      else if (!readFileSync(copy).equals(readFileSync(join(originalFolder, path))))
+      else if (!readFileSync(copy).equals(readFileSync(join(from, name))))
         unproven[path] = "differs from the file beside the original inventory";
     }
     if (sibling === "credentials") continue;

@@ -26,7 +26,15 @@ describe("chooseManifests", () => {
     wrote("cp-1", "kube-scheduler", "/a/3"),
   ]);
   const chosen = (node?: string, file?: string) =>
-    chooseManifests(three, { ...(node && { node }), ...(file && { file }) }).map(({ archived }) => archived);
+    chooseManifests(three, { ...(node && { node: [node] }), ...(file && { file: [file] }) }).map(
+      ({ archived }) => archived,
+    );
+
+  it("takes the manifests of several nodes and names, and refuses one that matches nothing", () => {
+    const file = ["kube-scheduler.yaml", "kube-apiserver.yaml"];
+    expect(chooseManifests(three, { node: ["cp-0", "cp-1"], file })).to.have.length(3);
+    expect(() => chooseManifests(three, { node: ["cp-0", "cp-9"] })).to.throw("replaced no such manifest: cp-9");
+  });
 
   it("takes all that a run replaced, or those of a node, of a name, or of both", () => {
     expect(chosen()).to.deep.equal(["/a/1", "/a/2", "/a/3"]);
@@ -51,7 +59,7 @@ describe("chooseManifests", () => {
 
   it("refuses a run that replaced nothing, nothing of that name, or came to no end", () => {
     expect(() => chooseManifests(runOf([began]), {})).to.throw("replaced no manifest");
-    expect(() => chooseManifests(three, { node: "cp-1", file: "kube-apiserver.yaml" }))
+    expect(() => chooseManifests(three, { node: ["cp-1"], file: ["kube-apiserver.yaml"] }))
       .to.throw("replaced no such manifest")
       .with.property("hint")
       .that.contains("kube-apiserver.yaml on cp-0");

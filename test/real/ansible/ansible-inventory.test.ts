@@ -124,7 +124,7 @@ describe("ansible-inventory --list", function () {
       const result = deriveRecovery(site, requestOf(situation), situation.facts);
       if (result.kind === "refused") return;
       const recovery = join(folder, `${situation.name}-recovery`);
-      writeRecovery(recovery, result.files, original);
+      writeRecovery(recovery, result.files, site);
       const written = readSite(join(recovery, situation.format === "ini" ? "hosts.ini" : "hosts.yml"), {
         paths: [],
         playbookFolder: undefined,
@@ -142,7 +142,7 @@ describe("ansible-inventory --list", function () {
     const site = readSite(writeOriginal(original, situation), { paths: [], playbookFolder: undefined });
     const result = deriveRecovery(site, requestOf(situation), situation.facts);
     if (result.kind === "refused") throw new Error(result.violations[0]?.message);
-    writeRecovery(join(folder, "seed-recovery"), result.files, original);
+    writeRecovery(join(folder, "seed-recovery"), result.files, site);
     const listing = await listWithAnsible(tools, join(folder, "seed-recovery", "hosts.ini"));
     const nameOf = (host: string): unknown => listing._meta.hostvars[host]?.etcd_member_name;
     const etcd = hostsOf(listing, "etcd");

@@ -10,8 +10,17 @@ import { promisify } from "node:util";
 
 const run = promisify(execFile);
 
-/** The bound of kubespray v2.31 and of the recordings. */
-const ansibleVersion = "2.18";
+/** The versions of ansible-core that are tested, each with the kubespray release that needs it. */
+export const kubesprayTags: Readonly<Record<string, string>> = { "2.18": "v2.31.0", "2.19": "v2.32.0" };
+
+const ansibleVersion = process.env.QUORATE_TEST_ANSIBLE ?? "2.18";
+
+/** The kubespray release that goes with the ansible-core of this run. */
+export function kubesprayTag(): string {
+  const tag = kubesprayTags[ansibleVersion];
+  if (tag === undefined) throw new Error(`QUORATE_TEST_ANSIBLE must be ${Object.keys(kubesprayTags).join(" or ")}`);
+  return tag;
+}
 
 /** Ansible's programs, or why there are none. */
 export type AnsibleTools =
@@ -23,13 +32,14 @@ export type KubesprayTools =
   | { readonly kind: "ready"; readonly directory: string; readonly tools: AnsibleTools & { readonly kind: "ready" } }
   | { readonly kind: "missing"; readonly reason: string };
 
-let found: Promise<AnsibleTools> | undefined;
+const found = new Map<string, Promise<AnsibleTools>>();
 
 /** Finds or installs ansible-core; the first call on a machine takes about ten seconds. */
-export function ansibleTools(): Promise<AnsibleTools> {
+export function ansibleTools(version = ansibleVersion): Promise<AnsibleTools> {
   // netaddr is what kubespray's own checks need beside it.
-  found ??= install(`ansible-${ansibleVersion}`, [`ansible-core==${ansibleVersion}.*`, "netaddr==1.3.0"]);
-  return found;
+  const tools = found.get(version) ?? install(`ansible-${version}`, [`ansible-core==${version}.*`, "netaddr==1.3.0"]);
+  found.set(version, tools);
+  return tools;
 }
 
 /** The tree named by QUORATE_TEST_KUBESPRAY, with what its requirements.txt lists; installing that takes a minute once. */

@@ -83,7 +83,7 @@ describe("a kubespray recovery with real Ansible and real etcd", function () {
         };
         const derived = deriveRecovery(site, request, undefined);
         if (derived.kind === "refused") throw new Error(derived.violations[0]?.message);
-        writeRecovery(join(suite.folder, "out"), derived.files, suite.folder);
+        writeRecovery(join(suite.folder, "out"), derived.files, site);
         const args = ["-b", "-i", join(suite.folder, "out", "hosts.ini"), join(suite.folder, "out", "prepare.yml")];
         const result = await suite.bench.runClean(suite.tools.playbook, args);
         expect(result.exitCode).to.not.equal(0);

@@ -13,7 +13,7 @@ import type { LabHost, ProcessResult, SystemdEtcdLab } from "../../lab/lab";
 import { Project, type RunningCommand } from "../../lab/project";
 import { runProcess } from "../../lab/run-process";
 import { waitUntil } from "../../lab/wait-until";
-import { type AnsibleTools, ansibleEnvironment } from "../ansible";
+import { type AnsibleTools, ansibleEnvironment, kubesprayTag } from "../ansible";
 
 /** A run of Ansible takes about a minute; this only ends one that hangs. */
 const playTimeoutMs = 900_000;
@@ -93,7 +93,7 @@ export function recoveryBench(lab: SystemdEtcdLab, tools: AnsibleTools & { reado
     const hosts = lab.hosts.map((each) => `${each.name} ip=${each.address}`).join("\n");
     const path = writeInventory("hosts.ini", `[etcd]\n${hosts}\n[kube_control_plane]\nnode1\nnode2\nnode3\n`);
     const out = join(folder, "out");
-    const tree = parseKubesprayVersion("v2.31.0");
+    const tree = parseKubesprayVersion(kubesprayTag());
     const site = readSite(path, { paths: [], playbookFolder: undefined });
     const result = deriveRecovery(
       site,
@@ -110,7 +110,7 @@ export function recoveryBench(lab: SystemdEtcdLab, tools: AnsibleTools & { reado
       facts,
     );
     if (result.kind === "refused") throw new Error(result.violations.map((violation) => violation.message).join("\n"));
-    writeRecovery(out, result.files, folder);
+    writeRecovery(out, result.files, site);
     return out;
   }
 
@@ -157,7 +157,7 @@ export function recoveryBench(lab: SystemdEtcdLab, tools: AnsibleTools & { reado
         inventory: join(folder, "hosts.ini"),
         output: join(folder, "out"),
         kubesprayDirectory: __dirname,
-        kubesprayVersion: "v2.31.0",
+        kubesprayVersion: kubesprayTag(),
         ansible: tools.playbook,
         run: true,
         ...change,
