@@ -246,6 +246,7 @@ export interface ControlPlaneBackupOutputs {
 export class RecoveryInventory extends resourceClass<RecoveryInventoryArgs, RecoveryInventoryOutputs>("RecoveryInventory", [
   "programFolder",
   "inventory",
+  "additionalInventories",
   "output",
   "flavor",
   "brokenEtcd",
@@ -274,8 +275,10 @@ export class RecoveryInventory extends resourceClass<RecoveryInventoryArgs, Reco
 export interface RecoveryInventoryArgs {
   /** Folder that relative paths start at: the program's own. */
   readonly programFolder: pulumi.Input<string>;
-  /** The site's inventory, INI or YAML, with group_vars and host_vars beside it. */
+  /** The site's inventory: an INI or YAML file with group_vars and host_vars beside it, or a directory. */
   readonly inventory: pulumi.Input<string>;
+  /** More files or directories, merged after `inventory` in this order, like a repeated `-i` of Ansible. */
+  readonly additionalInventories?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** Folder to write. It may be absent, or hold an earlier recovery that was not started. */
   readonly output: pulumi.Input<string>;
   /** Whose playbook. Default: "kubespray". */
@@ -314,8 +317,10 @@ export interface RecoveryInventoryArgs {
 export interface RecoveryInventoryOutputs {
   /** Folder that relative paths start at: the program's own. */
   readonly programFolder: pulumi.Output<string>;
-  /** The site's inventory, INI or YAML, with group_vars and host_vars beside it. */
+  /** The site's inventory: an INI or YAML file with group_vars and host_vars beside it, or a directory. */
   readonly inventory: pulumi.Output<string>;
+  /** More files or directories, merged after `inventory` in this order, like a repeated `-i` of Ansible. */
+  readonly additionalInventories: pulumi.Output<readonly string[] | undefined>;
   /** Folder to write. It may be absent, or hold an earlier recovery that was not started. */
   readonly output: pulumi.Output<string>;
   /** Whose playbook. Default: "kubespray". */
