@@ -2,6 +2,7 @@
 // Source: pulumi sdk/go/common/resource/plugin/rpc.go and sdk/nodejs/runtime/rpc.ts.
 
 import { isJsonList, isJsonObject, type JsonObject, type JsonValue } from "../core/json";
+import { replaceEscaped } from "../core/markdown";
 import { markPasswords } from "../core/password";
 import { childPath } from "../core/property-diff";
 import { secretSignature, signatureKey, unknownSentinels } from "../wire/signatures";
@@ -18,9 +19,9 @@ export interface PlainProperties {
   readonly plainTexts: ReadonlySet<string>;
 }
 
-/** The message with every secret text of the properties masked. */
+/** The message with every secret text of the properties masked, in Markdown too. */
 export function maskSecrets(message: string, { secretTexts }: PlainProperties): string {
-  return secretTexts.reduce((masked, secret) => masked.replaceAll(secret, "[secret]"), message);
+  return secretTexts.reduce((masked, secret) => replaceEscaped(masked, secret, "[secret]"), message);
 }
 
 /** Is the property at this path, or a part of it, a secret? */

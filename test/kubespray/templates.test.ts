@@ -1,9 +1,10 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
+import { quoteMarkdown } from "../../src/core/markdown";
 import { quoteWord } from "../../src/core/quote";
 import { renderInventoryTemplate } from "../../src/kubespray/text/inventory";
-import { quoteIniWord, quoteMarkdown, quoteYaml } from "../../src/kubespray/text/inventory-quoting";
+import { quoteIniWord, quoteYaml } from "../../src/kubespray/text/inventory-quoting";
 
 const folder = join(__dirname, "../../templates/kubespray");
 

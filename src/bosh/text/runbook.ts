@@ -1,6 +1,6 @@
 // The steps at a BOSH director as a document that an engineer can follow by hand.
 
-import { fenced, oneLine } from "../../control-plane/text/runbook";
+import { fenced, prose } from "../../control-plane/text/runbook";
 import { type Blocker, renderBlocker } from "../../core/blocker";
 import { type PlannedStep, stepText } from "../../core/planned-step";
 
@@ -8,9 +8,9 @@ const introduction =
   "Run the steps in order, and stop if one fails. Then run `quorate preview`: a remedy that did not help is followed by another.";
 
 export function renderDirectorRunbook(plan: readonly PlannedStep[], blockers: readonly Blocker[]): string {
-  const refused = blockers.map((blocker) => `- ${oneLine(renderBlocker(blocker))}`);
+  const refused = blockers.map((blocker) => `- ${prose(renderBlocker(blocker))}`);
   const steps = plan.flatMap((step, index) => [
-    `## ${index + 1}. ${oneLine(stepText(step))}`,
+    `## ${index + 1}. ${prose(stepText(step))}`,
     ...(step.command === undefined ? [] : [fenced(step.command)]),
   ]);
   const paragraphs = [

@@ -2,6 +2,7 @@
 // how to tell that they worked, and when to stop.
 
 import { type Blocker, renderBlocker } from "../../core/blocker";
+import { quoteMarkdown } from "../../core/markdown";
 import { renderTemplate } from "../../core/template";
 import { isEtcdStep } from "../../etcd/steps";
 import { isSettled, type Plan } from "../control-plane-plan";
@@ -16,12 +17,12 @@ export const hiddenCommands =
 /** The runbook of one resource's plan. `isHidden` tells the steps whose commands must not be shown. */
 export function renderRunbook(name: string, plan: Plan, isHidden: (step: Step) => boolean): string {
   return renderTemplate("control-plane/runbook.md", {
-    name: oneLine(name),
+    name: prose(name),
     isSettled: isSettled(plan),
-    drifts: plan.drifts.map((drift) => oneLine(renderDrift(drift))),
+    drifts: plan.drifts.map((drift) => prose(renderDrift(drift))),
     blockers: plan.blockers.map(blockerItem),
-    problems: plan.problems.map((problem) => oneLine(problem.message)),
-    notes: plan.notes.map((note) => oneLine(renderNote(note))),
+    problems: plan.problems.map((problem) => prose(problem.message)),
+    notes: plan.notes.map((note) => prose(renderNote(note))),
     hasChain: plan.steps.some(isEtcdStep),
     steps: plan.steps.map((step, index) => {
       const { title, expected, verification, stop } = guideStep(step);
@@ -30,15 +31,15 @@ export function renderRunbook(name: string, plan: Plan, isHidden: (step: Step) =
       const isWaiting = isWait(step);
       return {
         number: index + 1,
-        node: step.node,
-        title: oneLine(title),
-        reason: oneLine(step.reason),
+        node: prose(step.node),
+        title: prose(title),
+        reason: prose(step.reason),
         isWaiting,
         commands: fenced(commands),
-        expected,
+        expected: prose(expected),
         command: fenced(verification.command),
-        shows: oneLine(verification.shows),
-        stop,
+        shows: prose(verification.shows),
+        stop: prose(stop),
       };
     }),
   });
@@ -47,16 +48,24 @@ export function renderRunbook(name: string, plan: Plan, isHidden: (step: Step) =
 /** One line of a list, and beneath it the lines of YAML that the next step says to paste. */
 function blockerItem(blocker: Blocker): string {
   const [next = "", ...yaml] = blocker.nextStep.split("\n");
-  const line = oneLine(renderBlocker({ ...blocker, nextStep: next }));
-  return yaml.length === 0 ? line : [line, "", "```yaml", ...yaml, "```"].join("\n  ").replace(/^ +$/gm, "");
+  const line = prose(renderBlocker({ ...blocker, nextStep: next }));
+  if (yaml.length === 0) return line;
+  // Markdown ends a line at a carriage return too, and an unindented line would leave the block.
+  const block = fenced(yaml.join("\n"), "yaml").split(/\r\n?|\n/);
+  return [line, "", ...block].join("\n  ").replace(/^ +$/gm, "");
 }
 
 // The very bytes: what is indented is no longer what runs, as a here-document ends only at the margin. No text holds the
 // fence's own end, for it has more backticks than any row of them in the text.
-export function fenced(text: string): string {
+export function fenced(text: string, language = "sh"): string {
   const rows = [...text.matchAll(/`+/g)].map(([row]) => row.length);
   const fence = "`".repeat(Math.max(3, ...rows.map((length) => length + 1)));
-  return `${fence}sh\n${text.replace(/\n$/, "")}\n${fence}`;
+  return `${fence}${language}\n${text.replace(/\n$/, "")}\n${fence}`;
+}
+
+/** One line of Markdown in which names and messages from nodes stay text. */
+export function prose(text: string): string {
+  return quoteMarkdown(oneLine(text));
 }
 
 export function oneLine(text: string): string {

@@ -2,6 +2,7 @@
 // value lands. A test checks that no template prints a value without it.
 
 import { invariantError } from "../../core/errors";
+import { quoteMarkdown } from "../../core/markdown";
 import { quoteWord } from "../../core/quote";
 import type { InventoryHost, InventoryValue, InventoryVariable } from "../inventory";
 
@@ -97,14 +98,6 @@ function yamlNumber(value: number): string {
   const text = String(value);
   // YAML 1.1 takes 1e+21 for a string: its floats need a point.
   return text.includes("e") && !text.includes(".") ? text.replace("e", ".0e") : text;
-}
-
-/** Text of a Markdown list or table cell: on one line, with nothing outside backquotes that would start markup by accident. */
-export function quoteMarkdown(text: string): string {
-  const parts = text.replace(/\s*\n\s*/g, " ").split("`");
-  return parts
-    .map((part, index) => (index % 2 === 1 ? part : part.replace(/[\\|<>*]/g, (sign) => `\\${sign}`)))
-    .join("`");
 }
 
 /** By the place where a value lands. */

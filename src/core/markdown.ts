@@ -1,0 +1,60 @@
+// Puts text from nodes and inventories into Markdown so that it stays text. Runbooks are also read unrendered, so only characters
+// that could start markup are escaped.
+
+const codeSpan = /((?<!`)`[^`]+`(?!`))/;
+
+const inlineMarkup = new RegExp(
+  [
+    "[`*<|~]",
+    // Not the arrows of a diff.
+    "(?<![-=])>",
+    // A backslash that would escape the next character.
+    String.raw`\\(?![\p{L}\p{N} ])`,
+    // An underscore inside a word is no emphasis.
+    String.raw`(?<![\p{L}\p{N}])_|_(?![\p{L}\p{N}])`,
+    // The target of a link or an image.
+    String.raw`(?<=\])\(`,
+    String.raw`&(?=#?\w+;)`,
+  ].join("|"),
+  "gu",
+);
+
+/** Returns one line for a heading, paragraph, list item or table cell. Spans in single backquotes stay code. */
+export function quoteMarkdown(text: string): string {
+  return text
+    .replace(/\s*[\r\n]\s*/g, " ")
+    .trim()
+    .split(codeSpan)
+    .map((part, index) => (index % 2 === 1 ? part : part.replace(inlineMarkup, "\\$&")))
+    .join("")
+    .replace(/^(?:#|\[(?=.*\]:)|[-+](?=[- ]|$))/, "\\$&")
+    .replace(/^(\d+)([.)])(?= |$)/, "$1\\$2")
+    .replace(/ (#+)$/, " \\$1");
+}
+
+/** Replaces a string in a text, also where {@link quoteMarkdown} has put backslashes into it. */
+export function replaceEscaped(text: string, search: string, replacement: string): string {
+  const plain = text.replaceAll(search, () => replacement);
+  if (!plain.includes("\\")) return plain;
+  let result = "";
+  let copied = 0;
+  for (let start = plain.indexOf(search.charAt(0)); start >= 0; ) {
+    const end = endOfEscaped(plain, start, search);
+    if (end !== undefined) {
+      result += plain.slice(copied, start) + replacement;
+      copied = end;
+    }
+    start = plain.indexOf(search.charAt(0), end ?? start + 1);
+  }
+  return result + plain.slice(copied);
+}
+
+/** Returns where `search` ends if it starts at `start` and the text has extra backslashes in it. */
+function endOfEscaped(text: string, start: number, search: string): number | undefined {
+  let at = start;
+  for (let index = 0; index < search.length; at += 1) {
+    if (text[at] === search[index]) index += 1;
+    else if (text[at] !== "\\") return undefined;
+  }
+  return at - start > search.length ? at : undefined;
+}
