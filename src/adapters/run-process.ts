@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { Readable, Writable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import type { DataStreams, ScriptRun } from "./script-run";
+import { commandLineText, logExchange, sizeText } from "./verbose-log";
 
 /** What a program gets and how long it may take. */
 export interface ProcessOptions extends DataStreams {
@@ -26,6 +27,26 @@ const errorCharactersMax = 64 * 1024;
  * `stderr`. Errors of `data` and `output` are reported there; here the program just ends.
  */
 export async function runProcess(file: string, words: readonly string[], options: ProcessOptions): Promise<ScriptRun> {
+  const { input, data, output } = options;
+  const logAnswer = logExchange(() => {
+    const script = input === undefined ? "" : ` < script of ${sizeText(input)}`;
+    return `${commandLineText(file, words)}${script}${data === undefined ? "" : " and streamed data"}`;
+  });
+  const run = await runToEnd(file, words, options);
+  logAnswer(() => {
+    const stdout = output === undefined ? sizeText(run.stdout) : "streamed";
+    return `${describeEnd(run)}, stdout ${stdout}, stderr ${sizeText(run.stderr)}`;
+  });
+  return run;
+}
+
+function describeEnd({ isTimedOut, isTooMuch, exitCode }: ScriptRun): string {
+  if (isTimedOut) return "timed out";
+  if (isTooMuch === true) return "killed for too much output";
+  return exitCode === undefined ? "killed or not started" : `exit ${exitCode}`;
+}
+
+async function runToEnd(file: string, words: readonly string[], options: ProcessOptions): Promise<ScriptRun> {
   const { input = "", data, timeoutMs, environment } = options;
   const child = spawn(file, [...words], {
     stdio: ["pipe", "pipe", "pipe"],

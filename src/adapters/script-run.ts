@@ -16,6 +16,7 @@ import { otherSnapshotWords } from "../etcd/steps/collect-snapshot";
 import { type NodeObservation, nodeObservationVersion, type UnreachableNode } from "../nodes/observation";
 import { parseLock } from "../nodes/probe/host";
 import { isCutOff, localFiles } from "./local-files";
+import { logProbeSections, withVerboseLog } from "./verbose-nodes";
 
 /** How a script ended, as far as the caller could see. */
 export interface ScriptRun {
@@ -53,14 +54,14 @@ export function accessByScripts(
   runOn: (node: string, isRepeatable: boolean, timeoutSeconds?: number) => RunScript,
   close: () => Promise<void>,
 ): NodeAccess {
-  return {
+  return withVerboseLog({
     // A probe changes nothing, so one that a dying connection took along is simply repeated; a step never is.
     observe: async (node, wish) => observeThrough(runOn(node, true, wish?.timeoutSeconds), controlPlane, node, wish),
     apply: async (step) => applyThrough(runOn(step.node, false), step),
     collect: async (step, into) => collectThrough(runOn(step.node, false), step, into),
     deliver: async (step, from) => deliverThrough(runOn(step.node, false), step, from),
     close,
-  };
+  });
 }
 
 /** Probes one node through `run`. Never throws for a node in trouble. */
@@ -74,6 +75,7 @@ export async function observeThrough(
   const secondsMax = probeSecondsMax(timeoutSeconds);
   const result = await run(renderProbe(controlPlane, node, boundary, withClues, timeoutSeconds), secondsMax);
   if ("kind" in result) return result;
+  logProbeSections(node, result.stdout, boundary);
   if (result.isTimedOut || result.exitCode === 124)
     return slowNode(node, `the probe did not finish in ${secondsMax} s`);
   const isBegun = Buffer.from(result.stdout).toString("latin1").includes(`@${boundary} begin `);

@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
 import type { Command } from "commander";
-import { inputError, isRecoveryError, type RecoveryError } from "../core/errors";
+import { inputError, isRecoveryError, problemsBeyondMessage, type RecoveryError } from "../core/errors";
 import type { StackLocation } from "../engine/stack";
 import type { Screen } from "../reports/text/result-text";
 import { exitCodes } from "../reports/text/verdict";
@@ -103,7 +103,9 @@ export function renderResult(result: unknown): string {
 
 /** One sentence, then each problem, then what to do. */
 function renderError({ message, problems, hint }: RecoveryError): string {
-  const lines = problems.map((problem) => `  * ${problem}\n`).join("");
+  const lines = problemsBeyondMessage({ message, problems })
+    .map((problem) => `  * ${problem}\n`)
+    .join("");
   return `error: ${message}\n${lines}${hint === undefined ? "" : `  next: ${hint}\n`}`;
 }
 

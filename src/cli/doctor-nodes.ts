@@ -3,6 +3,7 @@
 import { execFileSync } from "node:child_process";
 import { hostname } from "node:os";
 import { resolve } from "node:path";
+import { commandLineText, logExchange, sizeText } from "../adapters/verbose-log";
 import { type ControlPlaneDeclaration, overrideProbeTimeout } from "../control-plane/declaration";
 import { noHistory } from "../control-plane/plan/etcd";
 import { inputError } from "../core/errors";
@@ -119,15 +120,29 @@ function deploymentOf(controlPlanes: readonly ControlPlaneDeclaration[]): NamedD
 /** The masters that a cluster tells of, as --node takes them. */
 function mastersOfCluster(kubeconfig: string): readonly string[] {
   const ask = (label: string) => {
-    const words = ["get", "nodes", "-l", label, "-o", "json", `--request-timeout=${apiTimeoutSeconds}s`];
+    const words = [
+      "--kubeconfig",
+      kubeconfig,
+      "get",
+      "nodes",
+      "-l",
+      label,
+      "-o",
+      "json",
+      `--request-timeout=${apiTimeoutSeconds}s`,
+    ];
+    const logAnswer = logExchange(() => commandLineText("kubectl", words));
     try {
-      return execFileSync("kubectl", ["--kubeconfig", kubeconfig, ...words], {
+      const stdout = execFileSync("kubectl", words, {
         encoding: "utf8",
         stdio: ["ignore", "pipe", "pipe"],
         timeout: 2000 * apiTimeoutSeconds,
         maxBuffer: 64 * 1024 * 1024,
       });
+      logAnswer(() => `exit 0, stdout ${sizeText(stdout)}`);
+      return stdout;
     } catch (error) {
+      logAnswer(() => "failed");
       const { code, stderr } = error as NodeJS.ErrnoException & { readonly stderr?: string };
       const said =
         code === "ENOENT" ? "there is no kubectl on PATH" : (stderr?.trim().split("\n").at(-1) ?? "no answer");

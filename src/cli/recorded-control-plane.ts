@@ -15,6 +15,7 @@ import { recordedState, storedSnapshotsOf } from "../provider/etcd-history";
 import { controlPlanePodPath, type PlanSecrets, planSecrets } from "../provider/plan-secrets";
 import { hasSecretAt, maskSecrets, unwrapProperties } from "../provider/property-value";
 import { podControlPlane } from "../provider/static-pod";
+import { maskSecretProperties } from "../provider/verbose-secrets";
 
 export interface RecordedControlPlane {
   readonly controlPlane: ControlPlaneDeclaration;
@@ -30,6 +31,7 @@ export function recordedControlPlane(
   { checkpoint, project }: Pick<OpenStack, "checkpoint" | "project">,
   resource: string,
 ): RecordedControlPlane | undefined {
+  for (const other of checkpoint.resources) maskSecretProperties(wireInputsOf(other));
   const state = checkpoint.resources.find(({ urn, delete: isLeaving }) => {
     const { type: full, name } = parseUrn(urn);
     return !isLeaving && `${full.replace(/^quorate:index:/, "")} ${name}` === resource;
@@ -39,9 +41,11 @@ export function recordedControlPlane(
 
 /** Returns undefined for a resource that declares no manifests. */
 export function controlPlaneOfResource(state: ResourceState, project: Project): RecordedControlPlane | undefined {
+  // Before the type is checked: the provider's resource holds the stack's configuration.
+  maskSecretProperties(wireInputsOf(state));
   const type = state.type.replace(/^quorate:index:/, "");
   if (type !== "ControlPlane" && type !== "StaticPod") return undefined;
-  const inputs = unwrapProperties(renderWireValue(state.inputs, { keepSecrets: true }) as JsonObject);
+  const inputs = unwrapProperties(wireInputsOf(state));
   const isOne = type === "StaticPod";
   const declared = controlPlaneSchema.parse(declaredOnly(isOne ? podControlPlane(inputs.value) : inputs.value));
   const nodes = mapValues(declared.nodes, (node) => ({
@@ -59,6 +63,10 @@ export function controlPlaneOfResource(state: ResourceState, project: Project): 
       return { ...recorded, ...storedSnapshotsOf(declared, recorded) };
     },
   };
+}
+
+function wireInputsOf({ inputs }: ResourceState): JsonObject {
+  return renderWireValue(inputs, { keepSecrets: true }) as JsonObject;
 }
 
 /** The plugin runs in the program's folder, and takes the paths of files from there. */

@@ -2,6 +2,7 @@
 
 import { durationText } from "../core/duration";
 import { printable } from "../core/printable";
+import { isVerbose } from "../core/verbose";
 import type { Output } from "./context";
 import { writeControls } from "./screen";
 
@@ -16,7 +17,7 @@ export class SignOfLife {
 
   /** Names something until its work ends. The line is empty then, so that the caller can print. */
   async during<T>(name: string, work: Promise<T>): Promise<T> {
-    if (this.output.isTTY !== true) return work;
+    if (this.output.isTTY !== true || isVerbose()) return work;
     if (this.awaited.size === 0) this.timer = setInterval(() => this.draw(), redrawMs).unref();
     this.awaited.add(name);
     try {

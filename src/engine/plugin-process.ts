@@ -6,6 +6,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { inputError } from "../core/errors";
+import { forwardVerboseLine } from "../core/verbose";
 import { socketScheme } from "../wire/own-listener";
 import { type ChildOptions, locateInSdk, startNode, typescriptHook } from "./child-process";
 import { gzipDetailsVariable } from "./grpc-call";
@@ -84,6 +85,8 @@ export async function startPlugin(start: PluginStart): Promise<PluginProcess> {
     // The SDK's runner would check the types of a plugin folder for seconds; this keeps its compiler off all files.
     env: { ...start.env, TS_NODE_IGNORE: ".*", [gzipDetailsVariable]: "1" },
     onLine: (stream, line) => {
+      // As a message of the engine it would reach standard output and the JSON result.
+      if (stream === "stderr" && forwardVerboseLine(line)) return;
       if (address === undefined) {
         address = stream === "stdout" ? parseAddress(line) : undefined;
         if (address !== undefined) return void listener.emit("address", address);

@@ -2,6 +2,7 @@
 
 import { localFiles } from "../adapters/local-files";
 import { systemClock } from "../adapters/system-clock";
+import { withVerboseLog } from "../adapters/verbose-nodes";
 import { withRetiredNodes } from "../control-plane/change-members";
 import { type ControlPlaneDeclaration, overrideProbeTimeout } from "../control-plane/declaration";
 import type { NodeAccess } from "../control-plane/node-access";
@@ -33,7 +34,7 @@ export const openNodes: OpenNodes = async (declared, tell) => {
   const { openWorldFile, simulatedClock, simulatedNodes } = require("../simulator") as typeof import("../simulator");
   const holder = openWorldFile(access.world);
   return {
-    nodes: simulatedNodes(holder, { controlPlane: controlPlane, files: localFiles }),
+    nodes: withVerboseLog(simulatedNodes(holder, { controlPlane, files: localFiles })),
     clock: simulatedClock(holder),
   };
 };

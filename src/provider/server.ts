@@ -15,6 +15,7 @@ import { ResourceProviderService } from "@pulumi/pulumi/proto/provider_grpc_pb";
 import * as wire from "@pulumi/pulumi/proto/provider_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
+import { maskInVerboseLog } from "../adapters/verbose-log";
 import { blockedError, inputError, isRecoveryError, problemsBeyondMessage, unsupportedError } from "../core/errors";
 import type { JsonObject } from "../core/json";
 import { printable } from "../core/printable";
@@ -34,6 +35,7 @@ import {
 } from "./property-value";
 import type { ResourceContext, ResourceState, ResourceType } from "./resource";
 import { type OrderedRun, openRecorder } from "./run-recorder";
+import { maskSecretProperties } from "./verbose-secrets";
 
 export interface ProviderOptions {
   readonly version: string;
@@ -74,7 +76,7 @@ class Provider {
       // The project and the plugin share the name quorate, so a stack's own configuration arrives here: nothing to refuse.
       checkConfig: unary(async (request: wire.CheckRequest) => new wire.CheckResponse().setInputs(request.getNews())),
       diffConfig: unary(async () => new wire.DiffResponse()),
-      configure: unary(async () => new wire.ConfigureResponse().setAcceptsecrets(true).setSupportspreview(true)),
+      configure: unary((request: wire.ConfigureRequest) => this.configure(request)),
       cancel: unary(() => this.cancel()),
       check: unary((request: wire.CheckRequest) => this.check(request)),
       diff: unary((request: wire.DiffRequest) => this.diff(request)),
@@ -96,6 +98,11 @@ class Provider {
   private async handshake(request: wire.ProviderHandshakeRequest): Promise<wire.ProviderHandshakeResponse> {
     this.options.engineLog.connect(request.getEngineAddress());
     return new wire.ProviderHandshakeResponse().setAcceptSecrets(true);
+  }
+
+  private async configure(request: wire.ConfigureRequest): Promise<wire.ConfigureResponse> {
+    maskSecretProperties(propertiesOf(request.getArgs()));
+    return new wire.ConfigureResponse().setAcceptsecrets(true).setSupportspreview(true);
   }
 
   private async check(request: wire.CheckRequest): Promise<wire.CheckResponse> {
@@ -200,6 +207,7 @@ class Provider {
     const { engineLog, run } = this.options;
     // What was secret in the last update may still be on the node.
     const known = recorded === undefined ? [plain] : [plain, recorded];
+    maskInVerboseLog(known.flatMap(({ secretTexts }) => secretTexts));
     const mask = (message: string) => known.reduce(maskSecrets, message);
     return {
       recorded: recorded?.value ?? {},

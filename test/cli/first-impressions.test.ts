@@ -1,10 +1,14 @@
 // What a new user reads first must be true: verdicts, headings, plan lines, progress and errors.
 
 import { once } from "node:events";
+import * as fs from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
+import * as os from "node:os";
+import * as path from "node:path";
 import { expect } from "chai";
 import { Command } from "commander";
 import { register as registerEngine } from "../../src/cli/engine";
+import { register as registerInventory } from "../../src/cli/inventory";
 import type { JsonObject } from "../../src/core/json";
 import type { RunEntry } from "../../src/reports/run-record";
 import { renderReport } from "../../src/reports/text/report";
@@ -124,6 +128,24 @@ describe("the progress of a wait", () => {
 });
 
 describe("errors and help", () => {
+  for (const count of [1, 3])
+    it(`prints each of ${count} errors in an inventory once`, async () => {
+      const folder = fs.mkdtempSync(path.join(os.tmpdir(), "quorate-errors-"));
+      try {
+        const file = path.join(folder, "hosts.ini");
+        const hosts = Array.from({ length: count }, (_, index) => `m${index} ansible_host="open`);
+        fs.writeFileSync(file, ["[etcd]", ...hosts, ""].join("\n"));
+        const context = new TestContext();
+        const program = new Command("quorate");
+        registerInventory(program, context);
+        const words = ["inventory", "-i", file, "--kubespray-version", "v2.31.0", "--broken-etcd", "m0"];
+        await program.parseAsync(words, { from: "user" });
+        expect(context.err.match(/hosts\.ini:\d+:/g)).to.deep.equal(hosts.map((_, index) => `hosts.ini:${index + 2}:`));
+      } finally {
+        fs.rmSync(folder, { recursive: true });
+      }
+    });
+
   it("reports a busy port of drill --serve-director as the user's to change", async () => {
     const server = createServer().listen(0, "127.0.0.1");
     await once(server, "listening");

@@ -10,6 +10,7 @@ import type { UnreachableNode } from "../../nodes/observation";
 import { patientLimit } from "../patient-limit";
 import { runProcess } from "../run-process";
 import { type DataStreams, type ScriptRun, shellCommand, slowNode, unreachableNode } from "../script-run";
+import { commandLineText, logExchange } from "../verbose-log";
 import { explainHostKey, isDirect } from "./host-key";
 import { classifySshError } from "./ssh-error";
 import { type SshAccess, type SshTarget, sshArguments, sshEnvironment } from "./ssh-options";
@@ -110,9 +111,11 @@ export class SshConnection {
     const descriptor = openSync(errorFile, "w", 0o600);
     const mastering = ["-M", "-N", "-f", "-o", `ControlPath=${this.socket}`, "-o", `ControlPersist=${idleSecondsMax}`];
     const seconds = this.connectTimeoutSeconds * 2 + 5;
+    const words = [...sshArguments(this.target), ...mastering, "--", this.access.host];
+    const logAnswer = logExchange(() => commandLineText("ssh", words));
     try {
       // Nothing of ours is attached to it but a file for its errors: with pipes attached we would wait for them.
-      const master = spawn("ssh", [...sshArguments(this.target), ...mastering, "--", this.access.host], {
+      const master = spawn("ssh", words, {
         stdio: ["ignore", "ignore", descriptor],
         detached: true,
         env: { ...process.env, ...sshEnvironment },
@@ -124,6 +127,9 @@ export class SshConnection {
       const failure = await once(master, "exit").then(
         () => undefined,
         (error: Error) => error.message,
+      );
+      logAnswer(() =>
+        master.killed ? "timed out" : failure === undefined ? `exit ${master.exitCode}` : "not started",
       );
       if (master.exitCode === 0) return undefined;
       // ConnectTimeout ends a connection that does not come up, so this one did.

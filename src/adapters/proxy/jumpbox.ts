@@ -8,6 +8,7 @@ import { prepareLastCommand } from "../last-command";
 import { explainHostKey } from "../open-ssh-node/host-key";
 import { classifySshError } from "../open-ssh-node/ssh-error";
 import { type SshAccess, sshArguments, sshEnvironment } from "../open-ssh-node/ssh-options";
+import { commandLineText, logExchange } from "../verbose-log";
 import {
   type Address,
   describeHop,
@@ -43,6 +44,7 @@ export function openJumpboxTunnel(jumpbox: Jumpbox, target: Address): JumpboxTun
   const access: SshAccess = { kind: "ssh", host, port, user, identityFile };
   const usual = sshArguments({ access, connectTimeoutSeconds, pin: undefined });
   const words = [...ownOptions, ...usual, "-W", formatAddress(target), "--", host];
+  const logAnswer = logExchange(() => commandLineText("ssh", words));
   // One socket serves as both input and output. ssh is detached, so that Ctrl-C does not cut off a running step.
   const child = spawn("/bin/sh", ["-c", 'exec ssh "$@" <&3 >&3 3>&-', "sh", ...words], {
     stdio: ["ignore", "ignore", "pipe", "pipe"],
@@ -65,7 +67,8 @@ export function openJumpboxTunnel(jumpbox: Jumpbox, target: Address): JumpboxTun
   if (child.pid !== undefined) {
     const group = `-${child.pid}`;
     killAtExit(running.add(group));
-    child.once("exit", () => {
+    child.once("exit", (code, signal) => {
+      logAnswer(() => `exit ${code ?? signal}`);
       running.delete(group);
       killAtExit(running);
     });

@@ -5,6 +5,7 @@ import type { Agent, ClientRequestArgs } from "node:http";
 import { connect, isIP, type Socket } from "node:net";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
 import { patientLimit } from "../patient-limit";
+import { logVerbose } from "../verbose-log";
 import { requestHttpTunnel } from "./http-proxy";
 import { openJumpboxTunnel } from "./jumpbox";
 import { type Address, describeHop, formatAddress, type Hop, type Jumpbox, ProxyError, type Route } from "./route";
@@ -30,6 +31,8 @@ const limitLogins = patientLimit({ usual: 8, patienceMs: 3000, most: 32 });
  * @throws ProxyError when a proxy fails; otherwise the error of the direct connection or of the handshake.
  */
 export function openTunnel(route: Route, target: Address, handshake: Handshake, options: TunnelOptions) {
+  if (route.length > 0)
+    logVerbose(() => `connecting to ${formatAddress(target)} through ${route.map(describeHop).join(", then ")}`);
   const open = () => connectAlong(route, target, handshake, { ...options, deadlineMs: Date.now() + options.timeoutMs });
   return route[0]?.kind === "jumpbox" ? limitLogins(open) : open();
 }

@@ -6,6 +6,7 @@ import { createSecureContext, type TLSSocket } from "node:tls";
 import { type Address, ProxyError, type Route } from "../../adapters/proxy/route";
 import { isCertificateCode, useProxies } from "../../adapters/proxy/tunnel";
 import type { HttpRequest, HttpResult, HttpTransport, TransportFailure } from "../client/http";
+import { withRequestLog } from "./verbose-transport";
 
 const dnsCodes = new Set(["ENOTFOUND", "EAI_AGAIN", "EAI_FAIL"]);
 
@@ -31,13 +32,13 @@ export function httpsTransport(options: {
   if (routeTo !== undefined) {
     for (const agent of [fresh, kept]) useProxies(agent, routeTo, { secureContext, timeoutMs: idleTimeoutMs });
   }
-  return async (sent) => {
+  return withRequestLog(async (sent) => {
     if (sent.isRead !== true) return (await exchange(fresh, sent, idleTimeoutMs)).result;
     const { result, wasUsedBefore } = await exchange(kept, sent, idleTimeoutMs);
     // The peer may end an idle connection at the very moment at which it is used again.
     const hasMetItsEnd = wasUsedBefore && result.kind === "failure" && result.failure.kind === "closed";
     return hasMetItsEnd ? (await exchange(fresh, sent, idleTimeoutMs)).result : result;
-  };
+  });
 }
 
 function exchange(

@@ -8,6 +8,7 @@ import { stripVTControlCharacters } from "node:util";
 import type * as Automation from "@pulumi/pulumi/automation";
 import { inputError, stateError } from "../../core/errors";
 import { type JsonObject, textAt } from "../../core/json";
+import { forwardVerboseLine } from "../../core/verbose";
 import { emptyCheckpoint } from "../../engine/checkpoint";
 import { parseResource, unsealed } from "../../engine/checkpoint-resource";
 import { spawnGroup } from "../../engine/child-process";
@@ -166,6 +167,7 @@ function takeDiagnostic(log: RunLog, { diagnosticEvent }: Automation.EngineEvent
   if (diagnosticEvent === undefined) return;
   const { severity, urn = "" } = diagnosticEvent;
   const text = stripVTControlCharacters(diagnosticEvent.message).trim();
+  if (severity === "info#err") for (const line of text.split("\n")) forwardVerboseLine(line);
   if (severity === "info") output?.write(`  ${text}\n`);
   if (severity === "info#err" || /^(update|preview) failed$/.test(text)) return;
   // The reasons of a resource that is unwell, as the CLI words them. Its record has them too.

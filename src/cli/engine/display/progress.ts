@@ -3,6 +3,7 @@
 import { briefWords } from "../../../core/brief-words";
 import { durationText } from "../../../core/duration";
 import { printable } from "../../../core/printable";
+import { isVerbose } from "../../../core/verbose";
 import { wrappedLines } from "../../../core/wrapped-text";
 import type { EngineEvent, Step } from "../../../engine/events";
 import { isDefaultProvider, parseUrn, stackType } from "../../../engine/urn";
@@ -27,7 +28,8 @@ export class Progress {
     private readonly isPreview: boolean,
   ) {
     this.now = what;
-    this.isLive = output.isTTY === true;
+    // Lines of the verbose log would be written into the line that is redrawn.
+    this.isLive = output.isTTY === true && !isVerbose();
     if (!this.isLive) return;
     this.timer = setInterval(() => this.draw(), redrawIntervalMs);
     this.timer.unref();

@@ -1,0 +1,52 @@
+// The log of `--verbose`, on standard error.
+//
+// Callers pass only what is known to be safe: names, addresses, numbers and values of our own enums. Scripts, output, headers, bodies
+// and error messages are never passed, only their sizes. Names and addresses are masked here if the stack declares them as secrets.
+
+import { countText } from "../core/count";
+import { printable } from "../core/printable";
+import { quoteWord } from "../core/quote";
+import { isVerbose, verbosePrefix } from "../core/verbose";
+
+/** Longest first, so that no part of a longer secret is left over. */
+let secrets: readonly string[] = [];
+let exchangeCount = 0;
+
+/** Masks these values in all later lines. */
+export function maskInVerboseLog(values: readonly string[]): void {
+  if (!isVerbose()) return;
+  const encoded = values.map((value) => encodeURIComponent(Buffer.from(value).toString()));
+  secrets = [...new Set([...secrets, ...values, ...encoded])].sort((a, b) => b.length - a.length);
+}
+
+function mask(text: string): string {
+  return secrets.reduce((masked, secret) => masked.replaceAll(secret, "[secret]"), text);
+}
+
+/** Writes one line. `describe` is called only if the log is on. */
+export function logVerbose(describe: () => string): void {
+  if (!isVerbose()) return;
+  const text = printable(mask(describe())).replaceAll("\n", "\\n");
+  process.stderr.write(`${verbosePrefix}${new Date().toISOString().slice(11, 23)} [${process.pid}] ${text}\n`);
+}
+
+/** Logs what is sent. The returned function logs the answer under the same number, with the time that it took. */
+export function logExchange(describeRequest: () => string): (describeAnswer: () => string) => void {
+  exchangeCount += 1;
+  const number = exchangeCount;
+  const startedAtMs = performance.now();
+  logVerbose(() => `#${number} > ${describeRequest()}`);
+  return (describeAnswer) =>
+    logVerbose(() => `#${number} < ${describeAnswer()} (${Math.round(performance.now() - startedAtMs)} ms)`);
+}
+
+/** Returns a command line as it could be typed. Its arguments must hold no credentials. */
+export function commandLineText(program: string, words: readonly string[]): string {
+  // Masked before quoting, which would split a secret that holds a quote.
+  return [program, ...words].map((word) => quoteWord(mask(word))).join(" ");
+}
+
+/** Returns the size of a text or of bytes, which is all that the log shows of them. */
+export function sizeText(content: string | Uint8Array): string {
+  return countText(Buffer.byteLength(content), "byte");
+}
