@@ -40,6 +40,8 @@ export interface Prospect {
   readonly instance: InstanceRef;
   /** In order, each for when the one before did not help; empty: what it needs is known only later. */
   readonly remedies: readonly (readonly BoshStep[])[];
+  /** Its agent was not asked, so it may turn out to need a milder step instead. */
+  readonly isSuspected?: boolean;
   /** Nothing that does more harm is done to it. */
   readonly harmMax: number;
 }

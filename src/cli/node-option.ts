@@ -138,7 +138,7 @@ async function nodesOfDeployment(
   if (found.length === 0 && !(isMasterless && placements.length > 0)) {
     const groups = [...new Set(placements.map(({ instance }) => instance.group))].join(", ");
     throw inputError(`deployment ${deployment} has no instances in the group ${masters}`, {
-      hint: `name the masters' group with --masters; it has ${groups || "no instances at all"}`,
+      hint: `name the group of its Kubernetes masters with --masters; it has ${groups || "no instances at all"}. Without such masters, write a stack with \`quorate:topology: cloud-foundry\` and \`quorate:deployment\``,
     });
   }
   // A declaration has to name a node, so that one is made with some node and without it.

@@ -9,7 +9,7 @@ import type { BoshConvergeEvent } from "../bosh/converge/round";
 import { instanceName } from "../bosh/deployment";
 import { describeCondition } from "../bosh/plan/diagnosis";
 import { findOutages, type Outage } from "../bosh/plan/outage";
-import { type BoshStep, boshEffects, changedInstances, kindOf } from "../bosh/step";
+import { type BoshStep, changedInstances, kindOf } from "../bosh/step";
 import { renderBoshStepLine } from "../bosh/text/plan-text";
 import { boshCommandLines, renderBoshStep } from "../bosh/text/step-command";
 import { unreachable } from "../core/errors";
@@ -169,8 +169,8 @@ export function boshEventEntry(event: BoshConvergeEvent): NewEntry {
       const attempt = attemptOf(step, outcome);
       const named = changedInstances(step);
       const changed = named.filter((instance) => untouchedOf(attempt, instance) === undefined).map(instanceName);
-      const isWait = boshEffects(step).length === 0;
-      return { kind: "step-ended", outcome: outcome.kind, message, ...((named.length > 0 || isWait) && { changed }) };
+      // Waits, snapshots and this run's own pause leave the deployment as it was.
+      return { kind: "step-ended", outcome: outcome.kind, message, ...(step.kind !== "undoPause" && { changed }) };
     }
     default:
       return unreachable(event);

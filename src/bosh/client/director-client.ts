@@ -83,7 +83,11 @@ export function directorClient(
     },
     observeLocks: () => session.readOptional({ path: "/locks", purpose: "list the locks" }, parseLocks),
     // verbose=2 because the director hides cck, ssh and delete-vm tasks otherwise.
-    observeTasks: (states) => listTasks({ verbose: "2", state: states.join(",") }),
+    observeTasks: async (states) => {
+      const tasks = await listTasks({ verbose: "2", state: states.join(",") });
+      // The director marks a dead task as timed out while it lists it, after it has applied the filter.
+      return tasks.filter(({ state }) => states.includes(state));
+    },
     observeHistory: (deployment) => listTasks({ verbose: "1", deployment, limit: "500" }),
     observeMaxInFlight: async (deployment) => {
       const text = await session.readText(deploymentPath(deployment), `read the manifest of ${deployment}`);

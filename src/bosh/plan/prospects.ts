@@ -39,7 +39,8 @@ function foreseeOne({ declaration, observation }: DeploymentCase, diagnosed: Dia
     const last = remedies.at(-1);
     if (remedy.kind !== "steps" || remedy.harm <= (last?.harm ?? harm.none)) {
       if (last === undefined) return undefined;
-      return { instance, remedies: remedies.map(({ steps }) => steps), harmMax: last.harm };
+      const suspected = isSwept ? { isSuspected: true } : {};
+      return { instance, remedies: remedies.map(({ steps }) => steps), harmMax: last.harm, ...suspected };
     }
     remedies.push(remedy);
     attempts = [...attempts, ...inVain(remedy)];

@@ -100,11 +100,12 @@ function nameAll(names: readonly string[]): string {
   return names.length > namesShown ? `each of ${names.length} instances` : names.join(", ");
 }
 
-function describeRemedies({ remedies }: Prospect): string {
-  if (remedies.length === 0) return "a restart, a reboot, or a VM where it has none, as it turns out to need";
-  return remedies
+function describeRemedies({ remedies, isSuspected }: Prospect): string {
+  if (remedies.length === 0) return "a restart, a start, a reboot, or a VM where it has none, as it turns out to need";
+  const text = remedies
     .map((steps, index) => `${index === 0 ? "" : `${conditionAfter(remedies[index - 1] ?? [])}: `}${order(steps)}`)
     .join("; ");
+  return isSuspected === true ? `${text}; if its agent answers and its jobs do not run: restart or start them` : text;
 }
 
 /** When the remedy behind these steps is taken. */

@@ -107,7 +107,10 @@ export function resultOfRun({
 export function wholePlan(steps: RunResult["plan"]): RunResult["plan"] {
   const ofDirector = steps.filter(({ where }) => where === wholeDirector);
   const commands = new Set(ofDirector.map(({ command }) => command));
-  const others = steps.filter(({ where, command }) => where !== wholeDirector && !commands.has(command));
+  // The step that removes the new pause at the end has the same command, and stays.
+  const isDone = ({ kind, command }: RunResult["plan"][number]): boolean =>
+    kind === "undoPause" && commands.has(command);
+  const others = steps.filter((step) => step.where !== wholeDirector && !isDone(step));
   return [...ofDirector, ...others];
 }
 

@@ -232,6 +232,18 @@ describe("a director that restarts during our recreate", () => {
     expect([site.worker.state, site.worker.vm?.isStopped]).to.deep.equal(["stopped", true]);
   });
 
+  it("leaves no dead task to wait for", async () => {
+    const site = new Site();
+    restartDuring(site.director, "Creating VM");
+    site.director.startSingleChange(
+      deployment,
+      { instance: site.worker, action: "recreate", isHard: true, isUnresponsiveIgnored: false },
+      { user: "colleague", contextId: "" },
+    );
+    site.director.clock.advance(1_800_000);
+    expect(await site.access.observeTasks(["processing"])).to.deep.equal([]);
+  });
+
   it("leaves the instance alone once an operator has stopped it", async () => {
     const site = await interrupted();
     await site.change("stop");

@@ -29,7 +29,11 @@ describe("what may follow a plan", () => {
       { kind: "unmounted" },
       "reattach its disk; if that does not help: reattach its disk with a reboot",
     ],
-    ["a start", { kind: "starting" }, "a restart, a reboot, or a VM where it has none, as it turns out to need"],
+    [
+      "a start",
+      { kind: "starting" },
+      "a restart, a start, a reboot, or a VM where it has none, as it turns out to need",
+    ],
   ];
   for (const [name, trouble, line] of lines)
     it(`is shown in one line for ${name}`, () => {
@@ -76,6 +80,6 @@ describe("what may follow a plan", () => {
     expect(text).to.match(/expected to take about \d minutes and 97 s for each VM that the scan finds silent/);
     // Two reboots, and a minute for the monitor.
     expect(estimatePlanMs(plan.steps)).to.be.within(4 * minute, 5 * minute);
-    expect(text).to.contain("reboot; if it stays silent: recreate");
+    expect(text).to.contain("reboot; if it stays silent: recreate; if its agent answers and its jobs do not run");
   });
 });

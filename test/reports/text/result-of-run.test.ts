@@ -2,7 +2,7 @@
 
 import { expect } from "chai";
 import { type RunResult, runResultSchema } from "../../../src/reports/run-result";
-import { resultOfRun } from "../../../src/reports/text/result-of-run";
+import { resultOfRun, wholePlan } from "../../../src/reports/text/result-of-run";
 import { renderResultBody, renderVerdict } from "../../../src/reports/text/result-text";
 import type { UpRun } from "../../../src/reports/up-run";
 import { recordedRun, threeTroubles } from "../../provider/recorded-run";
@@ -165,5 +165,21 @@ describe("why a repair gave something up", () => {
     expect(result.messages).to.deep.equal([{ severity: "error", resource: "ControlPlane control-plane", text }]);
     expect(result.verdict).to.contain(`It failed: ${text}`);
     expect(result.exitCode).to.equal(1);
+  });
+});
+
+describe("the plan of all resources", () => {
+  it("removes a left-over pause once, and still ends by removing its own", () => {
+    const step = (kind: string, where: string) => ({
+      kind,
+      where,
+      subject: "",
+      digest: "",
+      title: "",
+      reason: "",
+      command: "rm",
+    });
+    const steps = [step("undoPause", "cf"), step("resumeResurrection", "cf"), step("removePause", "director")];
+    expect(wholePlan(steps).map(({ kind }) => kind)).to.deep.equal(["removePause", "resumeResurrection"]);
   });
 });
