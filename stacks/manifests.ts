@@ -25,7 +25,7 @@ export function readManifests(folder: string, nodes: readonly NodeValues[], isOp
   }
   const files = fs
     .readdirSync(folder)
-    .filter((name) => /\.ya?ml$/.test(name))
+    .filter((name) => /\.ya?ml$/i.test(name))
     .sort();
   const read = files.map((name) => readManifest(path.join(folder, name), nodes));
   return {
@@ -38,6 +38,7 @@ function readManifest(
   file: string,
   nodes: readonly NodeValues[],
 ): { readonly pod?: readonly [string, PodTemplate]; readonly mistakes: readonly string[] } {
+  if (!/\.ya?ml$/.test(file)) return { mistakes: [`${file}: write the extension in lower case`] };
   let pod: JsonObject;
   try {
     pod = parseDeclaredManifest(file, readManifestText(file)).pod;

@@ -19,6 +19,7 @@ export const limits = {
   yamlTokens: { name: "YAML length", max: 50_000, unit: "tokens" },
   manifestTokens: { name: "manifest length", max: 4000, unit: "tokens" },
   fleetTokens: { name: "fleet length", max: 250_000, unit: "tokens" },
+  inventoryTokens: { name: "inventory length", max: 2_000_000, unit: "tokens" },
   nesting: { name: "nesting", max: 200, unit: "levels" },
   aliases: { name: "alias count", max: 10_000, unit: "aliases" },
   aliasValues: { name: "alias expansion", max: 1_000_000, unit: "values" },
@@ -26,7 +27,7 @@ export const limits = {
   hosts: { name: "host count", max: 200_000, unit: "hosts" },
   hostEntries: { name: "host entry", max: 1_000_000, unit: "entries" },
   hostVariables: { name: "host variable", max: 5_000_000, unit: "variables" },
-  hostRanges: { name: "host range", max: 10, unit: "ranges" },
+  hostPattern: { name: "host pattern", max: 255, unit: "characters" },
   simulatedSeconds: { name: "simulated time", max: 30 * 86_400, unit: "seconds" },
 } as const satisfies Record<string, Limit>;
 

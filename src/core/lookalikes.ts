@@ -13,8 +13,9 @@ export interface Lookalike {
 
 const space = String.raw`[\u00a0\u1680\u2000-\u200b\u202f\u205f\u2060\u3000\ufeff]`;
 
-/** At the start or end of a value, or next to a `:`, `-` or `#` that it would turn into syntax. Between two words it is text. */
-const misplacedSpace = new RegExp(`(?<=^|^[-?]|:)${space}|${space}(?=$|[#:])`);
+/** At the start or end of a value, or next to a `-` or `#` that an ordinary space would turn into syntax. */
+const misplacedSpace = new RegExp(`(?<=^|^[-?])${space}|${space}(?=$|#)`);
+const spaceAfterKey = new RegExp(`(?<=:)${space}`);
 const curlyQuotes = /^[\u2018-\u201e](?=.*[\u2018-\u201e]$)/s;
 /** What autocorrect makes of the `-` of a list item or the `--` of a flag. */
 const dash = /^[\u2013\u2014](?=[ a-z-])/;
@@ -37,28 +38,57 @@ function search(text: string, patterns: readonly RegExp[]): Lookalike | undefine
 
 /** Finds a lookalike that stands where syntax was meant in an unquoted key or value. */
 export function findLookalike(unquoted: string): Lookalike | undefined {
-  return search(unquoted, [misplacedSpace, curlyQuotes, dash]);
+  if (!/[\u00a0-\uffff]/.test(unquoted)) return undefined;
+  const [firstWord = ""] = unquoted.split(" ", 1);
+  return search(unquoted, [misplacedSpace, curlyQuotes, dash]) ?? search(firstWord, [spaceAfterKey]);
+}
+
+/** Like {@link findLookalike}, for a setting such as a command or a public key, in which no no-break space is meant. */
+export function findInSetting(unquoted: string): Lookalike | undefined {
+  return findLookalike(unquoted) ?? search(unquoted, [/[\u00a0\u202f]/]);
+}
+
+const anySpace = new RegExp(space);
+
+/** Finds a lookalike in an unquoted word of a line that is split at spaces, such as `name=value`. */
+export function findInWord(word: string): Lookalike | undefined {
+  return search(word, [anySpace, /(?<=^|=)[\u2018-\u201e]/]);
 }
 
 const spaceInLine = new RegExp(`(?<=^|[:,[{-])${space}`);
 
-/**
- * Finds the lookalike that explains why a text has a syntax error at a line. Parsers often report the error one line late, so the
- * preceding line of content counts too. `line` starts at 1.
- */
-export function explainSyntaxError(text: string, line: number): (Lookalike & { readonly line: number }) | undefined {
-  const lines = text.split("\n", line + 1).map((content, index) => ({ content, line: index + 1 }));
-  const nearby = lines.filter(({ content }) => !/^[ \t]*(#|\r?$)/.test(content)).slice(-3);
-  for (const { content, line } of nearby) {
-    const indent = content.search(/[^ \t]/);
-    const found = search(content.slice(indent), [spaceInLine, /(?<=^|[:,[{-] ?)[\u2018-\u201e]/, dash]);
-    if (found !== undefined) return { ...found, index: indent + found.index, line };
-  }
-  return undefined;
+interface LookalikeInText extends Lookalike {
+  /** Starts at 1. */
+  readonly line: number;
 }
 
-export function lookalikeError(file: string, line: number, { name, fix }: Lookalike): RecoveryError {
-  return inputError(`${file}:${line}: found ${name}; ${fix}`, {
+/** In the indentation, or after the `-` or the first key of a line. */
+const spaceAsSyntax = new RegExp(String.raw`^[ \t]*(?:- +)?(?:-|[\w./:-]+:)?${space}`, "m");
+
+/** Finds the first space lookalike that stands for YAML syntax anywhere in a text. */
+export function findSpaceAsSyntax(text: string): LookalikeInText | undefined {
+  // A byte order mark is in its place there.
+  const match = spaceAsSyntax.exec(text.replace(/^\ufeff/, " "));
+  if (match === null) return undefined;
+  const index = match.index + match[0].length - 1;
+  return { ...lookalikeAt(text, index), line: text.slice(0, index).split("\n").length };
+}
+
+/** Finds the lookalike that explains a syntax error at a line. Wrong indentation may be reported far from its cause. */
+export function explainSyntaxError(text: string, line: number): LookalikeInText | undefined {
+  if (text.startsWith("```"))
+    return { index: 0, line: 1, name: "a Markdown code fence", fix: "delete the lines with ```" };
+  const content = text.split("\n", line).at(-1) ?? "";
+  const found = search(content.replace(/^[ \t\ufeff]+/, ""), [spaceInLine, /(?<=^|[:,[{-] ?)[\u2018-\u201e]/, dash]);
+  return found === undefined ? findSpaceAsSyntax(text) : { ...found, line };
+}
+
+export function describeLookalike({ name, fix }: Lookalike): string {
+  return `found ${name}; ${fix}`;
+}
+
+export function lookalikeError(file: string, line: number, lookalike: Lookalike): RecoveryError {
+  return inputError(`${file}:${line}: ${describeLookalike(lookalike)}`, {
     hint: "if the character is meant as text, put the value in straight quotes",
   });
 }

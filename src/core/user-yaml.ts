@@ -3,7 +3,7 @@
 import { type Document, isScalar, type Scalar, visit } from "yaml";
 import { inputError, type RecoveryError } from "./errors";
 import { limitError } from "./limits";
-import { explainSyntaxError, findLookalike, lookalikeError } from "./lookalikes";
+import { explainSyntaxError, findInSetting, lookalikeError } from "./lookalikes";
 import {
   checkedAliases,
   parseYamlDocument,
@@ -17,8 +17,8 @@ import {
 interface UserYamlOptions {
   readonly yaml?: YamlOptions;
   readonly limits?: YamlLimits;
-  /** Keys whose values are only displayed, so any character is fine there. */
-  readonly proseKeys?: readonly string[];
+  /** Matches the keys whose values may be prose, in which any character is fine. */
+  readonly proseKeys?: RegExp;
   /** What follows the file's name in the message for a syntax error. */
   readonly invalid?: string;
 }
@@ -35,7 +35,7 @@ export function parseUserDocument(file: string, text: string, options: UserYamlO
     throw invalidYamlError(file, cause, options);
   }
   visit(document, {
-    Pair: (_, { key }) => (isScalar(key) && options.proseKeys?.includes(String(key.value)) ? visit.SKIP : undefined),
+    Pair: (_, { key }) => (isScalar(key) && options.proseKeys?.test(String(key.value)) ? visit.SKIP : undefined),
     Scalar: (_, scalar) => checkScalar(file, text, scalar),
   });
   return document;
@@ -63,20 +63,29 @@ function checkScalar(file: string, text: string, { value, type, range }: Scalar)
   const lineOf = (index: number) => positionIn(text, start + index).line;
   const undecoded = source.indexOf("\ufffd");
   if (undecoded >= 0) throw inputError(`${file}:${lineOf(undecoded)}: this line is not UTF-8; save the file as UTF-8`);
-  const lookalike = type === "PLAIN" ? findLookalike(source) : undefined;
+  const lookalike = type === "PLAIN" ? findInSetting(source) : undefined;
   if (lookalike !== undefined) throw lookalikeError(file, lineOf(lookalike.index), lookalike);
 }
 
 /** Returns a document's text, with quotes around every string that {@link parseUserDocument} would otherwise refuse. */
 export function renderUserDocument(document: Document, options: Parameters<Document["toString"]>[0] = {}): string {
   let hasReplacement = false;
+  // `setIn` stores a string without a node around it.
+  const asNode = (value: unknown) => (typeof value === "string" ? document.createNode(value) : value);
   visit(document, {
+    Pair: (_, pair) => {
+      pair.key = asNode(pair.key);
+      pair.value = asNode(pair.value);
+    },
+    Seq: (_, list) => {
+      list.items = list.items.map(asNode);
+    },
     Scalar: (_, scalar) => {
       if (typeof scalar.value !== "string") return;
       const isReplaced = scalar.value.includes("\ufffd");
       hasReplacement ||= isReplaced;
       const isPlain = (scalar.type ?? "PLAIN") === "PLAIN";
-      if (isReplaced || (isPlain && findLookalike(scalar.value) !== undefined)) scalar.type = "QUOTE_DOUBLE";
+      if (isReplaced || (isPlain && findInSetting(scalar.value) !== undefined)) scalar.type = "QUOTE_DOUBLE";
     },
   });
   const text = document.toString({ lineWidth: 0, ...options });

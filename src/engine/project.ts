@@ -62,7 +62,9 @@ function parseMain(main: unknown, root: string) {
 
 /** The fields of a YAML file; none when it holds something else. @throws RecoveryError "input" when it is not YAML. */
 export function readYamlFields(file: string): JsonObject {
-  return objectAt(parseUserYaml(file, readUserText(file)) as JsonValue);
+  return objectAt(
+    parseUserYaml(file, readUserText(file), { proseKeys: /^(description|config|template)$/ }) as JsonValue,
+  );
 }
 
 /**

@@ -23,6 +23,9 @@ export interface PlainConfig {
   readonly secretKeys: readonly string[];
 }
 
+/** Settings of other programs and providers, which may hold any text. */
+const foreignKeys = /^(?!quorate:)[\w.-]+:[\w.-]+$/;
+
 export class StackConfig {
   private constructor(
     readonly path: string,
@@ -213,7 +216,7 @@ export class StackConfig {
 
 /** The text of a stack's config file, empty where there is none. @throws RecoveryError "input" when it is not YAML. */
 export function readConfigDocument(path: string): Document {
-  return parseUserDocument(path, existsSync(path) ? readUserText(path) : "");
+  return parseUserDocument(path, existsSync(path) ? readUserText(path) : "", { proseKeys: foreignKeys });
 }
 
 /** Sets one value below `config`, by its full key. Everything else in the file stays, comments too. */

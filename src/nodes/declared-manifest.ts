@@ -33,7 +33,12 @@ export function readManifestText(file: string): string {
 /** @throws RecoveryError "input" that names the file. */
 export function parseDeclaredManifest(file: string, text: string): DeclaredManifest {
   const first = firstDocument(text);
-  const document = parseUserDocument(file, first, { yaml: kubeletYaml, limits: manifestLimits, invalid: ": not YAML" });
+  const document = parseUserDocument(file, first, {
+    yaml: kubeletYaml,
+    limits: manifestLimits,
+    invalid: ": not YAML",
+    proseKeys: /^annotations$/,
+  });
   if (!isBlank(text.slice(first.length)))
     throw inputError(`${file}: holds several YAML documents, and the kubelet reads only the first`);
   restoreStrings(document, podOf(file, document));

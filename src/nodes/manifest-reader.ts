@@ -4,7 +4,7 @@ import { CST, type Document, Lexer, type Tags } from "yaml";
 import { z } from "zod";
 import { isJsonObject, type JsonValue } from "../core/json";
 import { exceeds, type Limit, limits } from "../core/limits";
-import { explainSyntaxError } from "../core/lookalikes";
+import { explainSyntaxError, findSpaceAsSyntax } from "../core/lookalikes";
 import { encodingOf } from "../core/user-file";
 import {
   checkedAliases,
@@ -31,6 +31,15 @@ export function findManifestExcess(text: string): Limit | undefined {
 export function parseManifest(bytes: Uint8Array): ManifestContent {
   const encoding = encodingOf(bytes);
   const text = new TextDecoder(encoding).decode(bytes);
+  const content = contentOf(bytes, encoding, text);
+  if (content.kind !== "not-a-pod") return content;
+  // A pasted space often leaves valid YAML with other keys.
+  const lookalike = findSpaceAsSyntax(text);
+  if (lookalike === undefined) return content;
+  return { ...content, reason: `${content.reason}; line ${lookalike.line} has ${lookalike.name}` };
+}
+
+function contentOf(bytes: Uint8Array, encoding: string, text: string): ManifestContent {
   const excess = findManifestExcess(text);
   if (excess !== undefined) return { kind: "unread", reason: `it ${exceeds(excess)}` };
   const first = firstDocument(text);

@@ -132,7 +132,7 @@ export function parseScenario(
   return parsed.data;
 }
 
-const proseKeys = ["title", "assumptions", "advice", "says", "because"];
+const proseKeys = /^(title|assumptions|advice|says|because|given)$/;
 
 /** Returns a scenario file as unchecked data. @throws RecoveryError "input" if it is not YAML. */
 export function parseScenarioYaml(text: string, source: string): unknown {

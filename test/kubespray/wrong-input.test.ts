@@ -62,15 +62,15 @@ describe("parseIniInventory", () => {
     },
     {
       title: "names ranges that cannot be",
-      lines: ["n[1:]", "n[3:1]", "n[01:100]", "n[1:2:0]", "n[1", "n[1:999999999]", "n[1:400][1:400]", "n[a:3]", "n:"],
+      lines: ["n[1:]", "n[3:1]", "n[01:100]", "n[1:2:0]", "n[1", "n[1:999999999]", "n[1:500][1:500]", "n[a:3]", "n:"],
       want: [
         "f:1: the range in 'n[1:]' has no end",
         "f:2: the range in 'n[3:1]' must have begin <= end",
         "f:3: the range in 'n[01:100]' must have a begin and an end of the same length",
         "f:4: the range in 'n[1:2:0]' has the step '0', which is not a positive number",
         "f:5: the range in 'n[1' has no ']'",
-        "f:6: the range in 'n[1:999999999]' stands for more than 100000 hosts",
-        "f:7: the range stands for more than 100000 hosts",
+        "f:6: the range in 'n[1:999999999]' exceeds the host count limit of 200,000 hosts",
+        "f:7: the range in 'n[1:500][1:500]' exceeds the host count limit of 200,000 hosts",
         "f:8: the range in 'n[a:3]' must go from number to number or from letter to letter",
         "f:9: the host 'n:' ends in ':', which Ansible keeps for a port",
       ],
@@ -151,7 +151,7 @@ describe("parseYamlInventory", () => {
     {
       title: "ends at an alias of itself",
       text: "a: {vars: &x {y: *x}}\n",
-      want: /^f:1: the value is nested too deeply/,
+      want: /^f:1: the file exceeds the nesting limit/,
     },
   ];
   for (const { title, text, want } of cases) {

@@ -1,13 +1,18 @@
 // A host entry of an inventory: `node[01:20:2].example.org:2222` stands for ten hosts with a port.
 // Source: ansible-core lib/ansible/parsing/utils/addresses.py and lib/ansible/plugins/inventory/__init__.py.
 
+import { exceeds, limits } from "../../core/limits";
 import { EntryProblem } from "./inventory-builder";
 
-/** Hosts a range may stand for. Kubernetes ends at 5,000 nodes; more than this is a typing error that would eat the memory. */
-const rangeHostsMax = 100_000;
+/** The hosts that one entry names. Names are made on demand, so that they can be counted first. */
+export interface HostPattern extends Sequence {
+  readonly port: number | undefined;
+}
 
-/** Ranges in one entry. Each is put in by writing the entry anew. */
-const rangesMax = 10;
+interface Sequence {
+  readonly count: number;
+  readonly nameAt: (index: number) => string;
+}
 
 const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 const range = String.raw`\[(?:[a-z]:[a-z]|[0-9]+:[0-9]+)(?::[0-9]+)?\]`;
@@ -16,17 +21,16 @@ const hostnamePattern = new RegExp(`^${label}(?:\\.${label})*\\.?$`, "iu");
 const addressPattern = /^[0-9a-f:.]+$/i;
 
 /** Which hosts does one entry name? @throws EntryProblem where it cannot name any. */
-export function parseHostPattern(text: string) {
+export function parseHostPattern(text: string): HostPattern {
   if (text === "---") throw new EntryProblem("'---' starts a YAML file, and this is read as INI");
+  if (text.includes("[") && text.length > limits.hostPattern.max)
+    throw new EntryProblem(`the entry ${exceeds(limits.hostPattern)}`);
   const { pattern, port } = splitPort(text);
   if (port === undefined && text.endsWith(":"))
     throw new EntryProblem(`the host '${text}' ends in ':', which Ansible keeps for a port`);
-  if (!pattern.includes("[")) return { names: [pattern], port };
-  if (pattern.split("[").length - 1 > rangesMax)
-    throw new EntryProblem(`a host entry has more than ${rangesMax} ranges`);
-  const names: string[] = [];
-  expandRange(pattern, names);
-  return { names, port };
+  const hosts = parseRanges(pattern, pattern);
+  if (hosts.count > limits.hosts.max) throw new EntryProblem(`the range in '${pattern}' ${exceeds(limits.hosts)}`);
+  return { count: hosts.count, nameAt: hosts.nameAt, port };
 }
 
 function splitPort(text: string): { readonly pattern: string; readonly port: number | undefined } {
@@ -39,22 +43,24 @@ function splitPort(text: string): { readonly pattern: string; readonly port: num
   return { pattern: text, port: undefined };
 }
 
-function expandRange(pattern: string, into: string[]): void {
-  const open = pattern.indexOf("[");
-  const close = pattern.indexOf("]", open);
-  if (open < 0) {
-    into.push(pattern);
-    if (into.length > rangeHostsMax) throw new EntryProblem(`the range stands for more than ${rangeHostsMax} hosts`);
-    return;
-  }
+/** `rest`: the end of `pattern` that is still to be read. The last range counts fastest. */
+function parseRanges(rest: string, pattern: string): Sequence {
+  const open = rest.indexOf("[");
+  if (open < 0) return { count: 1, nameAt: () => rest };
+  const close = rest.indexOf("]", open);
   if (close < 0) throw new EntryProblem(`the range in '${pattern}' has no ']'`);
-  const steps = rangeSteps(pattern.slice(open + 1, close));
+  const steps = rangeSteps(rest.slice(open + 1, close));
   if (typeof steps === "string") throw new EntryProblem(`the range in '${pattern}' ${steps}`);
-  for (const step of steps) expandRange(pattern.slice(0, open) + step + pattern.slice(close + 1), into);
+  const head = rest.slice(0, open);
+  const tail = parseRanges(rest.slice(close + 1), pattern);
+  return {
+    count: steps.count * tail.count,
+    nameAt: (index) => head + steps.nameAt(Math.floor(index / tail.count)) + tail.nameAt(index % tail.count),
+  };
 }
 
 /** What stands in the place of a range; a text says what is wrong with it. */
-function rangeSteps(inner: string): readonly string[] | string {
+function rangeSteps(inner: string): Sequence | string {
   const [first, last, stepText = "1", ...rest] = inner.split(":");
   const begin = first === "" ? "0" : (first ?? "0");
   if (last === undefined || rest.length > 0) return "must be begin:end or begin:end:step";
@@ -66,14 +72,11 @@ function rangeSteps(inner: string): readonly string[] | string {
   const [from, to] = [letters.indexOf(begin), letters.indexOf(last)];
   if (begin.length === 1 && last.length === 1 && from >= 0 && to >= 0) {
     if (from > to) return "must have begin <= end";
-    return [...letters.slice(from, to + 1)].filter((_, index) => index % step === 0);
+    return { count: Math.floor((to - from) / step) + 1, nameAt: (index) => letters.charAt(from + index * step) };
   }
   if (!/^\d+$/.test(begin) || !/^\d+$/.test(last)) return "must go from number to number or from letter to letter";
   const [low, high] = [Number(begin), Number(last)];
   if (low > high) return "must have begin <= end";
   const count = Math.floor((high - low) / step) + 1;
-  if (count > rangeHostsMax) return `stands for more than ${rangeHostsMax} hosts`;
-  return Array.from({ length: count }, (_, index) =>
-    String(low + index * step).padStart(isPadded ? begin.length : 1, "0"),
-  );
+  return { count, nameAt: (index) => String(low + index * step).padStart(isPadded ? begin.length : 1, "0") };
 }

@@ -3,6 +3,7 @@
 
 import { countText } from "../../core/count";
 import { inputError } from "../../core/errors";
+import { exceeds, limits } from "../../core/limits";
 import type {
   Inventory,
   InventoryComment,
@@ -13,17 +14,28 @@ import type {
   InventoryVariable,
   SourcePosition,
 } from "../inventory";
+import type { HostPattern } from "./host-pattern";
+import { HostTally } from "./inventory-size";
 
 /** Problems shown for one file. A file that is not an inventory at all has one for each line. */
 const problemsMax = 20;
 
-/** Levels of groups within groups. No real site has more. */
-const nestingMax = 100;
+const nestingMax = limits.nesting.max;
 
 /** A host or a group while it is read: its lists by name. */
 type Draft<T> = { readonly [Key in keyof T]: T[Key] extends readonly (infer Entry)[] ? Map<string, Entry> : T[Key] };
 
 const impliedGroups: ReadonlySet<string> = new Set(["all", "ungrouped"]);
+
+/** One line or key that lists hosts in a group. */
+interface HostEntry {
+  readonly pattern: HostPattern;
+  readonly groupName: string;
+  readonly position: SourcePosition;
+  readonly listed: readonly InventoryVariable[];
+  /** That of `host:port`. */
+  readonly port: InventoryVariable | undefined;
+}
 
 /** What is wrong with one entry, thrown where it is found. The file is read on after it. */
 export class EntryProblem {
@@ -36,6 +48,9 @@ export class InventoryBuilder {
   private readonly hosts = new Map<string, Draft<InventoryHost>>();
   private readonly groups = new Map<string, Draft<InventoryGroup>>();
   private readonly repetitions: InventoryRepetition[] = [];
+  private readonly tally = new HostTally();
+  /** Host entries are expanded only once all of them are known to be within the limits. */
+  private readonly entries: HostEntry[] = [];
   private readonly remarks: string[] = [];
   private readonly problems: string[] = [];
   /** Of all, also those whose text is not kept: what is named by mistake may be any file. */
@@ -81,14 +96,13 @@ export class InventoryBuilder {
     return draft;
   }
 
-  /** A host that a group lists, with the variables beside it. `port` is that of `host:port`. */
-  host(
-    name: string,
-    groupName: string,
-    position: SourcePosition,
-    listed: readonly InventoryVariable[],
-    port?: InventoryVariable,
-  ): void {
+  /** @throws RecoveryError "input" if the entry takes the inventory past a limit. */
+  hostEntry(entry: HostEntry): void {
+    this.tally.add(entry.pattern, entry.listed.length, entry.position);
+    this.entries.push(entry);
+  }
+
+  private host(name: string, { groupName, position, listed, port }: HostEntry): void {
     const known = this.hosts.get(name);
     const variables = known === undefined && port !== undefined ? [port, ...listed] : listed;
     if (known !== undefined && port !== undefined && known.variables.get(port.name)?.value !== port.value)
@@ -125,6 +139,8 @@ export class InventoryBuilder {
 
   /** @throws RecoveryError "input" with every problem found, each with file and line. */
   build(format: Inventory["format"]): Inventory {
+    for (const entry of this.entries.splice(0))
+      for (let index = 0; index < entry.pattern.count; index += 1) this.host(entry.pattern.nameAt(index), entry);
     this.checkNesting();
     for (const { name, position } of this.hosts.values()) {
       const group = this.groups.get(name);
@@ -180,7 +196,7 @@ export class InventoryBuilder {
         } else below = Math.max(below, 1 + (known ?? (depth < nestingMax ? visit(child.name, depth + 1) : nestingMax)));
       }
       if (group !== undefined && below > nestingMax) {
-        this.problem(group.position, `group '${name}' holds more than ${nestingMax} levels of groups`);
+        this.problem(group.position, `group '${name}' ${exceeds(limits.nesting)}`);
         below = 0;
       }
       levels.set(name, below);

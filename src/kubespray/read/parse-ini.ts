@@ -2,9 +2,11 @@
 // order matters. Why the `ini` package cannot do it: docs/decisions/0010-own-reader-for-ansible-ini.md.
 // Source: ansible-core lib/ansible/plugins/inventory/ini.py.
 
+import { describeLookalike, findInWord, findLookalike, type Lookalike } from "../../core/lookalikes";
 import type { Inventory, InventoryVariable, SectionPart, SourcePosition } from "../inventory";
 import { parseHostPattern } from "./host-pattern";
 import { EntryProblem, InventoryBuilder } from "./inventory-builder";
+import { checkLength, checkListedHosts } from "./inventory-size";
 import { parsePythonLiteral } from "./python-literal";
 
 const sectionPattern = /^\[([^:\]\s]+)(?::(\w+))?\]\s*(#.*)?$/;
@@ -39,6 +41,8 @@ export function parseIniInventory(path: string, text: string): Inventory {
 
 /** Adds the text of an INI inventory to what was read before, whose groups it may refer to. */
 export function addIniInventory(builder: InventoryBuilder, path: string, text: string): void {
+  checkLength(path, text);
+  checkListedHosts(path, text, "ini");
   new IniReader(builder, path).read(text);
 }
 
@@ -95,6 +99,7 @@ class IniReader {
     const [, group, part = "hosts", comment] = sectionPattern.exec(line) ?? [];
     if (group === undefined) {
       if (!line.endsWith("]")) return false;
+      refuse(findInWord(line));
       throw new EntryProblem(`'${line}' is not a section: a group name has no spaces and only one ':' before its part`);
     }
     if (part !== "hosts" && part !== "children" && part !== "vars")
@@ -122,6 +127,7 @@ class IniReader {
         return this.readHosts(line);
       case "children": {
         const [, name, comment] = childPattern.exec(line) ?? [];
+        if (name === undefined) refuse(findInWord(line));
         if (name === undefined) throw new EntryProblem(`expected the name of a group, found '${shown(line)}'`);
         this.builder.child(this.group, name, this.position);
         this.nameGroup("children", name, `[${this.group}:children] names the group '${name}', which is`);
@@ -131,7 +137,12 @@ class IniReader {
         const at = line.indexOf("=");
         const name = line.slice(0, Math.max(at, 0)).trim();
         if (name === "") throw new EntryProblem(`expected key=value, found '${shown(line)}'`);
-        this.builder.groupVariable(this.group, this.variable(name, line.slice(at + 1).trim()));
+        const text = line.slice(at + 1).trim();
+        refuse(findLookalike(name) ?? findLookalike(text));
+        const variable = this.variable(name, text);
+        if (variable.value === text && /\s[#;]\s/.test(text))
+          this.builder.remark(this.position, `Ansible reads the comment after '${name}' as part of its value.`);
+        this.builder.groupVariable(this.group, variable);
         return { name };
       }
     }
@@ -142,7 +153,8 @@ class IniReader {
       words: [pattern = "", ...assignments],
       comment,
     } = splitHostLine(line);
-    const { names, port } = parseHostPattern(pattern);
+    const hosts = parseHostPattern(pattern);
+    const { port } = hosts;
     const portVariable = port === undefined ? undefined : this.variable("ansible_port", String(port));
     const variables: InventoryVariable[] = [];
     for (const assignment of assignments) {
@@ -151,8 +163,14 @@ class IniReader {
         throw new EntryProblem(`expected key=value after the host '${shown(pattern)}', found '${shown(assignment)}'`);
       variables.push(this.variable(assignment.slice(0, at), assignment.slice(at + 1)));
     }
-    for (const name of names) this.builder.host(name, this.group, this.position, variables, portVariable);
-    return { name: names[0], comment };
+    this.builder.hostEntry({
+      pattern: hosts,
+      groupName: this.group,
+      position: this.position,
+      listed: variables,
+      port: portVariable,
+    });
+    return { name: hosts.nameAt(0), comment };
   }
 
   private variable(name: string, text: string): InventoryVariable {
@@ -169,7 +187,7 @@ const piece = /[ \t\r]+|(#.*)|\\(.)|'([^']*)'|"([^"\\]*(?:\\.[^"\\]*)*)"|([^ \t\
  */
 function splitHostLine(line: string): { readonly words: readonly string[]; readonly comment?: string } {
   // Most lines have nothing special in them, and a large site has very many of them.
-  if (!/["'\\#]/.test(line)) return { words: line.split(/[ \t\r]+/).filter(Boolean) };
+  if (!/["'\\#\u00a0-\uffff]/.test(line)) return { words: line.split(/[ \t\r]+/).filter(Boolean) };
   const words: string[] = [];
   let isInWord = false;
   for (let at = 0; at < line.length; at = piece.lastIndex) {
@@ -181,12 +199,18 @@ function splitHostLine(line: string): { readonly words: readonly string[]; reado
     }
     const [, comment, escaped, single, double, bare] = match;
     if (comment !== undefined) return { words, comment: comment.trim() };
+    if (bare !== undefined) refuse(findInWord(bare));
     // Inside double quotes a backslash is taken away only before the quote and before itself.
     const text = escaped ?? single ?? double?.replace(/\\(["\\])/g, "$1") ?? bare;
     if (text !== undefined) words.push((isInWord ? (words.pop() ?? "") : "") + text);
     isInWord = text !== undefined;
   }
   return { words };
+}
+
+/** Ansible would read a pasted space or quote as part of a name or value. */
+function refuse(lookalike: Lookalike | undefined): void {
+  if (lookalike !== undefined) throw new EntryProblem(describeLookalike(lookalike));
 }
 
 function shown(text: string): string {

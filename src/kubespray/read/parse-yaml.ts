@@ -5,17 +5,13 @@ import { inputError, type RecoveryError } from "../../core/errors";
 import type { Inventory, InventoryValue, InventoryVariable, SourcePosition } from "../inventory";
 import { parseHostPattern } from "./host-pattern";
 import { EntryProblem, InventoryBuilder } from "./inventory-builder";
+import { checkListedHosts } from "./inventory-size";
 import { emptyScalar, parseYamlNodes, type YamlMap, type YamlNode, type YamlPair } from "./yaml-nodes";
 import { plainYamlValue } from "./yaml-scalar";
-
-/** Aliases may make a text stand for more than it has characters, up to this factor: ten lines can stand for billions. */
-const valuesPerCharacter = 10;
 
 /** A YAML text, and what Ansible makes of its nodes. */
 class YamlFile {
   readonly root: YamlNode;
-  /** How many more things may be read. */
-  private left: number;
 
   /** @throws RecoveryError "input" with the line where it is no YAML. */
   constructor(
@@ -23,25 +19,22 @@ class YamlFile {
     text: string,
   ) {
     this.root = parseYamlNodes(path, text);
-    this.left = 1000 + valuesPerCharacter * text.length;
   }
 
   placeOf({ line }: YamlNode): SourcePosition {
     return { file: this.path, line };
   }
 
-  error({ line }: YamlNode, message: string, hint?: string): RecoveryError {
-    return inputError(`${this.path}:${line}: ${message}`, { hint });
+  error({ line }: YamlNode, message: string): RecoveryError {
+    return inputError(`${this.path}:${line}: ${message}`);
   }
 
   /** The entries of a mapping, of two with one key the last; those merged in with `<<` first, so that its own entries win. */
-  itemsOf(map: YamlMap, depth = 0): readonly YamlPair[] {
-    this.count(map);
+  itemsOf(map: YamlMap): readonly YamlPair[] {
     const entries = new Map<string, YamlPair>();
     for (const { value } of map.pairs.filter(isMerge)) {
-      if (depth > 100) throw this.error(map, "the mapping is merged into itself");
       for (const source of value.kind === "list" ? value.items.toReversed() : [value]) {
-        if (source.kind === "map") for (const item of this.itemsOf(source, depth + 1)) entries.set(item.key.text, item);
+        if (source.kind === "map") for (const item of this.itemsOf(source)) entries.set(item.key.text, item);
       }
     }
     for (const pair of map.pairs) if (!isMerge(pair)) entries.set(pair.key.text, pair);
@@ -53,29 +46,14 @@ class YamlFile {
   }
 
   /** The value of a node as Ansible would show it. Tagged secrets are carried unopened. */
-  private valueOf(node: YamlNode, depth = 0): InventoryValue {
-    if (depth > 100) throw this.error(node, "the value is nested too deeply");
-    this.count(node);
+  private valueOf(node: YamlNode): InventoryValue {
     if (node.kind === "map")
-      return Object.fromEntries(
-        this.itemsOf(node).map(({ key, value }) => [key.text, this.valueOf(value, depth + 1)] as const),
-      );
-    if (node.kind === "list") return node.items.map((item) => this.valueOf(item, depth + 1));
+      return Object.fromEntries(this.itemsOf(node).map(({ key, value }) => [key.text, this.valueOf(value)] as const));
+    if (node.kind === "list") return node.items.map((item) => this.valueOf(item));
     const { tag, text, isPlain } = node;
     if (tag === "!vault" || tag === "!vault-encrypted") return { __ansible_vault: text };
     if (tag === "!unsafe") return { __ansible_unsafe: text };
     return isPlain ? plainYamlValue(text) : text;
-  }
-
-  /** Counts one more thing that is read. @throws RecoveryError "input" when there are more than the text can hold. */
-  private count(node: YamlNode): void {
-    this.left -= 1;
-    if (this.left < 0)
-      throw this.error(
-        node,
-        "its aliases stand for more than can be read",
-        "write out what the aliases of the file stand for, and leave out what is not needed",
-      );
   }
 }
 
@@ -126,6 +104,7 @@ export function parseYamlInventory(path: string, text: string): Inventory {
  * @throws RecoveryError "input" when it is no inventory at all.
  */
 export function addYamlInventory(builder: InventoryBuilder, path: string, text: string): void {
+  checkListedHosts(path, text, "yaml");
   const file = new YamlFile(path, text);
   const { root } = file;
   if (root.kind !== "map")
@@ -136,7 +115,7 @@ export function addYamlInventory(builder: InventoryBuilder, path: string, text: 
     });
   readGroups(file, builder, file.itemsOf(root));
   // Comments have no fixed place in a written YAML file; they are written together at its head.
-  for (const line of text.split(/\r?\n/)) {
+  for (const line of text.split(/\r\n?|\n/)) {
     const comment = /^\s*(#.*)$/.exec(line)?.[1]?.trimEnd();
     if (comment !== undefined)
       builder.comments.push({ text: comment, group: undefined, part: "hosts", before: undefined });
@@ -162,8 +141,6 @@ function readGroup(file: YamlFile, builder: InventoryBuilder, pair: YamlPair, de
   const group = pair.key.text;
   const data = pair.value;
   builder.group(group, file.placeOf(pair.key));
-  // An alias may make a group its own child.
-  if (depth > 100) throw file.error(pair.key, `group '${group}' is nested too deeply`);
   if (isNothing(data)) return;
   if (data.kind !== "map") throw new EntryProblem(`group '${group}' must hold hosts, children or vars`);
   for (const section of file.itemsOf(data)) {
@@ -196,11 +173,12 @@ function entriesOf(file: YamlFile, section: YamlPair, group: string): readonly Y
 
 function readHosts(file: YamlFile, builder: InventoryBuilder, group: string, entry: YamlPair): void {
   const position = file.placeOf(entry.key);
-  const { names, port } = parseHostPattern(entry.key.text);
+  const pattern = parseHostPattern(entry.key.text);
+  const { port } = pattern;
   const data = entry.value;
   if (!isNothing(data) && data.kind !== "map")
     throw new EntryProblem(`the variables of host '${entry.key.text}' must be a mapping (name: value)`);
   const variables = data.kind === "map" ? file.itemsOf(data).map((pair) => file.variableOf(pair)) : [];
   const portVariable = port === undefined ? undefined : { name: "ansible_port", value: port, position };
-  for (const name of names) builder.host(name, group, position, variables, portVariable);
+  builder.hostEntry({ pattern, groupName: group, position, listed: variables, port: portVariable });
 }

@@ -1,9 +1,10 @@
 // A recovery as it is ordered, on the command line or in a declaration: paths and names. Reads what they name and makes
 // it the request that the rules are about.
 
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { dirname, join, resolve, sep } from "node:path";
 import { inputError } from "../../core/errors";
+import { readUserText } from "../../core/user-file";
 import type { DataSource, EtcdFacts, HostReplacement, KubesprayTree, RecoveryRequest } from "../recovery";
 import { parseFacts } from "./facts-file";
 import { isDirectory } from "./inventory-sources";
@@ -107,5 +108,5 @@ function sourceOf(survivor: string | undefined, snapshot: string | undefined): D
 
 function readFacts(path: string): EtcdFacts {
   if (!existsSync(path)) throw inputError(`the facts file ${path} does not exist`);
-  return parseFacts(path, readFileSync(path, "utf8"));
+  return parseFacts(path, readUserText(path));
 }

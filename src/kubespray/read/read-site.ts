@@ -1,9 +1,11 @@
 // Reads an inventory from disk with everything that Ansible would read beside it.
 
 import { isUtf8 } from "node:buffer";
-import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { existsSync, readdirSync, statSync } from "node:fs";
 import { basename, extname, join, resolve } from "node:path";
 import { inputError } from "../../core/errors";
+import { limits } from "../../core/limits";
+import { encodingOf, readUserBytes } from "../../core/user-file";
 import type { ExtraVarsFile, Inventory, Site, VariablesFile } from "../inventory";
 import { GroupTree } from "./group-tree";
 import { InventoryBuilder } from "./inventory-builder";
@@ -70,7 +72,7 @@ function mergeFiles(sources: readonly string[], files: readonly InventoryFile[])
   for (const { path } of files) {
     const text = readText(path, "the inventory");
     // An emptied YAML file is an error by itself, and harmless among others.
-    const isEmpty = text.split("\n").every((line) => /^\s*(#|$)|^---\s*$/.test(line));
+    const isEmpty = !/^(?![^\S\n]*(#|$)|---[^\S\n]*$)/m.test(text);
     if (isEmpty && files.length > 1 && !text.startsWith("#!")) continue;
     if (addFile(builder, path, text) === "yaml") format = "yaml";
   }
@@ -110,14 +112,14 @@ function isYaml(path: string, text: string): boolean {
   if ([".yml", ".yaml", ".json"].includes(extension)) return true;
   if (extension !== "") return false;
   // Without an extension Ansible tries YAML first; a group with a colon at the end of the line gives YAML away.
-  const first = text.split("\n").find((line) => line.trim() !== "" && !line.trim().startsWith("#")) ?? "";
+  const first = /^[^\S\r\n]*[^\s#].*/m.exec(text.replace(/^\ufeff/, ""))?.[0] ?? "";
   return first.startsWith("---") || /^[\w-]+:\s*$/.test(first) || first.startsWith("{");
 }
 
 function readText(path: string, what: string): string {
   try {
     if (statSync(path).isDirectory()) throw inputError(`${path} is a folder; name one file as ${what}`);
-    return decode(path, readFileSync(path));
+    return decode(path, readUserBytes(path, limits.inventoryBytes));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === "ENOENT") throw inputError(`${what} ${path} does not exist`, { hint: "check the path" });
@@ -129,6 +131,10 @@ function readText(path: string, what: string): string {
 /** Ansible reads UTF-8. Of anything else characters would be lost on the way into the recovery inventory. */
 function decode(path: string, bytes: Buffer): string {
   if (isUtf8(bytes)) return bytes.toString("utf8");
+  if (encodingOf(bytes) !== "utf-8")
+    throw inputError(`${path}:1: the file is UTF-16, and Ansible reads UTF-8`, {
+      hint: `convert it: iconv -f UTF-16 -t UTF-8 ${path} > converted`,
+    });
   let line = 1;
   for (let from = 0; ; line += 1) {
     const end = bytes.indexOf(0x0a, from);

@@ -12,6 +12,9 @@ import {
   YAMLException,
 } from "js-yaml";
 import { inputError } from "../../core/errors";
+import { limitError, limits, valuesInString } from "../../core/limits";
+import { explainSyntaxError, findLookalike, lookalikeError } from "../../core/lookalikes";
+import { checkLength } from "./inventory-size";
 
 export interface YamlScalar {
   readonly kind: "scalar";
@@ -40,10 +43,9 @@ interface YamlList {
   readonly items: YamlNode[];
 }
 
-/** An alias is the very node that it stands for, which may hold it. */
+/** An alias is the very node that it stands for. */
 export type YamlNode = YamlScalar | YamlMap | YamlList;
 
-const depthMax = 200;
 /** Each line that has to be indented further costs another reading. Enough for a hundred of them in a file of a thousand lines. */
 const rereadCharactersMax = 5_000_000;
 
@@ -53,14 +55,23 @@ export function emptyScalar(line: number): YamlScalar {
 
 /** The one document of a text. @throws RecoveryError "input" with the line where it is no YAML. */
 export function parseYamlNodes(path: string, text: string): YamlNode {
-  for (let read = text, charactersLeft = rereadCharactersMax; ; charactersLeft -= read.length) {
+  checkLength(path, text);
+  for (
+    let read = text.replace(/\r(?!\n)/g, "\n"), charactersLeft = rereadCharactersMax;
+    ;
+    charactersLeft -= read.length
+  ) {
     try {
-      return compose(read);
+      return compose(path, read);
     } catch (error) {
       if (!(error instanceof YAMLException)) throw error;
       const { reason, mark: { line = 0, column = 0, position = 0 } = {} } = error;
-      if (reason !== "deficient indentation" || charactersLeft < 0)
+      if (reason.includes("maxDepth")) throw limitError(`${path}:${line + 1}: the file`, limits.nesting);
+      if (reason !== "deficient indentation" || charactersLeft < 0) {
+        const lookalike = explainSyntaxError(read, line + 1);
+        if (lookalike !== undefined) throw lookalikeError(path, lookalike.line, lookalike);
         throw inputError(`${path}:${line + 1}: the YAML cannot be read: ${reason}`);
+      }
       // Ansible does not care how a line between brackets or quotes is indented, such as a closing bracket below its key.
       const start = position - column;
       read = `${read.slice(0, start)}${" ".repeat(40)}${read.slice(start)}`;
@@ -68,10 +79,26 @@ export function parseYamlNodes(path: string, text: string): YamlNode {
   }
 }
 
-function compose(text: string): YamlNode {
-  const anchors = new Map<string, YamlNode>();
+/** The size of a node with its aliases expanded. */
+interface Extent {
+  values: number;
+  /** Infinite until the node is complete: an alias inside its own anchor is nested without end. */
+  levels: number;
+}
+
+/** A mapping or a list that is being read. */
+interface OpenNode extends Extent {
+  readonly parent: YamlMap | YamlList;
+  key?: YamlScalar | undefined;
+  /** What its anchor stands for, to be completed at its end. */
+  readonly anchored?: Extent | undefined;
+}
+
+function compose(path: string, text: string): YamlNode {
+  const anchors = new Map<string, Extent & { readonly node: YamlNode }>();
+  let aliasValues = 0;
   const documents: YamlList = { kind: "list", line: 1, items: [] };
-  const open: { readonly parent: YamlMap | YamlList; key?: YamlScalar | undefined }[] = [];
+  const open: OpenNode[] = [];
   // Events come in the order of the text. One for something that is left out has no place, and takes the last.
   let [offset, line, lineEnd] = [0, 1, text.indexOf("\n")];
   const moveTo = (start: number) => {
@@ -80,7 +107,7 @@ function compose(text: string): YamlNode {
   };
   const fail = (reason: string) => YAMLException.throwAt(text, offset, reason);
   const add = (node: YamlNode) => {
-    const place = open.at(-1) ?? { parent: documents };
+    const place = open.at(-1) ?? fail("a value is outside a document");
     if (place.parent.kind === "list") place.parent.items.push(node);
     else if (place.key === undefined) place.key = node.kind === "scalar" ? node : fail("a key is a list or a mapping");
     else {
@@ -95,19 +122,41 @@ function compose(text: string): YamlNode {
     if (event.type === EVENT_ID.SEQUENCE) return { kind: "list", line, items: [] };
     const tag = event.tagStart < 0 ? "" : text.slice(event.tagStart, event.tagEnd);
     const isPlain = tag === "" && event.style === SCALAR_STYLE.PLAIN;
-    return { kind: "scalar", line, text: getScalarValue(text, event), tag, isPlain };
+    const value = getScalarValue(text, event);
+    const lookalike = isPlain ? findLookalike(value) : undefined;
+    if (lookalike !== undefined) throw lookalikeError(path, line, lookalike);
+    return { kind: "scalar", line, text: value, tag, isPlain };
   };
-  for (const event of parseEvents(text, { maxDepth: depthMax })) {
-    if (event.type === EVENT_ID.DOCUMENT) open.push({ parent: documents });
-    else if (event.type === EVENT_ID.POP) open.pop();
-    else if (event.type === EVENT_ID.ALIAS) {
+  const count = (values: number, levels: number) => {
+    const place = open.at(-1);
+    if (place === undefined) return;
+    place.values += values;
+    place.levels = Math.max(place.levels, levels + 1);
+    if (open.length + levels > limits.nesting.max + 1) throw limitError(`${path}:${line}: the file`, limits.nesting);
+  };
+  for (const event of parseEvents(text, { maxDepth: limits.nesting.max })) {
+    if (event.type === EVENT_ID.DOCUMENT) open.push({ parent: documents, values: 0, levels: 0 });
+    else if (event.type === EVENT_ID.POP) {
+      const { values = 0, levels = 0, anchored } = open.pop() ?? {};
+      if (anchored !== undefined) Object.assign(anchored, { values, levels });
+      count(values, levels);
+    } else if (event.type === EVENT_ID.ALIAS) {
       moveTo(event.anchorStart);
-      add(anchors.get(text.slice(event.anchorStart, event.anchorEnd)) ?? fail("an alias has no anchor before it"));
+      const target =
+        anchors.get(text.slice(event.anchorStart, event.anchorEnd)) ?? fail("an alias has no anchor before it");
+      count(target.values, target.levels);
+      aliasValues += target.values;
+      if (aliasValues > limits.aliasValues.max) throw limitError(`${path}:${line}: the file`, limits.aliasValues);
+      add(target.node);
     } else {
       const node = nodeOf(event);
-      if (event.anchorStart >= 0) anchors.set(text.slice(event.anchorStart, event.anchorEnd), node);
+      const values = node.kind === "scalar" ? valuesInString(node.text) : 1;
+      const levels = node.kind === "scalar" ? 0 : Number.POSITIVE_INFINITY;
+      const anchored = event.anchorStart < 0 ? undefined : { node, values, levels };
+      if (anchored !== undefined) anchors.set(text.slice(event.anchorStart, event.anchorEnd), anchored);
       add(node);
-      if (node.kind !== "scalar") open.push({ parent: node });
+      if (node.kind === "scalar") count(values, 0);
+      else open.push({ parent: node, values, levels: 0, anchored });
     }
   }
   return documents.items[0] ?? emptyScalar(1);

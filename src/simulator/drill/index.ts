@@ -64,7 +64,7 @@ export function listDrills(): readonly DrillFile[] {
  * own. @throws RecoveryError "input" naming all that there are.
  */
 export function findDrills(name: string): readonly DrillFile[] {
-  if (/[/\\]|\.ya?ml$/.test(name)) return [readDrill(name)];
+  if (/[/\\]|\.ya?ml$/i.test(name)) return [readDrill(name)];
   const all = listDrills();
   const exact = all.filter((drill) => drill.name === name);
   const found = exact.length > 0 ? exact : all.filter((drill) => drill.name.startsWith(`${name}-`));
