@@ -96,6 +96,9 @@ describe("the limits", () => {
         limits.hosts,
       );
       refused("hosts.yml", `all:\n  hosts:\n${lines(count, (at) => `    h${at}:`)}`, limits.hosts);
+      const json = saved("hosts.json", `{"all": {"hosts": {${lines(count, (at) => `"h${at}": {},`)}`);
+      // The file is cut off, so only a count before parsing can find the limit.
+      expectRefused(json, readInventory, limits.hosts);
     });
 
     it("bound what ranges multiply", () => {

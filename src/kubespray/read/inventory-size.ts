@@ -34,7 +34,7 @@ export function checkLength(path: string, text: string): void {
 }
 
 /**
- * Counts the hosts that stand on a line of their own. The count is never too high; {@link HostTally} has the exact one.
+ * Counts the hosts that are listed by name, without parsing. The count is never too high; {@link HostTally} has the exact one.
  * @throws RecoveryError "input" past the host count limit.
  */
 export function checkListedHosts(path: string, text: string, format: Inventory["format"]): void {
@@ -56,6 +56,11 @@ function* iniHosts(text: string): Generator<string> {
 }
 
 function* yamlHosts(text: string): Generator<string> {
+  yield* blockHosts(text);
+  yield* flowHosts(text);
+}
+
+function* blockHosts(text: string): Generator<string> {
   let sectionIndent: number | undefined;
   let hostIndent: number | undefined;
   for (const [, { length: indent } = "", key = ""] of text.matchAll(/^( *)["']?([\w.-]+)["']?:/gm)) {
@@ -66,5 +71,15 @@ function* yamlHosts(text: string): Generator<string> {
       sectionIndent = key === "hosts" ? indent : undefined;
       hostIndent = undefined;
     }
+  }
+}
+
+/** The keys of `hosts: {...}`, as JSON has them. */
+function* flowHosts(text: string): Generator<string> {
+  let depth = 0;
+  for (const [token, key] of text.matchAll(/(?<![\w.-])([\w.-]+)["']?: *\{?|[{}]/g)) {
+    if (depth === 1 && key !== undefined) yield key;
+    if (token === "}") depth = Math.max(0, depth - 1);
+    else if (token.endsWith("{") && (depth > 0 || key === "hosts")) depth += 1;
   }
 }
