@@ -17,6 +17,7 @@ import type { CapturedDeployment } from "./capture-deployment";
 import { declaredMasters, type Written, writeCaptured } from "./captured-files";
 import { type CommandContext, commandName, renderResult, requireConsent, runCommand } from "./context";
 import { lookAtNodes, type NodeOptions, namesNodes, nodesOf, withNodes } from "./node-option";
+import { absolutePathNotes, portableAccess } from "./project/portable-access";
 
 /** What is captured, and where it is written. */
 export interface CaptureOptions extends NodeOptions {
@@ -111,6 +112,10 @@ export async function lookToCapture(options: CaptureOptions): Promise<() => Capt
     const settings = { ...settingsOf(options, seen, captured), ...deployment?.settings };
     const written = writeCaptured(options, settings, captured, marks, deployment);
     const notes = [
+      ...absolutePathNotes(
+        Object.values(seen.controlPlane.nodes).map(({ access }) => access),
+        options.cwd,
+      ),
       describeEtcd(options, seen),
       ...Object.keys(marks).map(
         (node) => `${node} was broken: it is declared as the others are; compare it before you run up`,
@@ -151,7 +156,7 @@ function writeDeployment(
 }
 
 function settingsOf(
-  { stack, etcd: wantsEtcd, deployment }: CaptureOptions,
+  { stack, cwd, etcd: wantsEtcd, deployment }: CaptureOptions,
   seen: SeenControlPlane,
   captured: Captured,
 ) {
@@ -163,7 +168,8 @@ function settingsOf(
     runner === "monit" ||
     Object.values(services).some(({ manager }) => manager === "monit");
   const hasPods = [captured.common, ...Object.values(captured.own)].some((pods) => Object.keys(pods).length > 0);
-  const nodes = Object.entries(controlPlane.nodes).map(([name, { access }]) => {
+  const nodes = Object.entries(controlPlane.nodes).map(([name, node]) => {
+    const access = portableAccess(node.access, cwd);
     // The deployment says how its instances are reached.
     const [, instance] = access.kind === "bosh" ? access.instance.split("/") : [];
     if (isMonit) return [name, instance === undefined ? { access } : { instance }] as const;

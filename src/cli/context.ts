@@ -93,7 +93,8 @@ export function locate(context: CommandContext, options: LocationOptions, stack 
 
 /** How these commands were called, for those that are to be typed next. */
 export function commandName(env: NodeJS.ProcessEnv = process.env): string {
-  return env.npm_command === "exec" ? "npx quorate" : "quorate";
+  // Without the option, npx would download whichever package has this name on the registry.
+  return env.npm_command === "exec" ? "npx --no-install quorate" : "quorate";
 }
 
 /** A result for other programs. */

@@ -1,10 +1,11 @@
-// The demo's project: a folder of its own with the repository's stacks and plugin, so that nothing of the repository and
-// nothing of the user's is touched.
+// The demo's project: a folder with its own program, manifests and state, so that the installation and the user's files stay untouched.
 
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { stringify } from "yaml";
 import { kubeadmNodes } from "../simulator";
+import { linkPackages } from "./project/links";
+import { programFile, programText, projectSettings } from "./project/program";
 
 /** The demo's nodes, in the order in which they joined. */
 export const demoNodes = kubeadmNodes(3);
@@ -14,15 +15,10 @@ export type DemoProject = Readonly<ReturnType<typeof createDemoProject>>;
 /** Lays the project out in an empty folder. */
 export function createDemoProject(folder: string, repository: string) {
   const world = path.join(folder, "world.json");
-  // Links, because Pulumi wants a program inside of its project.
-  for (const name of ["stacks", "src", "dist", "node_modules"])
-    fs.symlinkSync(path.join(repository, name), path.join(folder, name), "dir");
-  const project = {
-    name: "quorate-demo",
-    runtime: { name: "nodejs", options: { typescript: false, nodeargs: "--require=../dist/typescript.js" } },
-    main: "stacks/index.ts",
-    plugins: { providers: [{ name: "quorate", path: "./dist/provider" }] },
-  };
+  fs.cpSync(path.join(repository, "stacks/demo"), path.join(folder, "stacks/demo"), { recursive: true });
+  fs.writeFileSync(path.join(folder, programFile), programText);
+  linkPackages(folder);
+  const project = { name: "quorate-demo", ...projectSettings };
   const nodes = demoNodes.map(({ name, address }) => [
     name,
     { access: { kind: "simulated", world }, values: { address } },

@@ -3,9 +3,10 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import * as path from "node:path";
+import { convergenceError } from "../core/errors";
 import type { DemoProject } from "./demo-project";
 
-/** Runs one command in the demo's project; all that it printed. @throws Error when it does not end with `exitCode`. */
+/** Runs one command in the demo's project; all that it printed. @throws RecoveryError when it does not end with `exitCode`. */
 export async function runQuorate(project: DemoProject, words: readonly string[], exitCode: number): Promise<string> {
   process.stdout.write(`\n$ quorate ${words.join(" ")}\n`);
   const program = path.join(project.repository, "bin/quorate.js");
@@ -23,7 +24,7 @@ export async function runQuorate(project: DemoProject, words: readonly string[],
   child.stderr.setEncoding("utf8").on("data", show);
   const [code, signal] = (await once(child, "close")) as [number | null, string | null];
   if (code !== exitCode) {
-    throw new Error(`quorate ${words.join(" ")} ended with ${code ?? signal}, not with ${exitCode}`);
+    throw convergenceError(`quorate ${words.join(" ")} ended with ${code ?? signal}, not with ${exitCode}`, []);
   }
   process.stdout.write("\n");
   return output;

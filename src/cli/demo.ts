@@ -1,12 +1,14 @@
-// `npm run demo`: a simulated control plane of three nodes, broken as it happened in a real incident, previewed, restored and
+// `quorate demo`: a simulated control plane of three nodes, broken as it happened in a real incident, previewed, restored and
 // previewed again, with the same commands, program, plugin and planner that work on real nodes. Exits non-zero when anything
 // is not as it should be.
 
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { inputError } from "../core/errors";
+import type { Command } from "commander";
+import { convergenceError } from "../core/errors";
 import { packageFolder } from "../core/package-folder";
+import { quoteWord } from "../core/quote";
 import { containersOf } from "../nodes/observation";
 import {
   advance,
@@ -18,38 +20,44 @@ import {
   openWorldFile,
   type World,
 } from "../simulator";
+import { type CommandContext, commandName, runCommand } from "./context";
 import { createDemoProject, type DemoProject, demoNodes } from "./demo-project";
 import { runQuorate } from "./demo-run";
 
 const node = "cp-0";
 const scheduler = { node, fileName: "kube-scheduler.yaml" } as const;
-const keepOption = "--keep";
 
-async function main(): Promise<void> {
-  const words = process.argv.slice(2);
-  const isKept = words.includes(keepOption);
-  const unknown = words.find((word) => word !== keepOption);
-  if (unknown !== undefined) throw inputError(`the only option of the demo is ${keepOption}, not ${unknown}`);
+export function register(program: Command, context: CommandContext): void {
+  program
+    .command("demo")
+    .description("break and repair a simulated control plane; no real node is contacted")
+    .option("--keep", "keep the demo's project, for the tutorial")
+    .addHelpText("after", "\nExample:\n  quorate demo --keep")
+    .action(({ keep = false }: { readonly keep?: boolean }) => runCommand(context, () => demo(keep)));
+}
+
+async function demo(isKept: boolean): Promise<void> {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), "quorate-demo-"));
   try {
     const project = createDemoProject(folder, packageFolder);
     await play(project);
-    if (isKept) say("", "To continue with it (its programs are links into this clone):", ...commandsToGoOn(project));
+    if (isKept) say("", "To continue with this project:", ...commandsToGoOn(project));
   } finally {
     if (!isKept) fs.rmSync(folder, { recursive: true, force: true });
   }
 }
 
 function commandsToGoOn({ folder, environment }: DemoProject): readonly string[] {
-  const exports = Object.entries(environment).map(([name, value]) => `  export ${name}='${value}'`);
-  return [`  cd '${folder}'`, ...exports, `  node '${path.join(packageFolder, "bin/quorate.js")}' preview`];
+  const exports = Object.entries(environment).map(([name, value]) => `  export ${name}=${quoteWord(value)}`);
+  // With this, `quorate` is the demo's own command, however it was installed.
+  return [`  cd ${quoteWord(folder)}`, ...exports, '  export PATH="$PWD/node_modules/.bin:$PATH"', "  quorate preview"];
 }
 
 async function play(project: DemoProject): Promise<void> {
   title("1. A control plane of three nodes, simulated");
   say(
     `${demoNodes.map(({ name }) => name).join(", ")} each run etcd, the API server, the controller manager and the scheduler as static`,
-    "pods, as kubeadm makes them: the kubelet runs every file that is in /etc/kubernetes/manifests. stacks/kubeadm.ts",
+    "pods, as kubeadm makes them: the kubelet runs every file that is in /etc/kubernetes/manifests. Pulumi.demo.yaml",
     "declares them. They live in a file here; with `kind: ssh` in place of `kind: simulated` they would be real ones.",
   );
   const healthy = createWorld(kubeadmTopology(demoNodes), "demo");
@@ -98,7 +106,7 @@ async function play(project: DemoProject): Promise<void> {
   title("That is the whole loop");
   say(
     "Declare, preview, up. The same commands reach real nodes over ssh, with the API server down and without internet.",
-    `\`npm run demo -- ${keepOption}\` keeps the project to play with; README.md tells how to declare your own.`,
+    `\`${commandName()} demo --keep\` keeps the project for the tutorial: ${path.join(packageFolder, "docs/tutorial.md")}`,
   );
 }
 
@@ -119,11 +127,9 @@ function say(...lines: readonly string[]): void {
 }
 
 function expectThat(holds: boolean, what: string): void {
-  if (!holds) throw new Error(`the demo has failed: it expected that ${what}`);
+  if (!holds) throw convergenceError(`the demo has failed: it expected that ${what}`, []);
   process.stdout.write(`  ok: ${what}\n`);
 }
 
-main().catch((error: unknown) => {
-  process.stderr.write(`\nerror: ${error instanceof Error ? error.message : String(error)}\n`);
-  process.exitCode = 1;
-});
+// `npm run demo` runs this file directly.
+if (require.main === module) void demo(process.argv.includes("--keep"));

@@ -3,7 +3,7 @@
 import { type Command, Help, type Option } from "commander";
 
 export const helpSections: Readonly<Record<string, readonly string[]>> = {
-  Begin: ["init", "capture", "trust"],
+  Begin: ["demo", "init", "capture", "trust"],
   Look: ["preview", "doctor", "watch", "explain"],
   Repair: ["up", "undo", "cancel"],
   "Many clusters": ["fleet"],
@@ -18,6 +18,7 @@ export const helpSections: Readonly<Record<string, readonly string[]>> = {
     "retire",
     "refresh",
     "destroy",
+    "link",
     "completion",
     "help",
   ],

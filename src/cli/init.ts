@@ -6,10 +6,22 @@ import * as path from "node:path";
 import type { Command } from "commander";
 import { stringify } from "yaml";
 import { inputError } from "../core/errors";
-import { packageFolder, packageVersion } from "../core/package-folder";
 import { type CaptureOptions, lookToCapture } from "./capture";
 import { ask, type CommandContext, hasTerminal, runCommand } from "./context";
 import { withNodes } from "./node-option";
+import { type Link, linkPackages } from "./project/links";
+import {
+  dependenciesOf,
+  guardProject,
+  localPathOutside,
+  projectName,
+  quorateSpec,
+  readPackage,
+  useLinkedPackage,
+  usesPublicName,
+  vendorTarball,
+} from "./project/npm-files";
+import { programFile, programText, projectSettings } from "./project/program";
 
 interface InitOptions extends Omit<CaptureOptions, "cwd"> {
   readonly json?: boolean;
@@ -35,17 +47,24 @@ export function register(program: Command, context: CommandContext): void {
 
 async function init(context: CommandContext, folder: string, options: InitOptions): Promise<void> {
   checkRoom(folder);
+  // An invalid package.json is refused before any file is written.
+  readPackage(folder);
   const isNamed = options.node.length > 0 || options.inventory !== undefined || options.deployment !== undefined;
   const node = isNamed || !hasTerminal(context) ? options.node : await askNodes(context);
   // Nothing is written before they have answered.
   const write = await lookToCapture({ ...options, node, cwd: folder });
-  writeProject(folder);
-  const { text } = write();
-  context.stdout.write(text);
+  const { files, links, warnings } = writeProject(folder);
+  const lines = [
+    ...files.map((file) => `wrote ${file}`),
+    ...links.map(({ file, target }) => `linked ${file} -> ${target}`),
+    ...warnings.map((warning) => `warning: ${warning}`),
+  ];
+  context.stdout.write(`${lines.join("\n")}\n`);
+  context.stdout.write(write().text);
 }
 
 /** What npm leaves where a package is installed, and what a repository begins with. */
-const allowed = /^(package(-lock)?\.json|node_modules|\.git(ignore)?|README\.md|LICENSE|.*\.tgz)$/;
+const allowed = /^(package(-lock)?\.json|node_modules|\.git(ignore)?|\.npmrc|vendor|README\.md|LICENSE|.*\.tgz)$/;
 
 function checkRoom(folder: string): void {
   const other = fs.existsSync(folder) ? fs.readdirSync(folder).find((name) => !allowed.test(name)) : undefined;
@@ -69,48 +88,33 @@ async function askNodes(context: CommandContext): Promise<readonly string[]> {
   }
 }
 
-const program = `// Declares what the stack's configuration says: Pulumi.<stack>.yaml beside this file. Resources of your own go below it.
-
-import { declareStack } from "quorate";
-
-declareStack(__dirname);
-`;
-
-/** Writes what a project has beside its stacks. What is there already stays. */
-export function writeProject(folder: string): void {
-  const name = path.basename(folder).replace(/[^\w.-]/g, "-") || "control-plane";
-  const project = {
-    name,
-    description: "Our control plane, as it is to be",
-    runtime: { name: "nodejs", options: { typescript: false, nodeargs: "--require=quorate/typescript" } },
-    main: "stacks/index.ts",
-    stackConfigDir: "stacks",
-    plugins: { providers: [{ name: "quorate", path: "./node_modules/quorate/dist/provider" }] },
-  };
-  const write = (file: string, text: string) => {
-    fs.mkdirSync(path.dirname(path.join(folder, file)), { recursive: true });
-    if (!fs.existsSync(path.join(folder, file))) fs.writeFileSync(path.join(folder, file), text);
-  };
-  write("Pulumi.yaml", stringify(project));
-  write("stacks/index.ts", program);
-  write(".gitignore", "node_modules/\n");
-  write(
-    "package.json",
-    `${JSON.stringify({ name, private: true, dependencies: { quorate: `^${packageVersion()}` } }, undefined, 2)}\n`,
-  );
-  linkPackages(folder);
+interface WrittenProject {
+  readonly files: readonly string[];
+  readonly links: readonly Link[];
+  /** Reasons why a clone on another machine might not work. */
+  readonly warnings: readonly string[];
 }
 
-/** Where npm has not installed this package there, the one that runs serves: with no network. npm cannot install over these links. */
-function linkPackages(folder: string): void {
-  const modules = path.join(folder, "node_modules");
-  if (fs.existsSync(path.join(modules, "quorate"))) return;
-  fs.mkdirSync(modules, { recursive: true });
-  fs.symlinkSync(packageFolder, path.join(modules, "quorate"), "dir");
-  const scope = path.join(modules, "@pulumi");
-  if (fs.existsSync(scope)) return;
-  const sdk = path.resolve(require.resolve("@pulumi/pulumi/package.json"), "../..");
-  // Each by itself: npm would go through a link to the whole scope, and delete there what this project does not ask for.
-  fs.mkdirSync(scope);
-  for (const name of fs.readdirSync(sdk)) fs.symlinkSync(path.join(sdk, name), path.join(scope, name), "dir");
+/** Writes everything a project needs besides its stacks. An existing program or Pulumi.yaml is kept. */
+export function writeProject(folder: string): WrittenProject {
+  const description = "Our control plane, as it is to be";
+  const project = { name: projectName(folder), description, ...projectSettings, stackConfigDir: "stacks" };
+  const files: string[] = [];
+  for (const [name, text] of Object.entries({ "Pulumi.yaml": stringify(project), [programFile]: programText })) {
+    const file = path.join(folder, name);
+    if (fs.existsSync(file)) continue;
+    fs.mkdirSync(path.dirname(file), { recursive: true });
+    fs.writeFileSync(file, text);
+    files.push(file);
+  }
+  const spec = quorateSpec(folder);
+  if (spec === undefined || usesPublicName(folder, spec)) files.push(...useLinkedPackage(folder));
+  else files.push(...guardProject(folder), ...vendorTarball(folder, spec));
+  const dependencies = dependenciesOf(readPackage(folder));
+  const outside = localPathOutside(folder, quorateSpec(folder) ?? "");
+  const warnings =
+    outside === undefined
+      ? []
+      : [`package.json installs quorate from ${outside}; \`npm ci\` will fail on a machine without that path`];
+  return { files: files.sort(), links: linkPackages(folder, Object.keys(dependencies)), warnings };
 }

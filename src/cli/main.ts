@@ -23,6 +23,11 @@ function createProgram(groups: readonly CommandGroup[], context: CommandContext)
   for (const { load } of groups) load()(program, context);
   guardArguments(program, context.stderr);
   arrangeHelp(program);
+  program.hook("preAction", (_program, command) => {
+    const usesProject = command.options.some(({ long }) => long === "--cwd") && command.name() !== "link";
+    if (usesProject)
+      (require("./project/repair") as typeof import("./project/repair")).repairBeforeUse(context, command);
+  });
   return program;
 }
 

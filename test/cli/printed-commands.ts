@@ -10,8 +10,8 @@ const known = commandGroups.flatMap(({ commands }) => commands).join("|");
 
 /** In backticks, or on a line of its own: to its end. In a sentence: its name, with the options behind it. */
 const forms = [
-  /`(?:\w+=\S+ )?(?:npx )?quorate ([^`]+?)\\?`/g,
-  /^(?: {2}| *next: )(?:\w+=\S+ )?(?:npx )?quorate ((?:.*\\\n)*.*)$/gm,
+  /`(?:\w+=\S+ )?(?:npx --no-install )?quorate ([^`]+?)\\?`/g,
+  /^(?: {2}| *next: )(?:\w+=\S+ )?(?:npx --no-install )?quorate ((?:.*\\\n)*.*)$/gm,
   new RegExp(`^quorate ((?:${known})\\b(?!:).*)$`, "g"),
   new RegExp(`(?<![\`\\w/-])quorate ((?:${known})\\b(?!:)(?: --?[a-z-]+)*)`, "g"),
 ];

@@ -18,5 +18,9 @@ export const leftOut: Readonly<Record<string, string>> = {
   "KUBESPRAY_DIR=": "plays kubespray's playbook: test/real/ansible",
   "npm pack": "typed by test/real/lab/own-project.ts",
   "npm install /path/to": "as above",
+  "npm install -g": "typed by test/real/host/install.test.ts",
+  "npm install ./vendor/": "as above",
+  "quorate demo": "typed in the tutorial",
+  "quorate link": "typed by test/real/clis/cloned-project.test.ts",
   "pulumi ": "needs the Pulumi CLI: test/real/clis",
 };

@@ -10,8 +10,10 @@ import { typePage } from "./typed-row";
 describe("the tutorial", function () {
   this.timeout(300_000);
   const home = fs.mkdtempSync(path.join(os.tmpdir(), "quorate-tutorial-"));
-  const cwd = path.resolve(__dirname, "../..");
-  const terminal = new Terminal(home, { cwd, env: { HOME: home, PATH: process.env.PATH } });
+  const bin = path.join(home, "bin");
+  fs.mkdirSync(bin);
+  fs.symlinkSync(path.resolve(__dirname, "../../bin/quorate.js"), path.join(bin, "quorate"));
+  const terminal = new Terminal(home, { cwd: home, env: { HOME: home, PATH: `${bin}:${process.env.PATH}` } });
   after(async () => {
     // What is left of the demo when the page was not read to its end.
     await terminal.type(`rm -rf "\${PULUMI_HOME%/home}"`);

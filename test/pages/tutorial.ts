@@ -11,13 +11,12 @@ interface Clone {
 /** The lines that the reader copies from the demo's end. */
 async function copyLines({ terminal }: Clone, printed: string): Promise<void> {
   const lines = printed.match(/^ {2}(cd|export) .*$/gm) ?? [];
-  expect(lines).to.have.length(5);
+  expect(lines).to.have.length(6);
   for (const line of lines) await terminal.type(line);
 }
 
 export const tutorial: readonly TypedRow<Clone>[] = [
-  { types: "npm run demo -- --keep" },
-  { types: "alias quorate=" },
+  { types: "quorate demo --keep" },
   { types: "quorate preview", before: copyLines },
   { types: "node -e" },
   { types: "quorate preview" },

@@ -1,5 +1,6 @@
 // The options that every ssh of ours gets. What is not said here comes from the operator's own configuration.
 
+import { homedir } from "node:os";
 import type { AccessDeclaration } from "../../nodes/declaration";
 
 export type SshAccess = Extract<AccessDeclaration, { kind: "ssh" }>;
@@ -39,7 +40,9 @@ export function sshArguments(target: SshTarget): readonly string[] {
 
 /** The arguments that say where to and as whom. */
 export function addressArguments(access: SshAccess): readonly string[] {
-  const { configFile: F, port: p, user: l, identityFile: i, jumpHost: J } = access;
+  const { configFile, port: p, user: l, identityFile: i, jumpHost: J } = access;
+  // ssh expands `~` in the path of a key, but not in the path of its configuration.
+  const F = configFile?.startsWith("~/") ? `${homedir()}${configFile.slice(1)}` : configFile;
   return Object.entries({ F, p, l, i, J }).flatMap(([letter, value]) =>
     value === undefined ? [] : [`-${letter}`, String(value)],
   );

@@ -62,7 +62,9 @@ for (const { name, open, topology, stop, data } of chooseCases(
     it("is declared whole by init, adopted untouched, and has a lost member replaced", async () => {
       const nodes = lab.hosts.flatMap((host) => ["--node", `${host.name}=root@${host.name}`]);
       const made = run(0, "init", ...nodes, "--ssh-config", lab.sshConfig);
-      expect(made).to.contain("etcd: 3 voters, declared").and.to.contain("next: npx quorate stack init prod");
+      expect(made)
+        .to.contain("etcd: 3 voters, declared")
+        .and.to.contain("next: npx --no-install quorate stack init prod");
       const { config } = parse(fs.readFileSync(path.join(project.folder, "stacks/Pulumi.prod.yaml"), "utf8"));
       expect(config["quorate:topology"]).to.equal(topology);
       run(0, "stack", "init", "prod");

@@ -1,0 +1,34 @@
+// `quorate link`: repairs a project without running it. npm calls it, and so do users of the Pulumi CLI after a clone.
+
+import * as path from "node:path";
+import type { Command } from "commander";
+import { inputError } from "../../core/errors";
+import { readProject } from "../../engine/project";
+import { type CommandContext, runCommand } from "../context";
+import { pluginFolder } from "./links";
+import { expectsPackage, repairProject } from "./repair";
+
+export function register(program: Command, context: CommandContext): void {
+  program
+    .command("link")
+    .description("link this installation into a project, for the Pulumi CLI and editors")
+    .option("-C, --cwd <dir>", "run as if started in this folder")
+    .addHelpText(
+      "after",
+      "\nIt needs no network. `npm ci` and every quorate command that uses the project do the same." +
+        "\n\nExample:\n  quorate link",
+    )
+    .action(({ cwd = "." }: { readonly cwd?: string }) =>
+      runCommand(context, async () => link(context, path.resolve(context.cwd, cwd))),
+    );
+}
+
+function link(context: CommandContext, folder: string): void {
+  const project = readProject(folder);
+  if (!expectsPackage(project))
+    throw inputError(`${project.file} does not load the plugin from ./${pluginFolder}`, {
+      hint: "add that path to plugins.providers under the name quorate, or create a project with `quorate init FOLDER`",
+    });
+  const notes = repairProject(project.root);
+  context.stdout.write(`${(notes.length > 0 ? notes : [`${project.root} already has quorate`]).join("\n")}\n`);
+}

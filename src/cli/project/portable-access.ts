@@ -1,0 +1,36 @@
+// Rewrites the local paths of a node's access, so that a stack file works in a clone on another machine.
+
+import { homedir, userInfo } from "node:os";
+import * as path from "node:path";
+import type { AccessDeclaration } from "../../nodes/declaration";
+
+const pathKeys = ["configFile", "identityFile"] as const;
+
+/** Makes paths in the project relative to its stacks folder, and paths in the home directory start with `~/`. */
+export function portableAccess(access: AccessDeclaration, projectFolder: string): AccessDeclaration {
+  if (access.kind !== "ssh") return access;
+  const project = path.resolve(projectFolder);
+  const result = { ...access };
+  for (const key of pathKeys) {
+    const file = access[key];
+    if (file === undefined) continue;
+    // ssh expands `~` in a key's path itself, from the account and not from HOME.
+    const home = key === "identityFile" ? userInfo().homedir : homedir();
+    if (file.startsWith(`${project}/`)) result[key] = path.relative(path.join(project, "stacks"), file);
+    else if (file.startsWith(`${home}/`)) result[key] = `~/${path.relative(home, file)}`;
+  }
+  return result;
+}
+
+/** Returns a note for each path that stays absolute. */
+export function absolutePathNotes(accesses: readonly AccessDeclaration[], projectFolder: string): readonly string[] {
+  const notes = new Set<string>();
+  for (const access of accesses.map((given) => portableAccess(given, projectFolder))) {
+    for (const key of pathKeys) {
+      const file = access.kind === "ssh" ? access[key] : undefined;
+      if (file !== undefined && path.isAbsolute(file))
+        notes.add(`note: ${key} is ${file}; every machine that runs this project needs that path`);
+    }
+  }
+  return [...notes];
+}

@@ -1,0 +1,19 @@
+// The program and the project file that `quorate init` and `quorate demo` write.
+
+import { pluginFolder } from "./links";
+
+export const programFile = "stacks/index.ts";
+
+export const programText = `// Declares what the stack's configuration says: Pulumi.<stack>.yaml beside this file. Resources of your own go below it.
+
+import { declareStack } from "quorate";
+
+declareStack(__dirname);
+`;
+
+/** The settings of Pulumi.yaml that make both engines run the program and the plugin. */
+export const projectSettings = {
+  runtime: { name: "nodejs", options: { typescript: false, nodeargs: "--require=quorate/typescript" } },
+  main: programFile,
+  plugins: { providers: [{ name: "quorate", path: `./${pluginFolder}` }] },
+};
