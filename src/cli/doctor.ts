@@ -81,7 +81,9 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
   const result = examined.isOfStack ? await compare().withOutdated(diagnosis, observations, location) : diagnosis;
   keep(context, options, result, observations);
   if (options.json === true) {
-    context.stdout.write(renderResult(result));
+    // The first release called `where` `node`.
+    const findings = result.findings.map((finding) => ({ ...finding, node: finding.where }));
+    context.stdout.write(renderResult({ ...result, findings }));
     return result.exitCode;
   }
   const screen = screenOf(context);

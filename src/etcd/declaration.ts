@@ -141,6 +141,7 @@ export const etcdDeclarationSchema = z
     storedSnapshots: word
       .optional()
       .describe("Folder on the operator's machine for snapshots that are collected before a restore."),
+    keptSnapshots: word.optional().describe("The first release's name of `storedSnapshots`."),
     restore: etcdRestoreSchema
       .optional()
       .describe(
@@ -176,6 +177,8 @@ export const etcdDeclarationSchema = z
     const refuse = (path: string[], message: string) => context.addIssue({ code: "custom", path, message });
     const members = Object.entries(etcd.members);
     if (members.length === 0) refuse(["members"], "must name at least one");
+    if (etcd.keptSnapshots !== undefined && etcd.storedSnapshots !== undefined)
+      refuse(["keptSnapshots"], "is another name of storedSnapshots: set only one of them");
     for (const [node, retired] of Object.entries(etcd.retired ?? {})) {
       if (Object.hasOwn(etcd.members, node))
         refuse(["retired", node], "is also in members: a node is either a member or retired");

@@ -53,6 +53,7 @@ const ofOneCluster = [
   "etcd.members",
   "etcd.retired",
   "etcd.storedSnapshots",
+  "etcd.keptSnapshots",
 ];
 
 function settingsSchema(notShared: readonly string[] = []) {

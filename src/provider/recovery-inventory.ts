@@ -1,7 +1,6 @@
 // The resource quorate:index:RecoveryInventory: a kubespray recovery inventory on disk, which has to be proven. It reads and writes
 // files on this machine, and only observes nodes.
 
-import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { blockedError } from "../core/errors";
@@ -9,6 +8,7 @@ import type { JsonObject } from "../core/json";
 import { setAsideStarted } from "../kubespray/derive/earlier-recovery";
 import type { RecoveryResult } from "../kubespray/recovery";
 import { describeProcedure, describeStep } from "../kubespray/text/recovery-files";
+import { digestOf, filesOfEarlierRelease } from "../kubespray/write/earlier-release";
 import { refuseForeignFolder, writeRecovery } from "../kubespray/write/write-recovery";
 import { diffWrittenRecovery } from "../kubespray/write/written-recovery";
 import type { ObserveSite } from "./observe-site";
@@ -32,10 +32,16 @@ export function recoveryInventoryResource(observe: ObserveSite): ResourceType {
       return { ...derived, unproven: unprovenOf(derived, recorded), recorded };
     },
 
-    async logNotes({ seen, unproven, isWhole, order }, context) {
+    async logNotes(look, context) {
+      const { seen, unproven, isWhole, order, earlier, recorded } = look;
       await context.log("info", ...seen);
       if (Object.keys(unproven).length === 0)
         await context.log("info", isWhole ? "nothing is broken" : `${order.folder} still proves`);
+      const isUnplayed = !isWhole && !earlier.isHalfDone && !earlier.isFinished;
+      if (isUnplayed && olderFiles(look, recorded).length > 0) {
+        const advice = "its recover.sh may ignore arguments such as --check. For today's scripts, delete it and run up";
+        await context.log("warning", `${order.folder} was written by an earlier release: ${advice}`);
+      }
     },
 
     async logPlan(look, context) {
@@ -113,7 +119,18 @@ function unprovenOf(derived: DerivedOrder, recorded: JsonObject): JsonObject {
     };
   }
   // A finished recovery is not compared: a newer quorate would write other scripts, which nobody needs.
-  return earlier.isFinished && !isNeededAgain(derived) ? {} : diffWrittenRecovery(order, result);
+  if (earlier.isFinished && !isNeededAgain(derived)) return {};
+  const older = olderFiles(derived, recorded);
+  return Object.fromEntries(
+    Object.entries(diffWrittenRecovery(order, result)).filter(([name]) => !older.includes(name)),
+  );
+}
+
+/** Returns the files that an earlier release wrote for the same plan, and that nobody has edited. */
+function olderFiles({ order, result, ansibleRequirement }: DerivedOrder, recorded: JsonObject): readonly string[] {
+  if (result.kind === "refused") return [];
+  const today = { folder: order.folder, command: result.command, ansibleRequirement };
+  return filesOfEarlierRelease(recorded, today, result.files);
 }
 
 const nothingToRecover = "nothing-to-recover";
@@ -127,14 +144,12 @@ function outputsOf(
   if (isWhole) return { ...common, script: "", procedure: "nothing is broken", command: "", digest: nothingToRecover };
   if (result.kind === "refused") return inputs;
   const { files, proof, command } = result;
-  const texts = files.map(({ path, text }) => [path, text]);
-  const digest = createHash("sha256").update(JSON.stringify(texts)).digest("hex");
   return {
     ...common,
     script: join(folder, "recover.sh"),
     procedure: describeProcedure(proof.procedure),
     command,
-    digest,
+    digest: digestOf(files),
   };
 }
 

@@ -3,6 +3,7 @@
 import { z } from "zod";
 import { findingSchema, shellDeniedCode } from "../core/finding";
 import { plannedStepSchema } from "../core/planned-step";
+import { oldFieldsOf, oldFieldsSchema } from "./old-fields";
 import { outdatedSchema } from "./outdated";
 import { healthSchema } from "./report";
 import { blockerSchema, newestBackupSchema, skippedSchema } from "./run-record";
@@ -52,7 +53,9 @@ export const runResultSchema = z.object({
     .optional()
     .describe("The newest one, where a folder of backups is declared and has one; of several folders the oldest such."),
   findings: z
-    .array(findingSchema)
+    .array(
+      findingSchema.extend({ node: z.string().optional().describe("Deprecated: the same as `where`, in doctor.") }),
+    )
     .readonly()
     .describe("What is not as it should be, causes before what follows from them."),
   blockers: z.array(blockerSchema).readonly().describe("What is refused, and why."),
@@ -89,6 +92,7 @@ export const runResultSchema = z.object({
     .optional()
     .describe("Why the command came to no end; absent when it did."),
   details: z.record(z.string(), z.unknown()).optional().describe("What this command alone has to tell."),
+  ...oldFieldsSchema.shape,
 });
 
 export type RunResult = Readonly<z.infer<typeof runResultSchema>>;
@@ -110,7 +114,8 @@ const nothing = {
 export function runResult(
   result: Pick<RunResult, "command" | "about" | "verdict" | "exitCode"> & Partial<RunResult>,
 ): RunResult {
-  return { version: 1, ...nothing, ...result };
+  const whole = { version: 1 as const, ...nothing, ...result };
+  return { ...whole, ...oldFieldsOf(whole) };
 }
 
 /** Is it about a node of which nothing is known, rather than about an act? */

@@ -15,6 +15,11 @@ export interface NodeValues {
 /** A Pod that is the same on every node, or one made for each node from its values. */
 export type PodTemplate = Pod | ((node: NodeValues) => Pod);
 
+/** Returns the Pod that a template makes for a node. */
+export function podFor(template: PodTemplate, node: NodeValues): Pod {
+  return typeof template === "function" ? template(node) : template;
+}
+
 /** One node of a control plane. */
 export interface ControlPlaneNodeArgs extends Omit<generated.ControlPlaneNodeArgs, "staticPods" | "services"> {
   /** Values for the common Pods. Default: none. */
@@ -55,10 +60,9 @@ function expandNode(
 ): unknown {
   if (!isRecord(own)) return own;
   const { values = {}, staticPods, services, ...rest } = own;
-  const podOf = (template: PodTemplate) => (typeof template === "function" ? template({ name, values }) : template);
   return {
     ...rest,
-    staticPods: mapEntries(both(commonPods, staticPods), podOf),
+    staticPods: mapEntries(both(commonPods, staticPods), (template) => podFor(template, { name, values })),
     services: both(commonServices, services),
   };
 }

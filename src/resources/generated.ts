@@ -653,6 +653,8 @@ export interface EtcdArgs {
   readonly writers?: pulumi.Input<readonly pulumi.Input<WriterInStaticPodArgs | WriterInServiceArgs>[]>;
   /** Folder on the operator's machine for snapshots that are collected before a restore. */
   readonly storedSnapshots?: pulumi.Input<string>;
+  /** The first release's name of `storedSnapshots`. */
+  readonly keptSnapshots?: pulumi.Input<string>;
   /** Allows to rebuild the cluster once its quorum is lost, from this source and no other. Default: it is refused. */
   readonly restore?: pulumi.Input<EtcdRestoreArgs>;
   /** Members whose data you know to be damaged. One that fails to start is replaced although its log does not prove that, and one whose data differs is replaced without a copy. A healthy member is not touched, and a replacement gets a new ID. Default: none. */

@@ -15,8 +15,10 @@ export {
   type ControlPlaneNodeArgs,
   type NodeValues,
   type PodTemplate,
+  podFor,
 } from "./control-plane";
 export * from "./generated";
 export * from "./kubespray-recovery";
 export type { Pod } from "./pod";
 export { RecoveryInventory, type RecoveryInventoryArgs } from "./recovery-inventory";
+export { secretAccess, secretDirector } from "./secret-args";

@@ -79,7 +79,7 @@ function createNode(node: NodeTopology, topology: Topology): SimulatedNode {
 }
 
 /** The members of the nodes' etcd Pods, in step, with no container yet; undefined where no Pod runs etcd. */
-function createMembers({ nodes }: Topology): EtcdWorld | undefined {
+export function createMembers({ nodes }: { readonly nodes: readonly KubeadmNode[] }): EtcdWorld | undefined {
   const members = nodes.flatMap(({ name, address, pods }) => {
     const container = etcdContainer(pods);
     if (container === undefined) return [];
@@ -114,7 +114,8 @@ function createMembers({ nodes }: Topology): EtcdWorld | undefined {
 // That of kubeadm v1.33. Source: kubernetes cmd/kubeadm/app/constants (DefaultEtcdVersion).
 const usualVersion = "3.5.21";
 
-function etcdContainer(pods: readonly JsonObject[]): JsonObject | undefined {
+/** Returns the container of these Pods that runs etcd. */
+export function etcdContainer(pods: readonly JsonObject[]): JsonObject | undefined {
   return pods
     .flatMap(containersIn)
     .find((container) => programOf(container) === "etcd" && commandOf(container).length > 0);

@@ -11,6 +11,7 @@ import { limits } from "../core/limits";
 import { describeMistake } from "../core/mistake";
 import { readUserText } from "../core/user-file";
 import { type World, type WorldHolder, worldSchema } from "./world";
+import { migrateWorld } from "./world-version-1";
 
 // A change takes milliseconds; the lock of a process that was killed in the middle of one is taken over after this time.
 const staleMs = 5000;
@@ -70,7 +71,7 @@ function readText(file: string): string {
 }
 
 function parseWorld(file: string, text: string): World {
-  const parsed = worldSchema.safeParse(parsedJson(text));
+  const parsed = worldSchema.safeParse(migrateWorld(parsedJson(text)));
   if (parsed.success) return parsed.data;
   const problems = parsed.error.issues
     .slice(0, 5)

@@ -16,10 +16,15 @@ import { originOf } from "./snapshot-origin";
  * members' peer URLs, so that two clusters never share one.
  */
 export function storedSnapshotsFolder(etcd: EtcdDeclaration, state: string = stateFolder()): string {
-  if (etcd.storedSnapshots !== undefined) return etcd.storedSnapshots;
+  const declared = declaredFolder(etcd);
+  if (declared !== undefined) return declared;
   const urls = Object.values(etcd.members).map((member) => member.peerUrl);
   const cluster = createHash("sha256").update(urls.sort().join(" ")).digest("hex").slice(0, 16);
   return join(state, "snapshots", cluster);
+}
+
+function declaredFolder({ storedSnapshots, keptSnapshots }: EtcdDeclaration): string | undefined {
+  return storedSnapshots ?? keptSnapshots;
 }
 
 /**
@@ -33,7 +38,7 @@ export function findStoredSnapshots(
 ): readonly EtcdBackup[] {
   const own = storedSnapshotsFolder(etcd, state);
   const root = join(state, "snapshots");
-  const names = etcd.storedSnapshots === undefined ? fileNames(root).filter((name) => /^[0-9a-f]{16}$/.test(name)) : [];
+  const names = declaredFolder(etcd) === undefined ? fileNames(root).filter((name) => /^[0-9a-f]{16}$/.test(name)) : [];
   const others = names.map((name) => join(root, name)).filter((folder) => folder !== own);
   const earlier = others.flatMap(listStoredSnapshots).flatMap((backup): readonly EtcdBackup[] => {
     const members = readSnapshotMembers(backup.file);

@@ -26,6 +26,8 @@ const realMonitorTimings = {
 };
 export type MonitorTimings = Readonly<typeof realMonitorTimings>;
 
+export type MeltdownLimits = Readonly<Record<keyof typeof defaultMeltdownLimits, number>>;
+
 const rulesRefreshMs = 60_000;
 // After its own start the monitor judges nobody for so long.
 const graceMs = 30_000;
@@ -46,6 +48,7 @@ export class HealthMonitor {
     /** `hm.resurrector_enabled`: the plugin is off unless the operator deployed it. */
     private readonly isResurrectorDeployed: boolean,
     private readonly timings: MonitorTimings = realMonitorTimings,
+    private readonly limits: MeltdownLimits = defaultMeltdownLimits,
   ) {}
 
   /** Starts the monitor; it goes on for as long as time does. */
@@ -103,7 +106,7 @@ export class HealthMonitor {
     watched: readonly SimulatedInstance[],
     down: readonly SimulatedInstance[],
   ): void {
-    const limits = defaultMeltdownLimits;
+    const { limits } = this;
     const sinceMs = this.director.clock.nowMs() - limits.timeThresholdSecs * 1000;
     const unhealthy = watched.filter(
       (instance) => (this.lastCriticalMs.get(instance) ?? Number.NEGATIVE_INFINITY) > sinceMs,

@@ -8,7 +8,7 @@ import { ConfigBook } from "./configs";
 import { type DeploymentContext, drawUuid, type ProposedGateway, type ShellHooks, type VmHooks } from "./context";
 import { type ConvergeRequest, converge } from "./converge";
 import { EventBook } from "./events";
-import { HealthMonitor, type MonitorTimings } from "./health-monitor";
+import { HealthMonitor, type MeltdownLimits, type MonitorTimings } from "./health-monitor";
 import { listFully } from "./listings";
 import { LockTable } from "./locks";
 import { type BlobStore, fetchLogs } from "./logs";
@@ -35,6 +35,7 @@ export interface SimulatedDirectorOptions {
   readonly workers?: number;
   readonly isResurrectorDeployed?: boolean;
   readonly monitorTimings?: MonitorTimings;
+  readonly meltdownLimits?: MeltdownLimits;
   readonly gateway?: ProposedGateway;
   readonly shellHooks?: ShellHooks;
   readonly vmHooks?: VmHooks;
@@ -109,7 +110,12 @@ export class SimulatedDirector {
       { user: "_director" },
     );
     this.locks = new LockTable(clock, this.tasks, fresh.fork("locks"), this.events);
-    this.monitor = new HealthMonitor(this, options.isResurrectorDeployed ?? true, options.monitorTimings);
+    this.monitor = new HealthMonitor(
+      this,
+      options.isResurrectorDeployed ?? true,
+      options.monitorTimings,
+      options.meltdownLimits,
+    );
     this.monitor.start();
   }
 

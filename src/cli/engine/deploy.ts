@@ -29,6 +29,7 @@ import type { ProbeTimeoutOptions } from "../probe-timeout-option";
 import { writeControls, writeData } from "../screen";
 import { Details } from "./display/details";
 import { Progress } from "./display/progress";
+import { PulumiFields } from "./pulumi-fields";
 import { keepRun } from "./run-history";
 import { checkWritable, RunLog, writePage } from "./run-log";
 
@@ -71,6 +72,8 @@ function parseRefresh(value: boolean | string | undefined): boolean | undefined 
 interface Shown {
   readonly deployment: DeploymentResult;
   readonly result: RunResult;
+  /** Returns what `--json` prints in addition to the result. */
+  readonly pulumiFields: () => Partial<RunResult> | undefined;
 }
 
 /** Runs it, tells on the way what happens, and at its end how things are. */
@@ -86,6 +89,7 @@ async function runShown(
   const isPreview = run.kind === "preview";
   const isText = options.json !== true;
   const details = options.diff === true ? new Details() : undefined;
+  const fields = isText ? undefined : new PulumiFields();
   const heading = `${headings[run.kind]} ${name} of ${project.name}`;
   if (isText) context.stdout.write(`${heading}\n`);
   const progress = isText ? new Progress(context.stdout, heading, isPreview) : undefined;
@@ -103,6 +107,7 @@ async function runShown(
       (event) => {
         log.take(event);
         details?.take(event);
+        fields?.take(event);
         progress?.take(event);
       },
     );
@@ -128,7 +133,7 @@ async function runShown(
     ];
     writeControls(context.stdout, `${lines.join("\n")}\n`);
   }
-  return { deployment, result };
+  return { deployment, result, pulumiFields: () => fields?.read(findStack(location), deployment) };
 }
 
 /** A name that no node has limits a repair to nothing. @throws RecoveryError "input" */
@@ -213,8 +218,8 @@ function hasReplaced({ records }: UpRun): boolean {
 }
 
 /** What the run came to, for other programs; its exit code. */
-function conclude(context: CommandContext, options: DeployOptions, { result }: Shown): number {
-  if (options.json === true) writeData(context.stdout, renderResult(result));
+function conclude(context: CommandContext, options: DeployOptions, { result, pulumiFields }: Shown): number {
+  if (options.json === true) writeData(context.stdout, renderResult({ ...result, ...pulumiFields() }));
   if (result.exitCode === exitCodes.unexpectedChanges) {
     const verb = result.command === "preview" ? "proposed" : "made";
     context.stderr.write(`error: no changes were expected for ${result.command} but changes were ${verb}\n`);

@@ -3,6 +3,7 @@
 
 import { z } from "zod";
 import type { BoshDeploymentDeclaration } from "../../bosh/bosh-plan";
+import { defaultMeltdownLimits } from "../../bosh/resurrection";
 import { SimulatedDirector } from "../../bosh/simulated/simulated-director";
 import { realTimings } from "../../bosh/simulated/timings";
 import {
@@ -17,6 +18,7 @@ import { createPrng } from "../../core/prng";
 import { VirtualClock } from "../../core/virtual-clock";
 import type { DrillHealth, DrillPlace } from "../../reports/drill";
 import { secondsUntil } from "../scenario";
+import type { OldFoundationParameters } from "./foundation-old-names";
 import { figure, type ParameterTable } from "./parts";
 import type { PlannedAction, ServiceNow } from "./scene";
 
@@ -68,7 +70,7 @@ export const boshActs = [
 
 export type BoshHandAct = Exclude<z.infer<(typeof boshActs)[number]>, { readonly kind: "quorate-up" }>;
 /** What is done by hand beside the director. */
-export type SiteAct = { readonly kind: "switch-entry" | "bootstrap-galera" };
+export type SiteAct = { readonly kind: "switch-entry" | "bootstrap-galera" | "drain-cell" };
 /** Anything that an operator can do at a director. */
 export type DirectorAct = PlannedAction | BoshHandAct | SiteAct;
 
@@ -125,7 +127,7 @@ interface DirectorTopology {
 /** Makes a director whose deployment is well. */
 export function createDirectorWorld(
   scenario: { readonly startsAt?: string | undefined; readonly topology: DirectorTopology },
-  parameters: DirectorParameters,
+  parameters: DirectorParameters & OldFoundationParameters,
   seed: string,
   layOut: (createdAtMs: number) => SimulatedDeployment,
 ): DirectorWorld {
@@ -150,8 +152,14 @@ export function createDirectorWorld(
       agentTimeoutMs: ms(parameters.agentTimeout),
       analyzeMs: ms(parameters.analysis),
     },
+    meltdownLimits: {
+      ...defaultMeltdownLimits,
+      minimumDownJobs: parameters.meltdownVms ?? defaultMeltdownLimits.minimumDownJobs,
+      percentThreshold: (parameters.meltdownPercent ?? defaultMeltdownLimits.percentThreshold * 100) / 100,
+    },
     timings: {
       ...realTimings,
+      ...(parameters.agentWait === undefined ? {} : { agentWaitMs: ms(parameters.agentWait) }),
       agentAnswerMs: ms(parameters.agentAnswer),
       diskCheckMs: ms(parameters.diskCheck),
       renderMs: ms(parameters.render),

@@ -3,6 +3,7 @@
 import { z } from "zod";
 import { cfDeploymentName, cfSize } from "../../bosh/simulated/scenarios";
 import { boshActs, directorParameters } from "./director-site";
+import type { OldFoundationParameters } from "./foundation-old-names";
 import { drillSchemaOf, figure, type ParameterTable } from "./parts";
 
 /** Things that a person notices, in the order in which they are listed. */
@@ -43,6 +44,12 @@ const topologySchema = z.strictObject({
       z.strictObject({
         name: z.string().min(1),
         instances: z.number().int().min(1).max(100),
+        memory: z
+          .number()
+          .int()
+          .min(1)
+          .default(1024)
+          .describe("Megabytes of each instance. It has no effect any more."),
         zone: zone.optional().describe("Where its instances are when the drill begins; left out: spread."),
       }),
     )
@@ -83,6 +90,7 @@ const actSchema = z.discriminatedUnion("kind", [
   ...boshActs,
   z.strictObject({ kind: z.literal("switch-entry") }),
   z.strictObject({ kind: z.literal("bootstrap-galera") }),
+  z.strictObject({ kind: z.literal("drain-cell"), index: z.number().int().min(0) }),
 ]);
 
 export const foundationDrillSchema = drillSchemaOf(topologySchema, faultSchema, actSchema, services);
@@ -122,7 +130,7 @@ export const foundationTable = {
     "MB",
   ),
 } satisfies ParameterTable;
-export type FoundationParameters = Readonly<Record<keyof typeof foundationTable, number>>;
+export type FoundationParameters = Readonly<Record<keyof typeof foundationTable, number>> & OldFoundationParameters;
 
 /** The same foundation over fewer zones: what was in the others is dealt out to those that are left, in turn. */
 export function withZones(topology: FoundationTopology, zones: number): FoundationTopology {

@@ -29,6 +29,7 @@ import {
   foundationTable,
   withZones,
 } from "./foundation-drill";
+import { translateOldParameters } from "./foundation-old-names";
 import { judgeFoundation } from "./foundation-services";
 import { drillsOf } from "./kinds";
 import { checkNames } from "./parts";
@@ -49,6 +50,8 @@ export class FoundationSite implements DirectorSite<FoundationFault> {
   private controllers: number;
   /** Of a dark zone: how much of power and network is still away. */
   private readonly away = new Map<string, number>();
+  /** Zone -> when its VMs have started with their hosts. */
+  private readonly bootedAtMs = new Map<string, number>();
   /** Services held down without a modelled cause. */
   readonly held = new Map<FoundationService, { readonly zone: string; readonly why: string }>();
 
@@ -106,6 +109,11 @@ export class FoundationSite implements DirectorSite<FoundationFault> {
         return { isDone: areAllUp(), message: "the member with the latest write leads the new cluster" };
       },
     },
+    // The first release's scenarios may have it. The drill shows that it was not carried out.
+    "drain-cell": {
+      title: "drain a Diego cell",
+      run: async (): Promise<ActEnd> => ({ isDone: false, message: "this version does not model draining a cell" }),
+    },
   };
 
   strike(fault: FoundationFault, given?: string): { readonly id: string; readonly text: string } {
@@ -129,6 +137,8 @@ export class FoundationSite implements DirectorSite<FoundationFault> {
         this.away.set(zone, left);
         if (left === 0) restoreZonePower(director.world, zone);
         const isPower = fault.kind === "zone-power-back";
+        const { vmBoot } = this.parameters;
+        if (isPower && vmBoot !== undefined) this.bootedAtMs.set(zone, clock.nowMs() + vmBoot * 1000);
         if (isPower && zone === this.topology.directorZone)
           this.directorUpAtMs = clock.nowMs() + this.parameters.directorBoot * 1000;
         return isPower
@@ -156,6 +166,7 @@ export class FoundationSite implements DirectorSite<FoundationFault> {
 
   pass(): void {
     const nowMs = this.world.clock.nowMs();
+    this.bootVms(nowMs);
     // The health monitor is on the director's VM: without it nobody is resurrected.
     this.world.director.isResurrectionOn = this.doesDirectorAnswer();
     const [votes, controllers] = [this.census.up("mysql").length, this.census.up("cloud_controller").length];
@@ -171,6 +182,15 @@ export class FoundationSite implements DirectorSite<FoundationFault> {
     };
     for (const app of this.apps) app.pass(now);
     for (const [service, { zone }] of this.held) if (this.census.silent(zone).length === 0) this.held.delete(service);
+  }
+
+  private bootVms(nowMs: number): void {
+    for (const [zone, atMs] of this.bootedAtMs) {
+      if (nowMs < atMs) continue;
+      this.bootedAtMs.delete(zone);
+      for (const { vm } of this.census.silent(zone)) if (vm !== undefined) vm.isPoweredOn = true;
+      this.census.forget();
+    }
   }
 
   doesDirectorAnswer(): boolean {
@@ -222,6 +242,7 @@ export const foundationDrills = drillsOf({
   what: "a foundation",
   schema: foundationDrillSchema,
   table: foundationTable,
+  translate: translateOldParameters,
   wholeServices: ["vms", "healthwatch"],
   designs: {
     resurrector: (topology) =>

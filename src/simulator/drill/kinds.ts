@@ -9,8 +9,20 @@ import type { DrillFile } from "./index";
 import { chooseParameters, type DrillScenario, type ParameterTable } from "./parts";
 
 type Played = DrillScenario<unknown, unknown>;
-type AnyDrill = Pick<Played, "topology" | "parameters" | "startsAt"> &
+type AnyDrill = Pick<Played, "topology" | "parameters" | "startsAt" | "assumptions"> &
   Partial<Pick<Played, "byHand">> & { readonly faults: readonly { readonly at?: string | undefined }[] };
+
+type Values = Readonly<Record<string, number>>;
+
+/** Parameters after the names of an earlier release were translated. */
+export interface TranslatedParameters {
+  /** To be checked against the table. */
+  readonly current: Values;
+  /** Checked already, and handed to the model in addition to the table's. */
+  readonly extra: Values;
+  /** Sentences that are shown with the drill's assumptions. */
+  readonly notes: readonly string[];
+}
 
 interface DrillKind<Scenario extends AnyDrill, Table extends ParameterTable> {
   /** What such a drill is of, in words. */
@@ -18,6 +30,8 @@ interface DrillKind<Scenario extends AnyDrill, Table extends ParameterTable> {
   readonly schema: z.ZodType<Scenario>;
   /** The figures of the model that a user can change. */
   readonly table: Table;
+  /** Absent: no parameter was ever renamed. */
+  readonly translate?: (given: Values) => TranslatedParameters;
   /** Services of which half is no use. */
   readonly wholeServices: readonly string[];
   /** By what it can be compared -> the designs, each with its name. */
@@ -45,8 +59,11 @@ export function drillsOf<Scenario extends AnyDrill, Table extends ParameterTable
   return (file, options, comparison) => {
     const scenario = parseScenario(file.text, file.path, kind.schema);
     return variantsOf(kind, scenario, comparison).map(([variant, design]) => {
-      const parameters = chooseParameters(table, { ...design.parameters, ...options.parameters });
-      return kind.open(design, parameters, { ...options, variant, table, parameters, wholeServices });
+      const given = { ...design.parameters, ...options.parameters };
+      const { current = given, extra = {}, notes = [] } = kind.translate?.(given) ?? {};
+      const parameters = { ...chooseParameters(table, current), ...extra };
+      const noted = { ...design, assumptions: [...design.assumptions, ...notes] };
+      return kind.open(noted, parameters, { ...options, variant, table, parameters, wholeServices });
     });
   };
 }

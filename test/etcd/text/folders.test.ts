@@ -73,6 +73,16 @@ describe("the folders of etcd on a node", () => {
   const archived = (folder: string) =>
     readdirSync(folder).map((name) => readFileSync(join(folder, name, "member", "wal", "0.wal"), "utf8"));
 
+  it("reports a quarantine mark under its name of today and that of the first release", () => {
+    const { archiveDirectory } = at({});
+    fill(data);
+    mkdirSync(archiveDirectory, { recursive: true });
+    for (const name of ["quarantined-2a", "condemned-ff"]) writeFileSync(join(archiveDirectory, name), "");
+    const { stdout } = run(lookText());
+    const marks = [...stdout.matchAll(/^quarantined (.*)$/gm)].map(([, mark = ""]) => atob(mark));
+    expect(marks).to.deep.equal(["2a", "ff"]);
+  });
+
   it("moves the data that a link leads to, and says what is left when something could not be moved", () => {
     const real = join(root, "disk");
     fill(real);

@@ -1,0 +1,58 @@
+// The fields of `pulumi preview --json` that the result of a deployment has too: config, diagnostics, duration, changeSummary.
+
+import { isJsonList, isJsonObject, type JsonValue, mapValues, parsedJson } from "../../core/json";
+import type { DeploymentResult } from "../../engine/deployment";
+import type { EngineEvent } from "../../engine/events";
+import type { FoundStack } from "../../engine/stack";
+import { StackConfig } from "../../engine/stack-config";
+import { secretInputs } from "../../provider/known-secrets";
+import type { OldFields } from "../../reports/old-fields";
+
+const masked = "[secret]";
+
+/** Collects a run's messages, and makes the fields at its end. */
+export class PulumiFields {
+  private readonly diagnostics: { urn: string; message: string; severity: string }[] = [];
+  /** Stream -> the index of its message. The parts of a stream are one text. */
+  private readonly streams = new Map<string, number>();
+
+  take(event: EngineEvent): void {
+    if (event.kind !== "message" || event.ephemeral || event.severity === "debug") return;
+    const { urn, text, severity, streamId } = event;
+    const stream = `${urn} ${severity} ${streamId}`;
+    const earlier = this.diagnostics[this.streams.get(stream) ?? -1];
+    if (earlier !== undefined) {
+      earlier.message += text;
+      return;
+    }
+    if (streamId !== 0) this.streams.set(stream, this.diagnostics.length);
+    this.diagnostics.push({ urn, message: text, severity });
+  }
+
+  read({ project, name }: FoundStack, { counts, durationMs }: DeploymentResult): OldFields {
+    const { refresh: _refreshed, ...changeSummary } = counts;
+    return {
+      config: maskedConfig(StackConfig.read(project, name)),
+      ...(this.diagnostics.length === 0 ? {} : { diagnostics: this.diagnostics }),
+      duration: Math.round(durationMs * 1_000_000),
+      changeSummary,
+    };
+  }
+}
+
+/** Masks encrypted values, and credentials that the user left unencrypted. Nothing is decrypted. */
+function maskedConfig(config: StackConfig): Record<string, string> {
+  const { values, secretKeys } = config.decrypt({ decrypt: () => masked });
+  return mapValues(values, (value, key) => {
+    const isCredential =
+      secretInputs.has(key.slice(key.indexOf(":") + 1)) || holdsCredential(parsedJson(value) as JsonValue | undefined);
+    return secretKeys.includes(key) || isCredential ? masked : value;
+  });
+}
+
+function holdsCredential(value: JsonValue | undefined): boolean {
+  if (value === undefined) return false;
+  if (isJsonList(value)) return value.some(holdsCredential);
+  if (!isJsonObject(value)) return false;
+  return Object.entries(value).some(([name, inner]) => secretInputs.has(name) || holdsCredential(inner));
+}

@@ -1,0 +1,85 @@
+// The top-level fields that `--json` had in the first release, before all commands shared one document. Scripts still read them.
+// Its `command` and `steps` cannot be kept, because the shared document uses these names for other things.
+
+import { z } from "zod";
+
+const copy = (of: string) => z.unknown().optional().describe(`Deprecated: the same as ${of}.`);
+const detail = (command: string, name: string) => copy(`\`details.${name}\` of ${command}`);
+
+export const oldFieldsSchema = z.object({
+  config: z
+    .record(z.string(), z.string())
+    .optional()
+    .describe('preview, up, refresh, destroy: the configuration. A value that holds a secret is "[secret]".'),
+  diagnostics: z
+    .array(z.object({ urn: z.string(), message: z.string(), severity: z.string() }))
+    .readonly()
+    .optional()
+    .describe("preview, up, refresh, destroy: the messages, as the Pulumi CLI lists them. Absent if there are none."),
+  duration: z.number().optional().describe("preview, up, refresh, destroy: nanoseconds, as the Pulumi CLI counts."),
+  changeSummary: z
+    .record(z.string(), z.number())
+    .optional()
+    .describe("preview, up, refresh, destroy: operation -> the number of resources."),
+  kind: z.enum(["proven", "refused", "error"]).optional().describe("Deprecated: how inventory ended."),
+  violations: z
+    .array(z.object({ code: z.string(), message: z.string(), smallestChange: z.string() }))
+    .readonly()
+    .optional()
+    .describe("Deprecated: `blockers` of inventory, with the first release's names."),
+  folder: detail("inventory", "folder"),
+  files: detail("inventory", "files"),
+  proof: detail("inventory", "proof"),
+  code: copy("`error.code` of inventory"),
+  message: copy("`error.message` of inventory"),
+  problems: copy("`error.problems` of inventory"),
+  hint: copy("`error.hint` of inventory"),
+  drills: detail("drill", "drills"),
+  isProved: z.boolean().optional().describe("Deprecated: true if rehearse exits with 0."),
+  rehearsals: detail("rehearse", "rehearsals"),
+  seed: detail("rehearse", "seed"),
+  runs: detail("rehearse", "runs"),
+  cases: detail("rehearse", "cases"),
+  plans: detail("rehearse", "plans"),
+  verdicts: detail("rehearse", "verdicts"),
+  refusals: detail("rehearse", "refusals"),
+  failures: detail("rehearse", "failures"),
+});
+
+export type OldFields = z.infer<typeof oldFieldsSchema>;
+
+/** The parts of a result that old fields are made from. */
+interface Source {
+  readonly command: string;
+  readonly exitCode: number;
+  readonly blockers: readonly { readonly reason: string; readonly message: string; readonly nextStep: string }[];
+  readonly error?: object | undefined;
+  readonly details?: Readonly<Record<string, unknown>> | undefined;
+}
+
+/** Returns the old fields that repeat a part of the result. A deployment adds its own, which come from the engine. */
+export function oldFieldsOf({ command, exitCode, blockers, error, details = {} }: Source): OldFields {
+  const pick = (...names: readonly (keyof OldFields)[]): OldFields =>
+    Object.fromEntries(names.filter((name) => name in details).map((name) => [name, details[name]]));
+  if (error !== undefined) return command === "inventory" ? { kind: "error", ...error } : {};
+  switch (command) {
+    case "inventory": {
+      if (blockers.length === 0) return { kind: "proven", ...pick("folder", "files", "proof") };
+      const violations = blockers.map(({ reason, message, nextStep }) => ({
+        code: reason,
+        message,
+        smallestChange: nextStep,
+      }));
+      return { kind: "refused", violations };
+    }
+    case "drill":
+      return pick("drills");
+    case "rehearse":
+      return {
+        isProved: exitCode === 0,
+        ...pick("rehearsals", "seed", "runs", "cases", "plans", "verdicts", "refusals", "failures"),
+      };
+    default:
+      return {};
+  }
+}
