@@ -1,0 +1,78 @@
+// A copy of the site that a release wrote (releases/README.md), set up to run with today's code.
+
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import { parse, stringify } from "yaml";
+import { createDemoProject } from "../../src/cli/demo-project";
+import { digestOf } from "../../src/kubespray/write/earlier-release";
+
+export const repository = path.resolve(__dirname, "../..");
+export const releasesDirectory = path.join(__dirname, "releases");
+/** The released commits, oldest first. */
+export const releases = ["2c9218c", "c042a489"] as const;
+export type Release = (typeof releases)[number];
+
+/** Where the releases wrote their sites. */
+const originalDirectory = "/tmp/site";
+const recoveryFiles = ["hosts.ini", "prepare.yml", "verify.yml", "recover.sh", "recovery-vars.yml", "PROOF.md"];
+
+const program = `import * as pulumi from "@pulumi/pulumi";
+import "./stacks/index";
+
+export const token = new pulumi.Config("site").getSecret("token");
+`;
+/** Takes the place of ssh, so that no host is contacted. */
+const unreachableSsh = `#!/bin/sh
+echo "ssh: connect to host cp-0.invalid port 22: No route to host" >&2
+exit 255
+`;
+
+export interface Site {
+  readonly directory: string;
+  readonly env: NodeJS.ProcessEnv;
+  path(name: string): string;
+  read(name: string): string;
+  remove(): void;
+}
+
+/** Copies a release's site to a temporary directory. Only the absolute paths in its files change. */
+export function copySite(release: Release): Site {
+  const directory = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), "quorate-compat-")));
+  const inSite = (name: string) => path.join(directory, name);
+  const read = (name: string) => fs.readFileSync(inSite(name), "utf8");
+  const { environment } = createDemoProject(directory, repository);
+  fs.rmSync(inSite("Pulumi.demo.yaml"));
+  const project = parse(read("Pulumi.yaml"));
+  const runtime = { name: "nodejs", options: { typescript: false, nodeargs: "--require=./dist/typescript.js" } };
+  fs.writeFileSync(inSite("Pulumi.yaml"), stringify({ ...project, name: "site", main: "index.ts", runtime }));
+  fs.writeFileSync(inSite("index.ts"), program);
+  fs.mkdirSync(inSite("bin"));
+  fs.writeFileSync(inSite("bin/ssh"), unreachableSsh, { mode: 0o755 });
+  relocate(path.join(releasesDirectory, release, "site"), directory);
+  const env = {
+    ...process.env,
+    ...environment,
+    PULUMI_STACK: "",
+    PULUMI_CONFIG_PASSPHRASE: "fixture",
+    XDG_STATE_HOME: inSite("home"),
+    PATH: `${inSite("bin")}${path.delimiter}${process.env.PATH}`,
+  };
+  return { directory, env, path: inSite, read, remove: () => fs.rmSync(directory, { recursive: true, force: true }) };
+}
+
+function relocate(source: string, target: string): void {
+  const moved = (text: string) => text.replaceAll(originalDirectory, target);
+  // The state has a digest of the recovery's files, and these contain paths.
+  const recovery = recoveryFiles.map((name) => ({
+    path: name,
+    text: fs.readFileSync(path.join(source, "recovery", name), "utf8"),
+  }));
+  const movedDigest = digestOf(recovery.map((file) => ({ ...file, text: moved(file.text) })));
+  fs.cpSync(source, target, { recursive: true });
+  for (const name of fs.readdirSync(source, { recursive: true, encoding: "utf8" })) {
+    if (name.startsWith("backups") || !fs.statSync(path.join(source, name)).isFile()) continue;
+    const text = fs.readFileSync(path.join(source, name), "utf8");
+    fs.writeFileSync(path.join(target, name), moved(text).replaceAll(digestOf(recovery), movedDigest));
+  }
+}

@@ -1,0 +1,48 @@
+// Today's commands on the sites that the releases wrote: the old state is previewed, repaired, refreshed and destroyed, and every
+// answer keeps its exit code and its JSON fields.
+
+import { spawnSync } from "node:child_process";
+import * as path from "node:path";
+import { expect } from "chai";
+import { openWorldFile } from "../../../src/simulator";
+import { argumentsOf, childProcessCases } from "../../compat/command-cases";
+import { copySite, releases, repository, type Site } from "../../compat/site";
+import { answerFacts, caseOf, expectNothingLost } from "../../compat/snapshot";
+
+for (const release of releases) {
+  describe(`the site that ${release} wrote`, function () {
+    this.timeout(300_000);
+    let site: Site;
+    before(() => {
+      site = copySite(release);
+    });
+    after(() => site.remove());
+
+    // Drills, rehearsals and doctor without a stack read nothing of a site, so they run once.
+    const cases = Object.entries(childProcessCases).filter(
+      ([, line]) => release === releases[0] || /--stack/.test(line),
+    );
+    for (const [name, line] of cases) {
+      it(`keeps the exit code and the JSON fields of ${name}`, () => {
+        const words = [path.join(repository, "bin/quorate.js"), ...argumentsOf(line, site.directory)];
+        const options = { cwd: site.directory, env: site.env, encoding: "utf8", maxBuffer: 2 ** 26 } as const;
+        const { status, stdout, stderr } = spawnSync(process.execPath, words, options);
+        expect(stdout, stderr).to.match(/^\{/).and.not.include("not-a-real-token");
+        expectNothingLost(answerFacts(name, status ?? -1, stdout), (fact) => caseOf(fact) === name);
+        if (name === "preview") expectOneUpdate(JSON.parse(stdout));
+        if (name === "up") expectRepaired(site);
+      });
+    }
+  });
+}
+
+function expectOneUpdate({ changeSummary, config }: { changeSummary: object; config: object }): void {
+  expect(changeSummary).to.deep.equal({ same: 1, update: 1 });
+  expect(config).to.include({ "quorate:topology": "kubeadm", "site:token": "[secret]" });
+}
+
+function expectRepaired(site: Site): void {
+  const { nodes, incidents } = openWorldFile(site.path("world.json")).read();
+  expect(JSON.stringify(nodes["cp-1"]?.manifests)).to.include("kube-scheduler").and.not.include("kube-schedulerrrr");
+  expect(incidents).to.deep.equal([]);
+}
