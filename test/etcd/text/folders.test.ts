@@ -61,7 +61,12 @@ describe("the folders of etcd on a node", () => {
     const settings = at(declared);
     const { archiveDirectory, dataDirectory } = settings;
     const places = { archiveDirectory, directories: [dataDirectory], manifestDirectory: "/nowhere" };
-    return renderTemplate("etcd/probe/data", { ...etcdClientVariables(settings), ...places, isMember: true });
+    return renderTemplate("etcd/probe/data", {
+      ...etcdClientVariables(settings),
+      ...places,
+      isMember: true,
+      mayLoseEncryption: false, declaredImages: [],
+    });
   }
   const parse = (stdout: string) => parseMemberData({ stdout, stderr: "", exitCode: 0, timedOut: false });
 
