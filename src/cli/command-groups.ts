@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import type { CommandContext } from "./context";
+import { addVerboseOption } from "./verbose-option";
 
 /** Commands that are loaded together. */
 export interface CommandGroup {
@@ -11,7 +12,7 @@ export interface CommandGroup {
   load(): (program: Command, context: CommandContext) => void;
 }
 
-export const commandGroups: readonly CommandGroup[] = [
+const groups: readonly CommandGroup[] = [
   {
     commands: ["preview", "up", "refresh", "destroy", "stack", "cancel", "config", "history", "show"],
     load: () => (require("./engine") as typeof import("./engine")).register,
@@ -38,3 +39,11 @@ export const commandGroups: readonly CommandGroup[] = [
   { commands: ["undo"], load: () => (require("./undo") as typeof import("./undo")).register },
   { commands: ["watch"], load: () => (require("./watch") as typeof import("./watch")).register },
 ];
+
+export const commandGroups: readonly CommandGroup[] = groups.map(({ commands, load }) => ({
+  commands,
+  load: () => (program, context) => {
+    load()(program, context);
+    addVerboseOption(program, context);
+  },
+}));

@@ -23,7 +23,15 @@ describe("the verbose log of a node", function () {
   const environment = process.env;
   beforeEach(() => {
     root = fs.mkdtempSync(path.join(os.tmpdir(), "quorate-verbose-"));
-    process.env = { ...environment, QUORATE_LOCK_FOLDER: path.join(root, "locks") };
+    // Without a crictl the probe would ask this machine's own container runtime.
+    fs.writeFileSync(path.join(root, "crictl"), `#!/bin/sh\n[ "$3" != -o ] || echo '{"containers": []}'\n`, {
+      mode: 0o755,
+    });
+    process.env = {
+      ...environment,
+      PATH: `${root}:${environment.PATH}`,
+      QUORATE_LOCK_FOLDER: path.join(root, "locks"),
+    };
   });
   afterEach(() => {
     fs.rmSync(root, { recursive: true, force: true });
@@ -49,7 +57,7 @@ describe("the verbose log of a node", function () {
     expect(log).to.match(/> sh -c 'exec timeout .* < script of \d+ bytes\n/);
     expect(log).to.match(/< exit 0, stdout \d+ bytes, stderr 0 bytes \(\d+ ms\)\n/);
     expect(log).to.match(/cp-0: probe sections: host exit 0, \d+ bytes.*; manifests exit 0, \d+ bytes/);
-    expect(log).to.contain("< cp-0: manifests: 1; containers: ");
+    expect(log).to.contain("< cp-0: manifests: 1; containers: 0 of 0 running, from crictl");
     expectNoSecrets(log, [planted, renderManifest(step.manifest)]);
   });
 
