@@ -11,8 +11,7 @@ const running = new Set(
 const words = ["sbom", "--sbom-format", "cyclonedx"];
 const bill = JSON.parse(execFileSync("npm", words, { cwd: root, encoding: "utf8", maxBuffer: 2 ** 28 }));
 const components = bill.components
-  // One of Pulumi's packages says "v4.5.0".
-  .filter(({ name, version }) => running.has(`${name}@${version.replace(/^v/, "")}`))
+  .filter(({ name, version }) => running.has(`${name}@${version}`))
   .map(({ properties: _development, ...component }) => component);
 const known = new Set([bill.metadata.component, ...components].map((one) => one["bom-ref"]));
 const dependencies = bill.dependencies

@@ -92,6 +92,10 @@ bill of materials, for tools that look for known flaws. It wraps \`npm sbom\`, a
 
 No package needs an install script: \`npm install --ignore-scripts\` is enough.
 
+Pulumi's SDK needs Node.js 22 from 3.249 on. The lock file has the last version for Node.js 20. When you install the package, npm picks the
+newest version that supports your Node.js. \`quorate\` defers the SDK's slowest imports in the [tested versions](supported-versions.md)
+only. Any other version is loaded unchanged, and a program starts more slowly.
+
 ## Installed with the package
 
 ${direct(installed, dependencies)}

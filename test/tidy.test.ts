@@ -247,7 +247,7 @@ describe("source files", () => {
     const own = ["ANSWERS", "CALLS", "HOLD", "LATE", "LEFT_OUT", "LIVE", "RESULT"];
     // The machine's, and the product's own.
     const others =
-      /^(HOME|PATH|XDG_CACHE_HOME|QUORATE_GZIP_DETAILS|PULUMI_NODEJS_TYPESCRIPT|NODE_TLS_REJECT_UNAUTHORIZED)$/;
+      /^(HOME|PATH|XDG_CACHE_HOME|PULUMI_HOME|QUORATE_GZIP_DETAILS|PULUMI_NODEJS_TYPESCRIPT|NODE_TLS_REJECT_UNAUTHORIZED)$/;
     const read = sourceFiles("test").flatMap(({ text }) =>
       [...text.matchAll(/process\.env(?:\.|\[")([A-Za-z_]+)/g)].map(([, name = ""]) => name),
     );

@@ -1,13 +1,21 @@
 // Preloaded into programs. The Pulumi SDK loads a TypeScript compiler, the automation API and a tracing
 // library at its start, and zod its words in fifty languages: more than half of the time that a program takes to start. It also has
 // V8 name every script to it, as a debugger would. Few programs use any of it. Here each is loaded when it is first used.
+//
+// This relies on the SDK's private files, so it applies only to the versions in `testedSdkVersions`. Any other version is loaded
+// unchanged and only starts more slowly.
 
+const { readFileSync } = require("node:fs");
 const Module = require("node:module");
 const { isMainThread } = require("node:worker_threads");
 
+/** The locked version, and those that test/real/clis/newest-sdk.test.ts installs. */
+const testedSdkVersions = ["3.248.0", "3.279.0"];
+module.exports = { testedSdkVersions };
+
 /** Modules by the package whose files ask for them, as they ask. Of some what is in them is taken at once: functions and classes. */
 const deferred = [
-  { by: "@pulumi/pulumi", requests: ["typescript", "semver", "js-yaml"] },
+  { by: "@pulumi/pulumi", requests: ["typescript", "semver", "js-yaml", "@npmcli/arborist", "fdir"] },
   { by: "@pulumi/pulumi", requests: ["normalize-package-data"], isFunction: true },
   { by: "@pulumi/pulumi", file: "index.js", requests: ["./automation"] },
   {
@@ -29,6 +37,7 @@ const deferred = [
 const own = process.execArgv.indexOf(__filename);
 if (own > 0) process.execArgv.splice(own - 1, 2);
 
+const testedByFolder = new Map();
 const load = Module._load;
 if (isMainThread) Module._load = loadLater;
 
@@ -40,13 +49,29 @@ function loadLater(request, parent, isMain) {
       throw withoutThisFile(error);
     }
   };
-  const isOfSdk = /[\\/]@pulumi[\\/]pulumi[\\/]/.test(parent?.filename);
+  const [sdkFolder] = /^.*[\\/]@pulumi[\\/]pulumi[\\/]/.exec(parent?.filename) ?? [];
+  const isOfSdk = sdkFolder !== undefined;
+  if (isOfSdk && !isTestedSdk(sdkFolder)) return loadNow();
   if (isOfSdk && request.endsWith("/v8Hooks")) return scriptNames(request, loadNow);
   if (isOfSdk && request === "./debuggable") return withoutStacks(loadNow());
   // The engine shows none of these, three for each resource, and each would be a call.
   if (isOfSdk && /^[./]+log$/.test(request)) return Object.assign(loadNow(), { debug: async () => undefined });
   const rule = ruleFor(request, parent?.filename);
   return rule === undefined ? loadNow() : loadedOnUse(loadNow, rule);
+}
+
+/** Decided per folder: a program can load several copies of the SDK. */
+function isTestedSdk(folder) {
+  if (!testedByFolder.has(folder)) testedByFolder.set(folder, testedSdkVersions.includes(readVersion(folder)));
+  return testedByFolder.get(folder);
+}
+
+function readVersion(folder) {
+  try {
+    return JSON.parse(readFileSync(`${folder}package.json`, "utf8")).version;
+  } catch {
+    return undefined;
+  }
 }
 
 /**

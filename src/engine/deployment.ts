@@ -5,6 +5,7 @@ import pLimit from "p-limit";
 import { inputError, isRecoveryError } from "../core/errors";
 import type { Checkpoint } from "./checkpoint";
 import { commandProvider } from "./command-provider";
+import { migrateCommandProvider } from "./command-version";
 import { deleteUnregistered } from "./delete-resources";
 import { startEngineServer } from "./engine-server";
 import { type DeploymentKind, type EngineEvent, type EventSink, message, type Step, type StepOp } from "./events";
@@ -90,6 +91,7 @@ class Deployment {
     const { kind, previewOf = "up", parallel, targets = [] } = options;
     const preview = kind === "preview";
     this.what = preview ? previewOf : kind;
+    const checkpoint = migrateCommandProvider(stack.checkpoint);
     this.context = {
       project: stack.project,
       stack: stack.name,
@@ -98,12 +100,12 @@ class Deployment {
       isInputsOnly: preview && options.isInputsOnly === true,
       parallel,
       registry: new ProviderRegistry((packageName) => this.loadProvider(packageName)),
-      snapshot: new SnapshotStore(stack.checkpoint, persist),
+      snapshot: new SnapshotStore(checkpoint, persist),
       reads: new PreviewReads(options.refresh === true ? undefined : options.previewReads),
       emit: (event) => this.emit(event),
       isTarget: (urn) => targets.length === 0 || targets.some((target) => isNamed(urn, target)),
       limit: pLimit(parallel),
-      olds: indexOlds(stack.checkpoint.resources),
+      olds: indexOlds(checkpoint.resources),
       readBy: new Map(),
     };
     this.registrations = new Registrations(this.context, options.continueOnError);

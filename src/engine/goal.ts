@@ -33,14 +33,12 @@ function refuseOptions(request: RegisterResourceRequest): void {
     ["deletedWith", request.getDeletedwith() !== ""],
     ["replaceWith", request.getReplaceWithList().length > 0],
     ["replacementTrigger", request.hasReplacementTrigger()],
-    ["replaceOnChanges", request.getReplaceonchangesList().length > 0],
     ["deleteBeforeReplace", request.getDeletebeforereplace()],
     ["transforms", request.getTransformsList().length > 0],
     ["hooks", request.hasHooks() && Object.values(request.getHooks()?.toObject() ?? {}).flat().length > 0],
     ["hideDiffs", request.getHidediffsList().length > 0],
     ["a parameterized package", request.getPackageref() !== ""],
     ["envVarMappings", request.getEnvvarmappingsMap().getLength() > 0],
-    ["state migrations", request.getStateMigrationsList().length > 0],
     ["pluginDownloadURL", request.getPlugindownloadurl() !== ""],
   ];
   const names = used.filter(([, isUsed]) => isUsed).map(([name]) => name);
@@ -111,6 +109,7 @@ export function parseGoal(request: RegisterResourceRequest, projectRoot: string)
       dependencies: [...new Set(request.getDependenciesList())].sort(),
       propertyDependencies: Object.fromEntries(propertyDependencies),
       ignoreChanges: request.getIgnorechangesList(),
+      replaceOnChanges: request.getReplaceonchangesList(),
       additionalSecretOutputs: request.getAdditionalsecretoutputsList(),
       customTimeouts: parseTimeouts(request),
       sourcePosition: renderPosition(projectRoot, request.getSourceposition()),

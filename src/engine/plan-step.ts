@@ -8,6 +8,7 @@ import { resetPaths } from "./property-path";
 import { changedNames, type PropertyMap, valuesEqual } from "./property-value";
 import { type CheckFailure, type DiffAnswer, type DiffCall, noDiff } from "./provider";
 import { cliOnlyError } from "./refusals";
+import { applyReplaceOnChanges } from "./replace-on-changes";
 import { diffCallOf, type ResourceState } from "./resource-state";
 import type { RunContext } from "./run-context";
 import { isProviderType, parseReference } from "./urn";
@@ -86,7 +87,8 @@ async function diffStates(context: RunContext, old: ResourceState, draft: Resour
   if (!isProviderType(draft.type) && (await changesProvider(context, old, draft))) {
     return { ...noDiff, changes: "some", replaceKeys: ["provider"] };
   }
-  return diffResource(context, old, draft);
+  const diff = await diffResource(context, old, draft);
+  return applyReplaceOnChanges(diff, draft.replaceOnChanges, old.initErrors.length > 0);
 }
 
 function decide(old: ResourceState, draft: ResourceState, diff: DiffAnswer): PlannedStep["op"] {

@@ -56,7 +56,6 @@ export async function connectPlugin(
   greeting.setRootDirectory(plugin.directory).setProgramDirectory(plugin.directory).setConfigureWithUrn(true);
   greeting.setSupportsViews(true).setSupportsRefreshBeforeUpdate(true).setInvokeWithPreview(true);
   greeting.setMapperTarget(engineAddress).setLoaderTarget(engineAddress).setResolverTarget(engineAddress);
-  greeting.setAcceptsByteString(true);
   const greeted = await answerIfKnown<messages.ProviderHandshakeResponse>((done) => client.handshake(greeting, done));
   await unary<unknown>((done) => client.getPluginInfo(new Empty(), done));
   let acceptsSecrets = greeted?.getAcceptSecrets() ?? false;

@@ -46,6 +46,7 @@ export const emptyState = {
   stackTrace: [] as readonly unknown[],
   ignoreChanges: [] as readonly string[],
   hideDiff: undefined as unknown,
+  replaceOnChanges: [] as readonly string[],
   /** True when the resource wants to be read before every update and preview. */
   refreshBeforeUpdate: false,
   /**

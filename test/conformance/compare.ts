@@ -1,6 +1,7 @@
 // Compares what the embedded engine did with what the Pulumi CLI did. Answers differences as text, for people.
 
 import { isDeepStrictEqual } from "node:util";
+import { ProviderHandshakeRequest } from "@pulumi/pulumi/proto/provider_pb";
 import { findSalt, openCheckpoint } from "../../src/engine/checkpoint";
 import { openCrypter } from "../../src/engine/passphrase";
 import { secretSignature, signatureKey } from "../../src/wire/signatures";
@@ -19,7 +20,7 @@ function normaliseIds(text: string, before: string): string {
 }
 
 function normaliseRequest(request: Json, before: string): Json {
-  const { resourcestatustoken, randomseed, ...rest } = request;
+  const { resourcestatustoken, randomseed, ...rest } = inLockedProtocol(request);
   const text = normaliseIds(JSON.stringify(rest), before).replace(/127\.0\.0\.1:\d+|unix:[^"]*\/engine/g, "<address>");
   return {
     ...(JSON.parse(text) as Json),
@@ -96,6 +97,12 @@ export function compareCalls(
     );
     return [...differences, ...checkPhases(own)];
   });
+}
+
+/** The recorded CLI offers byte strings to plugins. The protocol of the locked SDK is older and has no such field. */
+function inLockedProtocol(request: Json): Json {
+  const { acceptsbytestring: _newer, ...rest } = request;
+  return "getAcceptsByteString" in ProviderHandshakeRequest.prototype ? request : rest;
 }
 
 function compareSequence(

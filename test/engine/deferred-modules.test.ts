@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { expect } from "chai";
@@ -18,7 +18,7 @@ const start = `
   const pulumi = require("@pulumi/pulumi");
   const tracing = require("@pulumi/pulumi/cmd/run/tracing");
   const { z } = require("zod");
-  const loaded = () => ["typescript", "semver", "js-yaml", "normalize-package-data",
+  const loaded = () => ["typescript", "semver", "js-yaml", "normalize-package-data", "@npmcli/arborist",
     "@opentelemetry/sdk-trace-node", "zod/v4/locales/de.cjs", "execa"]
     .filter((name) => Object.keys(require.cache).some((file) => file.includes("/node_modules/" + name + (name.endsWith(".cjs") ? "" : "/"))));`;
 
@@ -76,6 +76,51 @@ describe("modules that a program loads on use", () => {
       delete automation.own;
       console.log(JSON.stringify([...written, "own" in there]));`;
     expect(run(script)).to.deep.equal([1, 2, 2, false]);
+  });
+
+  it("are deferred in the locked SDK, which is a tested version", () => {
+    const { packages } = JSON.parse(readFileSync(join(root, "package-lock.json"), "utf8"));
+    const tested = run('console.log(JSON.stringify(require("./src/engine/deferred-modules.js").testedSdkVersions))');
+    expect(tested).to.include(packages["node_modules/@pulumi/pulumi"].version);
+  });
+
+  it("are left unchanged in a version of the SDK that was not tested, next to one that was", () => {
+    const folder = mkdtempSync(join(tmpdir(), "quorate-deferred-"));
+    // Loads each private file that the hook replaces, and reports whether it got the original.
+    const index = `
+      const own = { "./automation": "automation", "./log": "debug", "./debuggable": "debuggablePromise", "./closure/v8Hooks": "hooks" };
+      module.exports = Object.entries(own).map(([request, name]) => {
+        const loaded = require(request);
+        return !require("node:util").types.isProxy(loaded) && loaded[name] === "original";
+      });`;
+    const writeSdk = (name: string, manifest: string) => {
+      const sdk = join(folder, name, "node_modules/@pulumi/pulumi");
+      mkdirSync(join(sdk, "closure"), { recursive: true });
+      const files = {
+        "package.json": manifest,
+        "index.js": index,
+        "automation.js": 'exports.automation = "original";',
+        "log.js": 'exports.debug = "original";',
+        "debuggable.js": 'exports.debuggablePromise = "original";',
+        "closure/v8Hooks.js": 'exports.hooks = "original";',
+      };
+      for (const [file, text] of Object.entries(files)) writeFileSync(join(sdk, file), text);
+      return sdk;
+    };
+    try {
+      const sdks = [
+        writeSdk("tested", '{"version":"3.248.0"}'),
+        writeSdk("newer", '{"version":"3.999.0"}'),
+        writeSdk("unknown", "{}"),
+      ];
+      expect(run(`console.log(JSON.stringify(${JSON.stringify(sdks)}.map((sdk) => require(sdk))))`)).to.deep.equal([
+        [false, false, false, false],
+        [true, true, true, true],
+        [true, true, true, true],
+      ]);
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
   });
 
   it("are a matter of the program alone, not of what it forks nor of its Workers", () => {

@@ -12,7 +12,6 @@ describe("parseGoal", () => {
     { name: "import", made: () => request().setImportid("x") },
     { name: "aliases", made: () => request().setAliasesList([new Alias().setUrn("urn:pulumi:a::b::c::d")]) },
     { name: "deletedWith", made: () => request().setDeletedwith("urn") },
-    { name: "replaceOnChanges", made: () => request().setReplaceonchangesList(["*"]) },
     { name: "deleteBeforeReplace", made: () => request().setDeletebeforereplace(true) },
     { name: "transforms", made: () => request().setTransformsList([new Callback()]) },
     { name: "a remote component", made: () => request().setRemote(true) },
@@ -41,6 +40,11 @@ describe("parseGoal", () => {
       dependencies: ["a", "b"],
       customTimeouts: undefined,
     });
+  });
+
+  it("takes replaceOnChanges, which @pulumi/command sets on every command", () => {
+    const { state } = parseGoal(request().setReplaceonchangesList(["triggers[*]"]), "/srv/demo");
+    expect(state.replaceOnChanges).to.deep.equal(["triggers[*]"]);
   });
 
   const durations = [

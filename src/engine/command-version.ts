@@ -1,0 +1,23 @@
+// Migrates states that name version 4.5.0 of the command provider. `@pulumi/command` 4.5.0 was published by mistake, and no plugin
+// of that version exists. The embedded engine has the provider built in, but the Pulumi CLI loads the version that the state names.
+
+import type { Checkpoint } from "./checkpoint";
+import type { PropertyMap } from "./property-value";
+import { providerTypeOf } from "./urn";
+
+const strayVersion = "4.5.0";
+/** A version for which upstream has released a plugin. */
+const releasedVersion = "1.2.1";
+
+function withReleasedVersion(properties: PropertyMap): PropertyMap {
+  return properties.version === strayVersion ? { ...properties, version: releasedVersion } : properties;
+}
+
+/** Returns the state with the version corrected. URNs and ids stay, so every reference to the provider remains valid. */
+export function migrateCommandProvider(checkpoint: Checkpoint): Checkpoint {
+  const resources = checkpoint.resources.map((state) => {
+    if (state.type !== providerTypeOf("command")) return state;
+    return { ...state, inputs: withReleasedVersion(state.inputs), outputs: withReleasedVersion(state.outputs) };
+  });
+  return { ...checkpoint, resources };
+}
