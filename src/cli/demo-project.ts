@@ -5,6 +5,7 @@ import * as path from "node:path";
 import { stringify } from "yaml";
 import { kubeadmNodes } from "../simulator";
 import { linkPackages } from "./project/links";
+import { useLinkedPackage } from "./project/npm-files";
 import { programFile, programText, projectSettings } from "./project/program";
 
 /** The demo's nodes, in the order in which they joined. */
@@ -17,6 +18,7 @@ export function createDemoProject(folder: string, repository: string) {
   const world = path.join(folder, "world.json");
   fs.cpSync(path.join(repository, "stacks/demo"), path.join(folder, "stacks/demo"), { recursive: true });
   fs.writeFileSync(path.join(folder, programFile), programText);
+  useLinkedPackage(folder);
   linkPackages(folder);
   const project = { name: "quorate-demo", ...projectSettings };
   const nodes = demoNodes.map(({ name, address }) => [
