@@ -21,6 +21,7 @@ export const limits = {
   fleetTokens: { name: "fleet length", max: 250_000, unit: "tokens" },
   inventoryTokens: { name: "inventory length", max: 2_000_000, unit: "tokens" },
   nesting: { name: "nesting", max: 200, unit: "levels" },
+  stateNesting: { name: "state nesting", max: 500, unit: "levels" },
   aliases: { name: "alias count", max: 10_000, unit: "aliases" },
   aliasValues: { name: "alias expansion", max: 1_000_000, unit: "values" },
   manifestAliasValues: { name: "manifest alias expansion", max: 5000, unit: "values" },

@@ -1,6 +1,7 @@
 // One resource of the state file: its fields in the order of the Pulumi CLI, its secrets encrypted.
 
 import { mapValues, parsedJson, sortKeys } from "../core/json";
+import { exceeds, limits } from "../core/limits";
 import { secretSignature, signatureKey, unknownSentinel } from "../wire/signatures";
 import type { Crypter } from "./passphrase";
 import {
@@ -47,11 +48,8 @@ function texts(value: unknown): readonly string[] {
   return Array.isArray(value) ? value.map(String) : [];
 }
 
-/** No declared value is nested more deeply. Functions that walk through a value call themselves for each level. */
-const levelsMax = 500;
-
 function parseValue(stored: unknown, crypter: Crypter, level = 0): PropertyValue {
-  if (level > levelsMax) throw damagedStateError("a value in it is nested too deeply");
+  if (level > limits.stateNesting.max) throw damagedStateError(`a value in it ${exceeds(limits.stateNesting)}`);
   if (stored === null || stored === undefined) return null;
   if (stored === unknownSentinel) return unknown;
   if (typeof stored === "string" || typeof stored === "number" || typeof stored === "boolean") return stored;

@@ -18,7 +18,7 @@ import {
 } from "./manifest-reader";
 import { kubeletQuoting, renderManifest } from "./manifest-text";
 
-export interface DeclaredManifest {
+interface DeclaredManifest {
   /** For edits that keep comments. */
   readonly document: Document;
   /** With its placeholders. */

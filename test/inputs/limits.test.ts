@@ -112,7 +112,7 @@ describe("the limits", () => {
     });
   });
 
-  describe("of simulated time", () => {
+  describe("of a scenario", () => {
     const file = path.join(__dirname, "far-future-scenario.yaml");
     const text = fs.readFileSync(file, "utf8");
     const open = (name: string) =>
@@ -125,6 +125,12 @@ describe("the limits", () => {
       const head = "version: 1\nname: a\ntitle: A\ntopology: {kind: cloud-foundry, directorZone: az1}\n";
       const chained = `${head}objective: {rto: {}, rpoWrites: 0}\nfaults:\n${later}${later}`;
       expectRefused(saved("chain.yaml", chained), open, limits.simulatedSeconds);
+    });
+
+    it("bound its VMs", () => {
+      const groups = lines(41, (at) => `    g${at}: [5000]`);
+      const scenario = `version: 1\ntopology:\n  kind: cloud-foundry\n  groups:\n${groups}`;
+      expectRefused(saved("large.yaml", scenario), open, limits.hosts);
     });
 
     it("bound a parameter", () => {

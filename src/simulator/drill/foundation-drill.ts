@@ -2,6 +2,7 @@
 
 import { z } from "zod";
 import { cfDeploymentName, cfSize } from "../../bosh/simulated/scenarios";
+import { exceeds, limits } from "../../core/limits";
 import { boshActs, directorParameters } from "./director-site";
 import type { OldFoundationParameters } from "./foundation-old-names";
 import { drillSchemaOf, figure, type ParameterTable } from "./parts";
@@ -22,6 +23,12 @@ export type FoundationService = (typeof services)[number];
 
 const zone = z.string().min(1);
 
+function countInstances(groups: Readonly<Record<string, readonly number[]>>): number {
+  return Object.values(groups)
+    .flat()
+    .reduce((sum, count) => sum + count, 0);
+}
+
 const topologySchema = z.strictObject({
   kind: z.literal("cloud-foundry"),
   deployment: z.string().min(1).default(cfDeploymentName).describe("As the director names it."),
@@ -33,6 +40,7 @@ const topologySchema = z.strictObject({
   directorZone: zone.describe("Where the BOSH director's own VM is."),
   groups: z
     .record(z.string(), z.array(z.number().int().min(0).max(5000)).readonly())
+    .refine((groups) => countInstances(groups) <= limits.hosts.max, exceeds(limits.hosts))
     .default(cfSize.groups)
     .describe("Instances of a group in each zone, in the order of the zones. Default: seed 004's."),
   persistent: z
