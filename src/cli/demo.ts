@@ -130,6 +130,3 @@ function expectThat(holds: boolean, what: string): void {
   if (!holds) throw convergenceError(`the demo has failed: it expected that ${what}`, []);
   process.stdout.write(`  ok: ${what}\n`);
 }
-
-// `npm run demo` runs this file directly.
-if (require.main === module) void demo(process.argv.includes("--keep"));

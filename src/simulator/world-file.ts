@@ -66,7 +66,7 @@ function readText(file: string): string {
     return readUserText(file, limits.worldBytes);
   } catch (cause) {
     if (isRecoveryError(cause)) throw cause;
-    throw inputError(`the simulated world ${file} cannot be read`, { hint: "`npm run demo` makes one", cause });
+    throw inputError(`the simulated world ${file} cannot be read`, { hint: "`quorate demo --keep` makes one", cause });
   }
 }
 
