@@ -90,6 +90,13 @@ export type DataSource =
 /** Which tree the playbook comes from: kubespray itself, or tacoplay around it (seed 003). */
 export type Flavor = "kubespray" | "taco";
 
+/** The versions of ansible-core that kubespray accepts. */
+export interface AnsibleBound {
+  readonly min: string;
+  /** The first version that is refused. */
+  readonly below: string;
+}
+
 /** The kubespray tree that will be used. */
 export interface KubesprayTree {
   readonly major: number;
@@ -99,6 +106,8 @@ export interface KubesprayTree {
   readonly playbook?: string | undefined;
   /** Folder of the tree; undefined when only its version is known. */
   readonly directory?: string | undefined;
+  /** The bound that the tree's own files state; undefined when they state none, or only its version is known. */
+  readonly ansibleBound?: AnsibleBound | undefined;
 }
 
 /** What the operator asked for. */

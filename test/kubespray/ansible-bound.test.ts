@@ -1,9 +1,18 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { expect } from "chai";
 import { ansibleRequirement, ansibleViolation } from "../../src/kubespray/read/ansible-bound";
+import { readKubesprayTree } from "../../src/kubespray/read/kubespray-tree";
+import { writeFiles } from "./source-cases";
 import { treeOfTag } from "./trees";
 
 describe("ansibleViolation", () => {
   const cases: readonly (readonly [tag: string, banner: string, isFit: boolean])[] = [
+    ["v2.32.0", "ansible-playbook [core 2.19.3]", true],
+    ["v2.32.0", "ansible-playbook [core 2.18.19]", false],
+    ["v2.32.0", "ansible-playbook [core 2.20.0]", false],
+    ["v2.33.0", "ansible-playbook [core 2.20.0]", true],
     ["v2.31.0", "ansible-playbook [core 2.18.0]", true],
     ["v2.31.0", "ansible-playbook [core 2.18.19]", true],
     ["v2.31.0", "ansible-playbook [core 2.19.0]", false],
@@ -24,6 +33,8 @@ describe("ansibleViolation", () => {
 
 describe("ansibleRequirement", () => {
   const cases: readonly (readonly [tag: string, requirement: string])[] = [
+    ["v2.33.0", "ansible-core"],
+    ["v2.32.0", "ansible-core>=2.19.0,<2.20.0"],
     ["v2.31.0", "ansible-core>=2.18.0,<2.19.0"],
     ["v2.20.0", "ansible-core>=2.11.0,<2.13.0"],
     ["v2.19.1", "ansible-core>=2.11.0,<2.13.0"],
@@ -33,6 +44,29 @@ describe("ansibleRequirement", () => {
   for (const [tag, requirement] of cases) {
     it(`is ${requirement} for ${tag}, by the package's name of that time`, () => {
       expect(ansibleRequirement(treeOfTag(tag))).to.equal(requirement);
+    });
+  }
+});
+
+describe("the bound of a tree on disk", () => {
+  const check = (min: string, below: string) =>
+    `- vars:\n    minimal_ansible_version: ${min}  # a comment\n    maximal_ansible_version: ${below}\n`;
+  const cases = [
+    ["v2.31.0", "playbooks/ansible_version.yml", check("2.19.1", "2.21.0"), "ansible-core>=2.19.1,<2.21.0"],
+    ["v2.21.0", "ansible_version.yml", check('"2.12"', "'2.14'"), "ansible-core>=2.12.0,<2.14.0"],
+    ["v2.40.0", "meta/runtime.yml", 'requires_ansible: ">=2.25.0,<2.26.0"\n', "ansible-core>=2.25.0,<2.26.0"],
+    ["v2.31.0", "meta/runtime.yml", 'requires_ansible: ">=2.18.0"\n', "ansible-core>=2.18.0,<2.19.0"],
+    ["v2.40.0", "playbooks/ansible_version.yml", check("{{ a }}", "{{ b }}"), "ansible-core"],
+  ] as const;
+  for (const [tag, file, text, requirement] of cases) {
+    it(`is ${requirement} for ${tag} with its ${file}`, () => {
+      const folder = mkdtempSync(join(tmpdir(), "quorate-tree-"));
+      try {
+        writeFiles(folder, { "recover-control-plane.yml": "[]\n", [file]: text });
+        expect(ansibleRequirement(readKubesprayTree(folder, "kubespray", treeOfTag(tag)))).to.equal(requirement);
+      } finally {
+        rmSync(folder, { recursive: true });
+      }
     });
   }
 });

@@ -244,7 +244,9 @@ describe("recover.sh", () => {
 
   it("runs cluster.yml without a limit after the playbook when it was asked to", async () => {
     const script = readFileSync(join(golden, "all-etcd-lost-with-snapshot-and-pki", "recover.sh"), "utf8");
-    const commands = script.match(/(?<=^play \\\n).*/gm)?.map((line) => line.replace(/^.*recovery-vars\.yml /, ""));
+    const commands = script
+      .match(/(?<=^play ).*(?= "\$@"$)/gm)
+      ?.map((line) => line.replace(/^.*recovery-vars\.yml /, ""));
     expect(commands).to.deep.equal([
       '"$here/prepare.yml"',
       "recover-control-plane.yml --limit etcd,kube_control_plane",

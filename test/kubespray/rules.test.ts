@@ -199,7 +199,9 @@ describe("deriveRecovery, for a kubespray that is not known", () => {
 
   it("says of a newer tag which one it was proven on", () => {
     const result = derive("v2.40.0");
-    expect(result.kind === "proven" ? result.proof.notes.join() : result.kind).to.match(/v2\.40 is newer than v2\.31/);
+    expect(result.kind === "proven" ? result.proof.notes.join() : result.kind).to.match(/v2\.40 is newer than v2\.32/);
+    const texts = result.kind === "proven" ? result.files.map(({ text }) => text).join() : "";
+    expect(texts).to.contain("version that kubespray v2.40.0 needs is not known").and.not.to.contain("to below");
   });
 
   it("refuses another major version, and says why", () => {

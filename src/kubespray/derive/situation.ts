@@ -3,6 +3,7 @@
 
 import { majorityOf } from "../../core/majority";
 import type { Site } from "../inventory";
+import { ansibleBoundOf, describeAnsibleBound } from "../read/ansible-bound";
 import { EffectiveVariables } from "../read/effective-variables";
 import { newestMinor, oldestMinor, type TagTraits, tagOf, tagTraits } from "../read/kubespray-version";
 import { extraVarsViolations, repetitionNotes, repetitionViolations } from "../read/repetitions";
@@ -47,6 +48,10 @@ export function judgeSituation(site: Site, request: RecoveryRequest, facts: Etcd
       `kubespray v2.${tree.minor} is newer than v2.${newestMinor}, whose playbooks this was proven on: compare roles/recover_control_plane and roles/etcd of the two before you run it.`,
     );
   }
+  if (ansibleBoundOf(tree) === undefined)
+    notes.push(
+      `${describeAnsibleBound(tree)} Install the requirements.txt of its tree. With --kubespray-dir, quorate reads the version from the tree.`,
+    );
   notes.push(...repetitionNotes(site, new Set(["etcd", traits.controlPlaneGroup])));
   for (const { path } of site.extraVars.filter((file) => file.variables === undefined)) {
     notes.push(

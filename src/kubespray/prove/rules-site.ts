@@ -1,6 +1,7 @@
 // Rules about the rest of the site: the control plane, the broken groups, addresses, preparation and the command.
 
 import { certificateFilesOf } from "../derive/procedure";
+import { ansibleBoundOf } from "../read/ansible-bound";
 import { factsOf } from "../recovery";
 import { evidenceInGroup, evidenceOfVariable, lineWith, met, notNeeded, type Rule, violated } from "./proof-context";
 
@@ -189,9 +190,14 @@ export const siteRules: readonly Rule[] = [
     rule: "ansible-version",
     title: "recover.sh refuses an Ansible that this tag does not accept.",
     check: (context) => {
-      const { ansibleMin, ansibleBelow } = context.situation.traits;
-      const bound = `from ${ansibleMin} to below ${ansibleBelow}`;
-      return met(`ansible-core ${bound}.`, lineWith(context, "recover.sh", "sort -V -C"));
+      const bound = ansibleBoundOf(context.situation.tree);
+      if (bound === undefined) {
+        const because =
+          "The bound of this release is not known, so recover.sh runs the tree's own version check first.";
+        return met(because, lineWith(context, "recover.sh", "version_check="));
+      }
+      const because = `ansible-core from ${bound.min} to below ${bound.below}.`;
+      return met(because, lineWith(context, "recover.sh", "sort -V -C"));
     },
   },
   {

@@ -1,30 +1,56 @@
-// Which Ansible a kubespray tag accepts. Outside its bound the playbook refuses at best and misreads conditions at worst.
+// Which Ansible a kubespray release accepts. Outside its bound the playbook refuses at best and misreads conditions at worst.
+// Source: ansible_version.yml of each tag; for v2.32, kubespray's change to Ansible 12.3.0 (pull request 13282).
 
-import type { KubesprayTree, Violation } from "../recovery";
-import { tagOf, tagTraits } from "./kubespray-version";
+import { compareVersions, parseVersion } from "../../core/version";
+import type { AnsibleBound, KubesprayTree, Violation } from "../recovery";
+import { newestMinor, tagOf } from "./kubespray-version";
 
-/** The bound in words. */
+const knownBounds: readonly (readonly [fromMinor: number, min: string, below: string])[] = [
+  [32, "2.19.0", "2.20.0"],
+  [31, "2.18.0", "2.19.0"],
+  [29, "2.17.3", "2.18.0"],
+  [25, "2.16.4", "2.17.0"],
+  [24, "2.15.5", "2.17.0"],
+  [23, "2.14.0", "2.15.0"],
+  [20, "2.11.0", "2.13.0"],
+  [19, "2.9.0", "2.13.0"],
+  [18, "2.9.0", "2.12.0"],
+  [16, "2.9.0", "2.11.0"],
+  [15, "2.9.0", "2.10.0"],
+  // The playbooks state no upper bound, but they use `include`, which later versions refuse.
+  [0, "2.8.0", "2.10.0"],
+];
+
+/** Returns the bound that the tree states, else that of its release; undefined for a release that is too new to be known. */
+export function ansibleBoundOf({ major, minor, ansibleBound }: KubesprayTree): AnsibleBound | undefined {
+  if (ansibleBound !== undefined) return ansibleBound;
+  if (major !== 2 || minor > newestMinor) return undefined;
+  const known = knownBounds.find(([fromMinor]) => minor >= fromMinor);
+  return known && { min: known[1], below: known[2] };
+}
+
+/** Returns the bound as a sentence. */
 export function describeAnsibleBound(tree: KubesprayTree): string {
-  const { ansibleMin, ansibleBelow } = tagTraits(tree);
-  return `kubespray ${tagOf(tree)} needs ansible-core from ${ansibleMin} to below ${ansibleBelow}.`;
+  const bound = ansibleBoundOf(tree);
+  if (bound === undefined) return `The ansible-core version that kubespray ${tagOf(tree)} needs is not known.`;
+  return `kubespray ${tagOf(tree)} needs ansible-core from ${bound.min} to below ${bound.below}.`;
 }
 
-/** What pip has to be asked for. The package's name has changed with 2.10 and with 2.11. */
+/** Returns the requirement for pip. The package's name changed with 2.10 and with 2.11. */
 export function ansibleRequirement(tree: KubesprayTree): string {
-  const { ansibleMin, ansibleBelow } = tagTraits(tree);
-  if (isBelow("2.11.0", ansibleBelow)) {
-    const min = isBelow(ansibleMin, "2.11.0") ? "2.11.0" : ansibleMin;
-    return `ansible-core>=${min},<${ansibleBelow}`;
-  }
-  const lowest = isBelow("2.10.0", ansibleBelow) ? "ansible-base>=2.10.0" : `ansible>=${ansibleMin}`;
-  return `${lowest},<${ansibleBelow}`;
+  const bound = ansibleBoundOf(tree);
+  if (bound === undefined) return "ansible-core";
+  const { min, below } = bound;
+  if (isBelow("2.11.0", below)) return `ansible-core>=${isBelow(min, "2.11.0") ? "2.11.0" : min},<${below}`;
+  const lowest = isBelow("2.10.0", below) ? "ansible-base>=2.10.0" : `ansible>=${min}`;
+  return `${lowest},<${below}`;
 }
 
-/** Why an Ansible cannot be used with a tag; undefined when it can. `found` is what its `--version` printed. */
+/** Returns why an Ansible cannot be used with a tree, if that is known. `found` is what its `--version` printed. */
 export function ansibleViolation(tree: KubesprayTree, program: string, found: string): Violation | undefined {
-  const { ansibleMin, ansibleBelow } = tagTraits(tree);
+  const bound = ansibleBoundOf(tree);
   const version = /^ansible-playbook [^0-9\n]*(\d[\d.]*)/.exec(found)?.[1];
-  if (version !== undefined && !isBelow(version, ansibleMin) && isBelow(version, ansibleBelow)) return undefined;
+  if (version !== undefined && (bound === undefined || isWithin(version, bound))) return undefined;
   return {
     code: "ansible-version",
     message: `${program} is version ${version ?? "unknown"}; ${describeAnsibleBound(tree)}`,
@@ -32,11 +58,10 @@ export function ansibleViolation(tree: KubesprayTree, program: string, found: st
   };
 }
 
+function isWithin(version: string, { min, below }: AnsibleBound): boolean {
+  return !isBelow(version, min) && isBelow(version, below);
+}
+
 function isBelow(left: string, right: string): boolean {
-  const [a, b] = [left, right].map((text) => text.split(".").map(Number));
-  for (let at = 0; at < 3; at++) {
-    const difference = (a?.[at] ?? 0) - (b?.[at] ?? 0);
-    if (difference !== 0) return difference < 0;
-  }
-  return false;
+  return compareVersions(parseVersion(left) ?? [0, 0, 0], parseVersion(right) ?? [0, 0, 0]) < 0;
 }

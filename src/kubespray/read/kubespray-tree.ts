@@ -4,7 +4,9 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { inputError } from "../../core/errors";
-import type { Flavor, KubesprayTree } from "../recovery";
+import { readUserText } from "../../core/user-file";
+import { parseVersion } from "../../core/version";
+import type { AnsibleBound, Flavor, KubesprayTree } from "../recovery";
 import { parseKubesprayVersion } from "./kubespray-version";
 
 /** Where a tree has its playbook; the first is its usual name. */
@@ -31,7 +33,36 @@ export function readKubesprayTree(directory: string, flavor: Flavor, given: Kube
       hint: "give its tag with --kubespray-version vX.Y.Z",
     });
   }
-  return { ...version, playbook, directory: resolve(directory) };
+  return { ...version, playbook, directory: resolve(directory), ansibleBound: statedAnsibleBound(root) };
+}
+
+/** The playbook with which kubespray checks the version of Ansible, from v2.22 on. */
+export const versionCheckPlaybook = "playbooks/ansible_version.yml";
+
+/** Reads the bound that the tree's version check enforces, else the one in the collection's metadata. */
+function statedAnsibleBound(root: string): AnsibleBound | undefined {
+  const inPlaybook = {
+    min: /^\s*minimal_ansible_version:\s*["']?(\d+(?:\.\d+){1,2})/m,
+    below: /^\s*maximal_ansible_version:\s*["']?(\d+(?:\.\d+){1,2})/m,
+  };
+  const inMetadata = {
+    min: /^requires_ansible:[^#\n]*>=\s*(\d+(?:\.\d+){1,2})/m,
+    below: /^requires_ansible:[^#\n]*<\s*(\d+(?:\.\d+){1,2})/m,
+  };
+  const places = [
+    [versionCheckPlaybook, inPlaybook],
+    ["ansible_version.yml", inPlaybook],
+    ["meta/runtime.yml", inMetadata],
+  ] as const;
+  for (const [name, patterns] of places) {
+    const file = join(root, name);
+    if (!existsSync(file)) continue;
+    const text = readUserText(file);
+    const min = parseVersion(patterns.min.exec(text)?.[1] ?? "");
+    const below = parseVersion(patterns.below.exec(text)?.[1] ?? "");
+    if (min !== undefined && below !== undefined) return { min: min.join("."), below: below.join(".") };
+  }
+  return undefined;
 }
 
 /** The nearest tag: the collection's own version was forgotten at some tags (v2.22.0 says 2.21.0). */

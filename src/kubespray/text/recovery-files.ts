@@ -7,7 +7,8 @@ import { knownFields } from "../../core/known-fields";
 import type { DerivedInventory } from "../derive/derive";
 import { type ChosenProcedure, certificateFilesOf } from "../derive/procedure";
 import type { Situation } from "../derive/situation";
-import { describeAnsibleBound } from "../read/ansible-bound";
+import { ansibleBoundOf, describeAnsibleBound } from "../read/ansible-bound";
+import { versionCheckPlaybook } from "../read/kubespray-tree";
 import { tagOf } from "../read/kubespray-version";
 import type { PreparationStep, Procedure, Proof } from "../recovery";
 import type { RecoveryCommand } from "./command";
@@ -132,15 +133,14 @@ export function renderRecover(
   command: RecoveryCommand,
   preparation: readonly PreparationStep[],
 ): string {
-  const { request, tree, traits } = situation;
+  const { request, tree } = situation;
   const pkiSteps = preparation.filter((step) => step.kind === "placeEtcdCa" || step.kind === "placeKubernetesPki");
-  const { ansibleMin, ansibleBelow } = traits;
   return renderInventoryTemplate("recover.sh.hbs", {
     programs: request.ansible === undefined ? "" : dirname(request.ansible),
     title: `Recovery: ${describeProcedure(chosen.procedure)}.`,
     directory: tree.directory ?? "",
-    ansibleMin,
-    ansibleBelow,
+    bound: ansibleBoundOf(tree) ?? "",
+    versionCheck: request.flavor === "taco" ? `kubespray/${versionCheckPlaybook}` : versionCheckPlaybook,
     ansibleRule: describeAnsibleBound(tree),
     snapshot: request.source.kind === "snapshot" ? request.source.path : "",
     pkiBackup: pkiSteps.map((step) => step.backup).find((path) => path !== undefined) ?? "",

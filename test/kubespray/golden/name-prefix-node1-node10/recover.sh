@@ -1,109 +1,252 @@
 #!/bin/sh
 # Recovery: with quorum, broken etcd members are replaced.
-# Read PROOF.md beside this file first. Work that the playbook leaves out is in prepare.yml, which runs before it; what has
-# to hold afterwards is in verify.yml, which runs at the end.
+# Read PROOF.md in this directory first. prepare.yml does what kubespray's playbook leaves out, and runs before it.
+# verify.yml checks the result. Run this script with --help for its options.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
+newline='
+'
+
+usage() {
+  cat <<'END'
+Usage: recover.sh [OPTION...]
+
+Runs the recovery that PROOF.md describes. It changes the hosts, and has no dry run.
+KUBESPRAY_DIR names kubespray's directory, unless --kubespray-dir was given to quorate inventory.
+
+These options are passed to every ansible-playbook run. All others are refused.
+  -K, --ask-become-pass      --become-password-file FILE
+  -k, --ask-pass             --connection-password-file FILE
+  -J, --ask-vault-pass       --vault-password-file FILE        --vault-id [LABEL@]SOURCE
+  -u, --user USER            --private-key FILE
+  -v, --verbose
+
+Ansible asks for a password again for each playbook. Use a password file for an unattended run.
+END
+}
+
+fail() {
+  printf '%s\n' "$1" >&2
+  exit 1
+}
+
+refuse() {
+  fail "recover.sh: $1. Nothing was run; see --help."
+}
+
+# Refuses a second, different value. Ansible would keep the last one.
+given=$newline
+allow_once() {
+  case $given in
+    *"$newline$1=$2$newline"*) ;;
+    *"$newline$1="*) refuse "$1 is given more than once, with different values" ;;
+  esac
+  given=$given$1=$2$newline
+}
+
+# Prints the absolute path of an option's file, because the playbooks run in kubespray's directory.
+absolute_file() {
+  case $2 in
+    /*) file=$2 ;;
+    \~/*) file=$HOME/${2#*/} ;;
+    *) file=$PWD/$2 ;;
+  esac
+  # A pipe would be empty for the second playbook.
+  if [ ! -f "$file" ] || [ ! -r "$file" ]; then
+    refuse "$1 needs a readable regular file, and $2 is not one"
+  fi
+  printf '%s\n' "$file"
+}
+
+# Checks $value as the value of $option, and makes a path in it absolute.
+check_value() {
+  case $option in
+    -u | --user)
+      allow_once --user "$value"
+      ;;
+    --private-key | --key-file)
+      value=$(absolute_file "$option" "$value")
+      allow_once --private-key "$value"
+      ;;
+    --become-* | --conn*)
+      value=$(absolute_file "$option" "$value")
+      allow_once "${option%-pass*}-password-file" "$value"
+      ;;
+    --vault-id)
+      case $value in
+        prompt | *@prompt) ;;
+        *@*) value=${value%%@*}@$(absolute_file "$option" "${value#*@}") ;;
+        *) value=$(absolute_file "$option" "$value") ;;
+      esac
+      ;;
+    *)
+      value=$(absolute_file "$option" "$value")
+      ;;
+  esac
+}
+
+# Takes each argument from the front of "$@" and appends what Ansible gets.
+remaining=$#
+while [ "$remaining" -gt 0 ]; do
+  argument=$1
+  option=${argument%%=*}
+  shift
+  remaining=$((remaining - 1))
+  case $option in
+    -h | --help)
+      usage
+      exit 0
+      ;;
+    -K | --ask-become-pass | -k | --ask-pass | -J | --ask-vault-pass | --ask-vault-password | -v | -vv | -vvv | -vvvv | --verbose)
+      [ "$option" = "$argument" ] || refuse "$option takes no value"
+      set -- "$@" "$option"
+      ;;
+    -u | --user | --private-key | --key-file | --become-password-file | --become-pass-file | --connection-password-file | \
+      --vault-id | --vault-password-file | --vault-pass-file)
+      if [ "$option" != "$argument" ]; then
+        value=${argument#*=}
+      elif [ "$remaining" -gt 0 ]; then
+        value=$1
+        shift
+        remaining=$((remaining - 1))
+      else
+        value=
+      fi
+      case $value in
+        "" | -*) refuse "$option needs a value" ;;
+      esac
+      check_value
+      set -- "$@" "$option" "$value"
+      ;;
+    -C | --check | -D | --diff | --syntax-check | --list-hosts | --list-tasks | --list-tags)
+      refuse "$option is not supported: a recovery has no dry run, and PROOF.md lists what it does"
+      ;;
+    -e | --extra-vars | -i | --inventory)
+      refuse "$option would change what was proven: give it to quorate inventory instead"
+      ;;
+    *)
+      refuse "$option is not supported"
+      ;;
+  esac
+done
+
 cd "${KUBESPRAY_DIR:-.}"
 
 if [ -e "$here/finished" ]; then
   echo "this recovery came to its end before ($(cat "$here/finished")); nothing is done again"
   exit 0
 fi
-# Run twice, it would take a half recovered cluster for the broken one that this inventory was proven for.
+# A second run would treat a half recovered cluster as the broken one that this inventory was proven for.
 if [ -e "$here/started" ]; then
-  echo "recover.sh was started before ($(cat "$here/started")). The cluster has changed since: look at it and derive a new inventory with \`quorate inventory -i INVENTORY --observe --earlier $here --kubespray-dir KUBESPRAY -o FOLDER\`." >&2
-  exit 1
+  fail "recover.sh was started before ($(cat "$here/started")). The cluster has changed since: look at it and derive a new inventory with \`quorate inventory -i INVENTORY --observe --earlier $here --kubespray-dir KUBESPRAY -o FOLDER\`."
 fi
 
-# kubespray v2.29.0 needs ansible-core from 2.17.3 to below 2.18.0.
-version=$(ansible-playbook --version | sed -n '1s/^ansible-playbook [^0-9]*\([0-9][0-9.]*\).*/\1/p')
-if ! printf '%s\n' 2.17.3 "$version" | sort -V -C || ! printf '%s\n' "$version" 2.18.0 | sort -V -C || [ "$version" = 2.18.0 ]; then
-  echo "ansible-playbook is version ${version:-unknown}. kubespray v2.29.0 needs ansible-core from 2.17.3 to below 2.18.0." >&2
-  exit 1
-fi
-
-# A playbook that is not there would otherwise be missed with etcd stopped.
+# Check now, so that a missing playbook is not found after etcd has been stopped.
 for playbook in recover-control-plane.yml "$here/prepare.yml" "$here/verify.yml"; do
   if [ ! -f "$playbook" ]; then
-    echo "there is no $playbook in $(pwd). Start this script in kubespray's folder, or name that: KUBESPRAY_DIR=FOLDER $0" >&2
-    exit 1
+    fail "there is no $playbook in $(pwd). Start this script in kubespray's folder, or name that: KUBESPRAY_DIR=FOLDER $0"
   fi
 done
 
+# kubespray v2.29.0 needs ansible-core from 2.17.3 to below 2.18.0.
+version=$(ansible-playbook --version | sed -n '1s/^ansible-playbook [^0-9]*\([0-9][0-9.]*\).*/\1/p')
+below=2.18.0
+if ! printf '%s\n' 2.17.3 "$version" "$below" | sort -V -C || [ "$version" = "$below" ]; then
+  fail "ansible-playbook is version ${version:-unknown}. kubespray v2.29.0 needs ansible-core from 2.17.3 to below 2.18.0."
+fi
+
 umask 077
 if [ -n "${QUORATE_TIED:-}" ]; then
-  # Whoever started this keeps what is printed. So that no secret of a task gets there, all of it goes to a file of the
-  # operator's own, and only names of tasks, hosts and the recap are printed.
+  # The caller stores the output, and a task's result may hold secrets. So the full output goes to a private file, and only
+  # task names, hosts and the recap are printed.
   log=$here/ansible.log
   group=$(ps -o pgid= -p $$ | tr -d ' ')
-  if [ "$group" != "$$" ] && command -v setsid >/dev/null; then exec setsid sh "$0"; fi
-  # When the one who started this is gone, nobody can stop a playbook any more: it must not go on alone.
+  if [ "$group" != "$$" ] && command -v setsid >/dev/null; then
+    exec setsid sh "$here/$(basename "$0")" "$@"
+  fi
+  # Stop the playbook when the caller exits, because nothing else could stop it then.
   (
     trap '' INT TERM HUP
-    while kill -0 "$PPID" 2>/dev/null && kill -0 $$ 2>/dev/null; do sleep 1; done
+    while kill -0 "$PPID" 2>/dev/null && kill -0 $$ 2>/dev/null; do
+      sleep 1
+    done
     if [ "$group" = "$$" ]; then
-      kill -s INT -- -$$; sleep 5; kill -s KILL -- -$$
+      kill -s INT -- -$$
+      sleep 5
+      kill -s KILL -- -$$
     fi
   ) </dev/null >/dev/null 2>&1 &
   watcher=$!
-  trap 'kill -KILL $watcher 2>/dev/null || true' EXIT
+  trap 'kill -KILL "$watcher" 2>/dev/null || true' EXIT
 fi
 
-# Prints what tells how far it is. What a task answers may hold secrets and is left to the file. A task that fails may be
-# meant to, or be rescued: only the hosts that the recap calls failed or unreachable are told as the reason.
-show() {
-  trap '' INT TERM HUP
-  recap=
-  told=
-  task=
-  newline='
-'
-  failures=$newline
-  while IFS= read -r line || [ -n "$line" ]; do
-    printf '%s\n' "$line" >> "$log"
-    case $line in
-      "PLAY RECAP "*) recap=yes; printf '%s\n' "$line" ;;
-      "PLAY ["*) printf '%s\n' "$line" ;;
-      "TASK ["* | "RUNNING HANDLER ["*) task=${line%%]*}]; printf '%s\n' "$task" ;;
-      "changed: ["*) printf '%s\n' "${line%%]*}]" ;;
-      "fatal: ["* | "failed: ["*)
-        host=${line#*\[}
-        printf '%s\n' "${line%%]*}]"
-        # A delegated task says "host -> delegate".
-        host=${host%%]*}
-        failures="$failures${host%% *}: $task$newline"
-        ;;
-      *)
-        if [ -n "$recap" ]; then
-          printf '%s\n' "$line"
-          case $line in *" unreachable="[1-9]* | *" failed="[1-9]*) tell "${line%% *}" ;; esac
-        fi
-        ;;
-    esac
-  done
-  if [ -e "$here/.failed" ] && [ -z "$told" ]; then
-    printf 'ansible-playbook ended without a recap: what it said is in %s\n' "$log" >&2
-  fi
-}
-
-# Says which task a host has failed in: the last one that it failed.
-tell() {
-  told=yes
+# Prints the last task that failed on a host.
+report_failure() {
+  reported=yes
   last=${failures##*"$newline$1: "}
   [ "$last" != "$failures" ] || last='a task'
   printf '%s failed on %s: its answer is in %s\n' "${last%%"$newline"*}" "$1" "$log" >&2
 }
 
-# Runs one ansible-playbook to its end.
+# Logs Ansible's output and prints its progress. A failed task may be ignored or rescued, so only the hosts that the recap
+# lists as failed or unreachable are reported.
+show_progress() {
+  trap '' INT TERM HUP
+  recap=
+  reported=
+  task=
+  failures=$newline
+  while IFS= read -r line || [ -n "$line" ]; do
+    printf '%s\n' "$line" >>"$log"
+    case $line in
+      "PLAY RECAP "*)
+        recap=yes
+        printf '%s\n' "$line"
+        ;;
+      "PLAY ["*)
+        printf '%s\n' "$line"
+        ;;
+      "TASK ["* | "RUNNING HANDLER ["*)
+        task=${line%%]*}]
+        printf '%s\n' "$task"
+        ;;
+      "changed: ["*)
+        printf '%s\n' "${line%%]*}]"
+        ;;
+      "fatal: ["* | "failed: ["*)
+        printf '%s\n' "${line%%]*}]"
+        host=${line#*\[}
+        host=${host%%]*}
+        # A delegated task says "host -> delegate".
+        failures="$failures${host%% *}: $task$newline"
+        ;;
+      *)
+        [ -n "$recap" ] || continue
+        printf '%s\n' "$line"
+        case $line in
+          *" unreachable="[1-9]* | *" failed="[1-9]*) report_failure "${line%% *}" ;;
+        esac
+        ;;
+    esac
+  done
+  if [ -e "$here/.failed" ] && [ -z "$reported" ]; then
+    printf 'ansible-playbook ended without a recap: what it said is in %s\n' "$log" >&2
+  fi
+}
+
+# Runs one ansible-playbook, and exits if it fails.
 play() {
   if [ -z "${QUORATE_TIED:-}" ]; then
     "$@"
     return
   fi
-  # Until it has succeeded it has failed, also when what should say so is ended with it.
-  echo 1 > "$here/.failed"
-  { if "$@" </dev/null 2>&1; then rm "$here/.failed"; else echo $? > "$here/.failed"; fi; } | show
+  # The mark is written first, so that a killed run counts as failed too.
+  echo 1 >"$here/.failed"
+  if "$@" </dev/null 2>&1; then
+    rm "$here/.failed"
+  else
+    echo $? >"$here/.failed"
+  fi | show_progress
   if [ -e "$here/.failed" ]; then
     code=$(cat "$here/.failed")
     rm "$here/.failed"
@@ -111,24 +254,19 @@ play() {
   fi
 }
 
-# All has to load before anything is changed. What Ansible says may quote a line with a secret.
-loads() {
-  if ! "$@" --syntax-check </dev/null > "$here/syntax-check.log" 2>&1; then
-    echo "a playbook does not load, and nothing was changed: $here/syntax-check.log says why" >&2
-    exit 1
+# Loads playbooks before anything is changed. Ansible's error may quote a line with a secret, so it goes to a file.
+check_syntax() {
+  if ! "$@" --syntax-check </dev/null >"$here/syntax-check.log" 2>&1; then
+    fail "a playbook does not load, and nothing was changed: $here/syntax-check.log says why"
   fi
   rm "$here/syntax-check.log"
 }
-loads \
-ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml "$here/prepare.yml" "$here/verify.yml"
-loads \
-ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml recover-control-plane.yml --limit etcd,kube_control_plane
 
-play \
-ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml "$here/prepare.yml"
-date -u +%Y-%m-%dT%H:%M:%SZ > "$here/started"
-play \
-ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml recover-control-plane.yml --limit etcd,kube_control_plane
-play \
-ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml "$here/verify.yml"
-date -u +%Y-%m-%dT%H:%M:%SZ > "$here/finished"
+check_syntax ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml "$here/prepare.yml" "$here/verify.yml" "$@"
+check_syntax ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml recover-control-plane.yml --limit etcd,kube_control_plane "$@"
+
+play ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml "$here/prepare.yml" "$@"
+date -u +%Y-%m-%dT%H:%M:%SZ >"$here/started"
+play ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml recover-control-plane.yml --limit etcd,kube_control_plane "$@"
+play ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml "$here/verify.yml" "$@"
+date -u +%Y-%m-%dT%H:%M:%SZ >"$here/finished"

@@ -1,0 +1,68 @@
+// recover.sh with real Ansible: its options reach every playbook. The playbooks here only write a file on this machine.
+
+import { spawnSync } from "node:child_process";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { expect } from "chai";
+import { deriveRecovery } from "../../../src/kubespray/prove/recovery";
+import { readOrder } from "../../../src/kubespray/read/read-order";
+import { writeRecovery } from "../../../src/kubespray/write/write-recovery";
+import { threeNodes, writeFiles } from "../../kubespray/source-cases";
+import { type AnsibleTools, ansibleEnvironment, ansibleTools, kubesprayTag } from "./ansible";
+
+describe("recover.sh with real Ansible", function () {
+  this.timeout(400_000);
+  let tools: AnsibleTools & { readonly kind: "ready" };
+  let folder: string;
+
+  before(async function () {
+    const found = await ansibleTools();
+    if (found.kind === "missing") {
+      console.log(`    skipped: ${found.reason}`);
+      return this.skip();
+    }
+    tools = found;
+  });
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), "quorate-options-"));
+  });
+  afterEach(() => rmSync(folder, { recursive: true }));
+
+  function run(program: string, ...words: readonly string[]) {
+    const env = { ...ansibleEnvironment(tools), KUBESPRAY_DIR: join(folder, "tree") };
+    return spawnSync(program, words, { cwd: folder, env, encoding: "utf8" });
+  }
+
+  function writeSite(kubesprayVersion: string): void {
+    writeFiles(folder, { "site/hosts": threeNodes, "site/group_vars/all.yml": "secret: opened\n", password: "word\n" });
+    const vault = join(dirname(tools.playbook), "ansible-vault");
+    expect(run(vault, "encrypt", "--vault-password-file", "password", "site/group_vars/all.yml").status).to.equal(0);
+    const asked = { inventory: ["site"], output: "out", brokenEtcd: ["cp2"], ansible: tools.playbook };
+    const order = readOrder({ ...asked, baseFolder: folder, flavor: "kubespray", kubesprayVersion });
+    const result = deriveRecovery(order.site, order.request, undefined);
+    if (result.kind === "refused") throw new Error(result.violations[0]?.message);
+    writeRecovery(order.folder, result.files, order.site);
+    const tasks = [{ shell: `echo {{ secret }} >> ${join(folder, "played")}` }];
+    const play = JSON.stringify([{ hosts: "cp1", connection: "local", become: false, gather_facts: false, tasks }]);
+    writeFiles(folder, { "out/prepare.yml": play, "out/verify.yml": play, "tree/recover-control-plane.yml": play });
+  }
+
+  it("opens vaulted variables with a password file that is named by a relative path", () => {
+    writeSite(kubesprayTag());
+    const { status, stdout, stderr } = run("out/recover.sh", "--vault-id", "site@password");
+    expect(status, stdout + stderr).to.equal(0);
+    expect(readFileSync(join(folder, "played"), "utf8")).to.equal("opened\n".repeat(3));
+  });
+
+  it("lets the tree of an unknown release refuse the Ansible version before any playbook runs", () => {
+    writeSite("v2.99.0");
+    const tasks = [{ assert: { that: "ansible_version.major > 98", msg: "Ansible must be 99" } }];
+    const check = JSON.stringify([{ hosts: "all", gather_facts: false, tasks }]);
+    writeFiles(folder, { "tree/playbooks/ansible_version.yml": check });
+    const { status, stderr } = run("out/recover.sh", "--vault-password-file=password");
+    expect(status).to.equal(1);
+    expect(stderr).to.contain("Ansible must be 99");
+    expect(existsSync(join(folder, "played"))).to.equal(false);
+  });
+});
