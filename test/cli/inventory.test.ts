@@ -171,7 +171,7 @@ describe("quorate inventory", () => {
     expect(snapshot.out).to.contain(
       `The command:\n  ${before} -e etcd_snapshot=/home/sample/k8s_backup/etcd-snapshot.db ${after}\n`,
     );
-    expect(readFileSync(join(folder, "out/recover.sh"), "utf8")).to.contain(`\n${before} -e etcd_snapshot=`);
+    expect(readFileSync(join(folder, "out/recover.sh"), "utf8")).to.contain(`\nplay ${before} -e etcd_snapshot=`);
   });
 
   it("takes what is observed, and compares it with what is named", async () => {
@@ -247,7 +247,7 @@ describe("quorate inventory", () => {
     expect(script)
       .to.contain(`\ncd ${folder}/tree\n`)
       .and.to.contain("kubespray v2.27.1 needs ansible-core from 2.16.4 to below 2.17.0");
-    expect(script).to.match(/ cluster\.yml\n/);
+    expect(script).to.match(/ cluster\.yml "\$@"\n/);
   });
 
   it("shows an example in its help", async () => {
