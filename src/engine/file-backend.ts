@@ -6,9 +6,8 @@ import { homedir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { replaceFile } from "../core/durable-file";
 import { inputError, stateError } from "../core/errors";
-import { textAt } from "../core/json";
 import { syncPath } from "../core/sync-path";
-import { type Project, pulumiHome, readYamlFields } from "./project";
+import { backendUrlOf, type Project, readYamlFields } from "./project";
 import { cliOnlyError } from "./refusals";
 
 const filePrefix = "file://";
@@ -21,23 +20,13 @@ export interface FileBackend {
   readonly root: string;
 }
 
-function readLoginUrl(env: NodeJS.ProcessEnv): string | undefined {
-  try {
-    return textAt(JSON.parse(readFileSync(join(pulumiHome(env), "credentials.json"), "utf8")), "current");
-  } catch {
-    return undefined;
-  }
-}
-
 /**
- * Finds the backend: PULUMI_BACKEND_URL, else `backend.url` of Pulumi.yaml, else where the user last logged in with the
- * Pulumi CLI, else file://~. A relative path is relative to the working folder, as it is for the Pulumi CLI.
+ * Finds the backend. A relative path is relative to the working folder, as it is for the Pulumi CLI.
  *
  * @throws RecoveryError "unsupported" when it is not a file:// URL.
  */
 export function findBackend(project: Project, cwd: string, env: NodeJS.ProcessEnv): FileBackend {
-  const fromEnv = env.PULUMI_BACKEND_URL;
-  const url = (fromEnv === "" ? undefined : fromEnv) ?? project.backendUrl ?? readLoginUrl(env) ?? "file://~";
+  const url = backendUrlOf(project, env);
   if (!url.startsWith(filePrefix)) {
     throw cliOnlyError(`the state backend ${url} is not a folder (file://...)`, {
       hint: "`quorate fleet` drives that CLI for the stacks of a fleet.yaml; to keep the state in a folder, set PULUMI_BACKEND_URL to a file:// URL",

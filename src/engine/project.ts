@@ -102,9 +102,22 @@ export function readProject(start: string) {
 }
 
 /** Where the Pulumi CLI keeps what belongs to the user: PULUMI_HOME, else ~/.pulumi. */
-export function pulumiHome(env: NodeJS.ProcessEnv): string {
+function pulumiHome(env: NodeJS.ProcessEnv): string {
   const home = env.PULUMI_HOME;
   return home !== undefined && home !== "" ? home : join(env.HOME ?? homedir(), ".pulumi");
+}
+
+function readLoginUrl(env: NodeJS.ProcessEnv): string | undefined {
+  try {
+    return textAt(JSON.parse(readFileSync(join(pulumiHome(env), "credentials.json"), "utf8")), "current");
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns PULUMI_BACKEND_URL, else `backend.url` of Pulumi.yaml, else the Pulumi CLI's last login, else file://~. */
+export function backendUrlOf(project: Project, env: NodeJS.ProcessEnv): string {
+  return env.PULUMI_BACKEND_URL || (project.backendUrl ?? readLoginUrl(env) ?? "file://~");
 }
 
 function selectionFile(project: Project, env: NodeJS.ProcessEnv): string {
@@ -115,7 +128,9 @@ function selectionFile(project: Project, env: NodeJS.ProcessEnv): string {
 /** The stack selected by this tool or by the Pulumi CLI; undefined when none is. */
 export function readSelectedStack(project: Project, env: NodeJS.ProcessEnv): string | undefined {
   try {
-    const stack = textAt(JSON.parse(readFileSync(selectionFile(project, env), "utf8")), "stack");
+    const settings = JSON.parse(readFileSync(selectionFile(project, env), "utf8"));
+    // Newer CLIs select per backend, and leave an outdated `stack` in place. Source: pulumi/pulumi pkg/backend/state/stacks.go.
+    const stack = textAt(settings, "stacks", backendUrlOf(project, env)) ?? textAt(settings, "stack");
     return stack?.slice(stack.lastIndexOf("/") + 1);
   } catch {
     return undefined;

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
@@ -63,6 +63,18 @@ describe("readProject", () => {
     expect(readSelectedStack(readProject(root), env)).to.equal("prod");
     writeSelectedStack(readProject(root), env, undefined);
     expect(readSelectedStack(readProject(root), env)).to.equal(undefined);
+  });
+
+  it("prefers the stack that a newer Pulumi CLI selected for this backend", () => {
+    write("name: demo\nruntime: nodejs\n");
+    const project = readProject(root);
+    const env = { PULUMI_HOME: join(root, "home") };
+    writeSelectedStack(project, env, "prod");
+    const [name = ""] = readdirSync(join(root, "home/workspaces"));
+    const settings = { stack: "prod", stacks: { "file:///srv/a": "organization/demo/staging" } };
+    writeFileSync(join(root, "home/workspaces", name), JSON.stringify(settings));
+    expect(readSelectedStack(project, { ...env, PULUMI_BACKEND_URL: "file:///srv/a" })).to.equal("staging");
+    expect(readSelectedStack(project, { ...env, PULUMI_BACKEND_URL: "file:///srv/b" })).to.equal("prod");
   });
 });
 

@@ -40,7 +40,9 @@ export class Workstation {
       PATH: [path.join(this.home, ".local/bin"), ...programs, path.dirname(process.execPath)].join(":"),
       npm_config_prefix: path.join(this.home, ".local"),
       npm_config_update_notifier: "false",
-      PULUMI_BACKEND_URL: "file://~",
+      // Not file://~, which the Pulumi CLI resolves from the account and not from HOME.
+      PULUMI_BACKEND_URL: `file://${this.home}`,
+      PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true",
       PULUMI_CONFIG_PASSPHRASE: "correct-horse",
       PULUMI_SKIP_UPDATE_CHECK: "true",
     };
@@ -63,7 +65,10 @@ export class Workstation {
   runOnline(command: string): string {
     const setting = (name: string) => inRepository("npm", "config", "get", name).trim();
     const npm = { npm_config_cache: setting("cache"), npm_config_userconfig: setting("userconfig") };
-    return this.run(command, 0, { ...this.env, ...npm, npm_config_prefer_offline: "true" });
+    // With a Pulumi CLI on PATH, the install script of @pulumi/command would download its plugin.
+    const folders = (this.env.PATH ?? "").split(":").filter((folder) => !fs.existsSync(path.join(folder, "pulumi")));
+    const PATH = [...folders, path.dirname(process.execPath)].join(":");
+    return this.run(command, 0, { ...this.env, ...npm, PATH, npm_config_prefer_offline: "true" });
   }
 
   /** Commits the checkout's current files to a new repository, and returns its URL for npm. */
