@@ -11,6 +11,12 @@ import { isVerbose, verbosePrefix } from "../core/verbose";
 /** Longest first, so that no part of a longer secret is left over. */
 let secrets: readonly string[] = [];
 let exchangeCount = 0;
+let writeLine = (line: string): unknown => process.stderr.write(`${line}\n`);
+
+/** Sends all later lines elsewhere than to standard error. */
+export function redirectVerboseLog(write: (line: string) => unknown): void {
+  writeLine = write;
+}
 
 /** Masks these values in all later lines. */
 export function maskInVerboseLog(values: readonly string[]): void {
@@ -27,7 +33,7 @@ function mask(text: string): string {
 export function logVerbose(describe: () => string): void {
   if (!isVerbose()) return;
   const text = printable(mask(describe())).replaceAll("\n", "\\n");
-  process.stderr.write(`${verbosePrefix}${new Date().toISOString().slice(11, 23)} [${process.pid}] ${text}\n`);
+  writeLine(`${verbosePrefix}${new Date().toISOString().slice(11, 23)} [${process.pid}] ${text}`);
 }
 
 /** Logs what is sent. The returned function logs the answer under the same number, with the time that it took. */

@@ -2,8 +2,10 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { redirectVerboseLog } from "../adapters/verbose-log";
 import { localBackupStore } from "../backup/store/local-backup-store";
 import { packageFolder, packageVersion } from "../core/package-folder";
+import { socketScheme } from "../wire/own-listener";
 import { boshDeploymentResource } from "./bosh-deployment";
 import { boshResurrectionResource } from "./bosh-resurrection";
 import { controlPlaneResource } from "./control-plane";
@@ -36,11 +38,14 @@ async function main(): Promise<void> {
     foundationResource(openDirector),
   ];
   const runFolder = process.env[runFolderVariable] || undefined;
+  const engineLog = new EngineLog(engineAddress);
+  // The Pulumi CLI hides a provider's standard error. The embedded engine, which listens at a socket, passes it on.
+  if (engineAddress?.startsWith(socketScheme) !== true) redirectVerboseLog((line) => engineLog.log("", "info", line));
   const options = {
     version: packageVersion(),
     readSchema: () => readFileSync(join(packageFolder, "schemas/pulumi-package.json"), "utf8"),
     types,
-    engineLog: new EngineLog(engineAddress),
+    engineLog,
     run: runFolder === undefined ? undefined : openRun(runFolder),
   };
   process.stdout.write(`${await serveProvider(options, engineAddress)}\n`);

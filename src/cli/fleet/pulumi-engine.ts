@@ -167,7 +167,7 @@ function takeDiagnostic(log: RunLog, { diagnosticEvent }: Automation.EngineEvent
   if (diagnosticEvent === undefined) return;
   const { severity, urn = "" } = diagnosticEvent;
   const text = stripVTControlCharacters(diagnosticEvent.message).trim();
-  if (severity === "info#err") for (const line of text.split("\n")) forwardVerboseLine(line);
+  if (forwardVerboseLine(text)) return;
   if (severity === "info") output?.write(`  ${text}\n`);
   if (severity === "info#err" || /^(update|preview) failed$/.test(text)) return;
   // The reasons of a resource that is unwell, as the CLI words them. Its record has them too.

@@ -1,18 +1,25 @@
 // The verbose log and the note of destroy under the real Pulumi CLI.
 
 import { spawnSync } from "node:child_process";
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
 import { expect } from "chai";
+import { packageFolder } from "../../../src/core/package-folder";
+import { simulatedFleet } from "../../cli/simulated-fleet";
 import { createSimulatedControlPlane } from "../../scenarios/simulated-control-plane";
 import { expectExit } from "../lab/project";
 
 describe("QUORATE_VERBOSE under the Pulumi CLI", function () {
   this.timeout(600_000);
 
-  it("shows the provider's log among the diagnostics; destroy says that nodes are not touched", async function () {
-    if (spawnSync("pulumi", ["version"]).status !== 0) {
-      console.log("    skipped: no pulumi on PATH");
-      this.skip();
-    }
+  before(function () {
+    if (spawnSync("pulumi", ["version"]).status === 0) return;
+    console.log("    skipped: no pulumi on PATH");
+    this.skip();
+  });
+
+  it("shows the provider's log among the diagnostics; destroy says that nodes are not touched", async () => {
     const { project } = createSimulatedControlPlane("verbose");
     const pulumi = async (...words: readonly string[]) => expectExit(await project.startPulumi(words).ended, 0);
     try {
@@ -22,6 +29,25 @@ describe("QUORATE_VERBOSE under the Pulumi CLI", function () {
       expect(await pulumi("destroy", "--yes", "--skip-preview")).to.contain("backups are not touched");
     } finally {
       project.remove();
+    }
+  });
+
+  it("reaches standard error with fleet --verbose, and stays out of the JSON result", () => {
+    const folder = fs.mkdtempSync(path.join(os.tmpdir(), "quorate-verbose-"));
+    try {
+      const { cwd, env } = simulatedFleet(folder, ["seoul"], 1);
+      const program = path.join(packageFolder, "bin/quorate.js");
+      const options = { cwd, env: { ...process.env, ...env }, encoding: "utf8" } as const;
+      const fleet = (...words: readonly string[]) => spawnSync(process.execPath, [program, "fleet", ...words], options);
+      expect(fleet("init").status).to.equal(0);
+      for (const engine of ["pulumi", "embedded"]) {
+        const { stdout, stderr } = fleet("preview", "--engine", engine, "--json", "--verbose");
+        expect(stderr, stdout).to.match(/^verbose: .* < cp-0: manifests: 4; /m);
+        expect(JSON.parse(stdout)).to.include({ exitCode: 0 });
+        expect(stdout).not.to.contain("verbose: ");
+      }
+    } finally {
+      fs.rmSync(folder, { recursive: true, force: true });
     }
   });
 });
