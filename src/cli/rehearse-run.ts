@@ -156,6 +156,8 @@ export async function exploreRuns(context: CommandContext, options: RehearseOpti
 function figuresOf(rehearsal: NodeRehearsal) {
   return {
     moments: rehearsal.moments.length,
+    // The first release's name of `moments`.
+    prefixes: rehearsal.moments.length,
     cases: rehearsal.cases,
     plans: rehearsal.plans,
     ends: Object.fromEntries(rehearsal.ends),

@@ -46,7 +46,7 @@ for (const release of releases) {
       expect(resource.diff(inputs, live.inputs)).to.deep.equal([]);
       expect(resource.check(inputs)).to.deep.equal({ kind: "valid", inputs });
       expect(log.join("\n")).to.include("still proves");
-      if (release === "2c9218c") expect(log.join("\n")).to.include("written by an earlier release");
+      expect(log.join("\n")).to.include("written by an earlier release");
     });
 
     it("is drift once a script was edited or deleted", async () => {

@@ -17,9 +17,11 @@ export type Release = (typeof releases)[number];
 const originalDirectory = "/tmp/site";
 const recoveryFiles = ["hosts.ini", "prepare.yml", "verify.yml", "recover.sh", "recovery-vars.yml", "PROOF.md"];
 
+/** It logs a warning, so that every answer has a message whose fields can be compared. */
 const program = `import * as pulumi from "@pulumi/pulumi";
 import "./stacks/index";
 
+pulumi.log.warn("a warning of the program");
 export const token = new pulumi.Config("site").getSecret("token");
 `;
 /** Takes the place of ssh, so that no host is contacted. */
