@@ -43,7 +43,7 @@ describe("recover.sh with real Ansible", function () {
     const result = deriveRecovery(order.site, order.request, undefined);
     if (result.kind === "refused") throw new Error(result.violations[0]?.message);
     writeRecovery(order.folder, result.files, order.site);
-    const tasks = [{ shell: `echo {{ secret }} >> ${join(folder, "played")}` }];
+    const tasks = [{ raw: `echo {{ secret }} >> ${join(folder, "played")}` }];
     const play = JSON.stringify([{ hosts: "cp1", connection: "local", become: false, gather_facts: false, tasks }]);
     writeFiles(folder, { "out/prepare.yml": play, "out/verify.yml": play, "tree/recover-control-plane.yml": play });
   }
