@@ -15,7 +15,8 @@ module.exports = { testedSdkVersions };
 
 /** Modules by the package whose files ask for them, as they ask. Of some what is in them is taken at once: functions and classes. */
 const deferred = [
-  { by: "@pulumi/pulumi", requests: ["typescript", "semver", "js-yaml", "@npmcli/arborist", "fdir"] },
+  // The shim, not "typescript": it falls back to the SDK's own compiler when the project has none.
+  { by: "@pulumi/pulumi", requests: ["../../typescript-shim", "semver", "js-yaml", "@npmcli/arborist", "fdir"] },
   { by: "@pulumi/pulumi", requests: ["normalize-package-data"], isFunction: true },
   { by: "@pulumi/pulumi", file: "index.js", requests: ["./automation"] },
   {
