@@ -1,0 +1,114 @@
+// The packed package, installed with `--engine-strict` on this Node.js and on Node.js 24, where npm picks the newest SDK.
+
+import { spawnSync } from "node:child_process";
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import { expect } from "chai";
+
+const repository = path.resolve(__dirname, "../../..");
+const cache = path.join(process.env.XDG_CACHE_HOME ?? path.join(os.homedir(), ".cache"), "quorate");
+
+/** Returns the folder of a Node.js 24 binary: this one, or conda-forge's where micromamba can install it. */
+function findNode24(): string | undefined {
+  if (process.versions.node.startsWith("24.")) return path.dirname(process.execPath);
+  const prefix = path.join(cache, "node-24");
+  const isInstalled = () => fs.existsSync(path.join(prefix, "bin/node"));
+  if (!isInstalled()) spawnSync("micromamba", ["create", "-y", "-p", prefix, "-c", "conda-forge", "nodejs=24"]);
+  return isInstalled() ? path.join(prefix, "bin") : undefined;
+}
+
+function run(cwd: string, env: NodeJS.ProcessEnv, program: string, ...args: readonly string[]): string {
+  const { status, stdout, stderr } = spawnSync(program, args, { cwd, env, encoding: "utf8" });
+  expect(status, `${program} ${args.join(" ")}\n${stdout}${stderr}`).to.equal(0);
+  expect(stderr).to.not.match(/EBADENGINE|DeprecationWarning/);
+  return stdout.trim();
+}
+
+const program = `
+import { AcceptanceChecks } from "quorate";
+import * as pulumi from "@pulumi/pulumi";
+import { types } from "node:util";
+export const said: pulumi.Output<string> = new AcceptanceChecks("after", { checks: [{ name: "echo", command: "echo passed" }] }).outputs.echo;
+export const isDeferred = types.isProxy(pulumi.automation);
+export const serialized = pulumi.runtime.serializeFunction(() => 1).then(({ text }) => text.includes("exports.handler"));
+`;
+
+describe("the installed package", function () {
+  this.timeout(900_000);
+  let folder = "";
+  let tarball = "";
+  let newest = "";
+  let tested: readonly string[] = [];
+
+  before(function () {
+    newest = spawnSync("npm", ["view", "@pulumi/pulumi", "version"], { encoding: "utf8" }).stdout?.trim() ?? "";
+    if (!/^\d/.test(newest)) {
+      console.log("    skipped: npm cannot reach a registry, so the package was not installed");
+      this.skip();
+    }
+    folder = fs.mkdtempSync(path.join(os.tmpdir(), "quorate-sdks-"));
+    run(repository, process.env, process.execPath, "bin/build.js", "--if-changed");
+    run(repository, process.env, "npm", "pack", "--ignore-scripts", "--pack-destination", folder);
+    tarball = path.join(folder, fs.readdirSync(folder)[0] ?? "");
+    const script = 'JSON.stringify(require("./src/engine/deferred-modules.js").testedSdkVersions)';
+    tested = JSON.parse(run(repository, process.env, process.execPath, "--print", script));
+  });
+  after(() => {
+    if (folder !== "") fs.rmSync(folder, { recursive: true, force: true });
+  });
+
+  /** Installs the package, runs a program and the demo with it, and returns the version of the SDK that npm chose. */
+  function installAndRun(nodeFolder: string, ...packages: readonly string[]): string {
+    const project = fs.mkdtempSync(path.join(folder, "project-"));
+    const env = {
+      ...process.env,
+      PATH: `${nodeFolder}${path.delimiter}${process.env.PATH}`,
+      PULUMI_BACKEND_URL: `file://${project}`,
+      PULUMI_CONFIG_PASSPHRASE: "correct-horse",
+      XDG_STATE_HOME: path.join(project, "history"),
+    };
+    const quorate = (...args: readonly string[]) => run(project, env, "node_modules/.bin/quorate", ...args);
+    fs.writeFileSync(path.join(project, "package.json"), '{"name":"site","private":true}');
+    fs.writeFileSync(path.join(project, "Pulumi.yaml"), "name: site\nruntime: nodejs\nmain: index.ts\n");
+    fs.writeFileSync(path.join(project, "index.ts"), program);
+    run(project, env, "npm", "install", "--engine-strict", "--ignore-scripts", "--no-audit", tarball, ...packages);
+    const { version } = JSON.parse(
+      fs.readFileSync(path.join(project, "node_modules/@pulumi/pulumi/package.json"), "utf8"),
+    );
+    quorate("stack", "init", "prod");
+    quorate("up", "--yes", "--skip-preview");
+    const outputs = JSON.parse(quorate("stack", "output", "--json"));
+    expect(outputs).to.deep.equal({ said: "passed", serialized: true, isDeferred: tested.includes(version) });
+    quorate("preview", "--expect-no-changes");
+    return version;
+  }
+
+  it("runs on this Node.js with no engine warning", () => {
+    const version = installAndRun(path.dirname(process.execPath));
+    expect(version).to.equal(process.versions.node.startsWith("20.") ? "3.248.0" : newest);
+  });
+
+  describe("on Node.js 24", () => {
+    let node24 = "";
+    before(function () {
+      node24 = findNode24() ?? "";
+      if (node24 !== "") return;
+      console.log("      skipped: this is not Node.js 24, and micromamba could not install it");
+      this.skip();
+    });
+
+    it("runs with the newest SDK, and with every other version whose imports are deferred", () => {
+      expect(installAndRun(node24)).to.equal(newest);
+      const locked = require("@pulumi/pulumi/package.json").version;
+      for (const version of tested.filter((other) => other !== newest && other !== locked)) {
+        expect(installAndRun(node24, `@pulumi/pulumi@${version}`)).to.equal(version);
+      }
+    });
+
+    it("runs with an SDK that is loaded unchanged", () => {
+      expect(tested).to.not.include("3.270.0");
+      expect(installAndRun(node24, "@pulumi/pulumi@3.270.0")).to.equal("3.270.0");
+    });
+  });
+});
