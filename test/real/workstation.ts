@@ -40,7 +40,8 @@ export class Workstation {
       PATH: [path.join(this.home, ".local/bin"), ...programs, path.dirname(process.execPath)].join(":"),
       npm_config_prefix: path.join(this.home, ".local"),
       npm_config_update_notifier: "false",
-      // Not file://~, which the Pulumi CLI resolves from the account and not from HOME.
+      // The Pulumi CLI takes its defaults for these two from the account, not from HOME.
+      PULUMI_HOME: path.join(this.home, ".pulumi"),
       PULUMI_BACKEND_URL: `file://${this.home}`,
       PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true",
       PULUMI_CONFIG_PASSPHRASE: "correct-horse",
