@@ -108,7 +108,7 @@ export const fastAlone: readonly string[] = [
 /** Nearly every test of the other tiers imports it, and the fast ones show that it chooses as it should. */
 const forEveryTier = "test/matrix.ts";
 
-/** The files of the other tiers that changed files ask for, as paths below the tests' folder. */
+/** The files of the tiers with real parts that changed files ask for, as paths below the tests' folder. */
 export function filesFor(changed: readonly string[]): readonly string[] {
   const rules = changeRules.filter(({ change }) =>
     change.some((place) => changed.some((file) => file.startsWith(place))),
@@ -119,7 +119,7 @@ export function filesFor(changed: readonly string[]): readonly string[] {
   // What a tier has beside its modules (scripts, files of its hosts, recordings) is read by any of them.
   const data = own.filter((file) => !/\.(ts|md)$/.test(file)).map((file) => tierOf(file.replace(/^test\//, "")));
   return tiers
-    .filter(({ name }) => name !== "fast")
+    .filter(({ name }) => name !== "fast" && name !== "long")
     .flatMap(({ name }) => filesOf(name))
     .filter(
       (file) =>

@@ -99,10 +99,12 @@ function judge(
 /** The environment of a run: nothing of this user's but what was built and what is on PATH. */
 function environmentOf(folder: string, isWhole: boolean): NodeJS.ProcessEnv {
   const { XDG_CACHE_HOME, HOME = homedir() } = process.env;
+  // A test that starts a run of its own must not add to the totals of this one.
+  const { QUORATE_TEST_TOTALS: _totals, ...inherited } = process.env;
   const [temporary, home] = [join(folder, "t"), join(folder, "h")];
   for (const one of [temporary, home]) mkdirSync(one, { mode: 0o700 });
   return {
-    ...process.env,
+    ...inherited,
     TMPDIR: temporary,
     HOME: home,
     XDG_CACHE_HOME: XDG_CACHE_HOME ?? join(HOME, ".cache"),

@@ -1,11 +1,14 @@
 // Runs tiers of the tests: `npm test`, `npm run test:lab`, ... Ends with a line of totals over all its tiers.
 //
 //   run.ts TIER...            the tiers, one after the other
-//   run.ts --changed [BASE]   the fast tier, and of the others what test/changes.ts gives for the files that differ from BASE
+//   run.ts --changed [BASE]   the fast and long tiers, and of the others what test/changes.ts gives for the files that differ from BASE
 //   --whole                   every case of every matrix, instead of one of each kind
-//   --within MINUTES          after so long no file with real parts is begun any more; the commit chooses which come first
+//   --within MINUTES          after so long only the fast tier is still begun; the commit chooses which other files come first
+//
+// QUORATE_TEST_TOTALS=FILE adds up several runs: the totals in that file count too, and the sum is written back.
 
 import { spawnSync } from "node:child_process";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { createPrng } from "../src/core/prng";
 import { changedFiles, filesFor } from "./changes";
@@ -47,7 +50,7 @@ function chooseRuns(words: readonly string[]): readonly TierRun[] {
     `${changed.length === 0 ? "no file differs" : `${changed.length} files differ`}: the fast tests, and what else these need\n`,
   );
   const files = filesFor(changed);
-  const chosen = [...new Set([...filesOf("fast"), ...files])];
+  const chosen = [...new Set([...filesOf("fast"), ...filesOf("long"), ...files])];
   return tiers
     .map((tier) => ({ tier, files: chosen.filter((file) => tierOf(file) === tier.name) }))
     .filter((run) => run.files.length > 0);
@@ -61,18 +64,18 @@ function changedOrFail(base: string | undefined): readonly string[] {
   }
 }
 
-/** The files of each tier side by side are one run. Of the others each is one, so that the time can end between any two: a tier's turn each. */
+/** The fast tier is one run. The others take turns with as many files as run side by side, so that the time can end between any two. */
 function inTurns(runs: readonly TierRun[]): readonly TierRun[] {
-  const [together, alone] = [runs.filter(({ tier }) => tier.jobs > 1), runs.filter(({ tier }) => tier.jobs === 1)];
-  const drawn = alone.map(({ tier, files }) => ({
-    tier,
-    files: createPrng(`${testSeed} ${tier.name}`).shuffle(files),
-  }));
+  const drawn = runs
+    .filter(({ tier }) => tier.name !== "fast")
+    .map(({ tier, files }) => ({ tier, files: createPrng(`${testSeed} ${tier.name}`).shuffle(files) }));
   const longest = Math.max(0, ...drawn.map(({ files }) => files.length));
   const turns = Array.from({ length: longest }, (_, turn) =>
-    drawn.flatMap(({ tier, files }) => files.slice(turn, turn + 1).map((file) => ({ tier, files: [file] }))),
+    drawn
+      .map(({ tier, files }) => ({ tier, files: files.slice(turn * tier.jobs, (turn + 1) * tier.jobs) }))
+      .filter(({ files }) => files.length > 0),
   );
-  return [...together, ...turns.flat()];
+  return [...runs.filter(({ tier }) => tier.name === "fast"), ...turns.flat()];
 }
 
 async function runAll(runs: readonly TierRun[], isWhole: boolean, untilMs = Infinity): Promise<readonly TierEnd[]> {
@@ -80,7 +83,7 @@ async function runAll(runs: readonly TierRun[], isWhole: boolean, untilMs = Infi
   for (const { tier, files } of runs) {
     const { ends, seconds, leftOut } = byTier.get(tier) ?? { ends: [], seconds: 0, leftOut: 0 };
     const begunMs = Date.now();
-    if (begunMs > untilMs && tier.jobs === 1) {
+    if (begunMs > untilMs && tier.name !== "fast") {
       byTier.set(tier, { tier, ends, seconds, leftOut: leftOut + files.length });
       continue;
     }
@@ -130,9 +133,13 @@ async function main(words: readonly string[]): Promise<number> {
   const tierEnds =
     limitMs === undefined ? await runAll(runs, isWhole) : await runAll(inTurns(runs), isWhole, begunMs + limitMs);
   const ends = tierEnds.flatMap((tier) => tier.ends);
-  const totals = sum(ends);
+  const totalsFile = process.env.QUORATE_TEST_TOTALS;
+  const earlier: readonly RunTotals[] =
+    totalsFile !== undefined && existsSync(totalsFile) ? [JSON.parse(readFileSync(totalsFile, "utf8"))] : [];
+  const totals = sum([...earlier.map((one) => ({ totals: one, untold: [] })), ...ends]);
+  if (totalsFile !== undefined) writeFileSync(totalsFile, JSON.stringify(totals));
   // Of one run all is told already, but for what its tests do not know.
-  if (ends.length !== 1 || ends.some(({ untold }) => untold.length > 0)) {
+  if (earlier.length + ends.length !== 1 || ends.some(({ untold }) => untold.length > 0)) {
     const failures = [...describeFailuresInFull(totals), ...describeFailures(totals)];
     const lines = ["the tiers:", ...tierEnds.map(describeTier), "", ...failures, lastLine(totals)];
     process.stdout.write(`\n${lines.join("\n")}\n`);

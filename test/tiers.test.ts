@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
 import { reachedFrom } from "./imports";
-import { filesOf, longest, specOf, tiers } from "./tiers";
+import { filesOf, longest, longFiles, specOf, tiers } from "./tiers";
 
 const root = path.resolve(__dirname, "..");
 
@@ -16,6 +16,7 @@ describe("the tiers of the tests", () => {
 
   it("begin with the longest files, all of which there are", () => {
     expect(filesOf("fast").slice(0, longest.length)).to.deep.equal(longest);
+    expect(filesOf("long")).to.deep.equal(longFiles);
   });
 
   it("each have a script and a folder", () => {
@@ -24,10 +25,10 @@ describe("the tiers of the tests", () => {
     for (const { name } of tiers) expect(filesOf(name), name).not.to.deep.equal([]);
   });
 
-  it("keep the fast one away from everything that installs, or needs root or real parts", () => {
+  it("keep the fast and the long one away from everything that installs, or needs root or real parts", () => {
     const installing =
       /^test\/real\/((host|ansible|browser|clis)\/|etcd\/loopback-(cluster|nodes)\.ts$|lab\/(requirements|binaries|site|host)\.ts$)/;
-    const wrong = filesOf("fast").flatMap((file) =>
+    const wrong = [...filesOf("fast"), ...filesOf("long")].flatMap((file) =>
       [...reachedFrom(specOf(file))].filter((one) => installing.test(one)).map((one) => `${file} reaches ${one}`),
     );
     expect(wrong).to.deep.equal([]);

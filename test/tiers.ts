@@ -1,4 +1,5 @@
-// The tiers of the tests: which files each has and what it needs. A tier is a folder of test/real; what lies in none of them is the first.
+// The tiers of the tests: which files each has and what it needs. A tier with real parts is a folder of test/real. The other files are
+// fast, unless they are listed as long.
 
 import { readdirSync } from "node:fs";
 import { availableParallelism } from "node:os";
@@ -19,6 +20,7 @@ const sideBySide = availableParallelism() + 1;
 /** In the order in which they are run together: the cheap ones first. */
 export const tiers = [
   { name: "fast", needs: "nothing: no root, no package client, no network but loopback", jobs: sideBySide },
+  { name: "long", needs: "nothing, as the fast tier: the long searches and the pages as written", jobs: sideBySide },
   { name: "host", needs: "sshd and the local shell; installs OpenSSH as root", jobs: 1 },
   { name: "etcd", needs: "etcd 3.3 to 3.6 on loopback; builds them from Go modules", jobs: 1 },
   {
@@ -36,28 +38,46 @@ export type TierName = (typeof tiers)[number]["name"];
 
 const testFolder = resolve(__dirname);
 
+/** The long tier. Random searches, rehearsals, and the pages typed as written; the longest first. */
+export const longFiles: readonly string[] = [
+  "simulator/rehearsal/rehearse.test.ts",
+  "pages/simulated-pages.test.ts",
+  "simulator/rehearsal/broken-converges.test.ts",
+  "pages/tutorial.test.ts",
+  "simulator/rehearsal/broken-planners.test.ts",
+  "property/converge.test.ts",
+  "etcd/plan/recovery.test.ts",
+  "simulator/episode/explore.test.ts",
+  "cli/rehearse.test.ts",
+  "control-plane/plan/changes/rehearsed.test.ts",
+  "simulator/rehearsal/seeds.test.ts",
+  "simulator/rehearsal/explore.test.ts",
+  "property/etcd-plan.property.test.ts",
+  "bosh/plan/deployment-property.test.ts",
+  "bosh/simulated/exploration.test.ts",
+  "simulator/drill/seed-004.test.ts",
+];
+
 /** Begun first where files run side by side: a long one that is begun last is waited for alone. */
 export const longest: readonly string[] = [
-  "pages/simulated-pages.test.ts",
-  "pages/tutorial.test.ts",
+  "cli/fleet.test.ts",
   "conformance/replay.test.ts",
+  "bin/compiled.test.ts",
+  "control-plane/converge/members.test.ts",
+  "control-plane/converge/address.test.ts",
+  "cli/screen.test.ts",
+  "cli/init-deployment.test.ts",
+  "cli/printed-commands.test.ts",
+  "cli/watch/run.test.ts",
   "cli/bad-input.test.ts",
   "engine/deployment.test.ts",
-  "scenarios/one-of-three-off.test.ts",
-  "cli/rehearse.test.ts",
-  "simulator/rehearsal/seeds.test.ts",
   "cli/bosh-stacks.test.ts",
-  "cli/example-stack.test.ts",
-  "simulator/rehearsal/rehearse.test.ts",
   "cli/up-report.test.ts",
-  "simulator/rehearsal/broken-converges.test.ts",
-  "property/converge.test.ts",
-  "cli/demo.test.ts",
-  "simulator/drill/seed-004.test.ts",
 ];
 
 /** The tier that a test file is of, given by its path below the tests' folder. */
 export function tierOf(file: string): TierName {
+  if (longFiles.includes(file)) return "long";
   const [folder, tier] = file.split(sep);
   return (folder === "real" ? tiers.find(({ name }) => name === tier)?.name : undefined) ?? "fast";
 }
@@ -70,8 +90,9 @@ export function filesOf(tier: TierName): readonly string[] {
 }
 
 function rank(file: string): number {
-  const at = longest.indexOf(file);
-  return at < 0 ? longest.length : at;
+  const first = [...longFiles, ...longest];
+  const at = first.indexOf(file);
+  return at < 0 ? first.length : at;
 }
 
 /** The path of such a file as it is named on the command line. */

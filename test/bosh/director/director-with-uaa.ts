@@ -14,7 +14,7 @@ import { VirtualClock } from "../../../src/core/virtual-clock";
 
 export type Variables = Readonly<Record<string, string>>;
 
-export function sourcesOf(variables: Variables): SettingsSources {
+function sourcesOf(variables: Variables): SettingsSources {
   const readFile = (path: string) => (existsSync(path) ? readFileSync(path, "utf8") : undefined);
   return { variables, homeDirectory: "/nonexistent", readFile };
 }

@@ -65,7 +65,8 @@ describe("the folders of etcd on a node", () => {
       ...etcdClientVariables(settings),
       ...places,
       isMember: true,
-      mayLoseEncryption: false, declaredImages: [],
+      mayLoseEncryption: false,
+      declaredImages: [],
     });
   }
   const parse = (stdout: string) => parseMemberData({ stdout, stderr: "", exitCode: 0, timedOut: false });

@@ -65,6 +65,8 @@ describe("the log of a member that does not run", () => {
       ...etcdClientVariables(at),
       archiveDirectory: at.archiveDirectory,
       isMember: true,
+      mayLoseEncryption: false,
+      declaredImages: [],
       directories: [data],
       manifestDirectory: "/nowhere",
     });

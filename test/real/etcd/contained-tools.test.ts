@@ -111,6 +111,8 @@ describe("a node whose only etcdctl is in etcd's image", function () {
         manifestDirectory: root,
         directories: [data],
         isMember: true,
+        mayLoseEncryption: false,
+        declaredImages: [],
       }),
     );
   const apply = (step: object) =>

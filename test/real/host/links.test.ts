@@ -96,7 +96,13 @@ describe("a link of root's that leads to a link of another user", function () {
     const settings = at(dataDirectory);
     const { archiveDirectory } = settings;
     const places = { archiveDirectory, directories: [dataDirectory], manifestDirectory: "/nowhere" };
-    const variables = { ...etcdClientVariables(settings), ...places, isMember: true };
+    const variables = {
+      ...etcdClientVariables(settings),
+      ...places,
+      isMember: true,
+      mayLoseEncryption: false,
+      declaredImages: [],
+    };
     const { stdout } = run(renderTemplate("etcd/probe/data", variables));
     return parseMemberData({ stdout, stderr: "", exitCode: 0, timedOut: false }).obstacle?.detail;
   }
