@@ -64,7 +64,9 @@ describe("quorate doctor of a BOSH deployment", function () {
     const { out, errors } = await doctor(practice, pksDeploymentName);
     const result = JSON.parse(out || expect.fail(errors)) as RunResult;
     const ofDirector = result.findings.filter(({ about }) => about === undefined);
-    expect(ofDirector).to.deep.equal([{ severity: "fault", where: "master-2", cause: "failing: fluentd unknown" }]);
+    expect(ofDirector).to.deep.equal([
+      { severity: "fault", where: "master-2", node: "master-2", cause: "failing: fluentd unknown" },
+    ]);
     const worker = result.nodes.filter(({ name }) => name.startsWith("worker/"));
     expect(worker.map(({ health }) => health)).to.deep.equal(["up"]);
     // Shells and a scan are asked for by POST; whatever changes a deployment is another request.

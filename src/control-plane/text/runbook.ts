@@ -68,6 +68,6 @@ export function prose(text: string): string {
   return quoteMarkdown(oneLine(text));
 }
 
-export function oneLine(text: string): string {
+function oneLine(text: string): string {
   return text.replace(/\s*\n\s*/g, "; ").replace(/[\p{Cc}]+/gu, " ");
 }

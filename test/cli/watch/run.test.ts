@@ -23,7 +23,7 @@ describe("quorate watch", function () {
   after(() => site?.project.remove());
 
   const watch = (env: NodeJS.ProcessEnv, ...args: readonly string[]) =>
-    site.project.start(["watch", "--stack", "prod", ...args], env);
+    site.project.start(["watch", ...(args.includes("--stack") ? [] : ["--stack", "prod"]), ...args], env);
 
   it("tells by its exit code, a file for Prometheus and a webhook what has changed, and each change once", async () => {
     const { privateKey: key, certificate: cert } = await createServerCertificate(["127.0.0.1"]);
