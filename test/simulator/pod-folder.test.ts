@@ -26,6 +26,6 @@ describe("readPodFolder", () => {
     write("a.yaml", "name: '{{zone}}'");
     expect(() => readPodFolder(folder, { name: "cp-0" })).to.throw("a.yaml: there is no value for {{zone}}");
     write("a.yaml", "- one\n- two\n");
-    expect(() => readPodFolder(folder, {})).to.throw("a.yaml holds no Pod");
+    expect(() => readPodFolder(folder, {})).to.throw("a.yaml: holds no Pod");
   });
 });

@@ -77,6 +77,7 @@ export const upstreamSources: Readonly<Record<string, Upstream>> = {
   "bosh/simulated/direct-access.ts: accessDirectly": wiring,
   "bosh/simulated/request-error.ts: RequestError": wiring,
   "bosh/simulated/simulated-director.ts: SimulatedDirector": wiring,
+  "simulator/drill/foundation-old-names.ts: translateOldParameters": wiring,
   "bosh/simulated/direct-access.ts: SimulatedInstanceAccess": {
     repository: "cloudfoundry/bosh-linux-stemcell-builder",
     file: "stemcell_builder/stages/bosh_monit/assets/monitrc",
