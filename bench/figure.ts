@@ -6,7 +6,7 @@ export interface Figure {
   readonly unit: string;
   /** One value per run. */
   readonly ours: readonly number[];
-  /** The baseline, measured in turns with quorate. If it is set, the target applies to the ratio `ours` / `theirs` of each run. */
+  /** The baseline, whose runs alternate with quorate's. With a baseline, the target applies to the ratio `ours` / `theirs` of each run. */
   readonly against?: { readonly name: string; readonly theirs: readonly number[] };
   /** The target. A figure with neither bound is only reported. */
   readonly atMost?: number;

@@ -112,8 +112,8 @@ export async function probeOf(project: Project, node: string): Promise<string> {
 }
 
 /**
- * Measures the cost of running the probe script `input` once on a node. Work done by etcd and the container runtime is included in the
- * elapsed time, but not in the CPU time or the bytes read.
+ * Measures the cost of running the probe script `input` once on a node. The elapsed time includes the work that etcd and the container
+ * runtime do for the probe. The CPU time and the number of bytes read do not include that work.
  */
 export async function measureObservation(bench: Bench, what: string, host: LabHost, input: string): Promise<void> {
   const { stdout, stderr } = await host.ssh(

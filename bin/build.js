@@ -80,8 +80,8 @@ function compile(entryPoints, others = []) {
     target: "node20.19",
     format: "cjs",
     external: [...external, ...others],
-    // Minify to keep the code that is loaded at startup small. Comments would double its size, and so would a single character outside
-    // Latin-1. Stack traces use source maps.
+    // Minify to keep the code that is loaded at startup small. Comments would double its size. A single character outside Latin-1 would
+    // also double it, because V8 then stores two bytes per character. Stack traces use source maps.
     minifyWhitespace: true,
     sourcemap: true,
     sourcesContent: false,

@@ -107,7 +107,7 @@ exports.run = (name) => {
 
 /**
  * Runs a file as a module, like `require`, but with the V8 code cache from the build: parsing three megabytes of code takes longer
- * than most commands. V8 rejects a cache from another V8 version. `whenRead` receives the script before it runs.
+ * than most commands take to run. V8 rejects a cache from another V8 version. `whenRead` receives the script before it runs.
  */
 exports.load = (file, whenRead = () => undefined) => {
   // Sets V8 flags. This must come first, because V8 rejects a cache that was created with different flags.

@@ -24,8 +24,8 @@ const director = z
   .describe("How to connect to the director. Default: from the BOSH_* variables and ~/.bosh/config.");
 
 /**
- * Director settings. Omitted values come from the BOSH_* variables and ~/.bosh/config. The secret has a separate key so that
- * `config set --secret` can encrypt it. Inside an object it would be stored in plain text, in both the config and the state.
+ * Director settings. Omitted values come from the BOSH_* variables and ~/.bosh/config. `clientSecret` is a separate config key so that
+ * `config set --secret` can encrypt it. Inside the `director` object, it would be stored in plain text in both the config and the state.
  */
 export const directorConfig = {
   director,

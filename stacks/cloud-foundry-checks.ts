@@ -1,5 +1,5 @@
-// Optional checks that a Cloud Foundry has recovered. They come from a real zone outage test: no BOSH tasks are running, a second
-// `bosh cloud-check` finds no problems, the web UIs respond, `cf login` and `cf push` work, and an app's containers are running.
+// Optional checks that a Cloud Foundry installation has recovered. They come from a real zone outage test. They check that no BOSH tasks
+// are running, a second `bosh cloud-check` finds no problems, the web UIs respond, `cf login` and `cf push` work, and an app is running.
 
 import { z } from "zod";
 import type { AcceptanceCheck } from "../src/resources";

@@ -128,7 +128,7 @@ function declareDeployment(config: PksConfig, deployment: string): BoshDeploymen
   );
 }
 
-// Converts the etcd members for the BoshDeployment resource. It keys them by instance UUID, but the stack config keys them by node name.
+// Converts the etcd members for BoshDeployment, which keys them by instance UUID. The stack config keys them by node name.
 function quorumOfMasters({ etcd, nodes }: PksConfig): QuorumGroupArgs {
   const members = (etcd as { readonly members?: Readonly<Record<string, unknown>> } | undefined)?.members;
   if (etcd === undefined || members === undefined) return {};

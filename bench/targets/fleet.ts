@@ -33,7 +33,7 @@ export async function fleet(bench: Bench): Promise<void> {
       const { runs } = await alternate(bench.runs, { runs: () => measure([...quorate, ...argv], project) });
       const seconds = runs.map((run) => run.seconds);
       points.push([project.nodes, (1000 * median(seconds)) / project.nodes]);
-      // Divide the extra time by the extra nodes, compared with the previous fleet size. This removes the fixed startup time, which would
+      // Subtract the time and the node count of the previous fleet size, then divide. This removes the fixed startup time, which would
       // hide an increase in the time per node.
       const ours = seconds.map(
         (all, run) => (1000 * (all - (before.seconds[run] ?? 0))) / (project.nodes - before.nodes),

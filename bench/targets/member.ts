@@ -27,7 +27,7 @@ import {
 const monit = "/var/vcap/bosh/bin/monit";
 const etcdctl = "ETCDCTL_API=3 LOCAL=true /var/vcap/jobs/etcd/bin/etcdctl";
 
-/** The commands of quorate's plan, run back to back without observations or checks. */
+/** Returns the baseline: a shell script that runs the commands of quorate's plan one after another, without observations or checks. */
 const script = ({ instanceIds }: PksLab) => `
 ctl() { on master-0 ${etcdctl} "$@"; }
 member() { ctl member list | grep master-2 | cut -d , -f 1; }

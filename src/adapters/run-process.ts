@@ -16,7 +16,7 @@ export interface ProcessOptions extends DataStreams {
   readonly environment?: Readonly<Record<string, string>>;
 }
 
-/** Far more than the largest probe output. With this limit, a node that prints endlessly fails, and the rest of the run continues. */
+/** Far more than the largest probe output. If a node prints endlessly, only its command fails, and the rest of the run continues. */
 const outputBytesMax = 32 * 1024 * 1024;
 /** Large enough for the line in which a script reports its result, plus the last output of any tool. */
 const errorCharactersMax = 64 * 1024;

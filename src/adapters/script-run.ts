@@ -50,7 +50,7 @@ export type RunScript = (
 /** Enough for 8 GiB, the largest database size that etcd recommends, at 10 Mbit/s. A dead connection fails much earlier. */
 const transferSecondsMax = 7200;
 
-/** Builds a `NodeAccess` from `runOn`, which runs a script on a node. With `isRepeatable`, a lost connection allows a retry. */
+/** Builds a `NodeAccess` from `runOn`, which runs a script on a node. If `isRepeatable`, `runOn` may retry after a lost connection. */
 export function accessByScripts(
   controlPlane: ControlPlaneDeclaration,
   runOn: (node: string, isRepeatable: boolean, timeoutSeconds?: number) => RunScript,

@@ -15,7 +15,7 @@ export type WebhookFailure = string | undefined;
 /** The delays before the second and third attempts. */
 const retryDelaysSeconds = [2, 10];
 
-/** Returns the proxy for a webhook from HTTPS_PROXY, HTTP_PROXY and NO_PROXY. @throws RecoveryError `input` if it is invalid. */
+/** Returns the proxy for a webhook from HTTPS_PROXY, HTTP_PROXY and NO_PROXY. @throws RecoveryError `input` for an invalid proxy URL. */
 export function webhookRoute(url: URL, variables: Variables): Route {
   return routeFromVariables(variables, url.protocol === "https:" ? "https" : "http", addressOf(url));
 }
@@ -31,7 +31,7 @@ export async function postWebhook(
     const answer = await post(url, JSON.stringify(document), tryMs, route);
     if (typeof answer === "number" && answer >= 200 && answer < 300) return undefined;
     const pause = retryDelaysSeconds[attempt];
-    // Retrying does not fix a client error.
+    // Retrying does not fix an HTTP client error (4xx), except for 408 (timeout) and 429 (too many requests).
     const isFinal = typeof answer === "number" && answer < 500 && answer !== 408 && answer !== 429;
     if (isFinal || pause === undefined)
       return `${url.host} ${typeof answer === "number" ? `returned HTTP ${answer}` : `is unreachable: ${answer}`}`;

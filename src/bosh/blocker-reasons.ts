@@ -47,7 +47,7 @@ export const boshReasons = {
   "repair-under-way": {
     meaning: "Another quorate run has paused the resurrector to repair the deployment.",
     cause:
-      "Another operator or a scheduled job started that run. On another machine, it may have been killed: Quorate cannot check that.",
+      "Another operator or a scheduled job started that run. Quorate cannot check whether a run on another machine is still active.",
     act: "Wait for that run. If it is no longer running, run `quorate up` on that machine, or remove the pause with the command in the message.",
   },
   "stop-unexplained": {

@@ -1,5 +1,5 @@
-// Types for running a BOSH repair step: what the step needs, and how it can end. Only work that actually ran counts as tried. So a step
-// can be retried if the director refused it, or if a cloud check skipped its instance.
+// Types for running a BOSH repair step: what the step needs, and how it can end. The planner counts a repair as tried only if it ran.
+// A step can therefore be retried if the director refused it, or if a cloud check skipped its instance.
 
 import type { Clock } from "../core/clock";
 import type { InstanceRef } from "./deployment";
@@ -8,7 +8,7 @@ import type { TaskOutcome } from "./task";
 
 export interface StepAccess extends BoshClients {
   readonly clock: Clock;
-  /** Identifies this run. A step that pauses the resurrector stores it in the pause config. If undefined, the config names no run. */
+  /** Identifies this run. A step that pauses the resurrector writes this value to the resurrection config. If undefined, it is omitted. */
   readonly holder?: Omit<PauseHolder, "sinceMs"> | undefined;
   readonly onProgress?: TaskProgress | undefined;
   /** Receives one-sentence status updates while the step runs. */
@@ -22,7 +22,7 @@ export interface UntouchedInstance {
   readonly why: string | undefined;
 }
 
-/** How a lock was waited for: until the task holding it finished ("task"), or until it expired ("lapse"). */
+/** What a step waited for: the end of the task that held the deployment lock ("task"), or the expiry of the lock ("lapse"). */
 export type LockWait = "task" | "lapse";
 
 export type BoshStepOutcome =

@@ -14,8 +14,8 @@ export interface InstanceChange {
   readonly instance: InstanceRef;
   readonly action: "start" | "recreate";
   /**
-   * "one-instance" touches this instance only. "converge" deploys the last successful manifest to every instance, which reverts a
-   * deploy that failed partway. Only drills use "converge", to simulate what an operator would type.
+   * "one-instance" changes this instance only. "converge" deploys the last successful manifest to every instance, which reverts a
+   * deploy that failed partway. Only drills (simulated incidents) use "converge", to imitate an operator's `bosh` command.
    */
   readonly scope: "converge" | "one-instance";
 }

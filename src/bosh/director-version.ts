@@ -22,8 +22,8 @@ export const oneInstanceSince = minorText(oneInstanceVersion);
 
 /**
  * Checks whether `--no-converge` can be used. Without that flag, a start or recreate deploys the last successful manifest to every
- * instance. Version 270.4 has the flag too, but the stage names in a task's events do not identify the instance. Quorate could
- * therefore not find the task again after an interruption.
+ * instance. Version 270.4 has the flag too, but its task events do not name the instance in their stage names. After an interruption,
+ * Quorate could not find its task again on that version, so it requires 270.5.
  */
 export function canChangeOneInstance(version: Version | undefined): boolean {
   return isAtLeast(version, oneInstanceVersion);

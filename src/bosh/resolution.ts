@@ -1,5 +1,6 @@
-// Chooses a resolution for each problem in a scan. A resolution is chosen only if the director offers it for that specific problem.
-// The bosh CLI's --resolution is different: it silently skips a problem for which the named resolution is not offered.
+// Chooses a resolution (a repair action, such as reboot_vm) for each problem that a `bosh cck` scan found. A resolution is chosen only
+// if the director offers it for that specific problem. The bosh CLI's --resolution is different: it silently skips a problem for which
+// the named resolution is not offered.
 import { type InstanceRef, isSameInstance } from "./deployment";
 import {
   type BoshProblem,

@@ -60,7 +60,7 @@ export interface ResurrectionState {
 }
 
 /**
- * The health monitor's default limits for a meltdown: so many VMs are down that the resurrector stops recreating them.
+ * The health monitor's default limits for a meltdown. In a meltdown, so many VMs are down that the resurrector stops recreating them.
  * Source: cloudfoundry/bosh jobs/health_monitor/spec, hm.resurrector.
  */
 export const defaultMeltdownLimits = {
@@ -83,7 +83,10 @@ export function pauseRules(deployment: string): readonly ResurrectionRule[] {
   return [{ enabled: false, include: { deployments: [deployment], instanceGroups: undefined }, exclude: undefined }];
 }
 
-/** Returns the sorted names of the pauses that no active run holds. If `deployments` is not empty, only their pauses are returned. */
+/**
+ * Returns the sorted names of the pauses whose holder is no longer running. If `deployments` is not empty, only the pauses of those
+ * deployments are returned.
+ */
 export function leftoverPauses(
   observed: Pick<ResurrectionState, "configs">,
   deployments: readonly string[] = [],

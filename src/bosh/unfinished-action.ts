@@ -14,8 +14,8 @@ export interface UnfinishedAction {
 const actionPattern = /^(recreate|restart|start|stop) instance$/;
 
 /**
- * Finds the last action (recreate, restart, start or stop) on each stopped instance. Returns the actions that should have started
- * their instance but did not, keyed by "group/uuid".
+ * Finds the last action (recreate, restart, start or stop) on each stopped instance. Returns only the unfinished recreates, restarts
+ * and starts, keyed by "group/uuid".
  */
 export async function findUnfinishedActions(
   director: Pick<DirectorAccess, "observeHistory" | "followTask">,

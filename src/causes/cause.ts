@@ -1,5 +1,5 @@
-// A cause is a check for one reason why a node's component is not running. Each cause has its own file, in a subdirectory for its
-// area, such as pods/ or certificates/.
+// A `Cause` checks for one possible reason why a component is not running on a node. Each `Cause` has its own file, in a subdirectory
+// for its area, such as pods/ or certificates/.
 
 import type { Explanation } from "../core/blocker";
 import type { Finding } from "../core/finding";

@@ -101,7 +101,8 @@ export const causes: readonly Cause[] = [
 
 /**
  * Returns the problems on the nodes: first the causes, each with its symptoms, then the unexplained symptoms. The checks need the
- * diagnostics in the observations (logs, disk space and so on). Without them, the symptoms are returned as they are. Passwords are masked.
+ * diagnostics in the observations (logs, disk space and so on). Without diagnostics, the symptoms are returned unchanged.
+ * Passwords are masked.
  */
 export function findCauses(
   observations: readonly NodeObservation[],

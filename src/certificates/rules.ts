@@ -7,9 +7,9 @@ import { readPublicKey } from "./pem";
 import { daySeconds, daysUntil, lifetimeDays } from "./renewal";
 
 /**
- * The maximum difference between two clocks. Signing and validation use the same limit, because a node dates a certificate by its own
- * clock. If the signing node's clock is within the limit, the other nodes must count the new certificate as valid. If its clock is outside
- * the limit, the node must not sign.
+ * The maximum allowed difference between two clocks. A node sets the dates of a new certificate from its own clock, so signing and
+ * validation use the same limit. If the signing node's clock is within the limit, the other nodes must accept the new certificate. If the
+ * clock is outside the limit, the node must not sign.
  */
 const clockSkewSecondsMax = 60;
 
@@ -36,8 +36,8 @@ export function checkValidity(validity: Validity, nowSeconds: number): ValidityF
 }
 
 /**
- * Warns when fewer than `renewBeforeDays` days are left. There is one exception: a certificate whose total lifetime is at most
- * `renewBeforeDays`. It would be due for renewal as soon as it is issued, so it is due only in the last quarter of its lifetime.
+ * Warns when fewer than `renewBeforeDays` days are left. If a certificate's total lifetime is at most `renewBeforeDays`, this rule would
+ * warn as soon as the certificate is issued. For such a certificate, the warning starts in the last quarter of its lifetime instead.
  */
 export function checkExpiry(
   validity: Validity,
@@ -54,7 +54,7 @@ export function checkExpiry(
 }
 
 /**
- * Checks that the subject alternative names cover every host, as Go does: the CN does not count, an address matches only an IP name,
+ * Checks that the subject alternative names (SANs) cover every host, as Go does: the CN is ignored, an IP address matches only an IP SAN,
  * and a wildcard matches exactly the first label. Source: Go crypto/x509, Certificate.VerifyHostname.
  */
 export function checkNames(names: readonly string[], hosts: readonly string[]): NameFault | undefined {

@@ -5,7 +5,7 @@ import { valueIn } from "../nodes/observation";
 import { openDirector } from "../provider/open-director";
 
 export interface CapturedDeployment {
-  /** The stack's settings, without the masters and the resurrector. */
+  /** The stack config values, except for the list of master nodes and the resurrector setting. */
   readonly settings: JsonObject;
   readonly isCloudFoundry: boolean;
   /** The director's resurrection switch. Undefined if it could not be read. */

@@ -149,7 +149,7 @@ async function deploymentOf(options: CaptureOptions): Promise<CapturedDeployment
 }
 
 /**
- * Handles a BOSH client that may not open shells on the masters. The stack can then declare only what the director reports.
+ * Handles a BOSH client that is not allowed to open shells on the masters. The stack can then declare only what the director reports.
  * That leaves etcd unprotected, so the user must pass `--no-etcd`.
  */
 function withoutMasters(options: CaptureOptions, deployment: CapturedDeployment): () => CaptureResult {

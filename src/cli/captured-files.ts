@@ -94,7 +94,7 @@ export function writeCaptured(
   return { files: [...files.keys()].sort(), removed, skipped: captured.skipped, ...knownFields({ resurrection }) };
 }
 
-/** Declares the current value of the director's resurrection switch, so that `up` does not change it. Returns a summary. */
+/** Writes the current value of the director's resurrection switch to the stack config, so that `up` keeps it. Returns a summary. */
 function declareResurrection(document: Document, declared: unknown, isOn: boolean | undefined): string {
   if (declared === false) return `not managed, because ${resurrectionKey} is false`;
   if (isOn !== undefined) {

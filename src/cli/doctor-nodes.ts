@@ -94,7 +94,7 @@ export function nodesOfStack(stack: RecordedStack, services: readonly string[]):
   const floors = stack.checkpoint.resources
     .map(({ outputs }) => recordedEtcdState(renderWireValue(outputs, { keepSecrets: false }) as JsonObject))
     .filter(({ lastRevision }) => lastRevision !== undefined);
-  // If the stack has several control planes, doctor examines their nodes together. No single recorded etcd revision applies then.
+  // Use the recorded etcd revision only if there is exactly one: doctor examines the nodes of several control planes together.
   const history = { ...noHistory, ...(floors.length === 1 && floors[0]) };
   const timeouts = controlPlanes.flatMap(({ probeTimeoutSeconds }) => probeTimeoutSeconds ?? []);
   const timeoutSeconds = timeouts.length === 0 ? undefined : Math.max(...timeouts);

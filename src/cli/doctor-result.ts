@@ -14,7 +14,7 @@ import { exitCodes, sentence, skippedClauses } from "../reports/text/verdict";
 /** A BOSH deployment as its director reports it. */
 export interface DeploymentDiagnosis {
   readonly deployment: string;
-  /** Masters are listed under their node names. */
+  /** The deployment's instances. An instance that is a master is listed under its node name. */
   readonly instances: readonly ResultPart[];
   readonly skipped: NonNullable<RunResult["skipped"]>;
   readonly findings: readonly Finding[];

@@ -194,7 +194,7 @@ function howToDeclare(declarable: object | undefined): readonly string[] {
   return ["To repair etcd, add this to the stack config file and run `quorate up`:", "", yaml, ""];
 }
 
-/** Checks whether none of the nodes has any control-plane component. In that case a missing etcd is not worth a note. */
+/** Checks whether none of the nodes has any control-plane component. In that case, `doctor` does not report that etcd is missing. */
 function areAllBare(observations: readonly NodeObservation[]): boolean {
   return observations.every((observation) => observation.kind === "observed" && isBare(observation));
 }

@@ -1,4 +1,4 @@
-// The options that specify nodes to commands that need no stack. Nodes come from --node, a kubespray inventory or a BOSH deployment.
+// Options for selecting nodes, used by commands that need no stack. Nodes come from --node, a kubespray inventory or a BOSH deployment.
 
 import { existsSync } from "node:fs";
 import * as path from "node:path";

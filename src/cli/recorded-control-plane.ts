@@ -44,7 +44,7 @@ export function recordedControlPlane(
 
 /** Returns undefined for a resource that declares no manifests. */
 export function controlPlaneOfResource(state: ResourceState, project: Project): RecordedControlPlane | undefined {
-  // Hide the secrets from the verbose log for every resource type, because the provider resource contains the stack's secret config too.
+  // Register the secrets for masking in the verbose log. Do this for every resource type: the provider resource has secret config too.
   maskSecretProperties(wireInputsOf(state));
   const type = state.type.replace(/^quorate:index:/, "");
   if (type !== "ControlPlane" && type !== "StaticPod") return undefined;

@@ -18,7 +18,7 @@ export function union<T>(previous: readonly T[], values: readonly T[]): readonly
   return all.filter((value, index) => all.findIndex((other) => isDeepStrictEqual(other, value)) === index);
 }
 
-/** Parser for an option whose later values override earlier ones. It keeps duplicates: in `a b a`, the second `a` matters. */
+/** Parser for an option whose later values override earlier ones. It keeps repeated values: in `a b a`, the second `a` overrides `b`. */
 export const collectInOrder = repeatable((value: string, previous: readonly string[] = []) =>
   previous.at(-1) === value ? previous : [...previous, value],
 );

@@ -111,7 +111,7 @@ function requireSharedCas({ authorities, files }: BackupRecord): void {
     });
 }
 
-// Reads the backup's metadata (backup.json). If a passphrase is given, also verifies with it that the metadata is authentic, because
+// Reads the backup's metadata (backup.json). If there is a passphrase, uses it to verify that the metadata is authentic, because
 // another user with write access to the directory could have replaced the backup.
 async function readRecord(folder: string, passphrase: string | undefined, isUnsealed: boolean): Promise<BackupRecord> {
   const record = recordOf(folder);

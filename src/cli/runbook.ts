@@ -38,7 +38,7 @@ async function printRunbook(context: CommandContext, options: RunbookOptions): P
     .flat()
     .filter((entry) => entry.kind === "runbook")
     .map((entry) => entry.text);
-  // A control plane writes its own runbook. The BOSH director's steps run first, and are short enough to print as a list.
+  // Each control-plane resource renders its own runbook. The BOSH director's steps run first, and are short enough to print as a list.
   const atDirector = records.filter(([began]) => began?.kind === "began" && began.type.startsWith("Bosh"));
   const texts = [...directorRunbook(atDirector.flat()), ...written];
   const entries = records.flat();

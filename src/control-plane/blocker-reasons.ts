@@ -76,7 +76,7 @@ export const controlPlaneReasons = {
   },
   "certificates-disputed": {
     meaning:
-      "One control-plane node has a different CA from the other nodes. Quorate replaces that CA only if two other nodes have the same CA certificate and key.",
+      "One control-plane node has a different CA. Quorate replaces it only if two other nodes agree on the CA certificate and key.",
     cause: "`kubeadm init` was run on a reinstalled machine, and only one other control-plane node is reachable.",
     act: "Make a third control-plane node reachable. Or run `quorate restore-pki` with `--replace-authorities` for the node that has the wrong CAs. This command restores the CAs from a backup.",
     avoid:

@@ -27,7 +27,7 @@ export interface Plan extends RepairPlan<Drift, Step, BlockerReason> {
   readonly blockers: readonly Blocker[];
   /** Faults that no step can repair, such as a crash-looping pod whose manifest matches the declaration. `about` names the pod. */
   readonly problems: readonly Finding[];
-  /** Changes that were made on the nodes and are kept, although the declaration lacks them. Absent if the declaration is up to date. */
+  /** Live changes that `up` does not revert, although they are missing from the declaration. Absent if the declaration is up to date. */
   readonly outdated?: readonly LiveChange[];
   /** The etcd assessment and sub-plan. Undefined if etcd is not declared. */
   readonly etcd?: {

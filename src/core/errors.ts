@@ -111,7 +111,7 @@ export function parseError(source: string, expected: string, excerpt: string): R
   return errorOf("parse")(`${source}: expected ${expected}, found ${JSON.stringify(shown)}`);
 }
 
-/** The plan was refused. `problems` has one sentence for each blocker. */
+/** Quorate refused to run the plan. `problems` has one sentence for each blocker. */
 export function blockedError(message: string, problems: readonly string[], options: ErrorOptions = {}): RecoveryError {
   return errorOf("blocked")(message, { problems, ...options });
 }

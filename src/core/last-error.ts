@@ -1,5 +1,5 @@
-// Finds the log line that explains why a process exited. This is the last line of the highest severity. The very last lines of a log
-// are often only about cleanup.
+// Finds the log line that explains why a process exited: the last line that has the highest severity. The final lines of a log are not
+// enough, because they are often only about cleanup.
 
 /** The prefix that a container runtime adds to each log line. */
 const frame = /^\S+ (?:stdout|stderr) [FP] /;

@@ -1,6 +1,6 @@
 // Parses untrusted YAML within the input limits. The parser blocks the process, and its time grows quadratically with depth, keys,
-// aliases and errors. So the size of a text is checked before parsing. The size that its aliases would have is checked before they are
-// expanded.
+// aliases and errors. So the size of the text is checked before parsing. Before aliases are expanded, the size of the expanded result is
+// calculated and checked too.
 
 import {
   type Document,

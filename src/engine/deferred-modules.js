@@ -15,7 +15,7 @@ module.exports = { testedSdkVersions };
 
 /**
  * The modules to defer (`requests`), grouped by the package that requires them (`by`). `takesMembers` means that the package reads
- * functions and classes from these modules as soon as it is loaded.
+ * functions and classes from these modules while the package itself is loading.
  */
 const deferred = [
   // Defer the SDK's shim rather than "typescript" itself. The shim falls back to the SDK's own compiler if the project has none.

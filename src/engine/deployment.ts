@@ -283,8 +283,8 @@ export async function runDeployment(options: DeploymentOptions, sink: EventSink)
   }
 }
 
-// Runs a preview. Deriving the encryption key from the passphrase takes as long as starting the plugin and the program. If the stack
-// has no secrets, the plugin and the program start while the key is still being derived.
+// Runs a preview. Deriving the encryption key from the passphrase takes as long as starting the plugin and the program. To save time,
+// both are done in parallel if the stack has no secrets.
 async function runPreview(options: DeploymentOptions, sink: EventSink): Promise<DeploymentResult> {
   const { stack, unlocked } = await openStackEarly(options);
   const isUnlocked = unlocked.then(

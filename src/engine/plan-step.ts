@@ -1,5 +1,5 @@
-// Plans the step for a registered resource: checks the inputs, diffs them, and chooses same, create, update or replace.
-// Changes nothing. Source: pulumi/pulumi pkg/resource/deploy/step_generator.go.
+// Plans the step for a resource that the Pulumi program registered. It checks the inputs, diffs them, and chooses the operation: `same`,
+// `create`, `update` or `replace`. Changes nothing. Source: pulumi/pulumi pkg/resource/deploy/step_generator.go.
 
 import { randomBytes } from "node:crypto";
 import { inputError } from "../core/errors";

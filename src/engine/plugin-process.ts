@@ -61,7 +61,7 @@ function checkPluginDirectory(plugin: ProjectPlugin): void {
   }
 }
 
-/** Parses a plugin's first output line: a loopback port, or a Unix socket when our own plugin runs under this engine. */
+/** Parses the address in a plugin's output line. It is a loopback port, except that quorate's own plugin prints a Unix socket. */
 function parseAddress(line: string): string | undefined {
   const text = line.trim();
   if (/^\d{1,5}$/.test(text)) return `127.0.0.1:${text}`;

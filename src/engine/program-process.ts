@@ -28,7 +28,10 @@ function typeIn(file: string): unknown {
   }
 }
 
-/** Rejects TypeScript ES modules, which bypass the `require` hook that compiles TypeScript. Node 22.18 and later run them natively. */
+/**
+ * Rejects a TypeScript program that uses ES modules, because they bypass the `require` hook that compiles TypeScript. Node.js 22.18 and
+ * later run TypeScript natively, so the program is accepted there.
+ */
 function refuseTypeScriptModules(directory: string, entryPoint: string): void {
   const main = join(directory, entryPoint);
   const isTypeScript = main.endsWith(".ts") || existsSync(join(main, "index.ts"));

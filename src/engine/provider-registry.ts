@@ -40,8 +40,8 @@ export class ProviderRegistry {
   }
 
   /**
-   * Checks a provider's configuration. This normally starts a new plugin process. quorate's own plugin ignores its configuration, so
-   * its process is reused if it is already running.
+   * Checks a provider's configuration. This normally starts a new plugin process. The exception is quorate's own plugin: it ignores its
+   * configuration, so a process that is already running is reused.
    */
   async check(call: CheckCall): Promise<ProviderCheckResult> {
     const running = await this.configured.get(call.urn);

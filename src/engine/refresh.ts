@@ -119,10 +119,10 @@ function takeAsBase(context: RunContext, resources: readonly ResourceState[]): v
 }
 
 /**
- * Reads a resource again, using the inputs that the program now declares. This happens only if the planned step is "same" and the
- * refresh used different inputs.
- * A read with the wrong inputs can both report false drift and miss real drift. The inputs can be wrong in two cases: the declaration
- * and the node have both changed in the same way, or the Pulumi CLI has recorded the live inputs as the declared inputs.
+ * Reads a resource again, using the inputs that the program now declares. This happens only if the planned step is "same" (no change)
+ * and the refresh used different inputs.
+ * A read with the wrong inputs can both report false drift and miss real drift. The refresh can use the wrong inputs in two cases: the
+ * declaration and the node have both changed in the same way, or the Pulumi CLI has recorded the live inputs as the declared inputs.
  *
  * @returns true if the base state was updated, so the step must be planned again.
  */

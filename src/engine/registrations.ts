@@ -262,7 +262,7 @@ export class Registrations {
   }
 }
 
-/** Replaces unknown outputs with their previous values. After an update, an output is unknown only if a step failed. */
+/** Replaces unknown outputs with their previous values. Outside a preview, an output is unknown only if a step failed. */
 function withoutUnknowns(outputs: PropertyMap, old: PropertyMap): PropertyMap {
   const known = Object.entries(outputs).map(([name, value]) => [name, containsUnknowns(value) ? old[name] : value]);
   return Object.fromEntries(known.filter(([, value]) => value !== undefined));

@@ -108,7 +108,7 @@ const runtimeOptions = [
 
 /**
  * The compiler options that the SDK's own compiler would use. They come from tsconfig.json in the program's directory and from the
- * files that it extends. `target` is not inherited from extended files, and defaults to ES2020. With that target, a field declared on
+ * files that it extends. `target` is not inherited from extended files, and defaults to ES2020. With ES2020, a field declared on
  * a resource class does not overwrite the value that the SDK assigned. Every file is compiled in strict mode, like any module.
  * Source: pulumi/pulumi sdk/nodejs/cmd/run/run.ts.
  */

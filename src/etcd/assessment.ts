@@ -226,7 +226,7 @@ export interface HashComparison {
   readonly isCompared: boolean;
   /** Every counted voter's newest hash was comparable, and all were equal. */
   readonly isProvenEqual: boolean;
-  /** The nodes whose newest hash matches the majority's, sorted. At least one other node that is not quarantined must have that hash. */
+  /** The nodes whose newest hash matches the majority's, sorted. A node is listed only if another, non-quarantined node has that hash. */
   readonly sound: readonly string[];
 }
 

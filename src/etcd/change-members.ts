@@ -58,8 +58,8 @@ export function retireMember(etcd: EtcdDeclaration, node: string, retirement: Re
       hint: "add its replacement with `quorate add-node` first",
     });
   const { state: _state, ...settings } = member;
-  // Do not keep the access to a BOSH instance. Only the BOSH director can stop the instance's etcd job permanently. If anything else
-  // stops the job, BOSH starts it again.
+  // Drop the `access` of a BOSH instance, because Quorate cannot stop etcd there permanently. Only the director can do that. If anything
+  // else stops the etcd job, BOSH starts it again.
   const retired = { ...settings, ...knownFields({ access: access?.kind === "bosh" ? undefined : access }) };
   return { ...withoutRestoreOnto(etcd, node), members, retired: { ...etcd.retired, [node]: retired } };
 }

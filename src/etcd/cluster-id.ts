@@ -76,8 +76,8 @@ export function idsRestoredUnder(etcd: EtcdDeclaration, name: string): readonly 
 }
 
 /**
- * Returns the names to suggest for a restore of the lost cluster, in order. The names contain the lost cluster's ID. Each restore
- * creates a new cluster ID, so a later outage gets different names.
+ * Returns the names to suggest for a restore of the lost cluster, in order. The names contain the start of the lost cluster's ID. Each
+ * restore creates a new cluster ID, so a later outage gets different names.
  */
 export function offeredRestoreNames(lost: MemberId | undefined): readonly string[] {
   const stem = lost === undefined ? "restore" : `restore-${lost.slice(0, 8)}`;

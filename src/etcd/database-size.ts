@@ -1,8 +1,8 @@
 // Computes the disk space and time that a step needs to read or write a full etcd database.
 
 /**
- * Bytes that must stay free after a database is copied to a disk. The running member keeps writing: two WAL files of 64 MiB
- * each, plus new writes from its clients. Source: etcd server/storage/wal SegmentSizeBytes.
+ * Bytes that must stay free after a database is copied to a disk. The etcd member on that node keeps writing, so it needs space for two
+ * WAL files of 64 MiB each, and for new writes from its clients. Source: etcd server/storage/wal SegmentSizeBytes.
  */
 export const reservedDiskBytes = 512 * 1024 * 1024;
 

@@ -116,7 +116,7 @@ export const etcdDeclarationSchema = z
     archiveDirectory: absolutePath
       .optional()
       .describe(
-        "The directory for archived data. If it is on a different disk than the data directory, the data directory holds the archive.",
+        "The directory for archived data. If it is not on the same disk as the data directory, <dataDirectory>/.quorate-archive is used.",
       ),
     snapshotDirectory: absolutePath
       .optional()

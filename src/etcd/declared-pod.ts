@@ -6,8 +6,8 @@ import { commandLineOf, flagOf, hostPathOf } from "../nodes/pod";
 import type { EtcdObstacle } from "./observation";
 
 /**
- * Returns why this Pod cannot start a new member, or undefined if it can. Flags tell a new member which cluster to join. If etcd does not
- * get or does not read those flags, it bootstraps a separate cluster.
+ * Returns why this Pod cannot start a new member, or undefined if it can. A new member learns from its flags which cluster to join. If
+ * the flags do not reach etcd, or etcd ignores them, etcd bootstraps a separate cluster.
  */
 export function joinObstacle(pod: JsonObject, podName: string): EtcdObstacle | undefined {
   const container = etcdContainer(pod, podName);

@@ -39,8 +39,8 @@ export interface EtcdPlan {
   readonly drifts: readonly EtcdDrift[];
   readonly notes: readonly Finding[];
   /**
-   * Node -> the step that keeps etcd from starting there. It must run before the kubelet, monit or the unit is started on that node,
-   * because they would start etcd. On nodes that are not listed, the kubelet is safe to start.
+   * Node -> the step that keeps etcd from starting there. It must run before the kubelet, monit or etcd's systemd unit is started on
+   * that node, because each of them would start etcd. On nodes that are not listed, the kubelet is safe to start.
    */
   readonly pauses: Readonly<Record<string, EtcdStep>>;
   /**

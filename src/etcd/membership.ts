@@ -18,8 +18,8 @@ export type Listed = Pick<EtcdMember, "name" | "peerUrls" | "isLearner"> & {
 };
 
 /**
- * Returns the entry that `member add` will create. etcd lists the new member without a name until the member starts. This entry has
- * the name anyway, because joining members may use the name in their --initial-cluster.
+ * Returns the entry that `member add` will create. etcd lists the new member without a name until the member starts. The returned entry
+ * includes the name anyway, because joining members may use the name in their --initial-cluster.
  */
 export function addedMember(name: string, peerUrl: string, isLearner: boolean): Listed {
   return { id: undefined, name, peerUrls: [peerUrl], isLearner };

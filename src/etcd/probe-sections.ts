@@ -9,7 +9,7 @@ export const hashSeconds = 18;
  * section makes two calls in addition to hashing the store. On a node without a declared member, only the data section runs.
  */
 export const etcdSectionTimeouts = {
-  // If the member is not running and the node has no tools, this section must create a container.
+  // If the member is not running and the node has no etcd tools, this section must create a container in which to run the tools.
   tool: 20,
   status: 10,
   // If the endpoint does not respond, the WAL is read: 2 s for each file, and etcd keeps five files.

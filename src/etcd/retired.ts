@@ -19,7 +19,7 @@ export function retiredNodeOf(etcd: EtcdDeclaration, entry: Pick<EtcdMember, "na
   )?.[0];
 }
 
-/** Returns a copy of the declaration in which `members` also lists each retired member with `access`, so it can be observed and stopped. */
+/** Returns a copy of the declaration that adds the retired members to `members`, to observe and stop them. Skips any without `access`. */
 export const withRetiredMembers = memoized((etcd: EtcdDeclaration): EtcdDeclaration => {
   const reachable = Object.entries(etcd.retired ?? {}).flatMap(([node, { access, clientUrl, ...member }]) =>
     access === undefined || clientUrl === undefined

@@ -127,8 +127,8 @@ export function parseFleet(file: string, text: string, findExcess?: YamlLimits["
 }
 
 /**
- * Rejects clusters that share a node. A node ends up shared when an entry is copied and only partly edited. The copied entry would
- * then overwrite the other cluster's node. A backup stack may share the nodes of the cluster that it backs up.
+ * Rejects clusters that share a node. This happens when a user copies a cluster's entry and edits only part of it. `up` for the copy
+ * would then overwrite the other cluster's node. A backup stack may share the nodes of the cluster that it backs up.
  */
 function refuseShared(file: string, clusters: readonly Cluster[]): void {
   const owners = new Map<string, string>();

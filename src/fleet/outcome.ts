@@ -22,8 +22,8 @@ export function isChange(operation: string): boolean {
 }
 
 /**
- * Checks whether the fleet run may continue with the next cluster after this result. It may if this cluster succeeded, or if its only
- * problem is unreachable nodes. Anything else stops the run:
+ * Checks whether the fleet run may continue with the next cluster after this result. The run continues if this cluster succeeded, or if
+ * unreachable nodes are the cluster's only problem. Anything else stops the run:
  * - A failure may repeat in every cluster.
  * - A held lock means that another operator is at work.
  * - A refusal may have been caused by an earlier run.

@@ -1,5 +1,6 @@
 // The inputs and results of a kubespray recovery: cluster facts, the operator's request, the procedure, the preparation steps, and
-// the results of the rule checks (the proof, or the violations). The rules are in src/kubespray/prove.
+// the results of the rule checks. If all rules pass, the result is a verification report (`Proof`). Otherwise it is a list of violations.
+// The rules are in src/kubespray/prove.
 
 import { z } from "zod";
 import type { EtcdClusterStateKind } from "../etcd/assessment";

@@ -33,7 +33,7 @@ export const changeReasons = {
     cause: "etcd was upgraded after the cluster was captured, or a node has an old etcd binary.",
     act: "Run `quorate capture --update`, or install the newer etcd on the node. To downgrade, follow etcd's downgrade procedure first.",
     avoid:
-      "Do not restore a snapshot because of `invalid downgrade`. The data is intact, and the newer version can start with it.",
+      "The error `invalid downgrade` is no reason to restore a snapshot. The data is intact, and the newer version can start with it.",
   },
   "upgrade-skips-minor": {
     meaning:

@@ -98,7 +98,7 @@ const boshAccess = z
       .string()
       .regex(/^[^/\s]+$/, "must be a deployment name without '/' or spaces")
       .describe("The deployment name, as shown by `bosh deployments`."),
-    // The director would interpret an IP address as every instance in the deployment.
+    // IP addresses are rejected, because the director would apply a request with an IP address to every instance in the deployment.
     instance: z
       .string()
       .refine((name) => parseInstanceName(name) !== undefined, "must be group/uuid, as shown by `bosh instances`")

@@ -4,7 +4,7 @@
 import { z } from "zod";
 import { objectName } from "./declaration";
 
-/** A setting that a node has and the declaration lacks, and that `up` does not revert. */
+/** A setting that exists on a node but not in the declaration. `up` does not revert it. */
 export interface LiveChange {
   readonly node: string;
   readonly pod: string;

@@ -1,5 +1,5 @@
 // Schemas for a machine's installed software and for its Node object. The software shows whether the machine can become a node.
-// The Node object shows whether it has registered.
+// The Node object shows whether the kubelet has registered the machine with the API server.
 
 import { z } from "zod";
 import { minorsAhead, type Version } from "../core/version";

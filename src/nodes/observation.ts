@@ -35,7 +35,9 @@ const hostSchema = z.object({
   kubeletVersion: z
     .string()
     .optional()
-    .describe("Such as v1.33.2. Absent if the API server's manifest on the node already has the declared image."),
+    .describe(
+      "Such as v1.33.2. Not read, and therefore absent, if the API server's manifest on the node already has the declared image.",
+    ),
   move: z
     .object({
       hasAddress: z.boolean().describe("Whether the machine has the new address."),
@@ -121,7 +123,7 @@ const etcdDataSchema = z.object({
     })
     .optional()
     .describe(
-      "Set if the database contains encrypted objects. Checked only if the API server is down and its declaration has no encryption.",
+      "Set if the database contains encrypted objects. Checked only if the API server is down and is declared without encryption at rest.",
     ),
 });
 

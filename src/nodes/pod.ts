@@ -56,8 +56,8 @@ export function flagOf(args: readonly string[], flag: string): string | undefine
 }
 
 /**
- * The components that a control-plane node runs in addition to etcd, as static pods or (on a PKS master) as monit jobs with the same
- * names. A node that has none of them is not a control-plane node.
+ * The components that a control-plane node runs in addition to etcd. They run as static pods, or on a PKS master as monit jobs with
+ * the same names. A node that has none of them is not a control-plane node.
  */
 export const controlPlaneComponents: readonly string[] = [
   "kube-apiserver",

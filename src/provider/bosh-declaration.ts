@@ -19,7 +19,7 @@ const quorumGroup = z
     etcd: etcdDeclarationSchema
       .optional()
       .describe(
-        "The etcd cluster that the instances run, as in ControlPlane. Members are named by instance UUID and reached as with `bosh ssh`. Default: a quorum that cannot be queried (Galera), where only one instance is changed at a time.",
+        "The etcd cluster that the instances run, as in ControlPlane. Members are named by instance UUID and reached as with `bosh ssh`. Omit it for a quorum that Quorate cannot query, such as Galera. Only one instance of such a group is changed at a time.",
       ),
   })
   .meta({ id: "QuorumGroup", description: "A group whose instances form a quorum." });

@@ -28,7 +28,7 @@ interface Observed {
   /** One message for each temporary ssh user that a killed run left on an instance. */
   readonly leftUsers: readonly string[];
   readonly record: RunRecorder | undefined;
-  /** The outputs in the stack's state. The steps of the last repair and the name of the last recovered outage are stored only there. */
+  /** The outputs in the stack's state. Only these outputs record the steps of the last repair and the name of the last recovered outage. */
   readonly recorded: JsonObject;
 }
 

@@ -31,7 +31,7 @@ export function boshProgress(context: Pick<ResourceContext, "log" | "status">) {
     if (line === undefined) return;
     // Skip the end of a stage: its start was already logged, and the start of the next stage follows immediately.
     if (event.kind === "progress" && event.state === "finished") return;
-    // Warn when one of a task's many items fails. Any other failure stops the step, so the step's outcome reports that failure.
+    // Warn when one of a task's many items fails. Any other failure stops the step and is already logged as the step's outcome.
     void (isFailedSubtask(event) ? context.log("warning", line) : context.status(line));
   };
   const onNews = (text: string) => void context.log("info", text);

@@ -179,8 +179,8 @@ export function boshEventEntry(event: BoshConvergeEvent): NewEntry {
       const attempt = attemptOf(step, outcome);
       const named = changedInstances(step);
       const changed = named.filter((instance) => findUntouched(attempt, instance) === undefined).map(instanceName);
-      // `changed` is empty for waits, snapshots and this run's own pause of the resurrector. But removing a pause that an earlier run
-      // left (`undoPause`) is a change. That step omits `changed`, which makes the summary list the deployment itself as changed.
+      // `changed` is empty for waits, snapshots and this run's own pause of the resurrector. But `undoPause`, which removes a pause left
+      // by an earlier run, counts as a change. For that step, omit `changed`: the summary then lists the deployment itself as changed.
       return { kind: "step-ended", outcome: outcome.kind, message, ...(step.kind !== "undoPause" && { changed }) };
     }
     default:

@@ -52,7 +52,7 @@ export function boshReasons(plan: BoshPlan): readonly string[] {
   return [...plan.blockers.map(blockerSentence), ...boshUnresolved(plan).map(findingSentence)];
 }
 
-/** Returns the instances that make the deployment unhealthy. */
+/** Returns a finding for each instance that makes the deployment unhealthy. */
 export function boshUnresolved({ drifts, putOff }: BoshPlan): readonly Finding[] {
   // Skip instances whose etcd is failing, and instances whose repair waits for etcd. The ControlPlane resource repairs etcd, and it
   // depends on this resource. Reporting these instances would fail this resource, so the etcd repair would never run.

@@ -25,7 +25,8 @@ interface SeenControlPlane {
 
 /**
  * Returns the inputs plus `status`, which gives each node's reachability and the state of its pods, services and etcd member. If etcd
- * is declared, also returns the cluster state and the stored etcd revision. Only a create or an update changes that revision.
+ * is declared, also returns the cluster state and the etcd revision recorded in Pulumi's state. Only `up` changes that recorded
+ * revision; a refresh does not.
  */
 export function controlPlaneOutputs(inputs: JsonObject, seen: SeenControlPlane): JsonObject {
   const etcd = seen.plan.etcd?.assessment;

@@ -60,7 +60,7 @@ interface Observed {
   /** Includes pods whose manifest was missing in an earlier read. */
   readonly podNames: DeclaredPodNames;
   readonly observations: readonly NodeObservation[];
-  /** The state that the last create or update stored, such as the highest etcd revision observed. */
+  /** The state that the last `up` stored in the stack, such as the highest etcd revision observed. */
   readonly floor: RecordedState;
   readonly input: PlannerInput;
   readonly plan: Plan;
@@ -167,7 +167,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         const record = context.openRecord(clock);
         const secrets = planSecrets(part.podPath, context.isSecret);
         const rehearsal = new Rehearsal();
-        // The preceding read has logged the notes of the first plan, so log only the notes that are new after the repair.
+        // The Pulumi refresh before this repair has already logged the first plan's notes. Log only the notes that are new afterwards.
         let firstNotes: readonly string[] | undefined;
         const planner = plannerFor(controlPlane, context, {
           onlyNodes: record?.order.nodes,

@@ -1,5 +1,5 @@
 // Builds the entries that a control plane adds to the run record (the log from which the CLI builds its output and reports).
-// They contain the observed nodes with their pods, services and etcd members, every step, and the runbook for the plan.
+// The entries contain every step, the runbook for the plan, and the observed nodes with their pods, services and etcd members.
 
 import { daysUntil } from "../certificates/renewal";
 import type { Drift, Plan } from "../control-plane/control-plane-plan";

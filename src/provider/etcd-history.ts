@@ -67,8 +67,9 @@ export function storedSnapshotsOf(
 }
 
 /**
- * Moves snapshots aside after a restore, or after the operator has accepted a different cluster. This affects only snapshots of the old
- * cluster with a higher revision than the running cluster. Later runs would otherwise require the cluster to have reached that revision.
+ * Moves snapshots aside after a restore, or after the operator has accepted a different cluster. Only the old cluster's snapshots are
+ * moved, and only if their revision is higher than the running cluster's. If they stayed, later runs would require the running cluster to
+ * have reached their revision.
  */
 export function retireSnapshotsAfterRestore(
   { etcd }: ControlPlaneDeclaration,

@@ -17,8 +17,8 @@ export function initFailedError(id: string, state: ResourceState): Partial<Statu
     .setInputs(structOf(state.inputs))
     .setReasonsList([...state.reasons]);
   const any = new Any();
-  // The detail travels in an HTTP/2 header, and Node.js never delivers a header over 64 KiB. Quorate's embedded engine runs on Node.js,
-  // so it requests gzip. The Pulumi CLI does not need it.
+  // The error detail is sent in an HTTP/2 header, and Node.js never delivers a header over 64 KiB. Quorate's embedded engine runs on
+  // Node.js, so it asks for a gzip-compressed detail. The Pulumi CLI does not need compression.
   if (process.env.QUORATE_GZIP_DETAILS === "1")
     any.pack(gzipSync(detail.serializeBinary()), "quorate.GzipErrorResourceInitFailed");
   else any.pack(detail.serializeBinary(), "pulumirpc.ErrorResourceInitFailed");

@@ -1,4 +1,4 @@
-// Caches the node observations of a Pulumi read (refresh), so that the preview that follows can reuse them. A repair always observes again.
+// Caches the node observations of a Pulumi read (refresh), so that the following preview can reuse them. A repair never uses the cache.
 
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";
 import type { Clock } from "../core/clock";

@@ -48,7 +48,7 @@ export const recoveryInventorySchema = z
     brokenEtcd: hostNames
       .optional()
       .describe(
-        "Hosts whose etcd is broken. Default: the hosts found by `facts` or `observe`. A list that contradicts them is refused.",
+        "Hosts whose etcd is broken. Default: the hosts found by `facts` or `observe`. A list that contradicts those findings is refused.",
       ),
     brokenControlPlane: hostNames
       .optional()
@@ -196,7 +196,7 @@ function isRestore({ proof }: RecoveryResult & { readonly kind: "proven" }): boo
   return proof.procedure.kind === "restore-by-playbook" || proof.procedure.kind === "restore-by-quorate";
 }
 
-/** Refuses to reuse a restore source. By naming a source, the operator accepts the loss of newer writes, but for one quorum loss only. */
+/** Refuses to reuse a restore source. By naming a source, the operator accepts the loss of newer writes. That consent covers one outage. */
 function usedSource(finished: string): Violation {
   return {
     code: "data-source-used",

@@ -96,8 +96,8 @@ export function recoveryInventoryResource(observe: ObserveSite): ResourceType {
 }
 
 /**
- * Checks whether the directory of an already started recovery may be moved aside for a new recovery. This is allowed only if the hosts
- * were observed, because only an observation shows what the earlier recovery changed.
+ * Checks whether the directory of an already started recovery may be moved aside for a new recovery. This is allowed only if Quorate
+ * has probed the hosts, because there is no other way to know what the earlier recovery changed.
  */
 function isSetAside({ order, earlier }: DerivedRecovery): boolean {
   return earlier.attempt > 0 && (order.request.attempt ?? 0) > 0;

@@ -25,7 +25,7 @@ export interface ThreadData {
 
 /** More threads would add little speed, because threads do not share their plan caches. */
 const threadsMax = 4;
-/** The delay before workers are started. A shorter rehearsal would be over before a worker could return its first case. */
+/** The delay before workers start. A rehearsal that is shorter than this would finish before a worker could return its first case. */
 const workerDelayMs = 200;
 
 export async function withWorkers<T>(

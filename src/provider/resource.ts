@@ -133,8 +133,8 @@ interface RepairEnd {
 }
 
 /**
- * Returns the fields that say why a resource is still unhealthy after a repair, for the last entry of its run record.
- * They list, in this order: a cancellation, the failures, and the problems that `lastPlan` still reports.
+ * Returns the reasons why a resource is still unhealthy after a repair, as fields for the last entry of its run record.
+ * The reasons are in this order: a cancellation, the failures, and the problems that `lastPlan` still reports.
  */
 export function repairOutcome(
   { isCancelled, plan, failureFindings }: RepairEnd,

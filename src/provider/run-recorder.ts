@@ -95,7 +95,7 @@ export function endEntry(end: {
 }
 
 /**
- * Reads the run options once for the entire run, so that a limit such as `--node` still applies if the file is deleted later.
+ * Reads the run options once for the entire run. A restriction such as `--node` then still applies if the options file is deleted later.
  * @throws RecoveryError `input` if the file cannot be read. Nothing is changed then, because the requested limits are unknown.
  */
 export function openRun(folder: string): RequestedRun {

@@ -165,7 +165,7 @@ class Provider {
     return response.setInputs(structOf(state.inputs)).setProperties(structOf(state.outputs));
   }
 
-  /** Fills in the response to a create or an update, or to the preview of one. */
+  /** Fills in the response to Pulumi's Create or Update call, which may be a preview. */
   private async converge<Response extends wire.CreateResponse | wire.UpdateResponse>(
     request: wire.CreateRequest | wire.UpdateRequest,
     response: Response,
@@ -203,7 +203,7 @@ class Provider {
 
   private contextOf(urn: string, phase: Phase, plain: PlainProperties, recorded?: PlainProperties): ResourceContext {
     const { engineLog, run } = this.options;
-    // Also mask the secrets of the last update, which may still be on the node.
+    // Also mask the secrets from the previous `up`, because they may still be on the node.
     const known = recorded === undefined ? [plain] : [plain, recorded];
     maskInVerboseLog(known.flatMap(({ secretTexts }) => secretTexts));
     const mask = (message: string) => known.reduce(maskSecrets, message);

@@ -1,4 +1,4 @@
-// The result field that reports an outdated declaration. The nodes then have undeclared settings that `up` does not revert.
+// The result field that reports an outdated declaration: the nodes have settings that are not declared and that `up` does not revert.
 
 import { z } from "zod";
 

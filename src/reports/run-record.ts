@@ -41,7 +41,7 @@ export const newestBackupSchema = z.object({
 });
 export type NewestBackup = Readonly<z.infer<typeof newestBackupSchema>>;
 
-/** Takes the newest backup of each control plane and returns the oldest of these. Restoring it would lose the most data. */
+/** Compares the newest backup of each control plane, and returns the oldest of them. A restore from that one would lose the most data. */
 export function oldestBackup(all: readonly { readonly backup?: NewestBackup | undefined }[]): NewestBackup | undefined {
   return all.flatMap(({ backup }) => backup ?? []).sort((a, b) => b.ageSeconds - a.ageSeconds)[0];
 }

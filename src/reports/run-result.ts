@@ -61,7 +61,7 @@ export const runResultSchema = z.object({
   backup: newestBackupSchema
     .optional()
     .describe(
-      "The newest backup in the declared backup directory, if any. With several directories, the one whose newest backup is oldest counts.",
+      "The newest backup in the declared backup directory, if any. With several directories, the oldest of their newest backups.",
     ),
   findings: z
     .array(

@@ -21,8 +21,8 @@ export interface AcceptanceChecksArgs {
   /** The checks run in order and stop at the first failure. */
   readonly checks: readonly AcceptanceCheck[];
   /**
-   * Values that a repair changes. The checks run again when any of them changes. Default: none. A failed check runs again in
-   * every up until it passes.
+   * Values that change when a repair runs. The checks run again when any of these values changes. Default: none. A failed check runs
+   * again in every `up` until it passes.
    */
   readonly triggers?: readonly pulumi.Input<unknown>[];
   /** Run the checks in every up; every preview then shows them as changes. Default: false. */

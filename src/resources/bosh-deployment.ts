@@ -9,7 +9,7 @@ export class BoshDeployment extends generated.BoshDeployment {
     super(name, args, options);
     // A repair is deferred (`putOff`) while it waits for a ControlPlane to repair etcd. That ControlPlane depends on this resource and
     // would not run if this resource failed. So this resource succeeds, and the code below fails the program at the end instead.
-    // Do not fail a preview, which shows the plugin's own messages. Do not fail for a resource from `get`, which another stack repairs.
+    // Do not fail a preview, which shows the plugin's own messages. Do not fail if this resource is from `get`: another stack repairs it.
     if (pulumi.runtime.isDryRun() || options?.id !== undefined) return;
     this.putOff.apply((texts) => {
       if (texts === undefined || texts.length === 0) return;

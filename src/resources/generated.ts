@@ -283,7 +283,7 @@ export interface RecoveryInventoryArgs {
   readonly output: pulumi.Input<string>;
   /** The project whose recovery playbook is used. Default: "kubespray". */
   readonly flavor?: pulumi.Input<"kubespray" | "taco">;
-  /** Hosts whose etcd is broken. Default: the hosts found by `facts` or `observe`. A list that contradicts them is refused. */
+  /** Hosts whose etcd is broken. Default: the hosts found by `facts` or `observe`. A list that contradicts those findings is refused. */
   readonly brokenEtcd?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** Hosts whose control plane is broken. Default: the hosts found by `facts` or `observe`. */
   readonly brokenControlPlane?: pulumi.Input<readonly pulumi.Input<string>[]>;
@@ -325,7 +325,7 @@ export interface RecoveryInventoryOutputs {
   readonly output: pulumi.Output<string>;
   /** The project whose recovery playbook is used. Default: "kubespray". */
   readonly flavor: pulumi.Output<"kubespray" | "taco">;
-  /** Hosts whose etcd is broken. Default: the hosts found by `facts` or `observe`. A list that contradicts them is refused. */
+  /** Hosts whose etcd is broken. Default: the hosts found by `facts` or `observe`. A list that contradicts those findings is refused. */
   readonly brokenEtcd: pulumi.Output<readonly string[] | undefined>;
   /** Hosts whose control plane is broken. Default: the hosts found by `facts` or `observe`. */
   readonly brokenControlPlane: pulumi.Output<readonly string[] | undefined>;
@@ -633,7 +633,7 @@ export interface EtcdArgs {
   readonly retired?: pulumi.Input<Readonly<Record<string, pulumi.Input<EtcdRetiredMemberArgs>>>>;
   /** etcd's data directory on the nodes. Default: depends on `runner`. */
   readonly dataDirectory?: pulumi.Input<string>;
-  /** The directory for archived data. If it is on a different disk than the data directory, the data directory holds the archive. */
+  /** The directory for archived data. If it is not on the same disk as the data directory, <dataDirectory>/.quorate-archive is used. */
   readonly archiveDirectory?: pulumi.Input<string>;
   /** The directory for snapshots on the nodes. Default: <dataDirectory>-snapshots. */
   readonly snapshotDirectory?: pulumi.Input<string>;
@@ -840,7 +840,7 @@ export interface HostReplacementArgs {
 
 /** A group whose instances form a quorum. */
 export interface QuorumGroupArgs {
-  /** The etcd cluster that the instances run, as in ControlPlane. Members are named by instance UUID and reached as with `bosh ssh`. Default: a quorum that cannot be queried (Galera), where only one instance is changed at a time. */
+  /** The etcd cluster that the instances run, as in ControlPlane. Members are named by instance UUID and reached as with `bosh ssh`. Omit it for a quorum that Quorate cannot query, such as Galera. Only one instance of such a group is changed at a time. */
   readonly etcd?: pulumi.Input<EtcdArgs>;
 }
 

@@ -18,11 +18,11 @@ export interface KubesprayRecoveryArgs extends RecoveryInventoryArgs {
 }
 
 /**
- * Writes and verifies a recovery inventory. With `run`, it then runs prepare.yml, kubespray's playbook and verify.yml. They run again only
- * if the recovery changes.
+ * Writes and verifies a recovery inventory. With `run`, it then runs prepare.yml, kubespray's playbook and verify.yml. These playbooks
+ * run again only if the generated recovery files change.
  */
 export class KubesprayRecovery extends pulumi.ComponentResource {
-  /** The inventory and its proof. */
+  /** The recovery inventory, with the report of the safety rules that were checked. */
   readonly inventory: RecoveryInventory;
   /** The recap of each Ansible run: hosts and counts. Undefined if Ansible is not run. */
   readonly recap: pulumi.Output<string> | undefined;
@@ -50,7 +50,8 @@ export class KubesprayRecovery extends pulumi.ComponentResource {
         create: pulumi
           .all([setting, script])
           .apply(([path, file]) => (file === "" ? "true" : `${path}exec sh ${quoteWord(file)}`)),
-        // An update does nothing, so a moved directory or a different Ansible does not rerun the recovery. Only a new `digest` does.
+        // A Pulumi update of this command does nothing, so a moved directory or another Ansible does not rerun the recovery. Only a new
+        // `digest` (the hash of the recovery files) does.
         update: "true",
         // Makes recover.sh print only output that is safe to store, and exit when its parent process exits.
         environment: { QUORATE_TIED: "1" },

@@ -6,8 +6,8 @@ export type Constructor<Args, Made> = new (name: string, args: Args, options?: p
 
 export interface ResourceClass<Args, Outputs> extends Constructor<Args, pulumi.CustomResource & Outputs> {
   /**
-   * Reads the live state of a resource that another stack manages, without changing it. `id` is its name in that stack, and `args` are
-   * its arguments there, which are needed to locate it. The embedded engine does not support this; use the pulumi CLI.
+   * Reads the live state of a resource that another stack manages, without changing it. `id` and `args` are the resource's name and
+   * arguments in that stack. The arguments are needed to locate it. The embedded engine does not support `get`; use the pulumi CLI.
    */
   get<OwnArgs, Made>(
     this: Constructor<OwnArgs, Made>,

@@ -10,8 +10,8 @@ import { nodeNames, nodeOf, type SimulatedNode, type World } from "./world";
 const tickMs = 1000;
 
 /**
- * Advances the world by `seconds`. Nodes change only on full seconds. A step's script can keep running on a node after its operator has
- * disconnected, and `scripts` has the hooks for such scripts.
+ * Advances the world by `seconds`. Nodes change only on full seconds. A step's script can keep running on a node after the operator's
+ * machine has disconnected. `scripts` has the hooks for such scripts.
  */
 export function advance(world: World, seconds: number, scripts: Scripts = {}): World {
   const endMs = world.timeMs + Math.round(seconds * 1000);

@@ -1,5 +1,5 @@
 // Creates bare nodes, which model only the machine and its etcd member. They are cheap enough to simulate thousands of cases.
-// They need no kubelet, because the etcd model starts and stops their members.
+// They need no kubelet, because the etcd simulation starts and stops the members itself.
 
 import type { JsonObject } from "../core/json";
 import type { EtcdWorld } from "../etcd/world/etcd-world";

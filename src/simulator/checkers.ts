@@ -1,4 +1,4 @@
-// Checks the invariants that every simulated converge (one run of the repair loop of `up`) must keep, whatever the faults were.
+// Checks the invariants that every simulated repair run (called a converge) of `up` must keep, whatever the faults were.
 // Each checker covers one property, and each violation names its checker. Every checker is tested against a deliberately broken planner.
 
 import { isSettled } from "../control-plane/control-plane-plan";
@@ -14,7 +14,7 @@ export interface CheckedRun {
   readonly controlPlane: ControlPlaneDeclaration;
   readonly before: World;
   readonly after: World;
-  /** The control run, for comparison: `before` advanced by the same time, with the faults but without any repair. */
+  /** The baseline for comparison: the state that `before` reaches after the same time, with the same faults but without any repair. */
   readonly control: World;
   readonly result: ConvergeResult;
   /** A second converge, run right after the first. */
@@ -74,7 +74,7 @@ function checkReason({ result }: CheckedRun): readonly Violation[] {
   ];
 }
 
-// Remaining drift needs a reason on the same node. A problem on another node is not an excuse.
+// If a node still has drift, the run must report a reason for that node. A problem on another node does not count.
 function checkOthers({ result }: CheckedRun): readonly Violation[] {
   const { plan, failures, failureFindings } = result;
   // A cluster-wide problem is reported on only one node, but it counts as the reason for every member that is not voting.

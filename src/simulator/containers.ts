@@ -23,8 +23,8 @@ const readyAfterMs = 10_000;
 // The API server drains its connections first (measured in the lab). Other containers exit within a second of the signal.
 const apiServerStopMs = 31_000;
 const otherStopMs = 1000;
-// kubeadm's liveness probe (8 failures, 10 s apart) kills an API server that has lost etcd. An API server that is still starting exits
-// sooner, by itself.
+// An API server that has lost etcd is killed by kubeadm's liveness probe (8 failures, 10 s apart). If it is still starting, it exits
+// by itself before that.
 // The controller manager and the scheduler exit when they cannot renew their lease (10 s).
 const livenessMs = 90_000;
 const apiServerStartMs = 20_000;

@@ -92,8 +92,8 @@ function copyServices(world: World, observation: NodeObservation): World {
 }
 
 /**
- * Copies a node's certificates and shifts their dates to the simulated clock. All simulated programs have just started, so each
- * certificate's validity is made to begin before that start.
+ * Copies a node's certificates and shifts their dates to the simulated clock. All simulated programs have just started. If necessary, a
+ * certificate's start date is moved back so that it is earlier than the start of these programs.
  */
 function copyCertificates(world: World, observation: NodeObservation): World {
   const { node } = observation;

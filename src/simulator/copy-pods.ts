@@ -1,5 +1,5 @@
-// Tells the simulated copy of live nodes which Pods can start, based on the evidence from those nodes. Without this evidence, the copy
-// assumes that only the declared Pods can start.
+// A plan is simulated on a copy of the live nodes. This file sets which Pods can start in that copy, based on what was observed on the
+// live nodes. Without these observations, the copy assumes that only the declared Pods can start.
 
 import type { Plan } from "../control-plane/control-plane-plan";
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";

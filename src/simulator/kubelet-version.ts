@@ -15,7 +15,7 @@ export function kubeletVersionOf({ images }: SimulatedNode): string | undefined 
   return images.flatMap((image) => /kube-apiserver:(v[\d.]+)/.exec(image.name)?.[1] ?? [])[0];
 }
 
-/** Reports the kubelet's version, as the real probe does: only if the API server's manifest does not have the declared image. */
+/** Reports the kubelet's version only if the API server's manifest does not have the declared image. The real probe does the same. */
 export function observeKubelet(
   node: SimulatedNode,
   declared: NodeDeclaration | undefined,

@@ -26,8 +26,8 @@ type Store = SimulatedKubelet["store"];
 /** Updates the kubelet's known pods from the changes in the manifest directory. */
 export function tickSource(world: World, name: string): World {
   const { kubelet } = nodeOf(world, name);
-  // With the `kubelet-ignores` fault, the kubelet reads the manifest directory once and ignores later changes. The first read is needed
-  // because a real kubelet stops no pod until it has read the directory. Source: pkg/kubelet/config (SourcesReady).
+  // With the `kubelet-ignores` fault, the kubelet reads the manifest directory once and ignores later changes. The first read must
+  // still happen, because a real kubelet stops no pod until it has read the directory. Source: pkg/kubelet/config (SourcesReady).
   if (kubelet.ignores === "changes" && kubelet.listedAtMs !== undefined)
     return withKubelet(world, name, { events: [] });
   const isDue = kubelet.listedAtMs === undefined || (world.timeMs - kubelet.listedAtMs) % listPeriodMs === 0;
@@ -36,8 +36,8 @@ export function tickSource(world: World, name: string): World {
   return isDue ? listDirectory(consumed, name) : consumed;
 }
 
-// A listing replaces the kubelet's store (its set of known pods). If nothing changed, `listedAtMs` is not updated either: listings repeat
-// at a fixed period, so the old time gives the same schedule.
+// Each listing of the directory replaces the kubelet's store (its set of known pods). If nothing changed, `listedAtMs` is not updated:
+// listings repeat at a fixed period, so the next listing can still be computed from the old time.
 function listDirectory(world: World, name: string): World {
   const { kubelet } = nodeOf(world, name);
   const { store, fileKeys } = readDirectory(world, name);

@@ -1,5 +1,5 @@
-// Applies the effects of etcd steps (the individual actions that make up a step) to a node with a simulated kubelet. An effect on a static
-// pod's manifest moves files, and the kubelet reacts to that. All other effects are passed to the etcd model.
+// Applies etcd steps to a node with a simulated kubelet. A step consists of individual actions, called effects. An effect that changes a
+// static pod's manifest moves files, and the kubelet reacts to the move. All other effects are passed to the simulated etcd.
 
 import type { EtcdManifestLocation } from "../etcd/runners/runner-kind";
 import { applyEtcdEffect } from "../etcd/simulated/etcd-effects";

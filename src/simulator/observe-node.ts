@@ -156,7 +156,8 @@ function observeContainers(
       "the container runtime is not responding: dial unix /run/containerd/containerd.sock: connect: connection refused",
     );
   }
-  // Readiness comes from the kubelet's API, which authorises requests through an API server. It is unknown unless both are running.
+  // Readiness comes from the kubelet's API, which authorises requests through an API server. So it is known only if the kubelet and an
+  // API server are both running.
   const hasApi = nodeNames(world).some((peer) => runsProgram(nodeOf(world, peer), "kube-apiserver"));
   const isAsked = isKubeletRunning(world, name) && hasApi;
   const skipped = isAsked

@@ -22,8 +22,8 @@ export type OwnerChange = { readonly node: string } & (
 const encryptionDirectory = "/etc/kubernetes/enc";
 const encryptionFile = `${encryptionDirectory}/enc.yaml`;
 /**
- * Marker file that shows that the simulated owner has enabled encryption at rest. Nodes that are copied from a live cluster never have this
- * file, because no Pod refers to it.
+ * Marker file that shows that the simulated owner has enabled encryption at rest. A simulated copy of a live node never has this file,
+ * because the copy includes only the files that a Pod refers to.
  */
 const inUseMark = `${encryptionDirectory}/in-use`;
 /** Marker file that shows that the probe found encrypted data on the live node that this node was copied from. */

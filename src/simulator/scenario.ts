@@ -89,7 +89,7 @@ const endSchema = z.discriminatedUnion("kind", [
   }),
 ]);
 
-/** The fields common to all scenarios. Other formats, such as drills and episodes, extend them. */
+/** The fields common to all scenarios. Other formats, such as drills, extend them. */
 export const scenarioSchema = z.strictObject({
   version: z.literal(scenarioVersion),
   name: z

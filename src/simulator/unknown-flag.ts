@@ -1,5 +1,5 @@
-// Injects an unknown flag into a manifest. The simulator has no list of valid flags, so this file also records on the node that the new
-// command fails.
+// Injects an unknown flag into a manifest. The simulator has no list of valid flags, so it cannot detect the bad flag by itself. The
+// injection therefore also marks the new command as failing on that node.
 
 import { isJsonList, isJsonObject } from "../core/json";
 import { containersIn } from "../nodes/pod";

@@ -67,7 +67,7 @@ function withMembers(world: World, data: ReadonlyMap<string, EtcdData>): World {
     else if (runsProgram(nodeOf(world, name), "etcd")) next = startEtcd(next, name, container).world;
     if (state !== "present") next = wipe(next, name);
   }
-  // Migration is not an event in the world, so keep the original trace and incidents.
+  // The migration is not a simulated event, so keep the original trace and incidents.
   return { ...world, etcd: syncMembersWithNodes(next).etcd };
 }
 

@@ -23,7 +23,9 @@ export const worldSchema = nodeWorldSchema.extend({
   seed: z.string(),
   etcd: z.custom<EtcdWorld>((v) => typeof v === "object" && v !== null).optional(),
   interruptions: z.array(interruptionSchema).describe("Interruptions of future steps."),
-  incidents: z.array(eventSchema).describe("Harm that has occurred. Checkers expect none."),
+  incidents: z
+    .array(eventSchema)
+    .describe("Damage that has occurred, such as lost writes. The safety checks expect an empty list."),
 });
 
 export type World = Frozen<Omit<z.infer<typeof worldSchema>, "etcd">> & {

@@ -71,7 +71,7 @@ export class SshConnection {
     const run = await runProcess("ssh", args, { ...streams, input: script, environment: sshEnvironment, timeoutMs });
     if (isConnectionIntact(run)) return run;
     await this.close();
-    // If the host were dead, ssh's keepalive would have closed the connection long before this timeout. So the host is only slow.
+    // The host is only slow: if it were dead, ssh's keepalive would have closed the connection long before this timeout.
     if (run.isTimedOut) return { ...this.timedOut(secondsMax), isSlow: true };
     return retries > 0 ? this.run(script, secondsMax, retries - 1, streams) : this.explain(run.stderr);
   }

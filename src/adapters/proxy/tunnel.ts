@@ -23,7 +23,7 @@ export interface TunnelOptions {
 /** The first exchange with a server, which proves that the connection works. Returns the socket to use afterwards. */
 export type Handshake = (socket: Socket) => Promise<Socket>;
 
-/** sshd drops connections once ten are logging in (MaxStartups). */
+/** Limits concurrent logins to a jumpbox. sshd starts to drop new connections when ten logins are in progress (MaxStartups). */
 const limitLogins = softConcurrencyLimit({ usual: 8, patienceMs: 3000, most: 32 });
 
 /**
@@ -91,7 +91,7 @@ async function throughJumpbox(jumpbox: Jumpbox, target: Address, handshake: Hand
   } catch (error) {
     const failure = error as NodeJS.ErrnoException;
     if (failure.code === "ETIMEDOUT") throw proxyFailure(jumpbox, failure, target);
-    // If ssh failed, the handshake only saw a closed socket.
+    // If ssh failed, the handshake reports only a closed socket, so get the real cause from ssh.
     const isClosed = failure.code === undefined || failure.code === "ECONNRESET" || failure.code === "EPIPE";
     throw (isClosed && !(error instanceof ProxyError) ? await diagnose() : undefined) ?? error;
   }

@@ -90,8 +90,8 @@ export function chooseExpired(
 
 /**
  * Assesses the members before a backup. The cluster must have reached the revision of the newest verified backup. Without this rule,
- * backups of a wiped but healthy member would gradually replace the good backups. A single-member cluster that has no backup yet is
- * accepted unless its store is empty.
+ * backups of a member that lost its data but reports healthy would gradually replace the good backups. If a single-member cluster has
+ * no backup yet, it can be backed up unless its etcd store is empty.
  */
 export function assessMembersForBackup(
   declared: BackupDeclaration,

@@ -1,4 +1,4 @@
-// Plans `quorate restore-pki`: which certificates and keys of a backup go to a node that lost them.
+// Plans `quorate restore-pki`: selects the certificates and keys to copy from a backup to a node that lost them.
 
 import type { DeliverPkiStep } from "../../certificates/steps/deliver-pki";
 import type { Blocker } from "../../core/blocker";
@@ -12,8 +12,8 @@ import type { NodeObservation } from "../../nodes/observation";
 export const defaultPkiPaths = ["/etc/kubernetes/ssl", "/etc/kubernetes/pki", "/etc/ssl/etcd"];
 
 /**
- * The files that all control-plane nodes share. Each key is listed, and so replaced, before its certificate. If the restore is
- * interrupted between the two, the node still has the wrong certificate, and `preview` reports that.
+ * The files that all control-plane nodes share. They are replaced in this order: each key before its certificate. If the restore is
+ * interrupted between a key and its certificate, the node still has the wrong certificate, and `preview` reports that.
  */
 const caPaths = [
   ...["/etc/kubernetes/ssl", "/etc/kubernetes/pki"].flatMap((directory) =>
@@ -42,7 +42,7 @@ export interface PkiPlan {
   readonly blockers: readonly Blocker<"node-unreachable">[];
 }
 
-/** Returns the step of a restore, which `--dry-run` prints without observing the node. */
+/** Returns the restore step. It needs no observation, so `--dry-run` can print it without connecting to the node. */
 export function restorePkiStep({ node, localFile, sha256, paths, archiveDirectory }: PkiRestore): DeliverPkiStep {
   const reason = "without these files a new CA would be created, and no other node would trust it";
   const step = { kind: "deliverPki", node, reason, localFile, sha256 } as const;

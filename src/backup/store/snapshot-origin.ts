@@ -1,4 +1,4 @@
-// Decides whether a snapshot belongs to the declared cluster. This is needed if the declared members have changed since it was stored.
+// Decides whether a snapshot belongs to the declared cluster. This is needed if the declared members changed after the snapshot was stored.
 
 import { majorityOf } from "../../core/majority";
 import { clusterIdOf } from "../../etcd/cluster-id";

@@ -11,7 +11,7 @@ import type { DirectorSession } from "./director-session";
 // Stop following a task that has written no event for this long.
 const silenceMsMax = 4 * 3_600_000;
 const pauseMsMax = 5000;
-// How many times one read of a running task is tried. The attempts last about ten minutes, which is enough for a director restart.
+// The maximum number of attempts for each read request. Together they last about ten minutes, which is enough for a director restart.
 const attempts = 150;
 
 export type FollowTask = (taskId: number, timeoutMs: number, onProgress?: TaskProgress) => Promise<TaskOutcome>;

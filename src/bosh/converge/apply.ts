@@ -28,7 +28,7 @@ export async function applyBoshStep(step: BoshStep, options: BoshApplyOptions): 
 
 // Give up after waiting for this many lock-holding tasks in a row.
 const holdersMax = 10;
-// The shortest wait for a lock that no running task holds. Also used if the director no longer lists the lock: it was just released.
+// The shortest wait for a lock that no running task holds. Also used if the lock was just released, so the director no longer lists it.
 const pauseMs = 30_000;
 // A lock that is not renewed expires after 241 s. Source: cloudfoundry/bosh director lib/bosh/director/lock.rb.
 const expiryMsMax = 300_000;

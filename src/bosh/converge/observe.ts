@@ -1,5 +1,5 @@
-// Collects the observations needed to plan for a BOSH deployment, the resurrector and a Cloud Foundry foundation. Cheap reads come
-// first. The director queries each agent, unless the stack declares an outage or the director is busy.
+// Collects the observations needed to plan for a BOSH deployment, the resurrector and a Cloud Foundry installation (a "foundation").
+// Cheap reads come first. The director then queries each agent, unless the stack declares an outage or the director is busy.
 
 import { type Section, valueIn } from "../../nodes/observation";
 import { type BoshAttempt, holdsPause } from "../attempt";

@@ -1,4 +1,5 @@
-// Repairs one BOSH deployment in rounds. Each round observes, plans, and runs one step and the wait that follows it, if any.
+// Repairs one BOSH deployment in rounds. Each round observes, plans and runs one step. If the plan has a wait after that step, the same
+// round runs the wait too.
 // If this run pauses the resurrector, it removes the pause on every exit path. If the run is killed, the next run removes the pause.
 
 import { isRecoveryError } from "../../core/errors";

@@ -13,8 +13,8 @@ import { openNodesByShells } from "./bosh-nodes";
 import type { ShellOptions } from "./instance-shell";
 
 /**
- * Returns a function that connects to the members of an instance group, named by instance UUID. The caller must close them.
- * Never throws for an unhealthy member. `snapshotDirectory` is on the operator's machine.
+ * Returns a function that connects to the members of an instance group. Members are named by instance UUID. The caller must close the
+ * connections. An unhealthy member never causes an exception. `snapshotDirectory` is on the operator's machine.
  */
 export function etcdMembersViaShells(shells: ShellOptions, snapshotDirectory: string) {
   return async (deployment: string, group: string, etcd: EtcdDeclaration) => {

@@ -1,6 +1,6 @@
 // Sends one HTTPS request and returns the response. It follows no redirects and never throws because of a response's status.
-// It retries only a read request that failed because its reused connection was closed. The caller decides on other retries, so each
-// failure says whether the request may have reached the server.
+// The only case that it retries is a read that failed because the server closed a reused connection. The caller decides on other
+// retries, so each failure says whether the request may have reached the server.
 import { Agent, request as httpsRequest } from "node:https";
 import { createSecureContext, type TLSSocket } from "node:tls";
 import { type Address, ProxyError, type Route } from "../../adapters/proxy/route";

@@ -66,7 +66,7 @@ async function restartThrough(run: RunScript, node: string, service: string): Pr
   });
 }
 
-/** Returns the ssh settings for a shell. A gateway key needs a config file, because -i does not apply to a jump host. */
+/** Returns the ssh settings for a shell. The gateway's key must be set in a config file, because `ssh -i` does not apply to a jump host. */
 export function shellAccess(target: ShellTarget): SshAccess {
   const { gateway, proxyCommand, ...own } = target;
   const base = { kind: "ssh" as const, ...own };

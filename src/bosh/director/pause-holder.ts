@@ -5,7 +5,7 @@ import { hostname } from "node:os";
 import type { PauseHolder } from "../director-access";
 
 // A pause older than this counts as abandoned, because another process may have reused the process id by then.
-// The longest repair (500 VMs rebooted one at a time) takes 13 hours.
+// The limit is well above the longest repair, which takes 13 hours (500 VMs rebooted one at a time).
 const heldMsMax = 24 * 3_600_000;
 
 export const thisHolder: Omit<PauseHolder, "sinceMs"> = {

@@ -63,7 +63,7 @@ export function planBoshDeployment(declaration: BoshDeploymentDeclaration, obser
       ...sweep(given, diagnoses),
     ]),
   ];
-  // The agents were not queried and there is no step to run, so their state is unknown. Do not report that as healthy.
+  // If the agents were not queried, their state is unknown. Add a blocker, so that an empty plan is not reported as healthy.
   if (steps.length === 0 && observation.instances === undefined) blockers.push(notObserved(given));
   return { diagnoses, drifts, steps, blockers, putOff, notes };
 }

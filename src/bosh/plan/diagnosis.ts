@@ -125,7 +125,7 @@ function obstacleOf({ name, hasJobDirectory, missingExecutable }: MonitProcess):
 
 /**
  * Reports the director's open problems that match no instance in the deployment. Quorate cannot resolve them, but must not hide them.
- * An unmatched VM problem is only stale, and the next scan clears it. Any other unmatched problem needs an operator.
+ * An unmatched VM problem is out of date, and the next scan clears it. Any other unmatched problem needs an operator.
  */
 export function strayProblems(
   { deployment }: BoshDeploymentDeclaration,

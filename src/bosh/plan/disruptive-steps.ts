@@ -1,5 +1,5 @@
 // Adds safeguards around disruptive remedies (repairs such as a reboot or a recreate). The order is: take a snapshot if data could be
-// lost, pause the resurrector, apply the remedies (with all resolutions in one cloud check), resume the resurrector.
+// lost, pause the resurrector, apply the remedies, resume the resurrector. Remedies that use a cloud check (`bosh cck`) share one check.
 
 import type { DiagnosedInstance } from "../condition";
 import { compareInstances, instanceName } from "../deployment";

@@ -30,7 +30,7 @@ function forecastInstance(
   const isSwept =
     condition.kind === "not-observed" && declaration.isMassRecovery && observation.instances === undefined;
   if (!isSwept && (condition.kind === "not-observed" || condition.kind === "starting")) {
-    // The remedy is not known yet, so allow only non-destructive remedies.
+    // The remedy for this instance is not known yet, so allow only non-destructive remedies.
     return { instance, remedies: [], harmMax: harm.create };
   }
   const supposed: DiagnosedInstance = isSwept ? { ...diagnosed, condition: { kind: "agent-unresponsive" } } : diagnosed;

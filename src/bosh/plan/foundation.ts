@@ -44,7 +44,7 @@ export function checkFoundation(
     .sort((a, b) => rank[foundationLevel(a)] - rank[foundationLevel(b)]);
 }
 
-/** The finding's `about` is the name of the rule. */
+/** Converts a rule's result to a finding. The finding's `about` field contains the name of the rule. */
 function toFinding(result: RuleResult, { deployment, mandatory }: FoundationDeclaration): Finding {
   const { rule, message, advice } = result;
   const details = { about: rule, nextStep: advice };

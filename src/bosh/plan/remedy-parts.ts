@@ -21,7 +21,7 @@ export interface InstanceCase extends DiagnosedInstance, DeploymentCase {
   readonly name: string;
   /** The attempts on this instance in this run, whether or not they succeeded. */
   readonly tried: readonly BoshAttempt[];
-  /** All other instances. Empty when escalation.ts predicts later remedies, because the prediction assumes that they are repaired. */
+  /** All other instances. Empty when escalation.ts predicts later remedies, because it assumes that the other instances are repaired. */
   readonly others: () => readonly DiagnosedInstance[];
 }
 
@@ -76,7 +76,7 @@ export function listingOf({ observation, instance }: InstanceCase): BoshInstance
 // Allow one retry, because a refusal may be transient: the director restarted, or another user's scan renumbered the problems.
 const refusalsMax = 2;
 
-/** Returns a blocker if several attempts to run an instance's remedy were refused. An untried remedy is never skipped for a harsher one. */
+/** Returns a blocker if an instance's remedy was refused twice. Quorate never moves on to a more disruptive remedy after a refusal. */
 export function notCarriedOut(given: InstanceCase): Remedy | undefined {
   const { name, instance, declaration } = given;
   const refusals = given.observation.attempts.flatMap((attempt) => {

@@ -1,5 +1,6 @@
 // Chooses the remedy (the repair steps) for one unhealthy instance. The escalation order is: restart a process; reboot or recreate
-// with a cloud check; recreate the instance; delete the VM, but only if its jobs cannot be stopped.
+// with a cloud check; recreate the instance; delete the VM. The VM is deleted only if its jobs cannot be stopped, or if the director is
+// too old to recreate a single instance.
 
 import { unreachable } from "../../core/errors";
 import { note } from "../../core/finding";

@@ -76,8 +76,8 @@ function start(given: InstanceCase, reason: string): Remedy {
     );
   if (tried.some(({ step, isDone }) => step.kind === "startInstance" && !isDone)) return exhausted(given, tried);
   const { deployment } = declaration;
-  // A recreate detaches the disk before it deletes the VM, and may be interrupted in between. A start would then run the jobs without
-  // their data, and another recreate would fail because the disk is not attached. So delete the VM and create a new one.
+  // A recreate detaches the disk before it deletes the VM, and may be interrupted in between. Starting the instance would then run the
+  // jobs without their data. Another recreate would fail, because the disk is not attached. So delete the VM and create a new one.
   // Source: cloudfoundry/bosh director deployment_plan/steps/detach_disk_step.rb.
   if (vmCid !== undefined && listingOf(given)?.isDiskMounted === false) {
     if (tried.some(({ step }) => step.kind === "deleteVm")) return exhausted(given, tried);

@@ -59,11 +59,11 @@ export function createVm(given: InstanceCase, isForgotten: boolean): Remedy {
   const mayStart = isForgotten && shouldRun && tried.length === 0;
   const reason = isForgotten ? `${name} has no VM` : `the VM of ${name} is missing from the IaaS`;
   const steps = mayStart ? createSteps(given, reason) : [resolve(given, recreateFirst, reason)];
-  // Use the harm level of a create, even if the cloud check's resolution is a recreate. The VM is already gone, so nothing can be lost.
+  // Use `harm.create` even if the cloud check's resolution is `recreate_vm`. The VM is already gone, so nothing can be lost.
   return remedyOf(steps, harm.create);
 }
 
-/** Returns the steps that create a VM for an instance that has none on record. */
+/** Returns the steps that create a VM for an instance for which the director has no VM on record. */
 export function createSteps(given: InstanceCase, reason: string): readonly BoshStep[] {
   const { declaration, observation, instance } = given;
   if (!canChangeOneInstance(observation.version)) return [resolve(given, recreateFirst, reason)];

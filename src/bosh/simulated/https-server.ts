@@ -131,8 +131,8 @@ export interface ServerCertificate {
 }
 
 /**
- * Creates a certificate for a practice director. It uses RSA, because the bosh CLI offers only RSA cipher suites over TLS 1.2. It has
- * subject alternative names, because the CLI rejects a certificate with only a common name.
+ * Creates a certificate for a simulated director. The key is RSA, because the bosh CLI offers only RSA cipher suites over TLS 1.2. The
+ * certificate has subject alternative names, because the CLI rejects a certificate with only a common name.
  */
 export async function createServerCertificate(hosts: readonly string[]): Promise<ServerCertificate> {
   const altNames = hosts.map((host) =>

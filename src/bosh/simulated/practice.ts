@@ -71,8 +71,8 @@ const scenarios: Readonly<Record<string, PracticeScenario>> = {
 };
 
 /**
- * Names that refer to both zone outages together. A practice director can serve only one outage, so these names select the second
- * outage, in which only the VMs need repair.
+ * Names that refer to both zone outages together. This director can serve only one outage, so these names select the outage without
+ * singletons (instances that have no replica). In that outage, only the VMs need repair.
  */
 const shortNames: ReadonlyMap<string, string> = new Map([
   ["zone-outage", "zone-outage-without-singletons"],

@@ -163,8 +163,8 @@ export const emptiedEtcdDeploymentName = "service-instance_ad44b0a0-3b8b-4fb6-9b
 /** The master that loses its etcd data in the pks-lost-etcd-data drill. */
 export const emptiedEtcdMaster = { group: "master", id: "5f5eb080-c238-4e81-8073-ecc63ce98cee" } as const;
 
-// The master's processes come from monit's output in the pks-lost-etcd-data exercise. That output does not cover a worker, so the
-// worker has typical PKS processes.
+// The master's processes are copied from monit's output in the pks-lost-etcd-data exercise. No such output exists for a worker, so
+// the worker's list contains typical PKS processes.
 const emptiedEtcdJobs = {
   master: [
     ...["kube-apiserver", "kube-controller-manager", "kube-scheduler", "etcd", "blackbox", "ncp", "telegraf"],

@@ -27,7 +27,7 @@ export function isGranted(caller: Caller, permission: Permission): boolean {
   return acceptedScopes(caller, permission).some((scope) => caller.scopes.includes(scope));
 }
 
-/** @throws RequestError 401 that lists the scopes that would be accepted. */
+/** @throws RequestError 401 if the caller lacks the permission. The message lists the accepted scopes. */
 export function requireScope(caller: Caller, permission: Permission, lead = "Require one of the scopes"): void {
   if (isGranted(caller, permission)) return;
   throw new RequestError(401, 600000, `${lead}: ${acceptedScopes(caller, permission).join(", ")}`);

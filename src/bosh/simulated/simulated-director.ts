@@ -140,7 +140,7 @@ export class SimulatedDirector {
     return task;
   }
 
-  /** Starts a task that lists instances, or only VMs, in full format. */
+  /** Starts a task that lists the instances with full details (`format=full`). With `isVmsOnly`, it lists only the VMs. */
   startListing(deployment: string, isVmsOnly: boolean, requester: Requester): SimulatedTask {
     const work = (context: DeploymentContext) => listFully(context, isVmsOnly);
     return this.start("vms", "retrieve vm-stats", deployment, requester, work);

@@ -1,6 +1,6 @@
 // Simulates a change to a single instance (`--no-converge`). A recreate runs stop, delete, create and start, and stores the instance's
 // desired state after each phase. An interrupted recreate therefore leaves the instance "stopped" or "detached", as if an operator
-// had requested that.
+// had stopped it on purpose.
 // The new VM gets the instance's own stored spec, not the deployment's manifest. A recreate fails if there is no VM to delete.
 // Source: cloudfoundry/bosh director lib/bosh/director/jobs/update_instance.rb and deployment_plan/steps/delete_vm_step.rb;
 // jobs/{start,stop,restart}_instance.rb at v270.4.0.

@@ -18,7 +18,7 @@ export interface SimulatedTask {
   readonly contextId: string;
   /** The teams of its deployment. */
   readonly teams: readonly string[];
-  /** When it was queued, started or finished, whichever was last. Task lists are sorted by it. */
+  /** When the task was queued, started or finished, whichever happened last. Task lists are sorted by this time. */
   changedAtMs: number;
   state: "queued" | "processing" | "cancelling" | "done" | "error" | "cancelled" | "timeout";
   startedAtSecs: number | undefined;

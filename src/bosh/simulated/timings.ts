@@ -10,7 +10,7 @@ export const realTimings = {
   listingTimeoutMs: 15_000,
   /** A scan waits 10 s for an unresponsive agent, once. Source: problem_scanner/vm_scan_stage.rb. */
   scanTimeoutMs: 10_000,
-  /** Other agent calls time out after 45 s. This is the total for get_state, which is tried three times. */
+  /** Other agent calls time out after 45 s. get_state is tried three times, so it fails after 135 s. */
   converseTimeoutMs: 135_000,
   /** Checking one disk in the IaaS. PKS exercise: 4 disks in 41 s. */
   diskCheckMs: 10_250,

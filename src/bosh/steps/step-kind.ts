@@ -28,12 +28,12 @@ export const harm = {
   deleteVm: 7,
 } as const;
 
-/** Checks whether a step of this level can lose a VM's data and take the VM out of its quorum for a while. Starts and restarts cannot. */
+/** Checks whether a step of this level can lose a VM's data and interrupt a quorum member. Starts and process restarts do not count. */
 export function isDisruptiveHarm(harmDone: number): boolean {
   return harmDone >= harm.reattach;
 }
 
-/** Checks whether a harm level destroys a VM that may still vote or hold data. */
+/** Checks whether a step of this level destroys a VM, which may still be a voter or hold data. */
 export function isDestructive(harmDone: number): boolean {
   return harmDone >= harm.recreate;
 }
@@ -60,7 +60,7 @@ export interface BoshStepKind<Step extends DeploymentStep> extends Omit<StepKind
   estimateMs?(step: Step): number;
   /** Describes additional time that cannot be calculated yet, such as "97 s for each unresponsive VM ...". */
   estimateMore?(step: Step): string | undefined;
-  /** Names the stage of the director's task whose subtasks are independent: if one fails, the others continue. Each failure is reported. */
+  /** Names a stage of the director's task. The stage's subtasks are independent: if one fails, the rest continue. Each failure is shown. */
   readonly partsStage?: string;
   /**
    * Returns the error message for a step that is planned again right after it ran, or undefined if a repeat is fine. If this method is

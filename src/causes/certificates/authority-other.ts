@@ -1,4 +1,4 @@
-// Detects certificates that are not signed by the CA that verifies them.
+// Detects certificates that are not signed by the CA that is used to verify them.
 
 import { describeFault } from "../../certificates/fault-text";
 import { isTrusted } from "../../certificates/rules";
@@ -11,7 +11,7 @@ export const authorityOther: Cause = {
   code: "authority-other",
   explanation: {
     meaning:
-      'A certificate is rejected because it is not signed by the CA that verifies it ("x509: certificate signed by unknown authority").',
+      'A certificate is rejected because it is not signed by the trusted CA ("x509: certificate signed by unknown authority").',
     cause: "The certificates come from another cluster or an old backup, or the CA was regenerated on one node only.",
     act: "Copy the CA (`ca.crt` and `ca.key`) from another node to this node. Then renew the certificates that the wrong CA signed.",
     avoid: "Do not copy a new CA to the other nodes: all their certificates would be rejected.",
@@ -43,7 +43,7 @@ export const authorityOther: Cause = {
   },
 };
 
-/** Returns the node's CAs that differ from the CAs on which the other nodes agree. */
+/** Returns the CAs of this node that no other node has, if two other nodes share a different CA at the same path. */
 function findForeignCas(node: NodeFacts, peers: readonly NodeFacts[]) {
   return [...certificatesOf(node)].flatMap(([path, certificates]) => {
     const own = certificates.filter((certificate) => certificate.ca);

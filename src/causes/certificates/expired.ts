@@ -15,7 +15,8 @@ export const certificateExpired: Cause = {
     cause:
       "kubeadm's certificates are valid for one year, and only an upgrade renews them automatically. A wrong clock has the same effect.",
     act: "Declare `quorate:certificates: {}` and run `quorate up` to renew all certificates in a safe order. To renew by hand, run `kubeadm certs renew all` on each control-plane node, then restart the static pods one node at a time.",
-    avoid: "Do not restart a server that is still running with an old certificate until the new one is in place.",
+    avoid:
+      "If a server is still running with an old certificate, do not restart it until the new certificate is in place.",
   },
   find: (node) => {
     const { timeSeconds } = node;

@@ -49,8 +49,8 @@ function mostCommon(values: readonly string[]): string | undefined {
 }
 
 /**
- * Checks whether `server` is an address of this node with a port that nothing listens on, although the node's API server is healthy.
- * A client that uses such a URL may still look healthy.
+ * Checks whether `server` points to an unused port on this node while the node's API server is healthy. The port is then wrong, even if
+ * the client that uses this URL still looks healthy.
  */
 function hasNoListener({ clues, isWell }: NodeFacts, server: string): boolean {
   const { listeners, addresses = [] } = clues.network ?? {};

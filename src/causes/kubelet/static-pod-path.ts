@@ -15,7 +15,7 @@ export const staticPodPath: Cause = {
     const path = /^staticPodPath: *["']?([^"'#\n]*)/m.exec(config)?.[1]?.trim() ?? "";
     const wanted = node.manifestDirectory.replace(/\/$/, "");
     if (path.replace(/\/$/, "") === wanted) return [];
-    // kubespray may set the path as a flag in the systemd unit instead.
+    // If a static pod is healthy, the path is set somewhere else: kubespray may pass it as a flag in the systemd unit.
     if (path === "" && node.pods.some((pod) => pod.isWell)) return [];
     return [
       {

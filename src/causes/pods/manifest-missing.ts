@@ -25,7 +25,7 @@ export const manifestMissing: Cause = {
     const units = node.clues.units?.map(({ name }) => name) ?? [];
     const mayBeUnit = units.length === 0 || units.includes("etcd");
     const etcd = !mayBeUnit && isOnAll("etcd") && (isOwnEtcd || controlPlanePeers.length > 0) ? ["etcd"] : [];
-    // Any further pod is expected on this node only if it runs on all peers, and there are at least two peers. A pod on only one peer,
+    // Expect any other static pod on this node only if there are at least two peers and all of them run it. A pod on only one peer,
     // such as a virtual IP or a proxy, may be specific to that peer.
     const [first] = controlPlanePeers;
     const others = controlPlanePeers.length < 2 ? [] : (first?.pods ?? []).map(({ name }) => name).filter(isOnAll);

@@ -38,7 +38,7 @@ export const manifestTwice: Cause = {
   },
 };
 
-/** Scores how likely a file is the original. The original is usually named after the pod, and a copy rarely has a manifest extension. */
+/** Returns a higher score for the file that is probably the original: it is named after the pod, or ends in .yaml, .yml or .json. */
 function likelihood({ fileName, name }: { readonly fileName: string; readonly name: string }): number {
   return (fileName.replace(/\.ya?ml$/, "") === name ? 2 : 0) + (/\.(ya?ml|json)$/.test(fileName) ? 1 : 0);
 }

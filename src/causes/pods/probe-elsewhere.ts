@@ -28,7 +28,7 @@ export const probeElsewhere: Cause = {
     node.pods.flatMap((pod) => {
       // Check only etcd and the servers in `usualPorts`. The endpoints of other programs are unknown.
       if (usualPorts[pod.name] === undefined && pod.name !== "etcd") return [];
-      // Also check a healthy pod that is not ready. A pod that has just started counts as healthy, even if its probe is wrong.
+      // Skip a healthy pod unless it is reported as not ready. A pod that has just started counts as healthy, even if its probe is wrong.
       if (pod.isWell && pod.containers[0]?.ready !== false) return [];
       const ports = portsOf(pod);
       const fault = probesOf(pod).flatMap(({ kind, port, path, scheme, host }) => {

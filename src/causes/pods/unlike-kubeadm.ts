@@ -1,5 +1,5 @@
-// Compares a failing static pod with what kubeadm would generate. Used only if the same pod is healthy on no other node, and no more
-// specific cause was found.
+// Compares a failing static pod with what kubeadm would generate. This check is a fallback. It is used only if no other node has a
+// healthy copy of the pod to compare with, and no more specific cause was found.
 
 import { basename } from "node:path";
 import { valueAt } from "../../core/json";

@@ -13,13 +13,13 @@ export const unlikePeers: Cause = {
   code: "unlike-peers",
   explanation: {
     meaning:
-      "A static pod is not running, and its manifest differs from the control-plane nodes where the pod is healthy.",
+      "A static pod is not running, and its manifest differs from the manifests on the control-plane nodes where the pod is healthy.",
     cause: "The manifest was changed on this node only, or an upgrade stopped halfway.",
     act: "Compare the manifests and revert any unintended differences. `quorate capture` can create the declaration from the other control-plane nodes.",
     avoid: "Do not copy the whole file: it contains node-specific names and addresses.",
   },
   find: (node, peers) => {
-    // A node's own addresses are masked before the comparison. If they are unknown, each one would count as a difference.
+    // A node's own addresses are masked before the comparison. Skip a node whose addresses are unknown: they would count as differences.
     const isComparable = ({ clues }: NodeFacts) => clues.network !== undefined;
     if (!isComparable(node)) return [];
     return node.pods.flatMap((pod) => {

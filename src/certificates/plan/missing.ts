@@ -1,6 +1,6 @@
-// Finds certificates that a node lacks and every other control-plane node has, for example after a reinstall. Each new certificate is
-// modeled on a peer's, with this node's name and address. Certificates that only people use, or that only one node has, are never
-// reported as missing.
+// Finds certificates that are missing on one node but exist on every other control-plane node, for example after a reinstall. Each new
+// certificate is modeled on a peer's, with this node's name and address. A certificate is never reported as missing if only people use
+// it, or if only one node has it.
 
 import { quotePattern } from "../../core/quote";
 import type { CertificatesObservation, ObservedCertificate } from "../observation";

@@ -61,7 +61,7 @@ export function findFaultyCertificates(
     if (fault === undefined) return [];
     const isOfAnother = authority !== undefined && certificate.authority === undefined;
     const renewal = remedyOf(certificate, authority, declared, seen, nowSeconds);
-    // The file may be valid but not loaded yet, because it was renewed outside Quorate. Then a restart is enough, even without a CA key.
+    // The file may have been renewed outside Quorate, but not yet loaded by its process. A restart then fixes it, and needs no CA key.
     const remedy = fileFault === undefined && !isSignable(renewal) ? restartIsDue : renewal;
     const { path, holder, keyPath, subject, usages } = certificate;
     const names = [...certificate.names, ...missingNames(certificate, declared)];

@@ -35,7 +35,7 @@ const plainServer = /^https:\/\/[A-Za-z0-9.:[\]_-]+$/;
 
 interface ReadFile {
   readonly path: string;
-  /** The file's own certificate, followed by the certificates that are presented with it. */
+  /** The first certificate in the file, followed by any others in the same file, such as its chain. */
   readonly certificates: readonly [X509Certificate, ...X509Certificate[]];
 }
 

@@ -6,8 +6,8 @@ import type { StepKind } from "../../core/step-kind";
 const stageDirectory = "/var/lib/quorate/pki-staged";
 
 /**
- * Installs the files that `paths` lists from the archive. If a file already exists with different content, the step fails before it
- * changes anything, unless `archiveDirectory` is set.
+ * Installs the files in `paths` from the backup archive. If a file already exists with different content, the step fails before it
+ * changes anything. If `archiveDirectory` is set, the step replaces such a file instead.
  */
 export interface DeliverPkiStep {
   readonly kind: "deliverPki";
@@ -20,7 +20,7 @@ export interface DeliverPkiStep {
   readonly localFile: string;
   /** SHA-256 of the archive as it was collected, hex. */
   readonly sha256: string;
-  /** If set, files with different content are archived here and then replaced. */
+  /** If set, existing files with different content are saved in this directory on the node and then replaced. */
   readonly archiveDirectory?: string;
 }
 

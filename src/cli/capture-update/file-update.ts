@@ -97,7 +97,7 @@ function editsOf(
   });
   const written = [...after]
     .filter(([file, text]) => before.get(file) !== text)
-    // Write node-specific files first. Otherwise the new common file would briefly apply to the nodes that need their own file.
+    // Write node-specific files first. Otherwise the new file for all nodes would briefly apply to nodes that need a different one.
     .sort(([a], [b]) => Number(b.includes("/")) - Number(a.includes("/")))
     .map(([file, text]) => editOf(file, before.has(file) ? "update" : "create", text));
   const removed = [...before.keys()].filter((file) => !after.has(file)).map((file) => editOf(file, "remove", ""));

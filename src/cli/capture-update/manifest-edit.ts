@@ -1,5 +1,5 @@
-// Edits a stack's manifest file, which is a template, so that it produces the requested Pod on one node. Preserves comments, key order and
-// placeholders.
+// Edits a stack's manifest file so that it produces the requested Pod on one node. The file is a template with `{{...}}` placeholders.
+// The edit preserves comments, key order and placeholders.
 
 import { type Document, isMap, isNode, isScalar, isSeq, type YAMLMap, type YAMLSeq } from "yaml";
 import { templateText } from "../../control-plane/plan/capture";

@@ -23,7 +23,7 @@ export function fileOfPod(files: ManifestFiles, pod: string, node?: string): str
   return folders.flatMap((folder) => [`${folder}${pod}.yml`, `${folder}${pod}.yaml`]).find((file) => files.has(file));
 }
 
-/** Returns all files in the directory after the update. Pods that are not adopted render as before. */
+/** Returns all files in the directory after the update. For a Pod that is not adopted, the rendered manifest stays the same. */
 export function updateManifests(
   before: ManifestFiles,
   nodes: readonly TemplateNode[],

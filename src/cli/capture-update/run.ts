@@ -1,5 +1,5 @@
-// `quorate capture --update`: shows how the nodes differ from the declaration. It then adopts each live change that works on its node.
-// To adopt a change means to write it into the declaration.
+// `quorate capture --update`: shows how the nodes differ from the declaration. It then "adopts" each live change, which means that it
+// writes the change into the declaration. A change is adopted only if it works on its node.
 
 import * as path from "node:path";
 import { observeAll } from "../../control-plane/converge/round";

@@ -1,4 +1,4 @@
-// Locks that prevent two operators or scheduled jobs from repairing different clusters of a fleet at the same time.
+// Locks that prevent two operators or scheduled jobs from repairing a fleet at the same time, even if they repair different clusters.
 
 import { isRecoveryError, lockedError } from "../../core/errors";
 import { quoteWord } from "../../core/quote";

@@ -37,8 +37,8 @@ export async function pulumiEngine(
   const open = async (more: NodeJS.ProcessEnv = {}) => {
     const envVars = { ...env, ...more } as Record<string, string>;
     const workspace = await sdk.LocalWorkspace.create({ workDir: project.root, pulumiCommand, envVars });
-    // Disable stack selection. Otherwise the operator's next `up` without --stack would go to another cluster. Every call here names
-    // its stack, so no selection is needed.
+    // Disable stack selection. Otherwise this run would change the selected stack, and the operator's next `up` without --stack would go
+    // to another cluster. Every call here names its stack, so no selection is needed.
     return Object.assign(workspace, { selectStack: async () => undefined });
   };
   const run = async (cluster: Cluster, repair?: { readonly shown: RunResult; readonly output: Output }) => {

@@ -207,8 +207,8 @@ class FleetRun {
 }
 
 /**
- * Runs doctor on the nodes in the stack's state. Runs a preview instead if the state has no nodes (as for a Cloud Foundry), or if
- * fleet.yaml lists a node that is not in the state.
+ * Runs doctor on the nodes in the stack's state. Runs a preview instead in two cases: the state has no nodes (for example, in a Cloud
+ * Foundry stack), or fleet.yaml lists a node that is not in the state.
  */
 async function examine(engine: FleetEngine, cluster: Cluster): Promise<RunResult> {
   const stack = await engine.readStack(cluster.name);

@@ -73,7 +73,10 @@ function addOne(edit: StackEdit, added: NewNode): string | undefined {
   return access.kind === "ssh" ? access.host : undefined;
 }
 
-/** Copies the `--like` node's own manifests. They are copied as text, to keep comments and placeholders. Never overwrites a file. */
+/**
+ * Copies the manifests that are specific to the `--like` node. They are copied as text, to keep comments and placeholders. Never
+ * overwrites a file.
+ */
 function copyManifests(edit: StackEdit, added: NewNode, likeAddress: string | undefined): void {
   const directory = path.resolve(edit.programDirectory, textAt(edit.read("manifests")) ?? "manifests");
   const source = path.join(directory, added.like);

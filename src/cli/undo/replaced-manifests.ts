@@ -48,8 +48,8 @@ export function chooseManifests(
 }
 
 /**
- * Returns the replaced manifests in one resource's record (its log of steps). If a file was written twice, uses the version that
- * was archived first and the time of the last write.
+ * Returns the replaced manifests in one resource's record (its log of steps). If a file was written twice, its entry has the archived
+ * file from the first write and the time of the last write.
  */
 function manifestsOf(record: readonly RunEntry[]): readonly RecordedManifest[] {
   const found = new Map<string, RecordedManifest>();

@@ -156,7 +156,7 @@ async function restoreControlPlane(
   return { ...result, reasons };
 }
 
-/** Describes a failed undo. A restored pod may fail to start, because the earlier run often replaced a manifest that was broken. */
+/** Describes a failed undo. A restored pod may fail to start: the run that is being undone often replaced a manifest that was broken. */
 function describeFailure({ id, failures }: UndoOutcome, stack: string, flags: string): readonly string[] {
   return [
     "some manifests were not restored, or their pods are not running:",

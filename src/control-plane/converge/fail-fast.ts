@@ -33,7 +33,7 @@ export class FailFastChecks {
     return `${finding.cause}; stopped waiting for ${step.pod}. Next: ${finding.nextStep}`;
   }
 
-  /** Discards the last result after a change, which may have fixed the cause. */
+  /** Discards the last result. Call it after a change on a node, because the change may have fixed the cause. */
   reset(): void {
     this.checkedAtMs = undefined;
     this.found = undefined;

@@ -1,5 +1,5 @@
-// Observes retired nodes along with the declared nodes. Most retired machines no longer exist, and each attempt to reach one costs a
-// connection timeout, so an unreachable retired node is not retried in every round.
+// Observes the declared nodes and the retired nodes (`etcd.retired`). Most retired machines no longer exist, and each attempt to reach one
+// costs a connection timeout. So an unreachable retired node is not retried in every round of the repair loop.
 
 import type { Clock } from "../../core/clock";
 import { isRetired } from "../../etcd/retired";
@@ -10,7 +10,10 @@ const retryAfterMs = 60_000;
 
 type Observe = (node: string) => Promise<NodeObservation>;
 
-/** Wraps `observe` to cache an unreachable retired node's observation for a minute. Meanwhile its member does not count toward quorum. */
+/**
+ * Wraps `observe`. If a retired node is unreachable, that result is reused for a minute. During that time, the etcd member on the node
+ * does not count toward quorum.
+ */
 export function skippingAbsentRetired({ etcd }: ControlPlaneDeclaration, clock: Clock, observe: Observe): Observe {
   const absent = new Map<string, { readonly atMs: number; readonly observation: NodeObservation }>();
   return async (node) => {

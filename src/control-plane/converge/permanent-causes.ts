@@ -1,4 +1,4 @@
-// Finds a cause outside the declaration that keeps a pod from running, so that `up` can fail fast instead of waiting for the pod.
+// Finds out whether a pod cannot run for a reason that `up` cannot repair, such as a full disk. `up` then fails fast instead of waiting.
 
 import { distanceTo } from "../../causes/dependencies";
 import { nodeFacts } from "../../causes/node-facts";

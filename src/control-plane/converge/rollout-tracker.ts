@@ -12,7 +12,7 @@ import type { ControlPlaneDeclaration } from "../declaration";
 import { describeHeldPod } from "../plan/unproven";
 import type { ChangeStep, Step } from "../step";
 
-/** A pending pod: it was rewritten or restarted, and has not stayed up long enough yet. */
+/** A pending pod: a pod that this run rewrote or restarted, and that has not yet run long enough to count as stable. */
 type Unproven = Pick<WriteManifestStep, "node" | "pod" | "fileName">;
 
 export class RolloutTracker {
@@ -43,8 +43,8 @@ export class RolloutTracker {
 
   /**
    * Stops tracking a pod once it has stayed up, or once the run has given up on its node. Returns the nodes on which a pod timed out.
-   * A pod's timeout does not run while etcd is under repair, because API servers need etcd. It also does not run while the run waits
-   * for an earlier pod on another node (see `next`).
+   * A pod's timeout clock is reset while etcd is under repair, because API servers need etcd. The clock is also reset while Quorate
+   * waits for an earlier pod on another node (see `next`).
    */
   checkProgress(
     observations: readonly NodeObservation[],

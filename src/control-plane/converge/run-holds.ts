@@ -25,7 +25,7 @@ interface RunFacts {
   readonly applied: readonly ChangeStep[];
   /** Nodes that the run has given up on. */
   readonly givenUp: ReadonlySet<string>;
-  /** The keys of failed steps that no other step depends on. */
+  /** The keys of the steps that failed but are only skipped, because no other step depends on them. */
   readonly skipped: ReadonlySet<string>;
   /** Nodes whose etcd member has already been retried after a failed start. */
   readonly retried: ReadonlySet<string>;
@@ -83,7 +83,7 @@ function holdUntilPaused(step: Step, { plan }: RunFacts): RunHold | undefined {
   return awaitsPause(step, plan.etcd?.boot) ? skipped : undefined;
 }
 
-/** A forecast is a later step that the plan only displays. It never runs from this plan, even when the steps before it are held. */
+/** Holds a forecast: a later step that the plan only displays. It never runs from this plan, even if all earlier steps are held. */
 function holdForecast(step: Step): RunHold | undefined {
   return "isForecast" in step && step.isForecast === true ? skipped : undefined;
 }
@@ -101,7 +101,7 @@ function holdRestartAfterFailedRenewal(step: Step, facts: RunFacts): RunHold | u
 }
 
 /**
- * Holds steps on other nodes until the pod that was changed last has proved stable. etcd steps are not held, because that pod may need
+ * Holds steps on other nodes until the most recently changed pod is running stably. etcd steps are not held, because that pod may need
  * etcd.
  */
 function holdWhileAnotherNodeStarts(step: Step, facts: RunFacts): RunHold | undefined {

@@ -245,9 +245,9 @@ export class Run {
     return count;
   }
 
-  // Normally the run gives up on the whole node, because the rest of the node's plan is no longer valid. There are two exceptions, in which
-  // no other step depends on the failed step, so only that step is skipped: a step that archives a stray manifest, and a step for a
-  // server that a service manager runs (such as a monit process).
+  // Normally the run gives up on the whole node, because the rest of the node's plan is no longer valid. For two kinds of step, only
+  // the failed step is skipped, because no other step depends on it. These are a step that archives a stray manifest, and a step for a
+  // server that runs under a service manager (such as monit).
   private giveUpStep(step: Step, failure: Finding): void {
     const isServer = isAboutServer(step);
     if (step.kind !== "archiveStrayManifest" && !isServer) {

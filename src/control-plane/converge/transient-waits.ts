@@ -33,7 +33,7 @@ export class TransientWaits {
     const waitedSeconds = (this.rounds * this.pollMs) / 1000;
     const unseen = blockers.find(({ reason }) => unseenReasons.has(reason))?.message ?? unjoined;
     const failedStart = blockers.find(({ reason }) => reason === "etcd-start-failed")?.message;
-    // If the run has changed nothing yet, giving up leaves no repair half done, so one more observation is enough.
+    // Before the first change, giving up cannot leave a repair half done. So the run then waits for only one more observation.
     const unseenSecondsMax = hasChanged ? unseenWaitSeconds : this.pollMs / 1000;
     const message =
       (waitedSeconds < unseenSecondsMax ? unseen : undefined) ??

@@ -27,11 +27,11 @@ export function holdUnapproved(plan: Plan, { agreed }: ScopeFacts): PlanHold {
 /** Compares each plan of a run with the preview. */
 export class AgreedPlan {
   private isFirstPlan = true;
-  /** True once a plan with a change has passed the comparison with the preview. Until then, every plan is compared. */
+  /** True once a plan that changes a node has passed the comparison with the preview. Until then, every plan is compared. */
   private hasBegun = false;
   /**
-   * Retired nodes that the preview showed. Their steps count as approved, although the planner may add those steps only later, when the
-   * new members can join.
+   * The nodes whose retired etcd members the preview showed. Steps on these nodes count as approved, although the planner may add the
+   * steps only later, when the new members can join.
    */
   private retiring: readonly string[] = [];
 

@@ -1,6 +1,6 @@
 // Adds a precondition to each step that could make the kubelet, the container runtime or monit start etcd. The step runs only if the
-// observed etcd data still exists, or if the etcd manifest is still outside the manifest directory. Without this check, the first kubeadm
-// member could start without data and bootstrap a new cluster that reports itself healthy.
+// observed etcd data still exists, or if the etcd manifest is still outside the manifest directory. Without this check, the member that
+// `kubeadm init` created could start without data and bootstrap a new cluster that reports itself healthy.
 
 import { unreachable } from "../../core/errors";
 import type { EtcdObservation } from "../../etcd/observation";

@@ -15,7 +15,10 @@ export interface EtcdBootCheck {
   readonly blockers: readonly Blocker[];
 }
 
-/** Decides whether etcd may boot on this node, which requires existing data. `renewals` matter because they may restart the kubelet. */
+/**
+ * Decides whether etcd may boot on this node. It may boot only if its data exists. `renewals` are the planned certificate renewals: they
+ * may restart the kubelet, which would boot etcd.
+ */
 export function checkEtcdBoot(
   node: ObservedNode,
   declared: NodeDeclaration,

@@ -24,8 +24,8 @@ export function insertPauses(steps: readonly Step[], guard: BootGuard): readonly
 }
 
 /**
- * Holds back a step that could boot etcd, if the plan no longer contains the step that pauses etcd first. Also holds the later wait
- * steps on that node.
+ * Holds back a step that could boot etcd, if the plan no longer contains the step that pauses etcd first. The later wait steps on that
+ * node are held back too, except for etcd waits.
  */
 export function holdUnpausedStarts(plan: Plan): Hold {
   const guard = plan.etcd?.boot;

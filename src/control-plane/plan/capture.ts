@@ -33,7 +33,7 @@ export interface BrokenNode {
 
 /**
  * Captures the Pods of the nodes. Each `broken` node gets the shared Pods and keeps any Pod that no healthy node has.
- * @throws RecoveryError "input" if there is a broken node, and a Pod that all healthy nodes run is not the same on all of them.
+ * @throws RecoveryError "input" if there is a broken node and the healthy nodes have different manifests for a Pod that they all run.
  */
 export function captureNodes(nodes: readonly ObservedNode[], broken: readonly BrokenNode[] = []): Captured {
   const templates = nodes.map((node) => ({ node: node.node, values: valuesOf(node), pods: templatesOf(node) }));
@@ -71,7 +71,7 @@ function templatesOf(node: ObservedNode): Readonly<Record<string, JsonObject>> {
   return Object.fromEntries(pods);
 }
 
-/** Returns the Pods of the manifests that are named after their Pod. */
+/** Returns the Pods in the node's manifests. Skips a manifest whose file name does not match the name of its Pod. */
 export function manifestPods(node: ObservedNode): readonly JsonObject[] {
   return (valueIn(node.manifests) ?? []).flatMap(({ content, fileName }) =>
     content.kind === "pod" && fileName === manifestFileName(podName(content.pod)) ? [content.pod] : [],

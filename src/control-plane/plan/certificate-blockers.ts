@@ -50,7 +50,7 @@ function nextStepOf(node: string, needs: Exclude<Unsignable["needs"], "signature
   }
 }
 
-/** Returns the blocker for a CA that no node has. Creating a new CA would not help: no worker or kubeconfig would trust it. */
+/** Returns the blocker for a CA that is lost on all nodes. A new CA would not help: no worker or kubeconfig would trust it. */
 export function lostCaBlocker(node: string): Blocker {
   return {
     reason: "certificates-lost",

@@ -1,4 +1,4 @@
-// Finds the names that a node's certificates must contain. Also finds its peers: the nodes whose certificates show what it should have.
+// Finds the names that a node's certificates must contain, and the node's peers. The peers' certificates serve as a reference.
 
 import type { NamedPeer, NodeIdentity } from "../../certificates/plan/missing";
 import type { AddressChange } from "../../certificates/renewal";
@@ -55,8 +55,8 @@ export function identityOf(
 }
 
 /**
- * Returns the node name that the kubelet reports, which may differ from the name in the declaration. If the kubelet of another node
- * reports that node's declared name, all kubelets are expected to use their declared names. The declared name is then returned.
+ * Returns the node name that the kubelet reports, which may differ from the name in the declaration. There is one exception: if the
+ * kubelet on any other node uses its declared name, this kubelet is expected to do the same, so the declared name is returned.
  */
 function kubeletNameOf(name: string, observations: readonly NodeObservation[]): string {
   const seenName = (node: string) => valueIn(observedNode(observations, node)?.host)?.kubeletNodeName;
@@ -69,7 +69,7 @@ function kubeletNameOf(name: string, observations: readonly NodeObservation[]): 
 export function serviceNamesOf({ nodes }: ControlPlaneDeclaration, name: string): readonly string[] {
   const pod = nodes[name]?.staticPods["kube-apiserver"];
   const ranges = (pod && containerFlag(pod, "--service-cluster-ip-range"))?.split(",") ?? [];
-  // Use the first address of IPv4 ranges only, because an IPv6 address has many spellings.
+  // Use the first address of each IPv4 range. IPv6 ranges are skipped, because an IPv6 address can be written in many ways.
   const first = ranges.flatMap((range) => /^(\d+\.\d+\.\d+)\.0\/\d+$/.exec(range)?.[1] ?? []).map((net) => `${net}.1`);
   return pod === undefined ? [] : ["kubernetes.default.svc", ...first];
 }

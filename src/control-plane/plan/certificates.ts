@@ -29,7 +29,7 @@ export interface CertificatePlan {
   readonly drifts: readonly NodeDrift[];
   readonly steps: readonly NodeStep[];
   readonly blockers: readonly Blocker[];
-  /** True if the certificates of the node's etcd member are rejected now, and a step of this plan renews them. */
+  /** True if the node's etcd member has certificates that are currently rejected, and a step of this plan renews them. */
   readonly isMemberRefused: boolean;
 }
 
@@ -135,8 +135,8 @@ function secondsAhead(name: string, nowSeconds: number, observations: readonly N
 }
 
 /**
- * On a node whose clock is ahead, valid certificates look expired. Other nodes also reject the certificates that this node signs,
- * because for them these are not yet valid.
+ * Returns the blocker for a node whose clock is skewed. If the clock is ahead, valid certificates look expired on that node. Certificates
+ * that the node signs also start in the future, so the other nodes reject them as not yet valid.
  */
 function clockBlocker(name: string, aheadSeconds: number): Blocker {
   const skew = `${Math.abs(aheadSeconds)} s ${aheadSeconds > 0 ? "ahead of" : "behind"}`;

@@ -16,7 +16,7 @@ const kubeletFiles = ["config.yaml", "kubeadm-flags.env", "instance-config.yaml"
 const settingFlag =
   /^--(?:[a-z-]+-)?(?:config|config-file|policy-file|token-auth-file|oidc-ca-file)=(\/[A-Za-z0-9._/+-]+)$/;
 
-/** Returns the step that copies the CAs from another node to this node. A new machine also gets that node's configuration files. */
+/** Returns the step that copies the CAs from a peer to this node. If this node is new, it also gets the peer's configuration files. */
 export function planCaCopy(
   controlPlane: ControlPlaneDeclaration,
   node: string,

@@ -1,5 +1,5 @@
-// Finds the root causes of faults, for `quorate doctor` and previews. Rehearsals and drills use it only to stop waiting for a pod that
-// cannot start.
+// Finds the root causes of faults, for `quorate doctor` and previews. Simulated runs (`quorate rehearse` and `quorate drill`) use this
+// file only to stop waiting for a pod that cannot start.
 
 import { findCauses } from "../../causes";
 import { type Finding, shellDeniedCode } from "../../core/finding";

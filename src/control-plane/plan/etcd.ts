@@ -56,12 +56,12 @@ export function guardEtcd(
   return { etcd: input.etcd, plan: makePlan(input), observations, renewed: [], covers: (node) => covered.has(node) };
 }
 
-/** The nodes that wait for new certificates or are not verified as the declared machine. */
+/** The nodes that are waiting for new certificates, or whose identity has not been verified against the declaration. */
 export interface UnreadyNodes {
   readonly nodes: readonly string[];
   /**
-   * The etcd members of these nodes. Set only if etcd has quorum and none of these members has joined yet. In that case, they block no
-   * other member.
+   * The etcd members of these nodes. Set only if etcd has quorum and none of these members has joined yet. In that case, the etcd steps
+   * can run up to the first step that concerns one of these members.
    */
   readonly joining: readonly AssessedMember[] | undefined;
 }

@@ -70,7 +70,7 @@ export function findFaults(
 
 function blockerFinding(blocker: Blocker): Finding {
   const { reason, where, message } = blocker;
-  // `quorate doctor` has no stack, so its advice leaves out the usual promise that the node's last known state is kept.
+  // The usual advice promises that the stack keeps the node's last known state. Leave that out, because `quorate doctor` has no stack.
   const nextStep =
     reason === "node-unreachable"
       ? "check the machine, the network and your own ssh settings, then retry"

@@ -1,5 +1,6 @@
 // Identifies steps that cannot cause an outage, because they change only components that are already down. Normally, after a pod is
-// changed, steps on other nodes wait until that pod stays up. These steps need not wait, and the pod may even need them in order to start.
+// changed, steps on other nodes wait until that pod stays up. Harmless steps do not wait, because they cannot make anything worse. The
+// changed pod may even need one of them before it can start.
 // Each check needs positive evidence: a component whose state could not be read does not count as down.
 
 import { mayRun } from "../../etcd/observation";

@@ -1,5 +1,5 @@
-// Builds the resource inputs that a Pulumi refresh records in the state. They hold the live values, so that a preview can show the
-// exact field that has drifted. A node that could not be observed keeps its last recorded inputs.
+// Builds the resource inputs that a Pulumi refresh records in the state. These inputs contain the live values, so that a preview can
+// show the exact field that has drifted. A node that could not be observed keeps its last recorded inputs.
 
 import { isJsonObject, type JsonObject, type JsonValue, mapValues, objectAt, valueAt } from "../../core/json";
 import type { NodeDeclaration } from "../../nodes/declaration";

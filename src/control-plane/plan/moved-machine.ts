@@ -1,5 +1,5 @@
-// Verifies a declared address change against the machine. Without this check, a typo would move a healthy control-plane node to a wrong
-// address. Also, if a machine is still running at the old address, the change would take away its etcd vote.
+// Checks that a node has really moved to its newly declared address. Without this check, a typo would move a healthy control-plane node
+// to a wrong address. Also, if a machine is still running at the old address, the change would take away that machine's etcd vote.
 
 import { isIP } from "node:net";
 import type { EtcdAssessment } from "../../etcd/assessment";

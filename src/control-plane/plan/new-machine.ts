@@ -132,7 +132,7 @@ export function nameBlockers(
   if (host.kind === "unknown") return [unknownBlocker(node, `could not read the hostname: ${host.reason}`)];
   const own = host.value.kubeletNodeName;
   if (own === node) return [];
-  // The peers show whether this stack names its nodes after their hostnames.
+  // Check on the other nodes whether this stack uses hostnames as node names.
   const peers = observations.filter((other) => other.node !== node);
   const names = peers.map((peer) =>
     peer.kind === "observed" ? valueIn(peer.host)?.hostName.toLowerCase() : undefined,

@@ -1,5 +1,5 @@
 // The planner shared by preview, up, rehearse and drill. Every rule that adds, holds back or refuses a step is applied here,
-// so a rehearsal tests the same plan that runs.
+// so `quorate rehearse` simulates the same plan that `up` runs.
 
 import { knownFields } from "../../core/known-fields";
 import { unrecordedRevisionKind } from "../../etcd/etcd-plan";
@@ -103,8 +103,8 @@ export class Planner {
   }
 
   /**
-   * Makes a plan. If the stack has no recorded etcd revision yet, also adopts one: the revision of the quorum, or of a single member
-   * whose store is not empty.
+   * Makes a plan. If the stack has no recorded etcd revision yet, this run adopts an observed revision in its place. That is the revision
+   * of the quorum or, without a quorum, the revision of a single member whose store is not empty.
    */
   private planAndAdopt(observations: readonly NodeObservation[]): Plan {
     const plan = this.planUnscoped(observations);

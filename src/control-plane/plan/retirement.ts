@@ -54,8 +54,8 @@ export function retirementOf(
 }
 
 /**
- * Returns an etcd Pod for each retired node, because the declaration no longer has one. This is the node's live Pod, or else a copy of a
- * declared member's Pod. The Pod is started only if the member's vote is needed for quorum or its data is needed for a restore.
+ * Returns an etcd Pod for each retired node, because the declaration has none for it. Uses the node's live Pod if there is one, and
+ * otherwise copies a declared member's Pod. The Pod is started only if quorum needs the member's vote or a restore needs its data.
  */
 export function retiredPods(
   { etcd, nodes }: ControlPlaneDeclaration,

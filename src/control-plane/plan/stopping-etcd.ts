@@ -12,7 +12,7 @@ import { manifestOf } from "../../nodes/plan/drift";
 import { isRunningManifest } from "../../nodes/plan/pod-health";
 import { type NodeStep, nodeStepKind } from "../../nodes/steps";
 
-/** Returns a clause that says what is skipped and how it would stop the node's etcd. Undefined if the step would not stop etcd. */
+/** Explains why the step must be skipped: how it would stop the node's etcd. Returns undefined if the step would not stop etcd. */
 export function describeEtcdStop(step: NodeStep, node: ObservedNode, runner: EtcdRunner): string | undefined {
   if (node.etcd?.kind !== "seen" || !mayRun(node.etcd.value)) return undefined;
   const pod = podNameOf(runner);

@@ -42,7 +42,7 @@ function describeTimeout({ nodes, etcd }: ControlPlaneDeclaration, observation: 
   if (observation.kind === "unreachable") return observation.isSlow === true ? observation.message : undefined;
   const hasContainers = needsContainers(observation, declared);
   const sections = (observation.timedOut ?? []).filter((section) => section !== "containers" || hasContainers);
-  // `doctor` queries etcd before it knows the members. If that timed out, there is no etcd plan to report it.
+  // `doctor` queries etcd before it knows the members, so there is no etcd plan to report an etcd timeout. Report that timeout here.
   if (etcd === undefined && hasTimeouts(viewOf(observation)) && observation.etcd !== undefined) sections.push("etcd");
   return sections.length === 0 ? undefined : sections.join(", ");
 }

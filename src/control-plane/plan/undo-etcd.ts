@@ -1,5 +1,5 @@
 // Checks whether an earlier etcd manifest can be restored by `quorate undo`. The etcd planner plans the restart, with its quorum checks
-// and the current membership. Undo accepts that plan only if the plan does no more than restart the affected members on their own data.
+// and the current membership. Undo accepts that plan only if it just restarts the affected members with their existing data.
 
 import { type JsonObject, objectsAt } from "../../core/json";
 import type { EtcdDeclaration } from "../../etcd/declaration";

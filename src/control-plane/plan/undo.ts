@@ -132,7 +132,7 @@ export function planUndo(
   };
 }
 
-/** Rewords a refused rollback for undo. The advice for `up` refers to the declaration, but undo applies an archived manifest. */
+/** Rewords a blocker for `quorate undo`. The original advice is about the declaration, but `undo` applies an archived manifest. */
 function withUndoAdvice(blocker: Blocker): Blocker {
   if (!Object.hasOwn(changeReasons, blocker.reason)) return blocker;
   const nextStep =
@@ -143,7 +143,7 @@ function withUndoAdvice(blocker: Blocker): Blocker {
   return { ...blocker, message, nextStep, nextActions: [{ kind: "investigate" }] };
 }
 
-/** Keeps the live manifest of every member that is not being restored, even if it differs from the declaration. */
+/** Keeps the live manifest of every etcd member whose manifest is not being reverted, even if it differs from the declaration. */
 function withOtherPodsAsLive(
   earlier: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],

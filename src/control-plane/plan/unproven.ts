@@ -62,7 +62,7 @@ export function describeHeldPod(node: string, pod: string, failedOn: string): st
   return `node ${node}: not updating ${pod}: it did not become healthy on ${failedOn} with the declared manifest`;
 }
 
-/** Takes the nodes that already have their declared manifest, and groups them by pod state: failing, unchecked or running. */
+/** Groups the nodes that already have the declared manifest by the state of their pod: failing, unchecked or running. */
 function trialsOf(pod: string, { drifts, problems }: Plan, observations: readonly NodeObservation[]) {
   const driftsOn = (node: string) =>
     drifts.flatMap((drift) => (drift.node === node && "pod" in drift && drift.pod === pod ? [drift] : []));
@@ -89,7 +89,10 @@ function trialsOf(pod: string, { drifts, problems }: Plan, observations: readonl
   return { failing, unseen, running };
 }
 
-/** Checks whether another node declares the same value for this setting. A node with a different value proves nothing about it. */
+/**
+ * Checks whether another node declares the same value for the changed setting. If its value differs, the state of its pod does not show
+ * whether this node's value works.
+ */
 function isShared(change: PropertyChange, other: JsonObject | undefined, own: JsonObject | undefined): boolean {
   if (other === undefined || own === undefined) return false;
   return !podChanges(other, own).some((difference) => isSameSetting(difference, change));

@@ -4,7 +4,7 @@ import { isEtcdStep } from "../../etcd/steps";
 import type { Blocker, Plan } from "../control-plane-plan";
 import type { Hold } from "./holds/hold";
 
-/** Holds all steps after a failed rehearsal. If the plan could not be rehearsed, files and services are still repaired. */
+/** Holds all steps if the rehearsal failed. If it could not run, holds only the etcd steps, so files and services are still repaired. */
 export function holdUnrehearsed({ steps }: Plan, blocker: Blocker): Hold {
   return { steps: blocker.reason === "rehearsal-failed" ? steps : steps.filter(isEtcdStep), blockers: [blocker] };
 }

@@ -111,7 +111,10 @@ export function updateDeclaration(
   return { declaration: { ...declared, nodes, etcd }, adopted, kept, etcdVersion };
 }
 
-/** For the pods that keep their declaration, adopts only the live version and the non-revertible flags, such as encryption at rest. */
+/**
+ * Handles the pods whose live manifest is not adopted. From these pods, it adopts only the live version and the flags that `up` refuses
+ * to revert, such as encryption at rest.
+ */
 function adoptLastingSettings(
   declared: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],

@@ -96,7 +96,7 @@ export function parseSections(
         equipment: section("equipment", shape.equipment, parseInstalledSoftware),
         registration: section("registration", shape.registration, parseRegistration),
       })),
-    // A staged (temporary) file is not a leftover while the step that writes it is still running. A held node lock shows that a step runs.
+    // If the node lock is held, a step is running and may still be writing a staged (temporary) file. So staged files are not leftovers.
     residue:
       host.kind === "seen" && host.value.lock !== undefined && residue.kind === "seen"
         ? seen(residue.value.filter(({ kind }) => kind !== "staged-file"))

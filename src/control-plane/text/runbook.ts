@@ -52,7 +52,7 @@ function blockerItem(blocker: Blocker): string {
   const { snippet } = blocker;
   if (snippet === undefined) return prose(renderBlocker(blocker));
   const line = prose(renderBlocker({ ...blocker, nextStep: snippet.instruction }));
-  // Markdown ends a line at a carriage return too, and an unindented line would leave the block.
+  // Indent every line, or it would fall outside the code block. Markdown also treats a carriage return as a line break.
   const block = fenced(snippet.lines, snippet.language).split(/\r\n?|\n/);
   return [line, "", ...block].join("\n  ").replace(/^ +$/gm, "");
 }

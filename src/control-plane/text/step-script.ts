@@ -1,5 +1,5 @@
-// Renders the script that an adapter sends to a node for one step. The script takes the node lock, runs the step's commands, and prints
-// a final status line that the step's own output cannot forge.
+// Renders the script that is sent to a node for one step. The script takes the node lock, runs the step's commands, and prints a final
+// status line. That line contains a random string (`boundary`), so output from the commands cannot be mistaken for it.
 
 import { renderPkiStep } from "../../certificates/text/step-command";
 import { oneLine } from "../../core/printable";

@@ -43,7 +43,7 @@ export function judgeLostQuorum(
   const [failedTools, refused] = [count("tool-failure", "misrouted"), count("certificates")];
   const isProven = observedViews(own).some(({ etcd: { read } }) => read.kind === "seen");
   if (isProven) {
-    const summary = "a quorum is serving, but too few voters could be counted to identify it";
+    const summary = "a read proves that etcd has quorum, but too few voters responded to confirm its members";
     if (failedTools > 0) return { kind: "tool-failure", summary, evidence };
     return { kind: "unknown", summary, reason: "votes-not-countable", evidence };
   }
@@ -80,7 +80,8 @@ export function judgeLostQuorum(
     if (areApart && wholeNodes.length >= needed)
       return "the members still connect to each other's old addresses, and peer URLs cannot be updated without a quorum";
     const failing = nodesIn("start-failed");
-    if (failing.length > 0) return `${wholeNodes.length} can run, but etcd fails to start on ${failing.join(", ")}`;
+    if (failing.length > 0)
+      return `${wholeNodes.length} of the members can run, but etcd fails to start on ${failing.join(", ")}`;
     const others = undeclared.map(describeVoter).join("; ");
     const remaining = wholeNodes.length === 1 ? "member still has its data" : "members still have their data";
     return `only ${wholeNodes.length} declared ${remaining}${others === "" ? "" : `; undeclared voters in the member list: ${others}`}`;
@@ -135,9 +136,9 @@ function shareOneCluster(views: readonly EtcdNodeView[], nodes: readonly string[
 }
 
 /**
- * Checks whether a snapshot restore is declared and these members have lost the cluster's data. A single member that restarted with an
- * empty data directory soon has keys again, and so looks intact. After the restore has stopped such a member, the next plan must not
- * mistake it for the original cluster and restart it.
+ * Checks whether a snapshot restore is declared and these members have lost the cluster's data. A member that restarted alone with an
+ * empty data directory soon has keys again, and so looks intact. The restore stops such a member. Without this check, the next plan
+ * would mistake that member for the original cluster and restart it.
  */
 function areOutdated(
   declared: EtcdDeclaration,

@@ -153,8 +153,8 @@ function judgeDoubtful(
   if (reason === "other-cluster") return forked(`${verb} a different cluster`);
   if (reason === "newer-elsewhere" || reason === "several")
     return forked(`${verb} a cluster that conflicts with other nodes`);
-  // If every node was observed, no node is left that could confirm this cluster, so the cluster is reported as a fork. The exception
-  // is a cluster that lists most of the declared members, because such a cluster may have been restored manually.
+  // If every node was observed, no node is left that could confirm this cluster, so the cluster is reported as a fork. But a cluster that
+  // lists most of the declared members may have been restored manually, so its state is reported as unknown.
   const isAllSeen = members.every((member) => !["unreachable", "tool-failure"].includes(member.state));
   const isMinority = !finding.listsMajority || members.length === 1;
   if (isAllSeen && isMinority && (reason === "revision-went-back" || reason === "too-few-declared-members"))

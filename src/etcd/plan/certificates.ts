@@ -63,7 +63,7 @@ function faultsOf(file: EtcdCertificate, timeSeconds: number, member: EtcdMember
   const faults: readonly (CertificateFault | undefined)[] = [
     checkValidity(file, timeSeconds),
     file.isSignedByCa === false ? { kind: "wrong-issuer" } : undefined,
-    // Older observations and simulated members list only the subject alternative names, without their types (DNS name or IP address).
+    // Older observations and simulated members have no `altNames`. They have only `names`, without types (DNS name or IP address).
     checkNames(file.altNames ?? file.names.map(altNameOf), hosts),
   ];
   return faults.filter((fault) => fault !== undefined);

@@ -52,7 +52,7 @@ export function isRejoinAccepted({ etcd, views, history }: EtcdPlanInput): boole
   return identity.isAccepted && (hasForeignData || etcd.acceptCluster !== history.acceptedCluster);
 }
 
-/** Checks whether the cluster runs on several nodes and contains data. A member that bootstrapped alone never does both. */
+/** Checks whether the cluster runs on several nodes and contains data. A member that bootstrapped alone never meets both conditions. */
 export function isClusterInUse({ nodes, revision }: EtcdQuorum): boolean {
   return nodes.length > 1 && !isEmptyStore(revision, 0);
 }
@@ -80,7 +80,7 @@ function acceptedCluster(etcd: EtcdDeclaration, history: EtcdHistory, held: read
 }
 
 /**
- * Finds a cluster that was restored from the recorded cluster, but that `up` did not record because it exited too early. A restored
+ * Finds a cluster that was restored from the recorded cluster, in case `up` exited before it could record the new id. A restored
  * cluster's id is derived from the restore name. This function can only try the names that quorate suggests, so it misses any other name.
  */
 function findSuccessor(

@@ -6,7 +6,7 @@ import type { EtcdAnswer, EtcdObservation } from "../observation";
 import type { EtcdProbeSection } from "../probe-sections";
 
 /**
- * Probe sections whose fields cannot be marked as unknown. To find out whether the probe failed to read one of these sections, check the
+ * Probe sections whose fields have no "unknown" value. To find out whether the probe failed to read one of these sections, check the
  * observation's `unseen` list.
  */
 const statelessSections = {

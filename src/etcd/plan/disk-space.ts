@@ -29,7 +29,8 @@ export function diskFullBlocker(planning: Planning, member: AssessedMember): Etc
 
 /** Returns a blocker if the member's replacement would not have enough disk space for the database. */
 export function replacementSpaceBlocker(planning: Planning, { node, state }: AssessedMember): EtcdBlocker | undefined {
-  // Deleted files that are still open free their space when etcd exits. A member that only needs a start downloads nothing.
+  // No check is needed if etcd has deleted files open, because their space is freed when etcd exits. No check is needed for a stopped
+  // or starting member either, because it downloads nothing.
   const isHeld = etcdOf(planning, node)?.data.isDeletedUnderProcess === true;
   if (isHeld || ["stopped", "starting"].includes(state)) return undefined;
   return databaseSpaceBlocker(planning, node, databaseBytes(planning));

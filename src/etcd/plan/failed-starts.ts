@@ -29,7 +29,7 @@ export function withFailedStarts(planning: Planning, part: PlanPart): PlanPart {
   }
   if (clusterState.kind !== "quorum-lost" || clusterState.canBeStarted)
     return { steps: part.steps, blockers: [...blockers, ...others] };
-  // A declared restore allows giving up on members that fail for an unknown reason.
+  // If a restore is declared, do not try to fix members that fail for an unknown reason: the restore may replace them.
   const isRestoring = planning.input.etcd.restore !== undefined;
   const fixable = failed.filter(({ startFailure }) => !isRestoring || startFailure?.kind === "environment");
   const steps = stepsOnceFixed(
@@ -50,7 +50,7 @@ function stepsOnceFixed(planning: Planning, nodes: readonly string[]): readonly 
   if (nodes.length === 0) return undefined;
   const { restore: _restore, ...etcd } = planning.input.etcd;
   const { views, history, definitionDrifts } = planning.input;
-  // Assess the cluster as if the etcd configuration of these members had drifted. They then count as stopped, and so get a start step.
+  // Assess the cluster again, pretending that the configuration of these members has drifted. They then count as stopped and get started.
   const faulty = { ...definitionDrifts, ...Object.fromEntries(nodes.map((node) => [node, "its last start failed"])) };
   const assessment = assessEtcd(etcd, views, history, faulty);
   if (assessment.clusterState.kind !== "quorum-lost" || !assessment.clusterState.canBeStarted) return undefined;

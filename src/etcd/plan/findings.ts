@@ -1,4 +1,4 @@
-// Reports etcd's drift from the declaration, and notes for the operator that no step acts on.
+// Reports how etcd differs from the declaration. Also creates notes, which tell the operator about issues that no step handles.
 
 import { type Finding, note } from "../../core/finding";
 import { observedViews } from "../assessment";

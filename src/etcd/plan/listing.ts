@@ -60,8 +60,8 @@ export function findElsewhere(
 
 /**
  * Returns a message if etcd is not running on this node and its data belongs to a member listed at another address. Starting such a copy
- * would let the member vote twice. Without a quorum, this checks the member list of every observed node. If a node's etcd does not
- * respond, the last list in its on-disk log is used.
+ * would let the member vote twice. Without a quorum, this function checks the member list of every observed node. If a node's etcd does
+ * not respond, the function uses the last member list in that etcd's on-disk log.
  */
 export function findCopied(
   member: EtcdMemberSettings,
@@ -116,7 +116,7 @@ interface ShownList {
 /** The maximum number of revisions by which a database can lag behind its log. Source: etcd server/storage/backend, defaultBatchLimit. */
 const unwrittenRevisionsMax = 10_000;
 
-/** Checks whether this list is definitely newer than the other. A list is outdated if an address changed while its member was down. */
+/** Checks whether the first list is definitely newer than `other`. A node's list is outdated if an address changed while it was down. */
 function isNewer({ revision }: ShownList, other: ShownList): boolean {
   return revision !== undefined && other.revision !== undefined && revision > other.revision + unwrittenRevisionsMax;
 }

@@ -91,7 +91,7 @@ function requireFullObservation(finding: MemberVerdict, view: EtcdNodeView | und
 /** The CA check is skipped for a member in one of these states, which mean that it is in the quorum or was not observed. */
 const statesWithoutCaCheck: readonly EtcdMemberState[] = ["voting", "learning", ...unobservedStates];
 
-/** A member whose certificates would keep it from rejoining is never removed, even if its data is bad. */
+/** Marks a member whose certificates would keep it from rejoining. Such a member is never removed, even if its data is bad. */
 function requireTrustedCa(
   finding: MemberVerdict,
   view: EtcdNodeView | undefined,

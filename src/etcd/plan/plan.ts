@@ -66,7 +66,7 @@ function withTimeoutBlockers(planning: Planning, { steps, blockers }: PlanPart):
   return { steps, blockers: [...slow.map((member) => timeoutBlocker(planning, member)), ...others] };
 }
 
-/** Returns the running members that must not be stopped as a side effect: they could not rejoin, or the quorum may depend on them. */
+/** Returns the running members that other repairs must not stop. Such a member could not rejoin, or the quorum may depend on it. */
 function irreplaceable(planning: Planning, pauses: EtcdPlan["pauses"]): EtcdPlan["mustRunOn"] {
   const found = planning.assessment.members.flatMap((member) => {
     const { node } = member;

@@ -22,7 +22,7 @@ export function preflightBlocker(planning: Planning, node: string): EtcdBlocker 
   return startBlocker(planning, node) ?? (obstacle === undefined ? undefined : unready(node, obstacle));
 }
 
-/** Returns a blocker if a member with existing data cannot start. This needs fewer checks, since etcd then ignores membership flags. */
+/** Returns a blocker if a member cannot start on its existing data. etcd then ignores membership flags, so fewer checks are needed. */
 export function startBlocker(planning: Planning, node: string): EtcdBlocker | undefined {
   const definition = etcdOf(planning, node)?.definition;
   const [, pod] = declaredPod(planning, node);
@@ -104,7 +104,7 @@ function undeclaredPod(planning: Planning, node: string): EtcdBlocker | undefine
   );
 }
 
-/** Returns a blocker if etcd lists an invalid peer URL. Listed URLs are untrusted input, and are passed on to every member that joins. */
+/** Returns a blocker if etcd's member list has an invalid peer URL. These URLs are untrusted, and every joining member receives them. */
 function invalidPeerUrlBlocker(planning: Planning, node: string): EtcdBlocker | undefined {
   const members = planning.assessment.quorum?.members ?? [];
   const invalid = members.find(({ peerUrls }) => peerUrls.some((url) => !isMemberUrl(url)));

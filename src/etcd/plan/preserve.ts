@@ -30,11 +30,12 @@ export function withSnapshotFirst(
 ): PlanPart {
   if (steps.length === 0) return nothing;
   const takesAway = steps.some((step) => etcdStepKind(step).takesAway);
-  // The snapshot that the cluster was just restored from is enough for adding members. Destructive steps need a new snapshot, because the
-  // restore raised the revision and the old snapshot does not include that change.
+  // After a restore, the restore's source snapshot is enough for adding members. Destructive steps need a new snapshot, because the
+  // restore raised the revision and the source snapshot does not include that change.
   const counts = (path: string) => isOwn(planning, path) || (!takesAway && isOrigin(planning, path));
   const kept = hasFreshSnapshot(planning, target, counts) ? nothing : save(planning, target);
-  // Finish an interrupted replacement: a member that was already removed can rejoin without another snapshot.
+  // If no snapshot can be saved, refuse only destructive steps. Other steps still run, so that after an interrupted replacement, the
+  // member that was already removed can rejoin.
   if (kept.blockers.length > 0 && takesAway) return kept;
   const firstLoss = steps.findIndex((step) => etcdStepKind(step).takesAway);
   if (firstLoss < 0) return act([...kept.steps, ...steps]);

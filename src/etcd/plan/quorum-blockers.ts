@@ -74,7 +74,7 @@ function adviseOwnMembers(planning: Planning): Advice | undefined {
 }
 
 export function unknownBlockers(planning: Planning, why: EtcdUnknownReason): readonly EtcdBlocker[] {
-  // A single member with no recorded history is blocked only if its store is empty. Otherwise its revision is recorded, with a note.
+  // This case is a single member with no recorded history. An empty store is a blocker. Otherwise its revision is recorded, with a note.
   if (why === "no-recorded-revision") return emptyStoreBlockers(planning);
   const node = firstNode(planning);
   const message = `etcd is left unchanged: ${planning.assessment.clusterState.summary}`;

@@ -153,7 +153,7 @@ function doubtAbout(context: QuorumContext, quorum: EtcdQuorum): UnverifiedClust
   const comparable = isIdentified ? views.filter(({ etcd }) => !isForeign(identity, clusterHeldBy(etcd))) : views;
   const newer = newerElsewhere(quorum, comparable);
   if (newer !== undefined) return { reason: "newer-elsewhere", text: newer };
-  // Skip the remaining checks if the recorded revision and members belong to another cluster id.
+  // The remaining checks use the recorded revision and members. Skip them if that record belongs to another cluster id.
   if (isIdentified && !isSameId(history.lastClusterId, quorum.clusterId)) return undefined;
   return revisionDoubt(context, quorum) ?? sizeDoubt(context, quorum);
 }
@@ -168,8 +168,8 @@ function isRestoredByHand({ etcd, views, isAllSeen, history, identity }: QuorumC
 }
 
 /**
- * Checks whether the other cluster may have writes that clients rely on. If not, that cluster is a single member that bootstrapped alone,
- * and the member is replaced.
+ * Checks whether the other cluster may have writes that clients rely on. If it has none, it is only a single member that bootstrapped
+ * alone, and the plan replaces that member.
  */
 function isRival(quorum: EtcdQuorum, other: EtcdQuorum): boolean {
   if (isSameId(other.clusterId, quorum.clusterId) || isEmptyStore(other.revision, 0)) return false;
@@ -277,7 +277,7 @@ function areOthersBlank({ views, isAllSeen, identity }: QuorumContext, quorum: E
     others.every(({ etcd }) => {
       const held = etcd.data.identity?.clusterId;
       if (isIdentified && isForeign(identity, held)) return true;
-      // Incomplete data proves nothing. Accept a quorum of several nodes, but not a single node, which may have bootstrapped alone.
+      // Incomplete data on this node proves nothing. Accept the quorum only if it has several nodes: one node may have bootstrapped alone.
       if (etcd.data.state === "incomplete") return quorum.nodes.length > 1;
       return isBlank(etcd) || isSameId(held, quorum.clusterId);
     })

@@ -32,8 +32,8 @@ export function freeSpace(planning: QuorumPlanning): PlanPart {
   const revision = compactionOf(planning);
   const mustCompact = revision - compacted > historyKept(quorum.revision);
   const defragmented = voters.filter(({ node }) => mustCompact || isFragmented(planning, node));
-  // A member that will be replaced is not defragmented. It would raise the alarm again on the next write, so the alarm stays armed.
-  // If that member lags, compaction stops at its revision. The later revisions are compacted after the member has been removed.
+  // An unhealthy voter that will be replaced is not defragmented. It would raise the alarm again on the next write, so the alarm is not
+  // disarmed yet. If that voter lags, compaction stops at its revision. The later revisions are compacted after it has been removed.
   const hasUnhealthyVoter = planning.assessment.members.some((member) => member.isCounted && member.state !== "voting");
   if (!mustCompact && defragmented.length === 0) {
     const full = hasUnhealthyVoter ? [] : voters.flatMap(({ node }) => stillFull(planning, node) ?? []).slice(0, 1);
@@ -53,8 +53,8 @@ export function freeSpace(planning: QuorumPlanning): PlanPart {
   ]);
 }
 
-// Leases and watchers advance the revision slightly even while puts are rejected. To avoid compacting forever, tolerate a history of a
-// tenth of the revisions, up to 1000.
+// Leases and watchers advance the revision slightly even while puts are rejected. To avoid compacting forever, skip the compaction if the
+// history is at most a tenth of all revisions, and at most 1000 revisions.
 function historyKept(revision: number): number {
   return Math.min(1000, Math.floor(revision / 10));
 }

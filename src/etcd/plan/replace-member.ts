@@ -85,7 +85,7 @@ export function replaceMember(planning: QuorumPlanning, member: AssessedMember):
   ]);
 }
 
-/** Quarantines (marks as bad) the data that a member still has under its current id, unless that data is already quarantined. */
+/** Quarantines (marks as bad) the member's data, if the data has the member's current id and is not already quarantined. */
 export function quarantineOwnData(planning: QuorumPlanning, member: AssessedMember): readonly EtcdStep[] {
   const { node, entry, state } = member;
   const etcd = etcdOf(planning, node);
@@ -199,8 +199,8 @@ function stopAndRemove(planning: QuorumPlanning, replaced: Replaced): readonly E
 }
 
 /**
- * Stops forked members. While a new member is joining, also stops stale and crash-looping members. They may give the new member a wrong
- * member list and make the join fail.
+ * Stops forked members. While a new member is joining, also stops stale and crash-looping members, because these may give the new member
+ * a wrong member list and make the join fail.
  * Source: etcd server/etcdserver/cluster_util.go getClusterFromRemotePeers: the first answer is taken.
  */
 export function stopForks(planning: QuorumPlanning): PlanPart {
@@ -223,8 +223,8 @@ function replaceable(planning: Planning, member: AssessedMember): readonly Repla
 }
 
 /**
- * Archives the data of removed members before another member is removed. Once etcd lists fewer than half of the declared members, leftover
- * data on another node would keep quorate from verifying that this cluster is the original one.
+ * Archives the data of removed members before another member is removed. After more removals, etcd may list fewer than half of the
+ * declared members. Quorate then accepts the cluster as the original only if no other node has leftover data that could be the real data.
  */
 export function clearUnlisted(planning: QuorumPlanning): PlanPart {
   const unlisted = keptMembers(planning).filter(({ entry, state }) => entry === undefined && !isRefused(state));

@@ -45,7 +45,7 @@ export function restoreQuorum(planning: Planning, restore: EtcdRestore): PlanPar
   const why = "it is not responding, so it must be stopped to read the revision from its database";
   if (unread.length > 0) return act(unread.map(({ node }) => stopMember(planning, node, why)));
   const stops = stopAll(planning, goal);
-  // If the member whose data is restored still responds, it is stopped only after it has served its snapshot.
+  // A source member that is read from its files is stopped first. A source member that still responds must serve its snapshot first.
   const before = isReadFromFiles(planning, goal) ? stops.filter(({ node }) => node === restore.source.node) : [];
   return act([
     ...stopAllWriters(planning),
@@ -132,7 +132,10 @@ function stopAll(planning: Planning, goal: RestoreGoal): readonly EtcdStep[] {
   });
 }
 
-/** Marks a member's data as bad (quarantines it) if the data crashes etcd. Otherwise the stopped member would seem to need only a start. */
+/**
+ * Marks a member's data as bad (quarantines it) if the data crashes etcd. Without the mark, a later plan would see an ordinary stopped
+ * member and try to start it.
+ */
 function markCrashing(planning: Planning, goal: RestoreGoal, node: string): readonly EtcdStep[] {
   const { source } = goal.restore;
   const isCrashing = planning.assessment.members.some(

@@ -71,7 +71,7 @@ export function hasFailed({ service }: EtcdObservation): boolean {
   return service.state === "failed" || (service.restarts ?? 0) > 0;
 }
 
-/** Returns the verified snapshots of the declared cluster that a repair left on the nodes. Omits those that the operator's machine has. */
+/** Returns the declared cluster's verified snapshots that a repair left on the nodes, unless they are also on the operator's machine. */
 export function snapshotsOnNodes(planning: Planning): readonly SnapshotSource[] {
   const { views, history } = planning.input;
   const { id: clusterId } = identityOf(planning);

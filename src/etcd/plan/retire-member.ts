@@ -76,8 +76,8 @@ function retireVoter(planning: QuorumPlanning, retired: RetiredMember): PlanPart
   const transfer = canTransfer ? transferLeadership(planning, retired.assessed) : undefined;
   const before = [...stopApiServer(planning, retired), ...(transfer === undefined ? [] : [transfer])];
   const stop = stopEtcd(planning, retired);
-  // A removed member exits and its supervisor restarts it. If its files were deleted, it would then start an empty cluster.
-  // So stop such a member before the removal.
+  // A removed member exits, and its supervisor restarts it. A member whose files were deleted would then start an empty cluster, so it
+  // is stopped before the removal.
   if (retired.assessed?.state === "wiped-running")
     return withRemoval(planning, retired, [...before, ...stop], archive(planning, retired));
   return withRemoval(planning, retired, before, [...stop, ...archive(planning, retired)]);

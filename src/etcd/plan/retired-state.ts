@@ -92,7 +92,7 @@ function judgeMachine(
   };
 }
 
-/** Explains why the etcd on a retired machine is not the retired member, if it is not. The machine may have been reused. */
+/** Returns the reason if the etcd on a retired machine is not the retired member. This happens when the machine has been reused. */
 function describeForeign(planning: Planning, etcd: EtcdObservation, entry: EtcdMember | undefined): string | undefined {
   const { quorum } = planning.assessment;
   const id = memberHeldBy(etcd);

@@ -17,8 +17,8 @@ export function withPrecondition(planning: Planning, step: EtcdStep): EtcdStep {
 
 /** Adds the precondition to the first step. Later steps are marked as a forecast: they are shown, but planned again before they run. */
 export function asChain(planning: Planning, steps: readonly EtcdStep[]): readonly EtcdStep[] {
-  // If a step is a retry, the step after it may run too. A retry that fails again changes nothing, so it must not prevent the start of
-  // the next member.
+  // Normally only the first step may run. If it is a retry, the step after it may run too: a retry that fails again changes nothing, so
+  // it must not prevent the start of the next member.
   const mayRun = (index: number) => steps.slice(0, index).every(({ isRetry }) => isRetry === true);
   return steps.map((step, index) => (mayRun(index) ? withPrecondition(planning, step) : { ...step, isForecast: true }));
 }

@@ -11,8 +11,8 @@ import { strayAdvice } from "./add-blockers";
 import { act, nothing, type PlanPart, refuse } from "./plan-part";
 
 /**
- * Reports members that are neither declared nor retired. They are never removed, because the declaration may have a typo, or they may
- * be joining.
+ * Reports members that are neither declared nor retired. They are never removed: the declaration may have a typo, or the member may
+ * be in the middle of joining.
  */
 export function reportUndeclaredMembers(planning: Planning): PlanPart {
   const [survivor] = healthyVoters(planning);

@@ -12,7 +12,7 @@ import type { EtcdDeclaration } from "../declaration";
 import { isSameId } from "../member-id";
 import { answered, type EtcdAnswer, type EtcdObservation } from "../observation";
 
-/** After this long, a process is not just briefly up between two crashes. It has also had time to open a typical database. */
+/** A process that has run for this long is not in a crash loop. It has also had time to open a typical database. */
 const settledAfterSeconds = 20;
 
 /** Checks whether the member's process has been running for at least `settledAfterSeconds`. */
@@ -93,7 +93,7 @@ export function allowForTimeouts(etcd: EtcdDeclaration, views: readonly EtcdNode
   return { clusterState: { kind: "timed-out", summary, evidence: clusterState.evidence }, members };
 }
 
-/** Checks whether the assessed cluster state can be kept despite timeouts. It can if it leads to no restore and no advice to restore. */
+/** Checks whether the assessed state is safe to use despite timeouts. That is true if Quorate would neither run nor suggest a restore. */
 function isValidDespiteTimeouts(etcd: EtcdDeclaration, state: EtcdClusterState): boolean {
   if (state.kind === "quorum-lost") return state.canBeStarted && etcd.restore === undefined;
   return state.kind === "certificates" || (state.kind === "unknown" && state.reason === "no-recorded-revision");
@@ -125,8 +125,8 @@ function mayHaveQuorum(
 }
 
 /**
- * Returns the members for which too few voters respond to count a quorum. A linearizable read on each of these members succeeded, which
- * proves that the quorum exists.
+ * Returns the members that belong to a working quorum, although too few of their cluster's voters responded to count that quorum.
+ * A linearizable read succeeded on each of these members, which proves that the quorum exists.
  */
 export function uncountedServers(views: readonly EtcdNodeView[]): readonly ObservedView[] {
   const seen = observedViews(views);

@@ -1,4 +1,4 @@
-// Handles retired members that could not be queried but may still vote. If the quorum depends on such a vote, it cannot be confirmed.
+// Handles retired members that could not be queried but may still vote. A quorum that depends on such a vote cannot be confirmed.
 
 import type { NextAction } from "../../core/next-action";
 import type { EtcdBlocker } from "../etcd-plan";

@@ -17,7 +17,7 @@ import { snapshotObstacle, snapshotSource } from "./disk-space";
 import { replacementConsent } from "./member-blockers";
 import { act, nothing, type PlanPart, refuse } from "./plan-part";
 
-/** Older copies are assumed to be from an earlier incident. */
+/** The maximum age of a usable copy. An older copy is assumed to be from an earlier incident. */
 const copyAgeSecondsMax = 86_400;
 
 /** The copies to make before a member is replaced. */
@@ -108,8 +108,8 @@ function differs(planning: QuorumPlanning, member: AssessedMember, id: MemberId)
   if (member.state === "corrupt") return true;
   if (member.state !== "quarantined" && member.state !== "crash-looping") return false;
   const log = etcdOf(planning, member.node)?.logTail ?? [];
-  // A stopped member reports no hash. But the majority's data is copied before a differing member is stopped. So if such a copy
-  // exists, this member's data differed.
+  // A stopped member reports no hash, so use the stored copies as evidence. Quorate copies the majority's data before it stops a member
+  // whose data differs. So if such a copy exists, this member's data differed.
   return log.some(reportsInconsistency) || keptVariants(planning, id).length > 0;
 }
 
@@ -159,7 +159,7 @@ function copyFrom(planning: QuorumPlanning, node: string, id: MemberId, reason: 
   const saved = savedOn(planning, node, id);
   if (saved === undefined) {
     const save = saveSnapshot(planning, node, nodeFileName(id), reason, isOfFiles);
-    // The collect step has placeholders until the next plan: the checksum and revision are known only after the snapshot is saved.
+    // The checksum and revision are known only after the snapshot is saved. Until the next plan, the download step has placeholders.
     const forecast = { path: save.path, sha256: "", localFile: `${directory}/variant-${id}-${side}-${node}-*.db` };
     return [save, collectSnapshot(planning, node, { ...forecast, isVariant: true }, reason)];
   }

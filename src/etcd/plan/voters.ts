@@ -91,9 +91,9 @@ export function describeVoter({ id, peerUrls, name }: ListedMember): string {
 }
 
 /**
- * Returns the peer URLs that the cluster is known to have had. If a member's log lists none of these URLs except its own, that member has
- * bootstrapped alone. Returns undefined if the only evidence is a list with one member, because a member that bootstrapped alone has
- * such a list too.
+ * Returns the peer URLs that the cluster is known to have had. They identify a member that has bootstrapped a cluster of its own: its
+ * log lists no other member with one of these URLs. Returns undefined if the only evidence is a list with one member, because that
+ * list could come from such a member.
  */
 export function knownPeerUrls(
   views: readonly ObservedView[],

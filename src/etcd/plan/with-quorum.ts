@@ -183,7 +183,7 @@ function relieveBadLeader(planning: QuorumPlanning): PlanPart {
 }
 
 // Members that only need a start come first, because etcd rejects new members while a voter is down. Next come replacements in progress,
-// then members that do not vote (so a mistake costs no vote), and the leader last.
+// and then members that do not vote, because replacing them cannot cost a vote. The other voters follow, and the leader comes last.
 function byUrgency(a: AssessedMember, b: AssessedMember): number {
   return rank(a) - rank(b) || (a.node < b.node ? -1 : 1);
 }
@@ -210,7 +210,7 @@ function resumePaused(planning: Planning): readonly EtcdStep[] {
 function severalDown(planning: QuorumPlanning): EtcdBlocker | undefined {
   const down = keptMembers(planning).filter((member) => member.state !== "voting" && !hasYetToJoin(planning, member));
   const [first] = down;
-  // A single stopped member may be started even if others were only partly observed, because that only adds a vote.
+  // One stopped member may be started even if other members were only partly observed, because a start can only add a vote.
   const known = down.filter((member) => isDown(member, etcdOf(planning, member.node)));
   if (known.length < 2 && known.every(({ state }) => ["stopped", "starting"].includes(state))) return undefined;
   // A declared restore implies `repairSeveral`.

@@ -97,9 +97,9 @@ function mustStartFirst(
   // If enough members are running, an election may be under way.
   const running = intact.filter((seen) => seen.status.kind === "seen" || (seen.service.hasProcess && !hasFailed(seen)));
   if (running.length >= votesNeeded) return true;
-  // A member that was just started may hold newer data. To read that data, Quorate would have to stop the member again.
+  // A member that was just started may have newer data. Wait for it to report its revision instead of stopping it to read its files.
   if (running.some(isUnread)) return true;
-  // If etcd does not support learners, all members are restored at once. A majority of them may have accepted writes since the restore.
+  // Without learner support, a restore covers all members at once. They may have accepted writes since, so start them instead.
   const goal = restoreGoal(planning, restore);
   if (intact.some((seen) => isRestoredData(seen, goal))) return goal.nodes.length > 1;
   const { source } = restore;

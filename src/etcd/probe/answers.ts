@@ -103,8 +103,8 @@ const earlierQuestion = z.object({ earlierRevision: count });
 
 /**
  * Parses two lines: the endpoint's status, and the output of `endpoint hashkv -w json`. The header in the second line states the revision
- * that was hashed, even if the store has advanced since. If the probe also hashed an earlier revision, two more lines follow: the
- * earlier revision and its hash. That revision needs its own line, because the header of the earlier hash states the newest revision.
+ * that was hashed, even if the store has advanced since. If the probe also hashed an earlier revision, two more lines follow: that
+ * revision and its hash. The revision is printed separately, because etcd's response header shows the newest revision in this case too.
  * Source: etcd server/etcdserver/api/v3rpc/maintenance.go HashKV, mvcc/kvstore.go hashByRev.
  */
 export function parseHash(output: ToolOutput | undefined): EtcdAnswer<EtcdHash> {

@@ -22,8 +22,8 @@ function directoriesIn(records: readonly ProbeRecord[]) {
 }
 
 /**
- * Parses the state of etcd's data on any node. Uses the declared directory, falling back to one from a manifest, and returns
- * undefined if there is neither. Among several directories, prefers one whose data is not present.
+ * Parses the state of etcd's data on any node. Uses the declared directory, or else a directory from a manifest. Returns undefined if
+ * there is neither. If there are several directories, reports the first one whose state is not "present", or else the first one.
  * @throws Error if a line of the output is incomplete.
  */
 export function parseEtcdData(stdout: string): EtcdDataObservation | undefined {

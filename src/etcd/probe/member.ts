@@ -31,8 +31,8 @@ export function parseEtcdMember(
   const sections: MemberSections = Object.fromEntries(
     etcdProbeSections.map((section) => [section, toolOutput(printed, section)]),
   );
-  // A timeout of the log section is ignored, because a slow log does not make a member unhealthy. But a log section that did not
-  // arrive is listed in `unseen`, because it means that the probe's output was cut off.
+  // A timeout of the log section is ignored, because a slow log does not make a member unhealthy. If the log section is missing
+  // entirely, the probe's output was cut off, so the section is listed in `unseen`.
   const unseen = etcdProbeSections.filter((section) => {
     const output = sections[section];
     if (output === undefined) return true;

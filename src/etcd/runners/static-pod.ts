@@ -36,7 +36,7 @@ export const staticPod: EtcdRunnerKind<z.infer<typeof staticPodSchema>> = {
     excluded: ["/etc/kubernetes/tmp"],
   },
   isPod: true,
-  // A static pod cannot be kept from restarting while it runs: the only way is to move its manifest out, and then the kubelet stops it.
+  // Restarts cannot be disabled while the pod keeps running. The only way to disable them is to move the manifest out, which stops the pod.
   canPause: false,
   keepsPause: true,
   joinsByMemberDirectory: false,

@@ -43,7 +43,7 @@ const toolsByFailure: Readonly<Partial<Record<EtcdCallFailure, EtcdWorldNode["to
   garbage: "garbage",
 };
 
-/** If the member has moved to an undeclared machine, returns that machine, on which the member is assumed to run. Otherwise empty. */
+/** If the member has moved to an undeclared machine, returns a simulated node for that machine with the member running. Otherwise empty. */
 export function movedMachine(
   left: EtcdWorldNode,
   state: AssessedMember | undefined,

@@ -1,5 +1,5 @@
-// Builds a world (a simulated etcd cluster) from observations of live nodes, so that a plan can be rehearsed on it. Assumes the worst
-// about unobserved state: an unreachable node does not vote. The rehearsal checks that this copy matches the live nodes.
+// Builds a world (a simulated etcd cluster) from observations of live nodes, so that a plan can be tested on it. Assumes the worst about
+// unobserved state: an unreachable node does not vote. The simulator also checks that this copy matches the live nodes.
 
 import { checkValidity } from "../../certificates/rules";
 import type { AssessedMember, EtcdAssessment, EtcdNodeView } from "../assessment";
@@ -152,7 +152,10 @@ function highest(copies: readonly Copied[]): number {
   return Math.max(0, ...copies.map(revisionOf));
 }
 
-/** Returns the first member list available: the quorum's, the longest one reported, the newest one in a log, or the declared members. */
+/**
+ * Returns a raft group's member list. Uses the first of these that is available: the quorum's list, the longest list that a member
+ * reports, the newest list in a write-ahead log, or the declared members.
+ */
 function listOf(
   key: string,
   own: readonly Copied[],

@@ -7,7 +7,7 @@ import { type EtcdEffectResult, type EtcdWorld, refused, worldNode } from "../wo
 import { writeOnce } from "../world/raft";
 import { findUnmetEtcdPrecondition } from "./step-condition";
 
-/** Applies one effect of a step, runs supervisors and raft until nothing changes, then simulates one client write. */
+/** Applies one effect of a step. Then simulates the service managers and raft until nothing changes, and finally one client write. */
 export function applyEtcdEffect(world: EtcdWorld, step: EtcdChangeStep, effect: EtcdEffectKind): EtcdEffectResult {
   const node = worldNode(world, step.node);
   const kind = etcdStepKind(step);

@@ -1,5 +1,4 @@
-// Defines the faults of etcd nodes and how each changes the world (the simulated cluster). Used by scenarios, rehearsals and random
-// exploration.
+// Defines the faults of etcd nodes and how each changes the world (the simulated cluster).
 
 import { z } from "zod";
 import { defaultProbeTimeoutSeconds } from "../../core/probe-timeout";
@@ -68,7 +67,7 @@ const nodeFaults = {
   "etcd-data-wiped": (node) => ({ data: { kind: "none" }, held: node.isRunning ? memberData(node) : undefined }),
   // Some files are missing, so etcd cannot start.
   "etcd-data-damaged": () => ({ ...endProcess(undefined), data: { kind: "damaged" } }),
-  // All files exist, but etcd crashes on them: a zeroed database page, which the offline check detects, or a bad log record.
+  // All files exist, but etcd crashes when it reads them. The offline database check detects a zeroed page, but not a bad log record.
   "etcd-database-damaged": (node) => damageData(node, "database"),
   "etcd-log-damaged": (node) => damageData(node, "log"),
   // The member's data differs from its peers', and etcd does not notice.

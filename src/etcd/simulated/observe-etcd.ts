@@ -37,7 +37,7 @@ import { loggedMembersOf, logTailOf, raftIndexOf } from "./observe-logs";
 const day = 86_400;
 /** Number of keys in a store that has been in use. */
 const keysUsed = 300;
-/** Above this revision a store has been in use. */
+/** A store whose revision is higher than this counts as having been in use. */
 const emptyRevisionMax = 3;
 /**
  * Before the first compaction, the probe requests a second hash at a revision that is a multiple of one of these numbers.

@@ -9,8 +9,8 @@ import { type EtcdStepKind, keepVotes, stepOn } from "./step-kind";
 import { neededBytes, timeoutFlag } from "./variables";
 
 /**
- * If `sizeMaxBytes` is set, the step fails when the file is still larger afterwards. Some versions report a missing or stale in-use
- * size, so only defragmenting shows whether the database is full of live data.
+ * If `sizeMaxBytes` is set, the step fails when the database file still exceeds it afterwards. Some etcd versions report a missing or
+ * stale in-use size, so only defragmenting shows whether the database is full of live data.
  */
 export function defragment(planning: Planning, node: string, sizeMaxBytes: number | undefined) {
   const reason = `${node} must release the space freed by compaction; it cannot write during defragmentation`;

@@ -10,7 +10,7 @@ import { changeOwnNode, type EtcdStepKind, keepVotes, stepOn } from "./step-kind
 import { fileVariables, snapshotVariables } from "./variables";
 
 export function deliverSnapshot(planning: Planning, node: string, localFile: string, path: string, sha256: string) {
-  const base = stepOn("etcdDeliverSnapshot", planning, node, path, `${node} is restored from this snapshot`);
+  const base = stepOn("etcdDeliverSnapshot", planning, node, path, `${node} will be restored from this snapshot`);
   return { ...base, localFile, path, sha256, fileTool: fileToolOn(planning, node) };
 }
 

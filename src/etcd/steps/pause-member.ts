@@ -1,5 +1,5 @@
-// Keeps etcd from starting: moves its manifest out of the manifest directory, blocks its systemd unit or runs `monit unmonitor`. If etcd is
-// already running, it keeps running, unless it is a static pod.
+// Keeps etcd from starting: moves its manifest out of the manifest directory, blocks its systemd unit or runs `monit unmonitor`. Under
+// systemd or monit, a running etcd keeps running. A static pod stops, because its manifest is gone.
 
 import { noOutputExpected } from "../../core/step-kind";
 import { type Planning, settingsOf } from "../planning";

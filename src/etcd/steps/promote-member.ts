@@ -44,7 +44,7 @@ export const promotingMember: EtcdStepKind<
   }),
   // The learner has just responded, so its vote can be counted.
   votesAfter: (votes, { subject }) => withVote({ ...votes, voters: votes.voters + 1 }, subject),
-  // Check the quorum first, because etcd promotes a learner that was recently in sync even if it has died since.
+  // Check the quorum first. etcd promotes a learner that was recently in sync, even if that learner has died since then.
   restsOn: { quorum: true },
   sparesItsNode: true,
   needsTools: true,

@@ -8,7 +8,7 @@ import { manifestLocationOf } from "./manifests";
 import { changeOwnNode, type EtcdStepKind, loseOwnVote, stepOn } from "./step-kind";
 
 /**
- * The time that etcd has to stop. etcd itself exits in seconds. But the kubelet checks manifests only every 20 s, and then allows a
+ * How long to wait for etcd to stop. etcd itself exits in seconds. But the kubelet checks manifests only every 20 s, and then allows a
  * static pod 30 s to exit. Source: lab runs, in which stopping took up to 31 s.
  */
 const timeoutSeconds = 60;

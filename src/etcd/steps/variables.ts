@@ -21,7 +21,7 @@ export function timeoutFlag(step: EtcdStepBase): string {
   return `--command-timeout=${stepTimeoutSeconds(step) - overheadSeconds}s`;
 }
 
-/** Returns the variables of templates/etcd/parts/file.hbs. `hasClient`: the template also queries the endpoint. */
+/** Returns the variables of templates/etcd/parts/file.hbs. Set `hasClient` if the step's script also queries the etcd endpoint. */
 export function fileVariables(
   { at: { client }, fileTool }: EtcdStepBase & { readonly fileTool: EtcdFileTool },
   hasClient = false,

@@ -10,7 +10,7 @@ import { type EtcdStepKind, stepOn } from "./step-kind";
 
 /**
  * The base timeout, which is the same as for an API server. A joining member first receives the entire database, so `waitForMember`
- * adds time for its size.
+ * adds time based on the database size.
  */
 const joinTimeoutSeconds = 300;
 

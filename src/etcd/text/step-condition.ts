@@ -38,7 +38,7 @@ export function withCondition(
 }
 
 /**
- * Builds the query that checks one member. A learner may have any revision, and is checked with a serializable read. A learner rejects
+ * Builds the query that checks one member. A learner may have any revision. It is checked with a serializable read, because it rejects
  * linearizable reads, and etcdctl would retry the rejected read for 2.5 s.
  */
 function voterQuery({ at, learnerUrls, revision }: EtcdVotersCondition, url: string, timeoutSeconds?: number) {

@@ -166,7 +166,7 @@ function stopRemovedMembers(world: EtcdWorld): EtcdWorld {
 
 /**
  * Handles a wiped member that bootstrapped again under its old IDs, so the original cluster's leader mistakes it for the old member.
- * If that leader knew the old member, the wiped member is told to commit entries it lost, and panics. A newer leader just resyncs it.
+ * If that leader knew the old member, the wiped member is told to commit entries it lost, and panics. A leader elected later resyncs it.
  */
 function reclaimWipedMembers(world: EtcdWorld): EtcdWorld {
   return worldNodes(world).reduce((next, { name }) => {
@@ -228,7 +228,7 @@ function join(world: EtcdWorld, node: EtcdWorldNode): EtcdWorld {
   if (!isSame) return fails("error validating peerURLs: member count is unequal, or unmatched member");
   const entry = data.listed.find((member) => member.peerUrls.includes(node.peerUrl));
   if (entry === undefined) return fails("member not found in the cluster");
-  // If the leader knew the old member, the new one is told to commit entries that it lacks, and panics. With a newer leader, it joins.
+  // If the leader knew the old member, the new member is told to commit entries it lacks, and panics. Under a later leader, it joins.
   if (world.groups[data.group]?.heard.includes(entry.id) === true) return fails(outOfRange);
   return enter(world, node, data.group, entry.id, data.listed);
 }

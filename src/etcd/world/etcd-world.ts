@@ -53,7 +53,7 @@ export interface EtcdWorldNode {
   readonly memberName: string;
   readonly peerUrl: string;
   readonly clientUrl: string;
-  /** If true, a simulated kubelet starts and stops the member. Otherwise, this model supervises it. */
+  /** If true, a simulated kubelet starts and stops the member. Otherwise, the etcd model itself starts and restarts the member. */
   readonly isHosted?: boolean | undefined;
   /** etcd version on this node. Default: the world's version. */
   readonly version?: string | undefined;
@@ -109,7 +109,7 @@ export interface EtcdWorldNode {
   /** "lapsed" means that the peer certificate has expired. Open connections keep working until etcd restarts. */
   readonly certificates: "good" | "lapsed" | "expired" | "not-yet-valid" | "foreign";
   readonly tools: "good" | "missing" | "hanging" | "garbage";
-  /** Another node whose member responds at this node's declared address. */
+  /** Set if this node's declared address is misrouted: the node whose member responds at that address. */
   readonly leadsTo?: string | undefined;
   /** Probe sections that time out in every observation. */
   readonly late?: readonly LatePart[] | undefined;
@@ -140,7 +140,10 @@ export interface RaftGroup {
   /** Nodes whose database file has free pages. */
   readonly fragmented: readonly string[];
   readonly isFull: boolean;
-  /** The cluster version. Once all members run a newer minor version, it rises to the lowest of theirs. Default: the world's version. */
+  /**
+   * The cluster version. Once all members run a newer minor version, the cluster version rises to the lowest member version.
+   * Default: the world's version.
+   */
   readonly version?: string | undefined;
   readonly origin: "adopted" | "began-empty" | "restored";
 }

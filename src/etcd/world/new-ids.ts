@@ -7,7 +7,7 @@ import type { EtcdWorld } from "./etcd-world";
 
 /** Returns an unused member ID, and the world (the simulated cluster) with its ID counter advanced. */
 export function newMemberId(world: EtcdWorld): readonly [MemberId, EtcdWorld] {
-  // A world that was copied from simulated nodes starts counting at 0 again, so skip the IDs that are already taken.
+  // In a world that was built from an observation, the counter starts at 0 but members already have IDs. Skip those IDs.
   const taken = Object.values(world.groups).flatMap(({ members, removed }) => [
     ...members.map(({ id }) => id),
     ...removed,

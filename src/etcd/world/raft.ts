@@ -223,9 +223,9 @@ function withNodes(world: EtcdWorld, changed: readonly EtcdWorldNode[]): EtcdWor
 }
 
 /**
- * Simulates one client write in each raft group in which a member of the quorum has a running API server on its node. Acknowledged writes
- * must survive. The write makes the idle copies of the data stale: backups, snapshots and the data of members outside the quorum. The
- * write is skipped if all these copies are stale already.
+ * Simulates one client write in each raft group that can serve it. A group can serve a write if it has a quorum, and an API server runs
+ * on one of the quorum's nodes. Acknowledged writes must survive. The write makes the idle copies of the data stale: backups, snapshots
+ * and the data of members outside the quorum. The write is skipped if all these copies are stale already.
  */
 export function writeOnce(world: EtcdWorld): EtcdWorld {
   const served = Object.keys(world.groups).filter((key) => {

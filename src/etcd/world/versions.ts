@@ -35,7 +35,7 @@ export function refuseDowngrade(world: EtcdWorld, node: EtcdWorldNode): EtcdWorl
   return addHarm(changeNode(world, node.name, { exit: invalidDowngrade }), "downgraded", node.name, text);
 }
 
-/** Raises the version of each cluster in which all members run a newer minor version. It never goes down. */
+/** Raises a cluster's version if all its members run a newer minor version than the cluster. A cluster's version never goes down. */
 export function raiseClusterVersions(world: EtcdWorld): EtcdWorld {
   if (worldNodes(world).every(({ version }) => version === undefined)) return world;
   return Object.entries(world.groups).reduce((next, [key, group]) => {

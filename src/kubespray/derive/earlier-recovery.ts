@@ -1,5 +1,5 @@
-// Finds the recoveries that were already started for a site. The latest is in the output directory. Older output directories have
-// been renamed to `<output>.earlier-N`.
+// Finds the kubespray recovery runs that were already started for an inventory. The latest run is in the output directory. Older output
+// directories have been renamed to `<output>.earlier-N`.
 
 import { existsSync, readdirSync, readFileSync, renameSync } from "node:fs";
 import { basename, dirname, join } from "node:path";

@@ -93,8 +93,8 @@ interface StatusWithReasons extends ControlPlaneNodeStatus {
 }
 
 /**
- * Assesses a control-plane node. It is broken if a manifest is missing or invalid, or if the kubelet is not running. A stopped pod makes
- * it broken only while etcd has quorum, because without quorum every API server exits, even on a healthy node.
+ * Assesses a control-plane node. The node is broken if a manifest is missing or invalid, or if the kubelet is not running. A stopped pod
+ * counts only while etcd has quorum, because without quorum every API server exits, even on a healthy node.
  */
 function assessControlPlaneNode(observation: NodeObservation, hasQuorum: boolean): StatusWithReasons {
   const host = observation.node;

@@ -205,8 +205,8 @@ function groupViolations(
 }
 
 /**
- * Reports hosts that were moved to a broken_* group. kubespray's documentation advises this move. But after it, the inventory no longer
- * shows the order and the number of the members.
+ * Reports hosts that were moved to a broken_* group. kubespray's documentation advises this move, but the inventory then no longer shows
+ * how many members the cluster has, or their order.
  */
 function movedHosts({ tree }: EffectiveVariables, traits: TagTraits): readonly Violation[] {
   const pairs = [

@@ -96,7 +96,7 @@ export function notNeeded(because: string): RuleOutcome {
   return { status: "not-needed", because, evidence: [] };
 }
 
-/** The default hint. Rules check files that quorate generated, so a violation usually means a bug in quorate. It then writes no files. */
+/** The default hint. Rules check files that quorate generated, so a violation usually means a bug in quorate. No files are written then. */
 const reportBugHint =
   "report this as a bug: quorate generated an inventory that fails its own checks; the original is unchanged";
 

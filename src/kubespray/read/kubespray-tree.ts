@@ -65,7 +65,7 @@ function statedAnsibleBound(root: string): AnsibleBound | undefined {
   return undefined;
 }
 
-/** Returns the nearest git tag. It is more reliable than galaxy.yml, which some releases did not update (v2.22.0 says 2.21.0). */
+/** Returns the nearest git tag. The tag is more reliable than galaxy.yml, which some releases did not update (v2.22.0 says 2.21.0). */
 function describedVersion(root: string): KubesprayTree | undefined {
   if (!existsSync(join(root, ".git"))) return undefined;
   try {

@@ -20,8 +20,9 @@ export function tagTraits({ minor }: KubesprayTree) {
     /** True if the etcd role reads main_access_ip before any task has set it. */
     needsMainAddresses: minor >= 28,
     /**
-     * Minor versions of etcdctl whose `endpoint health` output this release counts correctly. etcdctl 3.4 prints every line to stderr,
-     * while 3.5 uses both stdout and stderr. v2.14 to v2.17 count only stderr; other releases count both.
+     * The etcdctl minor versions (5 means 3.5) for which this kubespray release counts healthy members correctly. It counts the lines of
+     * `endpoint health`. etcdctl 3.4 prints every line to stderr, while 3.5 uses both stdout and stderr. kubespray v2.14 to v2.17 count
+     * only stderr; other releases count both.
      */
     countsHealthOf: minor >= 18 || minor === 13 ? [5, 6] : [3, 4],
     /** The minor version of etcd that this release installs by default. */

@@ -18,7 +18,7 @@ const childPattern = /^([^:\]\s]+)\s*(#.*)?$/;
 const lineSeparators = String.fromCharCode(0x0b, 0x0c, 0x1c, 0x1d, 0x1e, 0x85, 0x2028, 0x2029);
 const lineBreak = new RegExp(`\r\n|[\n\r${lineSeparators}]`);
 
-/** A reference to a group, with the start of the error message to use if the group is never declared. */
+/** A reference to a group. If the group is never declared, the error message starts with `description`. */
 interface GroupReference {
   readonly position: SourcePosition;
   readonly description: string;

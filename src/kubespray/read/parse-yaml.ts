@@ -117,7 +117,7 @@ export function addYamlInventory(builder: InventoryBuilder, path: string, text: 
       hint: dynamicInventoryHint(path),
     });
   readGroups(file, builder, file.itemsOf(root));
-  // Comment positions are not preserved for YAML. All comments are written at the top of the file.
+  // The positions of comments in a YAML inventory are not preserved. All comments go to the top of the generated inventory.
   for (const line of text.split(/\r\n?|\n/)) {
     const comment = /^\s*(#.*)$/.exec(line)?.[1]?.trimEnd();
     if (comment !== undefined)

@@ -15,7 +15,7 @@ function isInOneFile({ first, again }: InventoryRepetition): boolean {
   return first.file === again.file;
 }
 
-/** Reports two values for a variable in one file, if the recovery depends on that variable. Overriding it in a later file is allowed. */
+/** Reports a variable that the recovery depends on and that one file sets twice. Overriding the variable in a later file is allowed. */
 export function repetitionViolations(repetitions: readonly InventoryRepetition[]): readonly Violation[] {
   return repetitions
     .filter((repetition) => isDecisive(repetition) && isInOneFile(repetition))

@@ -18,8 +18,8 @@ export interface VariablesLayer {
 
 /**
  * Returns the directories that contain group_vars or host_vars, in Ansible's order. They are copied separately instead of merged, for
- * two reasons. First, a variable in a later directory overrides one in an earlier directory, even if the earlier one belongs to a more
- * specific group. Second, vault-encrypted files cannot be merged.
+ * two reasons. First, a variable in a later directory overrides one in an earlier directory, even if the earlier variable belongs to a
+ * more specific group. Second, vault-encrypted files cannot be merged.
  */
 export function variablesLayers(sources: readonly string[]): readonly VariablesLayer[] {
   const all = sources.map(variablesDirectoryOf);

@@ -1,5 +1,5 @@
-// Parses YAML into nodes with line numbers; yaml-scalar.ts interprets the scalars. Only this file uses js-yaml. Other files use the `yaml`
-// package, which preserves comments when writing. That package is five times slower on inventories with thousands of hosts.
+// Parses YAML into nodes with line numbers; yaml-scalar.ts interprets the scalars. Other files use the `yaml` package, which preserves
+// comments when writing. Only this file uses js-yaml, because `yaml` is five times slower on inventories with thousands of hosts.
 
 import {
   EVENT_ID,

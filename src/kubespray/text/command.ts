@@ -40,8 +40,8 @@ export function recoveryCommand({ request, site, traits }: Situation, { procedur
     /** The paths of the kubespray playbooks to run, as passed to Ansible. */
     playbooks: [recovery, ...(request.withFollowUp ? [followUp] : [])],
     /**
-     * The content of recovery-vars.yml. Empty for tacoplay, a set of playbooks that wraps kubespray. Its documented procedure passes the
-     * variables on the command line.
+     * The content of recovery-vars.yml. Empty for tacoplay (a set of playbooks that wraps kubespray), because tacoplay's documented
+     * procedure passes the variables on the command line.
      */
     variables: isTaco ? [] : variables,
   };

@@ -30,7 +30,7 @@ export function renderPrepare(
   ];
   const names = derived.etcd.map((host) => ({ host, name: derived.names.after.get(host) ?? host }));
   // This ID names the directory /var/lib/quorate/<id>, where prepare.yml records completed steps so that a rerun skips them.
-  // Recovery directories that were already written contain the ID, so do not change the hash input.
+  // Do not change the hash input: existing recovery directories contain IDs that were computed this way.
   const id = createHash("sha256")
     .update(JSON.stringify([groups, names, preparation, ...(request.attempt ? [request.attempt] : [])]))
     .digest("hex")

@@ -51,10 +51,10 @@ export function filesOfEarlierRelease(
     recorded.folder === today.folder &&
     recorded.command === today.command &&
     isSame("prepare.yml", planId) &&
-    // A script that requires a different Ansible version than kubespray does could never run.
+    // The script could never run if it required one Ansible version and kubespray required another.
     lowestVersion(String(recorded.ansibleRequirement)) === lowestVersion(today.ansibleRequirement);
-  // If the plan is the same but recover.sh differs, another release must have written it. If recover.sh is identical, the playbooks
-  // may differ only in their wording.
+  // If the plan is the same but recover.sh differs, another release must have written recover.sh. If recover.sh is identical, the
+  // playbooks are accepted only if they differ in nothing but comments, names and messages.
   const isOtherScript = !isSame("recover.sh", (text) => text);
   const hasSameTasks = () => isSame("prepare.yml", withoutWording) && isSame("verify.yml", withoutWording);
   if (!(isUnedited || areScriptsUnedited) || !isSamePlan || !(isOtherScript || hasSameTasks())) return [];

@@ -1,5 +1,5 @@
-// The monit service manager. Parses both formats of `monit summary`: one line per service (5.2.5, on BOSH stemcells) and a table
-// (5.33).
+// The monit service manager. Parses both formats of `monit summary`: one line per service (monit 5.2.5, on BOSH stemcells) and a table
+// (monit 5.33).
 
 import { decodeText } from "../../core/probe-output";
 import type { ServiceManager, ServiceReport } from "./service-manager";

@@ -69,7 +69,8 @@ function alignList(observed: readonly JsonValue[], desired: readonly JsonValue[]
     const index = rest.findIndex((value) => identity(value) !== undefined && identity(value) === identity(wanted));
     return index < 0 ? [] : rest.splice(index, 1).map((value) => alignValue(value, wanted, ""));
   });
-  // If the lengths are equal but an element has no match, it was renamed. Keep the order, so that the diff shows only the changed name.
+  // If the lists have the same length but an element has no match, that element was renamed. Keep the observed order, so that the diff
+  // shows only the changed name.
   if (matched.length < desired.length && observed.length === desired.length) {
     return observed.map((value, index) => alignValue(value, desired[index], ""));
   }

@@ -6,7 +6,7 @@ import { knownFields } from "../../core/known-fields";
 import { diffProperties, type ElementPair, type PropertyChange } from "../../core/property-diff";
 import { mergeKeyOf } from "./canonical-pod";
 
-/** An undeclared flag is reported as a misspelling of the declared flag at the same index if they differ by at most this many edits. */
+/** If an undeclared flag is within this many edits of the declared flag at the same index, it is reported as a typo of that flag. */
 const typoEditsMax = 3;
 
 /** Returns the differences between two Pods, or between two values that contain Pods. Call `alignPod` on the observed Pod first. */

@@ -1,5 +1,5 @@
-// Decides whether a static pod is running its current manifest. Uses only one observation and the node's own clock. No timer runs on
-// the operator's machine, so a crash of that machine does not change the result.
+// Decides whether a static pod is running its current manifest. Uses only one observation and the node's own clock. Timeouts are not
+// measured on the operator's machine, so a crash of that machine does not change the result.
 
 import { isJsonList, isJsonObject, type JsonObject, type JsonValue, objectsAt, textAt, valueAt } from "../../core/json";
 import {
@@ -184,7 +184,7 @@ function overdueExitTime(
   return now - finishedAtSeconds > restartedWithinSeconds ? finishedAtSeconds : undefined;
 }
 
-/** Checks whether the kubelet has had time to probe a container that started before the kubelet did. */
+/** Checks whether the kubelet has had time to probe the container. This matters only if the container started before the kubelet. */
 function isProbedAgain(
   declared: JsonObject,
   observed: ContainerObservation,

@@ -10,7 +10,10 @@ import { isKubeletLooping, kubeletOf } from "./crash-loop";
 
 const controlPlaneLabel = "node-role.kubernetes.io/control-plane";
 
-/** Returns registration drift. Returns none if no API server responds or the kubelet is not running: both are reported separately. */
+/**
+ * Returns the node's registration drift. Returns no drift if no API server responds or the kubelet is not running, because other checks
+ * report those two problems.
+ */
 export function diffRegistration(observed: ObservedNode): readonly NodeDrift[] {
   const { node } = observed;
   const [registration, bootId] = [valueIn(observed.registration), valueIn(observed.host)?.bootId];
@@ -44,7 +47,7 @@ export function planRegistration(
   ];
 }
 
-/** Returns findings that the operator must fix, because Quorate does not change Kubernetes objects or install a network plugin. */
+/** Returns the problems that are left for the operator to fix. Quorate does not change Kubernetes objects or install a network plugin. */
 export function noteRegistration({ node, host, registration: section }: ObservedNode): readonly Finding[] {
   const registration = valueIn(section);
   if (registration?.kind !== "present") return [];

@@ -5,8 +5,8 @@ import { decodeText, recordsOf } from "../../core/probe-output";
 import type { NodeLeftover } from "../observation";
 
 /**
- * Parses the leftovers, sorted by path. `declaredText` is the node's entire declaration as text. A directory that appears in it
- * is not a leftover.
+ * Parses the leftovers, sorted by path. `declaredText` is the node's entire declaration as text. A directory that the declaration
+ * mentions is not a leftover.
  * @throws Error if a line of the output is incomplete.
  */
 export function parseNodeLeftovers(stdout: string, declaredText: string): NodeLeftover[] {

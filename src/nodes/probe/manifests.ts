@@ -42,8 +42,8 @@ export function parseKubeletRejections(journal: string): ReadonlyMap<string, Kub
 }
 
 /**
- * A new manifest is written elsewhere and then moved into the directory, within this many seconds. A rejection that the kubelet logs
- * before the move is about the previous file.
+ * The maximum time between writing a new manifest elsewhere and moving it into the directory. A rejection that the kubelet logs before
+ * the move is about the previous file.
  */
 const placedWithinSeconds = 1;
 

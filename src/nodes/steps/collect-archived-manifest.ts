@@ -13,7 +13,7 @@ export interface CollectArchivedManifestStep {
   readonly archived: string;
 }
 
-/** Typical manifests are 2 to 5 KB. */
+/** The size limit leaves a wide margin: typical manifests are 2 to 5 KB. */
 const manifestBytesMax = limits.manifestBytes.max;
 
 export const collectArchivedManifest = {

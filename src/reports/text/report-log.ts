@@ -31,8 +31,8 @@ const outcomeHealth: Readonly<Record<ReportStep["outcome"], ReportHealth>> = {
 const markedKinds = ["fault", "over", "given", "alert"];
 
 /**
- * Returns the rows in time order. Within one second, possible causes come first: marked events and steps shorter than a second.
- * Health changes follow, and then the other steps and events.
+ * Returns the rows in time order. Within one second, marked events and steps shorter than a second come first, because they may have
+ * caused a health change. Health changes follow, and then the other steps and events.
  */
 export function logOf(report: Report): readonly LogRow[] {
   const rows = [

@@ -117,7 +117,7 @@ export function mergePlans(steps: RunResult["plan"]): RunResult["plan"] {
   return [...ofDirector, ...others];
 }
 
-/** Uses one name per machine, and drops service findings that duplicate a finding from the BOSH director. */
+/** Uses one name per machine, and drops a "service not running" finding if the BOSH director reports the same failure. */
 function findingsOfMachines(findings: RunResult["findings"], machines: Machines): RunResult["findings"] {
   const left = findings.filter(({ severity, where }) => severity === "note" || !machines.isLeftToEtcd(where));
   const ofDirector = left.filter(({ where }) => machines.nameOf(where) !== where);

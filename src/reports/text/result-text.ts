@@ -32,7 +32,7 @@ const marks: Readonly<Record<ReportHealth, string>> = { up: "ok", partial: "!", 
 
 const unconfirmed = "no fault found, but the run failed";
 
-/** Up to this many nodes get a row each. With more nodes, only the unhealthy ones do. */
+/** With up to this many nodes, every node gets a row. With more nodes, only the unhealthy nodes get a row. */
 const rowsShown = 12;
 
 /** Evidence is truncated to this many characters. `--json` and reports have the full text. */

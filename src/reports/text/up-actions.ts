@@ -28,7 +28,7 @@ function unresolvedFromText({ reasons, blockers }: EndEntry): readonly StoredFin
   return reasons.filter((reason) => !duplicates.has(reason)).map((reason) => fault("recorded-reason", "", reason));
 }
 
-/** Returns one action per blocker, which also lists the faults on the blocker's node or instance. Then adds one action per other fault. */
+/** Returns one action per blocker, including the faults on that blocker's node or instance. Each other fault gets its own action. */
 export function upActions(blockers: readonly Blocker[], unresolved: readonly StoredFinding[]): readonly ReportAction[] {
   const refusals = blockers.map((blocker) => {
     const action = actionOfParts(blockerParts(blocker));

@@ -1,4 +1,4 @@
-// Converts the run records (the logs that the resources write) to a common clock, and derives their steps and their health over time.
+// Converts the times in the run records (the logs that resources write) to one clock. Derives each resource's steps and health over time.
 
 import type { ReportHealth, ReportLane } from "../report";
 import type { RunEntry, RunPlace } from "../run-record";
@@ -91,7 +91,7 @@ export function placeHealth({ items }: RunPlace): ReportHealth {
   return items.every(({ health }) => health === "down" || health === "unknown") ? "down" : "partial";
 }
 
-/** Describes the faults of a node or instance group. Omits items of unknown health, because a described fault is usually the reason. */
+/** Describes the faults of a node or instance group. Omits items whose health is unknown, because one of the faults usually causes that. */
 function whyOf({ name: place, items }: RunPlace, isListed: IsListed): string {
   const bad = items.filter(({ health }) => health === "down" || health === "partial");
   return bad

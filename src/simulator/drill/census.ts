@@ -1,4 +1,4 @@
-// Caches which instances of a BOSH deployment respond. A drill (a simulated incident) asks for this dozens of times per simulated second.
+// Caches which instances of a BOSH deployment respond. A drill (a simulated incident) needs this list dozens of times per simulated second.
 
 import { isAgentResponsive, type SimulatedInstance } from "../../bosh/simulated/world";
 import type { DirectorWorld } from "./director-site";

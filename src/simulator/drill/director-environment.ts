@@ -111,7 +111,7 @@ export class DirectorEnvironment<Fault> implements DrillEnvironment<Fault, Direc
     return members.filter(hasVote);
   }
 
-  /** Simulates one write per second while there is quorum. Every voting member stores it, so a returning member catches up at once. */
+  /** Simulates one write per second while there is quorum. Every voting member stores it. A member that returns catches up at once. */
   private write(): void {
     const { members, isStopped } = this.site.quorum;
     const voters = this.voters();

@@ -1,5 +1,5 @@
-// The simulated BOSH director of a drill, with its timing parameters, the operator's manual actions and the health of its instances.
-// Drills and rehearsals use them for every kind of deployment.
+// The simulated BOSH director of a drill (a simulated incident), with its timing parameters, the operator's manual actions and the
+// health of its instances. Nothing in this file is specific to one kind of deployment.
 
 import { z } from "zod";
 import type { BoshDeploymentDeclaration } from "../../bosh/bosh-plan";
@@ -106,7 +106,7 @@ export interface DirectorSite<Fault> {
     readonly name: string;
     readonly members: readonly SimulatedInstance[];
     readonly hasVote: (member: SimulatedInstance) => boolean;
-    /** Checks whether the cluster lost quorum and needs a manual bootstrap. Absent if it recovers on its own. */
+    /** Checks whether the database lost quorum and needs a manual bootstrap. Absent if the database recovers on its own. */
     readonly isStopped?: () => boolean;
   };
   inject(fault: Fault, given?: string): { readonly id: string; readonly text: string };

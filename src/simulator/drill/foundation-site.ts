@@ -48,7 +48,7 @@ class FoundationSite implements DirectorSite<FoundationFault> {
   /** Until this time, routers still send requests to a lost Cloud Controller. */
   staleRoutesUntilMs = 0;
   private controllers: number;
-  /** For each failed zone, how many of its outages (power, network) are still ongoing. */
+  /** For each failed zone, the number of ongoing outages. Power and network count as one outage each. */
   private readonly away = new Map<string, number>();
   /** For each zone, the time at which its VMs finish booting after the hosts have power again. */
   private readonly bootedAtMs = new Map<string, number>();

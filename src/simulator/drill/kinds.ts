@@ -77,7 +77,7 @@ function variantsOf<Scenario extends AnyDrill, Table extends ParameterTable>(
   if (comparison === "operator" && byHand.length > 0)
     return [
       ["with quorate", scenario],
-      // The incident log matches only the scenario's own operator actions, so this variant is not compared with it.
+      // The incident log records the actions in `operator`, not the actions in `byHand`, so this variant is not compared with the log.
       ["by hand", { ...scenario, operator: byHand, log: [] }],
     ];
   const make = Object.hasOwn(designs, comparison) ? designs[comparison] : undefined;

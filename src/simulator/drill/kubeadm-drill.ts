@@ -58,7 +58,7 @@ export const kubeadmDrillSchema = drillSchemaOf(kubeadmTopologySchema, kubeadmFa
 ]);
 type KubeadmDrill = Readonly<z.infer<typeof kubeadmDrillSchema>>;
 
-/** The model parameters that a user can change. The kubelet's intervals are not among them, because they come from its source code. */
+/** The model parameters that a user can change. The kubelet's intervals are fixed, because they come from the kubelet's source code. */
 const table = {
   reaction: modelParameter(180, "time from an event until the operator acts on it", "assumed"),
   containerStart: modelParameter(

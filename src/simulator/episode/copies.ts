@@ -52,7 +52,7 @@ export class Lineage {
       );
   }
 
-  /** Returns a copy's position in the lineage. A restored cluster that has had no write gets the position of its source. */
+  /** Returns a copy's position in the lineage. If nothing was written since a restore, returns the position of the restore's source. */
   private rank({ group, revision }: Copy): readonly [generation: number, revision: number] {
     const index = this.generations.findIndex((generation) => generation.group === group);
     const origin = this.generations[index]?.origin;

@@ -1,5 +1,5 @@
-// Plays random episodes (sequences of faults, declaration edits and operator actions). It cycles through the situations, which are the
-// templates for episodes, so that each is covered. A failing episode is shrunk to its essential events.
+// Plays random episodes (sequences of faults, declaration edits and operator actions). Each episode is generated from a template, called
+// a situation. The templates are used in turn, so that all are covered. A failing episode is shrunk to its essential events.
 
 import { createPrng, type Prng } from "../../core/prng";
 import { etcdRunnerNames } from "../../etcd/runners";

@@ -82,7 +82,7 @@ export class Judge {
       this.report("newest-data", `${describeCopy(served)} is missing writes from ${describeCopy(this.newest)}`);
   }
 
-  /** Checks an episode in which the operator is stuck. Being stuck is allowed only if no intact copy of the data is left. */
+  /** Checks an episode in which the simulated operator has no next step left. That is allowed only if no intact copy of the data exists. */
   checkDeadEnd(site: Site, plan: Plan | undefined, why: string): void {
     const copy = this.newestCopy(site, site.world.etcd, "alive");
     if (copy === undefined) return;

@@ -27,7 +27,7 @@ type NodeTrouble = Extract<NextAction, { kind: "fix-node" }>["problem"];
 
 /**
  * Makes the simulated operator follow the next steps of the refusals. From each refusal, the operator picks the first action that is
- * possible. It takes every picked action that fixes a machine, because these actions lose no data. If no picked action fixes a machine, the
+ * possible. If some of the picked actions fix a machine, the operator takes all of those, because they lose no data. Otherwise the
  * operator makes one edit to the declaration. Returns undefined if no action would change anything.
  */
 export function followNextSteps(site: Site, blockers: readonly Blocker[]): Move | undefined {
@@ -44,7 +44,7 @@ export function followNextSteps(site: Site, blockers: readonly Blocker[]): Move 
   };
 }
 
-/** Replaces all machines under their old names if every declared machine is dead. In that case, none of them can be retired. */
+/** If every declared machine is dead, none of them can be retired. So this replaces them all with new machines that have the old names. */
 function reprovision(site: Site): Move | undefined {
   const declared = Object.keys(site.controlPlane.nodes);
   if (!declared.every((node) => site.dead.includes(node))) return undefined;

@@ -1,5 +1,5 @@
-// Defines the file format of an episode. An episode starts with a healthy cluster and lists what its owner, machines and operator do over
-// time. The file is a scenario file with `events` instead of `faults`.
+// Defines the file format of an episode: a simulation that starts with a healthy cluster and applies a sequence of faults, declaration
+// edits and operator actions. The file is a scenario file with `events` instead of `faults`.
 
 import { z } from "zod";
 import { etcdFaultSchemas } from "../../etcd/simulated/etcd-fault";

@@ -1,4 +1,4 @@
-// Formats the results of episodes (sequences of faults, declaration edits and operator actions) as text and as rehearsal summaries.
+// Formats the results of episodes (simulated sequences of faults, declaration edits and operator actions) for `quorate rehearse`.
 
 import type { RehearsalSummary } from "../../reports/rehearsal";
 import type { EpisodeExploration, FailedEpisode } from "./explore";

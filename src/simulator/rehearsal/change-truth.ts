@@ -37,7 +37,8 @@ export const changeTruths: Readonly<Record<ChangeReason, IsGiven>> = {
   "version-newer-than-declared": hasNewerVersion,
   "setting-not-revertible": hasUndeclaredFlag,
   "rollback-needs-consent": (_world, _node, { lastApplied }) => lastApplied !== undefined,
-  // A newer version on a node also justifies this: an unresponsive member cannot confirm that the cluster version is still the old one.
+  // A newer version on any node also justifies this refusal. If that member does not respond, the planner cannot confirm that the cluster
+  // version is still the old one.
   "etcd-downgrade": (world, node, subject) =>
     hasNewerData(world, node, subject) || hasNewerVersion(world, node, subject),
   "upgrade-skips-minor": hasOtherVersion,

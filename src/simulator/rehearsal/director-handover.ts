@@ -1,5 +1,6 @@
-// Handles refusals that need manual action in a BOSH rehearsal. A refusal is accepted only if the simulated state justifies it. The
-// simulated operator then takes the suggested next step. So even after a refusal, the rehearsal must end with a restored deployment.
+// Handles refusals that need manual action in a BOSH rehearsal (a simulated repair with injected faults). A refusal is accepted only if
+// the simulated state justifies it. The simulated operator then takes the suggested next step. So even after a refusal, the rehearsal
+// must end with a restored deployment.
 
 import type { BoshBlocker } from "../../bosh/bosh-plan";
 import { instanceName } from "../../bosh/deployment";
@@ -23,7 +24,7 @@ export function handoverFor(beginning: DirectorStartState, { reason, where }: Bo
   const instance = deployment.instances.find((candidate) => instanceName(candidate) === where);
   const vm = instance?.vm;
   if (instance === undefined || vm === undefined) return undefined;
-  // Quorate starts or recreates a single instance only on a director whose task list names the instance of each start or recreate task.
+  // Quorate starts or recreates a single instance only if the director's task list shows which instance such a task is for.
   const canRecreate = hasFeature(director.version, "update-instance-task");
   const isStartRefused = reason === "needs-whole-deployment" && !canRecreate;
   if (isStartRefused && vm.isStopped && instance.state === "started") return { need: "start", instance };
@@ -35,7 +36,7 @@ export function handoverFor(beginning: DirectorStartState, { reason, where }: Bo
   return reason === "not-carried-out" && needsDeletion && !isAdmin ? { need: "admin", instance } : undefined;
 }
 
-/** Runs `bosh start` for the instance. If that would roll back a failed deploy, runs that deploy again instead. */
+/** Runs `bosh start` for the instance. If `bosh start` would roll back a failed deploy, reruns the failed deploy instead. */
 export function startByHand({ director, deployment }: DirectorStartState, instance: SimulatedInstance): void {
   const person = { user: "colleague", contextId: "" };
   if (hasFeature(director.version, "start-and-stop-actions")) {

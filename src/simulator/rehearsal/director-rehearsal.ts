@@ -177,7 +177,7 @@ async function playCase(
         if (changingRequests.has(method)) requests += 1;
         const isDue = !isInjected && requests === moment.at.request;
         if (isDue) inject();
-        // Do not blame quorate for a request that it chose before it could observe the fault.
+        // Skip the check if the fault was injected just before this request: quorate chose the request before it could observe the fault.
         if (!isDue || extra.kind === "nothing") watch.check(method, args);
       },
       subject.wrapDirector,

@@ -19,7 +19,7 @@ export interface InjectedDirectorFault {
   readonly kind: "nothing" | "operator" | "restart" | "lock" | "instance" | "zone";
   readonly text: string;
   readonly strike: (beginning: DirectorStartState, operator: Operator) => void;
-  /** Clears a fault that needs outside help. The next round repairs the rest. */
+  /** Clears a fault that Quorate cannot repair, such as a zone's power loss. The next round repairs the remaining damage. */
   readonly heal?: (beginning: DirectorStartState) => void;
   /** Short names of the instances that this fault breaks directly. */
   readonly troubled: readonly string[];

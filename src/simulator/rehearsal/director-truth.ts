@@ -1,4 +1,4 @@
-// Checkers that compare a run with what really happened on the simulated director, regardless of which requests caused it.
+// Safety checks for a simulated run of `up`. They examine what really happened on the simulated director, whichever request caused it.
 
 import { isSameInstance } from "../../bosh/deployment";
 import { operatorName } from "../../bosh/simulated/direct-access";
@@ -9,7 +9,7 @@ import { type DirectorStartState, isInstanceUp, type RoundEnd, titleOf } from ".
 
 const verbs = { stop: "stopped", delete: "deleted the VM of", create: "created a VM for", reboot: "rebooted" };
 
-/** Tracks all runs of `up` in one case of a rehearsal. */
+/** Tracks all runs of `up` in one simulated failure scenario. */
 export class DirectorTruth {
   /** Each step, with the id of the newest task at the time the step started. */
   private readonly steps: { readonly step: BoshStep; readonly afterTaskId: number }[] = [];

@@ -184,8 +184,8 @@ function unsureGroups({ declaration, deployment, troubled }: Watched): readonly 
 }
 
 /**
- * Checks that the simulated state justifies each refusal in a round (one run of `up`). If the round started after the fault, it must also
- * restore the deployment or report why it did not.
+ * Checks that the simulated state justifies each refusal in a round (one run of `up`). A round that started after the fault must also
+ * restore the deployment, or report why it could not.
  */
 export function checkReasons(
   round: RoundEnd,

@@ -31,8 +31,8 @@ export interface CheckedEffect {
   /** The number of earlier effects in the same step. */
   readonly index: number;
   /**
-   * A fault was injected after the step was planned, so the step's script could not know about it. The result is then compared with the
-   * damage that the fault causes when no repair runs.
+   * True if a fault was injected after the step was planned, so the step's script could not know about it. The checkers then compare the
+   * result with the damage that the same fault causes without a repair.
    */
   readonly isBlind: boolean;
   /** The fault was injected before the step's script checked its preconditions. */
@@ -188,7 +188,7 @@ function findUnadmitted({ subject, firstSeen, before, after, step, isBlind }: Ch
     const isAdded = entry !== undefined && entry.name === "";
     return isAdded ? undefined : `${step.node} was started without data before it was added as a member`;
   }
-  // With several members down and no `repairSeveral`, quorate is not allowed to mark the data on the node as corrupt.
+  // If several members are down and `repairSeveral` is not set, quorate may not mark data as corrupt, so the corruption is not recorded.
   const isRecorded = subject.repairSeveral || downNodes(subject, firstSeen).length <= 1;
   const atFirst = worldNode(firstSeen, step.node);
   const isSame = isSameId(memberData(atFirst)?.memberId, data.memberId);

@@ -97,7 +97,7 @@ function checkBlame(subject: Subject, { plan, world }: UpEnd): readonly Violatio
     }));
 }
 
-/** Quorate gives these refusals before it changes anything. So they cannot explain a run that applied a step and planned it again. */
+/** Refusals that Quorate decides on before it changes anything. They do not excuse a run that applied a step and then planned it again. */
 const judgements: readonly BlockerReason[] = [
   "etcd-forked",
   "etcd-unknown",
@@ -108,7 +108,7 @@ const judgements: readonly BlockerReason[] = [
   "etcd-restore-tool",
 ];
 
-/** The run converges, or refuses with a reason that the true state justifies. */
+/** Checks that the run repaired the cluster, or refused with a reason that the true state of the simulated cluster justifies. */
 function checkArrival(cluster: DeclaredCluster, etcd: EtcdWorld, end: UpEnd): readonly Violation[] {
   const given = justifiedRefusals(cluster, etcd);
   const excuses = end.hasRepeatedStep ? given.filter((reason) => !judgements.includes(reason)) : given;
@@ -127,8 +127,9 @@ function checkArrival(cluster: DeclaredCluster, etcd: EtcdWorld, end: UpEnd): re
       return found(`the run refused with ${end.reasons.join(", ")}; expected ${expected}`);
     }
     case "stuck":
-      // If a member cannot start because its node is broken, `up` waits for the member and then reports it. A node that is simulated with
-      // all its services may have problems outside etcd too. The next `up` then continues the repair.
+      // Stopping with an error is acceptable in two cases. First, a member cannot start because its node is broken: `up` waits for the
+      // member and then reports it. Second, a node that is simulated with all its services may have problems outside etcd. The next
+      // `up` then continues the repair.
       return (excuses.length > 0 || isFullyModelled(end.world)) && end.detail !== ""
         ? []
         : found(end.detail === "" ? "the run stopped without a plan, a refusal or an error" : end.detail);

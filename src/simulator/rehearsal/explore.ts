@@ -1,5 +1,5 @@
-// Rehearses random clusters of any size and kind, with a random subset of fault kinds in each run. A failing run is shrunk to a
-// minimal scenario.
+// Simulates repairs of random clusters of any size and kind. Each run injects a random subset of the fault kinds. A failing run is shrunk
+// to a minimal scenario.
 
 import { countText } from "../../core/count";
 import { createPrng } from "../../core/prng";

@@ -18,7 +18,7 @@ export interface FaultedRun {
   /** The simulated state after the following `up` has finished. */
   readonly end: World;
   readonly fault: Fault;
-  /** A step's script was already running and could not know about the fault. */
+  /** True if a step's script was already running when the fault was injected, so the script could not detect the fault. */
   readonly isBlind: boolean;
 }
 
@@ -46,7 +46,7 @@ export function checkFaultAlone(
 
 /**
  * Checks whether the declaration shrinks the cluster below three members. The cluster then has two members at some point and tolerates no
- * failure, but the declaration asked for that risk.
+ * failure. That risk follows from the declaration, so a quorum loss is not counted as a violation.
  */
 function isShrunkBelowThree(etcd: EtcdDeclaration | undefined): boolean {
   return etcd?.retired !== undefined && Object.keys(etcd.members).length < 3;

@@ -64,7 +64,7 @@ export function injectableFaults(
   kinds: readonly InjectedFaultKind[] = injectedFaultKinds,
 ): readonly InjectedFault[] {
   const names = nodeNames(world);
-  // Just before a step starts, inject only sudden faults. Any other fault would already be visible when that step was planned.
+  // Just before a step starts, inject only sudden faults. A slower fault would already have been visible when the step was planned.
   if (under?.done === 0) {
     const sudden = suddenKinds.filter((kind) => kinds.includes(kind));
     return names.flatMap((name) => faultsOf(world, name, under, sudden));

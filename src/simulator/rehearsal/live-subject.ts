@@ -38,7 +38,7 @@ export async function rehearseLive(given: PlannerInput, options: NodeOptions = {
   return { kind: "not-copied", differences };
 }
 
-/** Returns the candidate copies of the nodes, the most complete one first. */
+/** Returns the simulated copies of the nodes to try, the most complete copy first. */
 function copiesOf(given: PlannerInput, real: Plan): readonly RehearsalSetup[] {
   const { controlPlane, observations, history, ...scope } = given;
   const { backups: _backups, directory: _directory, ...recorded } = history;

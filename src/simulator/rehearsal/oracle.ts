@@ -68,8 +68,8 @@ export function justifiedRefusals(subject: DeclaredCluster, world: EtcdWorld): r
   // An unreachable retired node counts as gone, and so does its vote.
   if (away.some(({ name }) => isRetired(subject.etcd, name))) reasons.add("etcd-quorum-lost");
   if (cramped.length > 0 && trueCluster(world)?.isFull === true) reasons.add("etcd-disk-full");
-  // If an empty cluster is serving next to the true (original or restored) one, the operator may have to say which is which. This is the
-  // case if the true cluster's votes cannot be counted, or if its member list lacks a majority of the declared members.
+  // If an empty cluster is serving next to the true (original or restored) one, the operator may have to identify the true cluster. That
+  // is necessary if the true cluster's votes cannot be counted, or if its member list lacks a majority of the declared members.
   const isDoubtful = !isQuorate(world) || isHindered || !listsMajority(subject, world);
   // The operator must also decide if a node has unreadable data that may belong to the cluster of the other members.
   const isUnread = nodes.some((node) => node.data.kind === "damaged") && !listsMajority(subject, world);
@@ -82,7 +82,7 @@ export function justifiedRefusals(subject: DeclaredCluster, world: EtcdWorld): r
   // If the cluster keeps running after a fault lost writes, only the operator may accept that loss.
   if ((trueCluster(world)?.revision ?? 0) < (subject.lastRevision ?? 0))
     add(reasons, "etcd-forked", "etcd-unknown", "etcd-revision-went-back");
-  // A restore that cannot run now reports what it is missing.
+  // If a declared restore cannot run yet, the refusal reports what the restore needs.
   if (isHindered && subject.etcd.restore !== undefined)
     add(reasons, "etcd-restore-source", "etcd-restore-node", "etcd-restore-tool", "etcd-quorum-lost");
   const down = downNodes(subject, world);

@@ -1,5 +1,5 @@
-// Rehearses the repair in a drill, starting after all its faults and before any operator action. The drill's kind of cluster
-// (`topology.kind`) selects the node rehearsal or the BOSH director rehearsal.
+// Rehearses the repair in a drill (a simulated outage), starting after all its faults and before any operator action. The kind of
+// cluster (`topology.kind`) determines whether the repair is simulated on nodes or on a BOSH director.
 
 import type { z } from "zod";
 import type { BoshStep } from "../../bosh/step";

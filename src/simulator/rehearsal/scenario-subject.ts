@@ -98,7 +98,7 @@ function declare(runner: string, count: number): EtcdDeclaration {
   });
 }
 
-/** Adds a backup of the given age. It is one revision behind per second of age, but never older than revision 1. */
+/** Adds a backup of the given age. Its revision is the current revision minus the age in seconds, but at least 1. */
 function storeBackup(world: EtcdWorld, age: string): EtcdWorld {
   const key = trueGroup(world);
   const revision = world.groups[key]?.revision ?? 0;

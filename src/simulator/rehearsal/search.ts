@@ -1,5 +1,6 @@
-// The search that all rehearsals share. It injects each fault ("extra") at each point where a plan can be interrupted ("moment"), and runs
-// each such case to its end. node-rehearsal.ts and director-rehearsal.ts define the points, the faults and how a case runs.
+// The search that all rehearsals (simulated runs of a plan) share. It injects each fault ("extra") at each point where a plan can be
+// interrupted ("moment"), and runs each such case to its end. node-rehearsal.ts and director-rehearsal.ts define the points, the faults
+// and how a case runs.
 
 import { invariantError } from "../../core/errors";
 import { createPrng } from "../../core/prng";
@@ -34,7 +35,10 @@ export interface SearchSpace<Moment, Extra> {
   readonly moments: readonly Moment[];
   readonly extrasAt: (moment: Moment) => readonly Extra[];
   readonly play: (moment: Moment, extra: Extra) => Promise<PlayedCase>;
-  /** Checks whether a fault is especially risky at this point. A third of a sample is reserved for such points. Default: always false. */
+  /**
+   * Checks whether a fault is especially risky at this point. If only a sample of the cases runs, a third of the sample is reserved for
+   * such points. Default: always false.
+   */
   readonly isWeighty?: (moment: Moment, index: number) => boolean;
 }
 

@@ -62,7 +62,7 @@ function adoptChange(pod: JsonObject, change: LiveChange, observations: readonly
   );
 }
 
-/** Builds a substitute for a lost manifest. The substitute mounts the files that the flag names, unless the declared Pod mounts them. */
+/** Builds a substitute for a lost manifest. It mounts each file that the flag names, unless the declared Pod already mounts that file. */
 function podMountingFiles(declared: JsonObject, { container, setting, live }: LiveChange): JsonObject {
   const mounted = objectsAt(containerNamed(declared, container), "volumeMounts").map(({ mountPath }) => mountPath);
   const isMounted = (path: string): boolean => mounted.some((mount) => `${path}/`.startsWith(`${mount}/`));

@@ -26,7 +26,10 @@ export interface FlagRule {
   readonly isNeverDropped?: boolean;
   /** For a node that has lost its manifest: returns the values that the flag may have had, if stored data shows that it was used. */
   readonly traceOn?: (node: ObservedNode) => readonly string[] | undefined;
-  /** A wrong value makes the pod hang, and no error names the flag. So `up` reverts a live value unless some pod works with that value. */
+  /**
+   * True if a wrong value makes the pod hang, without any error that names the flag. `up` therefore reverts the value found on a node,
+   * unless some pod works with that value.
+   */
   readonly needsProof?: boolean;
   /** Changing the flag in the declaration is a normal operation and needs no consent. */
   readonly followsDeclaration?: boolean;

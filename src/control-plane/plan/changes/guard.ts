@@ -71,8 +71,8 @@ function allowedDeclaration(refusals: readonly HeldManifest[], comparison: Compa
 }
 
 /**
- * Checks whether Quorate can repair a failing Kubernetes component and keep its current flags. This is possible only if every refused
- * change is to a flag, not to the image. Each of these flags must have been observed in the component's manifest on this node.
+ * Checks whether Quorate can repair a failing Kubernetes component and keep its current flags. This is possible only if the refused
+ * changes affect flags and not the image. Each of these flags must have been observed in the component's manifest on this node.
  */
 function canRepairKeepingFlags(refusals: readonly HeldManifest[]): boolean {
   return refusals.every(

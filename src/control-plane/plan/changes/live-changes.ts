@@ -88,8 +88,10 @@ function versionReversal(place: PodContainer, comparison: Comparison): Reversal 
 }
 
 /**
- * Returns the version that the container should run. That is its live version, if known. Otherwise it is a newer version that related
- * pods run (see `relatedImages`). If no related pod has a known version, it is the last applied version.
+ * Returns the version that the container should run. The first of these rules that applies decides:
+ * - If the container's live version is known, it is used.
+ * - If related pods (see `relatedImages`) have a known version, their newest version is used, provided that it is newer than declared.
+ * - Otherwise the last applied version is used.
  */
 function expectedImage(
   place: PodContainer,

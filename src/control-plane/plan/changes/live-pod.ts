@@ -76,7 +76,7 @@ export function manifestPod(node: ObservedNode, pod: string): JsonObject | undef
   return file && intendedPod(file.content);
 }
 
-/** Returns the container with that name. A Pod's only container matches any name, because the name itself may have a typo. */
+/** Returns the container with that name. If the Pod has only one container, returns it whatever its name, which may have a typo. */
 export function containerNamed(pod: JsonObject | undefined, name: string): JsonObject | undefined {
   const all = containersIn(pod ?? {});
   return all.length === 1 ? all[0] : all.find((container) => container.name === name);

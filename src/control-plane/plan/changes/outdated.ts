@@ -1,4 +1,4 @@
-// Checks whether the declaration is outdated, for read-only callers.
+// Checks whether the declaration is older than the state of the nodes. Used by commands that change nothing.
 
 import { changeReasons } from "../../../nodes/change-reasons";
 import type { LastApplied, LiveChange } from "../../../nodes/live-change";

@@ -33,7 +33,7 @@ export function refuseReversals(reversals: readonly Reversal[], comparison: Comp
   return [...downgrades, ...refused.map((reversal) => refuseReversal(reversal, comparison))];
 }
 
-/** Reports unused `allowRollback` entries. If an entry is left in place and its value is set on a node again, `up` would revert it. */
+/** Reports unused `allowRollback` entries. A leftover entry is a risk: if a node gets that value again, `up` reverts the value. */
 export function noteUnusedConsents(reversals: readonly Reversal[], { controlPlane }: Comparison): readonly Finding[] {
   const [node = ""] = Object.keys(controlPlane.nodes).sort();
   return (controlPlane.allowRollback ?? [])

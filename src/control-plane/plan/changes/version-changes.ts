@@ -38,7 +38,7 @@ export function findVersionChanges(comparison: Comparison): readonly VersionChan
   });
 }
 
-/** Checks whether one pod has fallen back behind a version that the cluster already has. That is ordinary drift. */
+/** Checks whether one pod runs an older version than the cluster already has. Updating that pod repairs drift and is not an upgrade. */
 function isRepair({ place, from, to }: VersionChange, { places, applied, observations }: Comparison): boolean {
   if (place.family === "etcd" && describeDowngrade(from.version, etcdDataVersion(place.node.node, observations)))
     return true;
@@ -134,7 +134,7 @@ export function versionBlocker(
   };
 }
 
-/** Returns the edit that declares the running versions again. */
+/** Returns the edit that sets the versions in the declaration back to the versions that are running. */
 export function declareRunning(changes: readonly VersionChange[]): NextAction {
   const edits = changes.map(({ place, from }) => {
     const index = String(containersIn(place.declaredPod).indexOf(place.declared));

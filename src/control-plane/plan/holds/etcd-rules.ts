@@ -8,8 +8,8 @@ import type { UnreadyNodes } from "../etcd";
 import { type Hold, noHold } from "./hold";
 
 /**
- * Holds the chain while a node waits for new certificates or is not verified as the declared machine. If none of these nodes has joined
- * etcd yet, the chain is held only from the first step that concerns such a node.
+ * Holds back the etcd steps while a node waits for new certificates or is not verified as the declared machine. If none of these nodes
+ * has joined etcd yet, the steps may run until the first step that concerns one of these nodes.
  */
 export function holdChainForUnreadyNodes(chain: readonly EtcdStep[], { nodes, joining }: UnreadyNodes): Hold {
   if (nodes.length === 0) return noHold;

@@ -1,11 +1,11 @@
-// The result of a rule that holds steps back. A rule only names the steps; apply.ts removes them.
+// The result of a safety rule that keeps steps from running ("holds them back"). A rule only names the steps; apply.ts removes them.
 
 import type { Blocker, Plan } from "../../control-plane-plan";
 import type { Step } from "../../step";
 
-/** The steps that one rule holds back, and why. Has no blockers if the plan already reports the reason. */
+/** The steps that one rule holds back. `blockers` gives the reason, and is empty or omitted if the plan already reports the reason. */
 export interface Hold {
-  /** The same objects as in the list that the rule was given. */
+  /** These must be the same objects that were passed to the rule, not copies. */
   readonly steps: readonly Step[];
   readonly blockers?: readonly Blocker[];
 }

@@ -1,4 +1,4 @@
-// The rules that hold back the steps of one node. apply.ts defines their order.
+// The rules that hold back the steps of one node. To hold a step is to remove it from the current plan. apply.ts defines the rules' order.
 
 import { type EtcdRunner, etcdRunnerKinds, podNameOf } from "../../../etcd/runners";
 import { writersOf } from "../../../etcd/settings";
@@ -40,8 +40,8 @@ export function holdUnsafeRenewals(_steps: readonly NodeStep[], { renewals, canB
 }
 
 /**
- * Holds a step that starts a service, if a certificate renewal restarts that service anyway. A service that started before the renewal
- * could not authenticate.
+ * Holds a step that starts a service, if a certificate renewal restarts that service anyway. If the service were started before the
+ * renewal, it would use the old certificate and fail to authenticate.
  */
 export function holdSecondStart(steps: readonly NodeStep[]): Hold {
   const restarted = steps.flatMap((step) => (step.kind === "renewCertificates" ? (step.restarted?.service ?? []) : []));

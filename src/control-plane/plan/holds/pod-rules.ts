@@ -6,7 +6,7 @@ import { isAboutPod, type Step } from "../../step";
 import type { ChangeFacts } from "./facts";
 import type { Hold } from "./hold";
 
-/** Holds the steps for a pod whose declared manifest is refused, if the node has no manifest to keep instead. */
+/** Holds the steps for a pod if Quorate refuses to write its declared manifest and the node has no existing manifest to keep. */
 export function holdRefusedPods({ steps }: Plan, { unwritable }: ChangeFacts): Hold {
   return { steps: steps.filter((step) => unwritable.some(({ node, pod }) => isAboutPod(step, node.node, pod))) };
 }

@@ -1,5 +1,5 @@
-// Selects the reader of probe output for a runner (how etcd runs: under monit, under systemd or as a static pod). The other code that
-// parses probe output does not depend on the runner.
+// Selects the probe output parser for a runner (how etcd runs: under monit, under systemd or as a static pod). All other parsing of
+// probe output is the same for every runner.
 
 import type { EtcdMemberSettings } from "../../settings";
 import { monitReader } from "./monit";

@@ -1,4 +1,4 @@
-// Reads probe output for etcd as a monit process in a BOSH job. The job's wrapper reads the initial cluster from a separate file.
+// Reads the probe output for an etcd that monit runs in a BOSH job. The job's start script reads the initial cluster from a separate file.
 
 import { decodeText, valuesOf } from "../../../core/probe-output";
 import { definitionOf } from "./definition";
@@ -12,7 +12,7 @@ export function monitReader(runner: RunnerOf<"monit">): RunnerReader {
       const [peers] = valuesOf(definition, "peers");
       const settings: Readonly<Record<string, string | undefined>> = {
         "initial-cluster": decodeText(peers?.[0] ?? ""),
-        // If a member directory exists, even an empty one, the wrapper joins an existing cluster.
+        // If a member directory exists, even an empty one, the start script makes etcd join an existing cluster.
         "initial-cluster-state": valuesOf(definition, "member-directory").length > 0 ? "existing" : undefined,
       };
       return definitionOf(peers === undefined ? "absent" : "in-place", (flag) => settings[flag]);

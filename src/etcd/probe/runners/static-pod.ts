@@ -15,7 +15,7 @@ import type { EtcdDefinition } from "../../observation";
 import { definitionOf } from "./definition";
 import type { MemberProbe, RunnerOf, RunnerReader, ServiceState } from "./runner-reader";
 
-/** A container older than this is not evidence of a crash loop, because the kubelet's longest back-off is 300 s. */
+/** An older container is not evidence of a crash loop: the kubelet would have replaced it, since its longest back-off is 300 s. */
 const crashLoopSecondsMax = 600;
 
 export function staticPodReader({ pod }: RunnerOf<"static-pod">): RunnerReader {

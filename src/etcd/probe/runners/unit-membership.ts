@@ -1,5 +1,5 @@
-// Finds where an etcd that runs as a systemd unit reads its initial cluster, and whether Quorate can write a new value there. A
-// configuration file overrides everything else. Without one, flags override the environment. Source: etcd server/etcdmain/config.go.
+// For etcd as a systemd unit, finds which source provides the `initial-cluster` setting, and whether Quorate can write a new value there.
+// A configuration file overrides everything else. Without one, flags override the environment. Source: etcd server/etcdmain/config.go.
 
 import { isJsonList, isJsonObject } from "../../../core/json";
 import { parseYamlText } from "../../../core/yaml-text";

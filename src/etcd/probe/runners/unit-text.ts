@@ -35,7 +35,7 @@ export function readUnitText(unit: string, environmentFile: string, records: rea
     unit,
     loadState,
     command,
-    /** The command plus the contents of any wrapper script. In a script, --name may be a container's name, not the member's. */
+    /** The words of the command and of any wrapper script. In a script, --name may be the name of a container, not of the etcd member. */
     words: [...command, ...scripts.flatMap(splitWords)],
     /** Each variable's final value, and the source that set it. */
     variables,

@@ -1,6 +1,6 @@
 // Parses the containers that the probe script found on a node. There are three sources, in order of preference: crictl, the kubelet's
-// API and containerd. Uses the best source that responded and records why the better ones were skipped. The other sources and the logs
-// fill in missing fields, such as the actual command line and the last error of a failed container.
+// API and containerd. Uses the first source that responded, and records why the preferred ones were skipped. The other sources and the
+// logs fill in missing fields, such as the actual command line and the last error of a failed container.
 
 import { decodeText, type ProbeRecord, recordsOf, valuesOf } from "../../../core/probe-output";
 import type { ContainerObservation, ContainersObservation } from "../../observation";
