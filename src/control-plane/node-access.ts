@@ -2,7 +2,8 @@
 // parsing their output. The simulator implements it without scripts.
 
 import type { LocalFile, StepOutcome, TransferOutcome } from "../core/step";
-import type { NodeObservation } from "../nodes/observation";
+import type { NodeObservation, ObservedNode } from "../nodes/observation";
+import type { SectionName, SectionRequests } from "./sections";
 import type { AppliedStep, CollectStep, DeliverStep } from "./step";
 
 export interface ObserveOptions {
@@ -10,11 +11,29 @@ export interface ObserveOptions {
   readonly withClues?: boolean;
   /** Overrides the declaration's `probeTimeoutSeconds`. */
   readonly timeoutSeconds?: number;
+  /** Which sections may be reused or left out. If set, the observation has `readings`. If absent, every section is read. */
+  readonly sections?: SectionRequests;
+}
+
+export interface WatchRequest {
+  /** The node's latest observation. A change is a difference from it. */
+  readonly since: ObservedNode;
+  /** The sections that show the awaited condition. The votes of the node's etcd member are always watched. */
+  readonly sections: readonly SectionName[];
+  /** The longest time to watch, in milliseconds. */
+  readonly timeoutMs: number;
+  /** Ends the watch early, because another node has changed. */
+  readonly signal: AbortSignal;
 }
 
 export interface NodeAccess {
   /** Probes one node without changing it. Never throws for a faulty node: an unreachable node is a valid observation. */
   observe(node: string, wish?: ObserveOptions): Promise<NodeObservation>;
+  /**
+   * Polls one node at a short interval, and returns as soon as it has changed. This only ends a pause: every decision is based on the
+   * observation that follows. Never throws for a faulty node. Without this method, callers pause for the whole timeout.
+   */
+  watch?(node: string, request: WatchRequest): Promise<void>;
   /** Applies one step and returns its outcome. Never throws for a faulty node. */
   apply(step: AppliedStep): Promise<StepOutcome>;
   /**

@@ -211,7 +211,9 @@ export const etcdObservationSchema = z.object({
     "A linearizable read. Success proves that the member has quorum.",
   ),
   keyCount: answer(count).describe("The number of keys in the member's local store."),
-  hash: answer(hashSchema),
+  hash: z
+    .discriminatedUnion("kind", [...answer(hashSchema).options, z.object({ kind: z.literal("not-requested") })])
+    .describe("Hashing reads the whole store, so a repair requests it only when a decision depends on it."),
   data: dataSchema,
   service: serviceSchema,
   definition: definitionSchema,
@@ -260,8 +262,11 @@ export type EtcdCallFailure = FailedAnswer["failure"];
 /** The result of one call: a value or a failure. */
 export type EtcdAnswer<T> = { readonly kind: "seen"; readonly value: T } | FailedAnswer;
 
+/** The result of a call that an observation may leave out. "not-requested" is neither a value nor a fault. */
+export type OptionalAnswer<T> = EtcdAnswer<T> | { readonly kind: "not-requested" };
+
 /** Returns the value of a successful call, or undefined. */
-export function answered<T>(answer: EtcdAnswer<T> | undefined): T | undefined {
+export function answered<T>(answer: OptionalAnswer<T> | undefined): T | undefined {
   return answer?.kind === "seen" ? answer.value : undefined;
 }
 

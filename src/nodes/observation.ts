@@ -143,6 +143,17 @@ const cluesSchema = z.object({
   cluster: section(diagnosticSchemas.cluster),
 });
 
+const milliseconds = z.number().describe("Unix time on the operator's machine, milliseconds.");
+
+const readingsSchema = z.record(
+  z.string(),
+  z.discriminatedUnion("state", [
+    z.object({ state: z.literal("read"), readAtMs: milliseconds }),
+    z.object({ state: z.literal("reused"), readAtMs: milliseconds, checkedAtMs: milliseconds }),
+    z.object({ state: z.literal("not-requested") }),
+  ]),
+);
+
 export const observedNodeSchema = z.object({
   schemaVersion: z.literal(nodeObservationVersion),
   kind: z.literal("observed"),
@@ -172,6 +183,11 @@ export const observedNodeSchema = z.object({
     .array(z.string())
     .optional()
     .describe("The sections that are fully or partly unknown because they timed out. Absent if there are none."),
+  readings: readingsSchema
+    .optional()
+    .describe(
+      "How and when each section was obtained. A reused section was checked and had not changed. Absent: every section was read.",
+    ),
 });
 
 export const unreachableNodeSchema = z.object({
@@ -190,6 +206,7 @@ export const nodeObservationSchema = z.discriminatedUnion("kind", [observedNodeS
 export type NodeObservation = z.infer<typeof nodeObservationSchema>;
 export type ObservedNode = z.infer<typeof observedNodeSchema>;
 export type UnreachableNode = z.infer<typeof unreachableNodeSchema>;
+export type SectionReadings = z.infer<typeof readingsSchema>;
 export type HostObservation = z.infer<typeof hostSchema>;
 export type ManifestFile = z.infer<typeof manifestFileSchema>;
 export type ManifestContent = z.infer<typeof manifestContentSchema>;

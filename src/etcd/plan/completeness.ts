@@ -2,7 +2,7 @@
 // partly observed voter is therefore not counted toward the quorum for destructive steps.
 
 import type { AssessedMember } from "../assessment";
-import type { EtcdAnswer, EtcdObservation } from "../observation";
+import type { EtcdObservation, OptionalAnswer } from "../observation";
 import type { EtcdProbeSection } from "../probe-sections";
 
 /**
@@ -29,7 +29,7 @@ export function unobservedParts(etcd: EtcdObservation): readonly string[] {
     ["service", "its service", service.state, service.detail],
     ["definition", "its service definition", definition.state, ""],
   ] as const;
-  const calls: readonly (readonly [string, EtcdAnswer<unknown>])[] = [
+  const calls: readonly (readonly [string, OptionalAnswer<unknown>])[] = [
     ["its alarms", alarms],
     ["a linearizable read", read],
     ["its key count", keyCount],
@@ -41,7 +41,7 @@ export function unobservedParts(etcd: EtcdObservation): readonly string[] {
       .map(([, part, , why]) => describe(part, why)),
     // A request rejected because of corruption still counts as a response.
     ...calls.flatMap(([part, answer]) =>
-      answer.kind === "seen" || answer.failure === "corrupt" ? [] : [describe(part, answer.message)],
+      answer.kind !== "failed" || answer.failure === "corrupt" ? [] : [describe(part, answer.message)],
     ),
     ...(Object.keys(statelessSections) as (keyof typeof statelessSections)[])
       .filter((section) => isUnseen(etcd, section))

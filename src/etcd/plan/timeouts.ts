@@ -10,7 +10,7 @@ import {
 } from "../assessment";
 import type { EtcdDeclaration } from "../declaration";
 import { isSameId } from "../member-id";
-import { answered, type EtcdAnswer, type EtcdObservation } from "../observation";
+import { answered, type EtcdObservation, type OptionalAnswer } from "../observation";
 
 /** A process that has run for this long is not in a crash loop. It has also had time to open a typical database. */
 const settledAfterSeconds = 20;
@@ -26,7 +26,7 @@ function isUnresponsive(view: EtcdNodeView | undefined): boolean {
   return view.etcd.service.hasProcess && hasFailed(view.etcd.status, "no-answer");
 }
 
-function hasFailed(answer: EtcdAnswer<unknown>, failure: "no-answer" | "tool-hung"): boolean {
+function hasFailed(answer: OptionalAnswer<unknown>, failure: "no-answer" | "tool-hung"): boolean {
   return answer.kind === "failed" && answer.failure === failure;
 }
 

@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
-import { answered, type EtcdAnswer } from "../../../src/etcd/observation";
+import { answered, type OptionalAnswer } from "../../../src/etcd/observation";
 import {
   parseAlarmList,
   parseEndpointStatus,
@@ -21,7 +21,7 @@ import { expectWording } from "../../wording";
 const directory = join(__dirname, "samples");
 type Samples = Readonly<Record<string, Readonly<Record<string, ToolOutput & string>>>>;
 
-function failureOf(answer: EtcdAnswer<unknown>): string {
+function failureOf(answer: OptionalAnswer<unknown>): string {
   return answer.kind === "failed" ? answer.failure : "answered";
 }
 
