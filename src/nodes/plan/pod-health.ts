@@ -184,6 +184,11 @@ function overdueExitTime(
   return now - finishedAtSeconds > restartedWithinSeconds ? finishedAtSeconds : undefined;
 }
 
+/** Returns the probes that must succeed before the kubelet reports a container as ready. */
+export function readinessProbes({ startupProbe, readinessProbe }: JsonObject): readonly JsonObject[] {
+  return [startupProbe, readinessProbe].filter(isJsonObject);
+}
+
 /** Checks whether the kubelet has had time to probe the container. This matters only if the container started before the kubelet. */
 function isProbedAgain(
   declared: JsonObject,
@@ -192,7 +197,7 @@ function isProbedAgain(
   nowSeconds: number,
   timeoutSeconds: number,
 ): boolean {
-  const probes = [declared.startupProbe, declared.readinessProbe].filter(isJsonObject);
+  const probes = readinessProbes(declared);
   const startedAt = observed.startedAtSeconds ?? observed.createdAtSeconds ?? 0;
   // A start time in the future means that the kubelet started before the clock was set back.
   if (probes.length === 0 || startedAt > kubeletStartedAt || kubeletStartedAt > nowSeconds) return true;

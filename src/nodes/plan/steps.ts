@@ -12,11 +12,11 @@ import { describeManifestDrift, isManifestDrift, type NodeDrift } from "../drift
 import { isEtcdPod, observedMembershipFlags, withMembershipFlags } from "../etcd-pod";
 import { managers } from "../managers";
 import { intendedPod, type ObservedNode, type ServiceObservation } from "../observation";
-import { containerFlag } from "../pod";
+import { containerFlag, containersIn } from "../pod";
 import type { NodeStep } from "../steps";
 import { podWait } from "../steps/wait-for-pod";
 import { declaredPods, effectiveServiceState, manifestOf } from "./drift";
-import { assessPodHealth } from "./pod-health";
+import { assessPodHealth, readinessProbes } from "./pod-health";
 
 /** Container runtimes start before the kubelet, which needs one. All other services start after the kubelet. */
 const runtimes = ["containerd", "crio", "cri-o", "docker", "cri-docker"];
@@ -42,7 +42,34 @@ export function planNode(
   const written = new Set<string>();
   const files = drifts.flatMap((drift) => planFile(controlPlane, declared, node, drift, limits, written));
   const services = planServices(declared, node, limits);
-  return [...files, ...services, ...planPods(controlPlane, declared, node, written, services, limits)];
+  const steps = [...files, ...services, ...planPods(controlPlane, declared, node, written, services, limits)];
+  return steps.some(isAboutKubelet) ? [...steps, ...forecastProbeWaits(controlPlane, declared, node, drifts)] : steps;
+}
+
+function isAboutKubelet(step: NodeStep): boolean {
+  return "service" in step && isKubelet(step.service);
+}
+
+/**
+ * Returns the waits that follow a start of the kubelet. A running pod counts as pending until the new kubelet has probed it, so the
+ * next plan waits for that pod. These steps only show those waits in the preview and the runbook.
+ */
+function forecastProbeWaits(
+  controlPlane: ManifestSettings,
+  declared: NodeDeclaration,
+  node: ObservedNode,
+  drifts: readonly NodeDrift[],
+): readonly NodeStep[] {
+  const timeoutSeconds = controlPlane.containerStartTimeoutSeconds;
+  return declaredPods(declared).flatMap(([name, pod]) => {
+    const file = manifestOf(node, name);
+    const hasDrifted = drifts.some((drift) => isManifestDrift(drift) && drift.pod === name);
+    const hasProbe = containersIn(pod).some((container) => readinessProbes(container).length > 0);
+    if (file === undefined || hasDrifted || !hasProbe) return [];
+    if (assessPodHealth(node, pod, file, timeoutSeconds).kind !== "running") return [];
+    const reason = `${name} must still be running after the kubelet has probed it, about 20 s after the kubelet starts`;
+    return [{ ...podWait(controlPlane, node.node, name, timeoutSeconds, reason), isForecast: true }];
+  });
 }
 
 export function isEtcdService(service: string): boolean {
@@ -128,7 +155,7 @@ function planPods(
   limits: NodeLimits,
 ): readonly NodeStep[] {
   const timeoutSeconds = controlPlane.containerStartTimeoutSeconds;
-  const isKubeletStarting = services.some((step) => "service" in step && isKubelet(step.service));
+  const isKubeletStarting = services.some(isAboutKubelet);
   const waits: NodeStep[] = [];
   let ignoredReason: string | undefined;
   for (const [name, pod] of declaredPods(declared)) {

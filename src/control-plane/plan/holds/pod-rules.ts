@@ -23,7 +23,12 @@ interface UndoFacts {
  */
 export function holdUnrelatedToUndo({ steps }: Plan, { restarts, blockers }: UndoFacts): Hold {
   if (blockers.length > 0) return { steps, blockers };
-  const isNeeded = (step: Step) =>
-    isEtcdStep(step) ? restarts.includes(step) : step.kind === "writeManifest" || step.kind === "waitForPod";
+  const writes = steps.filter(({ kind }) => kind === "writeManifest");
+  const isNeeded = (step: Step) => {
+    if (isEtcdStep(step)) return restarts.includes(step);
+    if (step.kind !== "waitForPod") return writes.includes(step);
+    // A forecast wait without a write follows a start of the kubelet, which undo does not run.
+    return step.isForecast !== true || writes.some((write) => isAboutPod(write, step.node, step.pod));
+  };
   return { steps: steps.filter((step) => !isNeeded(step)) };
 }
