@@ -60,7 +60,10 @@ export function processLiveness(
   const status = statusOf(mark.pid);
   if (status === undefined) return "runs";
   // A killed process stays a zombie until its parent reaps it, which may never happen in a container.
-  return /^[ZX]/.test(status.state) || status.started !== mark.started ? "ended" : "runs";
+  if (/^[ZX]/.test(status.state)) return "ended";
+  // Without both start times, the process cannot be told apart from a later one with the same PID.
+  if (mark.started === "" || status.started === "") return "unknown";
+  return status.started === mark.started ? "runs" : "ended";
 }
 
 function isPresent(pid: number): boolean {

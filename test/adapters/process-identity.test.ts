@@ -10,6 +10,12 @@ describe("processLiveness", () => {
     expect(processLiveness({ ...first, boot: "before", namespace: "pid:[1]" }, first)).to.equal("unknown");
   });
 
+  it("reports a live process as unknown if its start time could not be recorded", () => {
+    // Only Linux has start times to compare.
+    const expected = process.platform === "linux" ? "unknown" : "runs";
+    expect(processLiveness({ ...thisProcess(), started: "" })).to.equal(expected);
+  });
+
   it("reports this process as running", () => {
     expect(processLiveness(thisProcess())).to.equal("runs");
   });
