@@ -61,8 +61,8 @@ export interface BoshObservation {
   readonly instances: readonly BoshInstance[] | undefined;
   /** Why the full listing is missing. Completes "because ...". */
   readonly notListed: string | undefined;
-  /** Problems from the most recent scan by any user; they may be stale. Also empty if they could not be read (see `unread`). */
-  readonly problems: readonly BoshProblem[];
+  /** Problems from the most recent scan by any user; they may be stale. Undefined if they could not be read (see `unread`). */
+  readonly problems: readonly BoshProblem[] | undefined;
   /** monit status, keyed by "group/uuid". Only has the instances that were inspected. */
   readonly monit: ReadonlyMap<string, MonitObservation>;
   /** Keyed by group. A quorum group without an entry counts as unknown. */

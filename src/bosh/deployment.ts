@@ -67,6 +67,8 @@ export interface BoshInstance {
   /** Whether the agent reports the persistent disk as mounted. Undefined if there is no such disk or the agent does not report it. */
   readonly isDiskMounted: boolean | undefined;
   readonly fullDisks: readonly FullDisk[];
+  /** The names of the disks that may be full, because the agent responded but their usage could not be read. Absent if there are none. */
+  readonly unreadDisks?: readonly string[];
   /** Set by `bosh ignore`: scans, resurrection and state changes skip the instance. */
   readonly isIgnored: boolean;
 }

@@ -50,7 +50,19 @@ const instanceSchema = z.object({
 
 const vitalsSchema = z.object({ disk: z.record(z.string(), z.unknown()) });
 
-const diskSchema = z.object({ percent: z.coerce.number(), inode_percent: z.coerce.number().optional() });
+/** A percentage, or undefined if it is unreadable. Plain coercion would turn null and "" into 0. */
+const percentSchema = z
+  .union([
+    z.number(),
+    z
+      .string()
+      .regex(/^\d+(\.\d+)?$/)
+      .transform(Number),
+  ])
+  .optional()
+  .catch(undefined);
+
+const diskSchema = z.object({ percent: percentSchema, inode_percent: percentSchema });
 
 /** Most VMs reserve the last 5% of a file system for root, so at 95% it is already full for other users. */
 const fullPercent = 95;
@@ -148,7 +160,7 @@ export function parseInstances(text: string): readonly BoshInstance[] {
       desiredState: item.state ?? "started",
       diskCids: item.disk_cids ?? (typeof item.disk_cid === "string" ? [item.disk_cid] : []),
       isDiskMounted: isDiskMounted(item),
-      fullDisks: fullDisks(item),
+      ...diskUsage(item),
       isIgnored: item.ignore ?? false,
     }))
     .sort((a, b) => compareInstances(a.instance, b.instance));
@@ -165,13 +177,20 @@ function isDiskMounted({ disk_cid: diskCid, vitals }: z.infer<typeof instanceSch
   return disks.persistent !== undefined;
 }
 
-function fullDisks({ vitals }: z.infer<typeof instanceSchema>): readonly FullDisk[] {
-  const disks = vitalsSchema.safeParse(vitals).data?.disk ?? {};
-  return Object.entries(disks).flatMap(([name, usage]): readonly FullDisk[] => {
-    const { percent = 0, inode_percent: inodes = 0 } = diskSchema.safeParse(usage).data ?? {};
-    if (percent >= fullPercent) return [{ name, percent, of: "space" }];
-    return inodes >= fullPercent ? [{ name, percent: inodes, of: "inodes" }] : [];
-  });
+/** Returns the disks that are full, and the disks whose usage is unknown although the agent responded. */
+function diskUsage(item: z.infer<typeof instanceSchema>): Pick<BoshInstance, "fullDisks" | "unreadDisks"> {
+  const hasResponded = typeof item.job_state === "string" && item.job_state !== "unresponsive agent";
+  // Every VM has a system disk, even if the vitals omit it.
+  const disks = { ...(hasResponded && { system: undefined }), ...vitalsSchema.safeParse(item.vitals).data?.disk };
+  const fullDisks: FullDisk[] = [];
+  const unreadDisks: string[] = [];
+  for (const [name, usage] of Object.entries(disks)) {
+    const { percent, inode_percent: inodes } = diskSchema.safeParse(usage).data ?? {};
+    if (percent !== undefined && percent >= fullPercent) fullDisks.push({ name, percent, of: "space" });
+    else if (inodes !== undefined && inodes >= fullPercent) fullDisks.push({ name, percent: inodes, of: "inodes" });
+    else if (percent === undefined || inodes === undefined) unreadDisks.push(name);
+  }
+  return { fullDisks, ...(unreadDisks.length > 0 && { unreadDisks }) };
 }
 
 function toTask(item: z.infer<typeof taskSchema>): DirectorTask {

@@ -1,11 +1,12 @@
 // Collects the observations needed to plan for a BOSH deployment, the resurrector and a Cloud Foundry installation (a "foundation").
 // Cheap reads come first. The director then queries each agent, unless the stack declares an outage or the director is busy.
 
+import { countText } from "../../core/count";
 import { type Section, valueIn } from "../../nodes/observation";
 import { type BoshAttempt, holdsPause } from "../attempt";
 import type { BoshDeploymentDeclaration, BoshObservation } from "../bosh-plan";
 import { instanceNeedsRepair } from "../condition";
-import { instanceName } from "../deployment";
+import { type BoshInstance, instanceName } from "../deployment";
 import type { BoshClients, DirectorAccess, GroupQuorum, IsHolderAlive, MonitObservation } from "../director-access";
 import { resolvesInParallel } from "../director-version";
 import type { FoundationObservation } from "../foundation";
@@ -46,7 +47,7 @@ export async function observeBosh(
     .filter(({ desiredState, isIgnored }) => desiredState !== "started" && !isIgnored)
     .map(({ instance }) => instanceName(instance));
   const unfinished = await findUnfinishedActions(director, deployment, stopped);
-  const observed = { placements, instances, problems: valueIn(recorded) ?? [], monit, unfinished };
+  const observed = { placements, instances, problems: valueIn(recorded), monit, unfinished };
   const diagnoses = diagnoseInstances(observed);
   const unhealthyGroups = new Set(
     diagnoses.filter(({ condition }) => condition.kind !== "running").map(({ instance }) => instance.group),
@@ -60,13 +61,25 @@ export async function observeBosh(
     declaration.isMassRecovery || diagnoses.filter(({ condition }) => instanceNeedsRepair(condition)).length > 1;
   const maxInFlight =
     areSeveral && resolvesInParallel(version) ? await director.observeMaxInFlight(deployment) : undefined;
-  const unread = [...describeUnread("the problems from the last scan", recorded), ...(resurrection.unread ?? [])];
+  const unread = [
+    ...describeUnread("the problems from the last scan", recorded),
+    ...describeUnreadDisks(instances),
+    ...(resurrection.unread ?? []),
+  ];
   const isPauseOurs = holdsPause(run.attempts);
   return { ...observed, version, unread, maxInFlight, notListed, quorums, tasks, resurrection, isPauseOurs, ...run };
 }
 
 function describeUnread(what: string, section: Section<unknown>): readonly string[] {
   return section.kind === "unknown" ? [`could not read ${what}: ${section.reason}`] : [];
+}
+
+/** Returns one message for all instances with unknown disk usage, because a deployment can have thousands of instances. */
+function describeUnreadDisks(instances: readonly BoshInstance[] = []): readonly string[] {
+  const [first, ...others] = instances.filter(({ unreadDisks }) => unreadDisks !== undefined);
+  if (first === undefined) return [];
+  const more = others.length === 0 ? "" : ` and ${countText(others.length, "other instance")}`;
+  return [`could not read the disk usage of ${instanceName(first.instance)} (${first.unreadDisks?.join(", ")})${more}`];
 }
 
 // With this many queued tasks, all workers (three by default) are busy and a listing would only queue behind them.

@@ -28,7 +28,8 @@ export function diagnoseInstances(
 ): readonly DiagnosedInstance[] {
   const identifiers = instanceIdentifiers(observation);
   const listing = byName(observation.instances);
-  const attributed = observation.problems.map((problem) => ({
+  // If the problems could not be read, only the listing decides. An instance that is not in the listing is then `not-observed`.
+  const attributed = (observation.problems ?? []).map((problem) => ({
     problem,
     subject: problemInstance(problem, identifiers),
   }));
@@ -132,7 +133,7 @@ export function strayProblems(
   observation: Pick<BoshObservation, "placements" | "instances" | "problems">,
 ): { readonly blockers: readonly BoshBlocker[]; readonly notes: readonly Finding[] } {
   const identifiers = instanceIdentifiers(observation);
-  const strays = observation.problems.filter((problem) => problemInstance(problem, identifiers) === undefined);
+  const strays = (observation.problems ?? []).filter((problem) => problemInstance(problem, identifiers) === undefined);
   const describe = (line: string) =>
     `the director has an open problem that matches no instance in '${deployment}': ${line}`;
   return {

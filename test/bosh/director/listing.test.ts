@@ -1,5 +1,11 @@
 import { expect } from "chai";
+import { observeBosh } from "../../../src/bosh/converge/observe";
+import type { BoshClients } from "../../../src/bosh/director-access";
 import { parseInstances } from "../../../src/bosh/director-responses";
+import { planBoshDeployment } from "../../../src/bosh/plan/deployment";
+import { unknown } from "../../../src/nodes/observation";
+import { seen } from "../../builders";
+import { declaration } from "../plan/builders";
 
 const line = (disk: object) =>
   JSON.stringify({
@@ -20,7 +26,30 @@ describe("the listing of instances", () => {
     ]);
   });
 
-  it("reports no full disk when the agent omits the usage", () => {
-    expect(parseInstances(line({ system: {}, persistent: null }))[0]?.fullDisks).to.deep.equal([]);
+  it("reports a disk as unread, and not as full or empty, when its usage is missing or malformed", () => {
+    const [listed] = parseInstances(line({ ephemeral: { percent: "", inode_percent: "1" }, persistent: null }));
+    expect(listed).to.deep.include({ fullDisks: [], unreadDisks: ["system", "ephemeral", "persistent"] });
+  });
+
+  it("reports a full disk even if its other figure is malformed", () => {
+    const [listed] = parseInstances(line({ system: { percent: "99", inode_percent: "n/a" } }));
+    expect(listed?.fullDisks).to.deep.equal([{ name: "system", percent: 99, of: "space" }]);
+  });
+
+  it("leads to a note for unread disks and for unread problems", async () => {
+    const director = {
+      observeDirector: async () => ({}),
+      observePlacements: async () => [],
+      observeTasks: async () => [],
+      observeConfigs: async () => [],
+      isResurrectionOn: async () => seen(true),
+      observeProblems: async () => unknown("not authorized"),
+      observeInstances: async () => ({ kind: "listed", instances: parseInstances(line({ system: {} })) }),
+    };
+    const observation = await observeBosh(declaration, { director } as unknown as BoshClients);
+    expect(observation.problems).to.equal(undefined);
+    const notes = planBoshDeployment(declaration, observation).notes;
+    expect(notes.map(({ kind }) => kind)).to.deep.equal(["director-partly-read", "director-partly-read"]);
+    expect(notes[1]?.cause).to.contain("master/a (system)");
   });
 });

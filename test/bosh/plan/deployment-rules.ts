@@ -162,7 +162,7 @@ export const checkers: Readonly<Record<string, Checker>> = {
       const listed = observation.instances?.find((candidate) => isSameInstance(candidate.instance, instance));
       const placed = observation.placements.find((candidate) => isSameInstance(candidate.instance, instance));
       const names = [instanceName(instance), placed?.vmCid ?? instanceName(instance)];
-      const hasProblem = observation.problems.some(({ description }) =>
+      const hasProblem = observation.problems?.some(({ description }) =>
         names.some((name) => description.includes(name)),
       );
       if (listed?.isIgnored === true || placed?.expectsVm !== true) return instanceName(instance);
