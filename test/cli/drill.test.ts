@@ -121,7 +121,7 @@ describe("quorate drill --interactive", function () {
     const answers = ["plan", "wipe-cp-2", "status", "quit"];
     const { code, out } = await quorateDrill(["lost-one-master", "--interactive"], answers.join("\n"));
     expect(out).to.match(/stop-cp-0: .*\n +quorum: .* -> etcd: 0 of 3 votes, 2 needed; quorum lost/);
-    expectLines(out, /^stop-cp-0: /, "1. etcdSaveSnapshot on cp-2", /^etcd: 1 of 3 votes, 2 needed/, /^cp-2: partial/);
+    expectLines(out, /^stop-cp-0: /, /1\. .*snapshot.* on cp-2/, /^etcd: 1 of 3 votes, 2 needed/, /^cp-2: partial/);
     expect(code).to.equal(2);
   });
 

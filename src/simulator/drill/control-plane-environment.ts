@@ -3,8 +3,10 @@
 
 import type { Plan } from "../../control-plane/control-plane-plan";
 import type { ConvergeEvent } from "../../control-plane/converge/round";
-import { type ChangeStep, guideStep, isNodeInTitle } from "../../control-plane/step";
+import { driftFinding } from "../../control-plane/plan/drift-finding";
+import { type ChangeStep, guideStep, isNodeInTitle, type Step } from "../../control-plane/step";
 import { unreachable } from "../../core/errors";
+import { oneLine } from "../../core/printable";
 import type { DrillPlace } from "../../reports/drill";
 import { advance } from "../advance";
 import { describeFault, type Fault, injectFault } from "../faults";
@@ -113,10 +115,11 @@ export class ControlPlaneEnvironment implements DrillEnvironment<Fault, PlannedA
       return { world: next, result: done };
     });
     const end = record.begin(title, command);
+    const addEvent = record.beginEvent();
     await this.wait(1);
     end(error === undefined ? "done" : "failed", error ?? etcdLine(this.world));
     const text = error === undefined ? title : `${title}: ${error}`;
-    record.addEvent({ kind: "operator", id: action.kind, text });
+    addEvent({ kind: "operator", id: action.kind, text });
   }
 
   async refreshPlan(): Promise<void> {
@@ -126,7 +129,7 @@ export class ControlPlaneEnvironment implements DrillEnvironment<Fault, PlannedA
   plan(): readonly string[] {
     const { steps, blockers, problems } = this.lastPlan;
     return planLines(
-      steps.map((step) => `${step.kind} on ${step.node}: ${step.reason}`),
+      steps.map((step) => `${titleOf(step)}: ${step.reason}`),
       blockers,
       problems.map(({ cause }) => `cannot be fixed automatically: ${cause}`),
     );
@@ -135,7 +138,7 @@ export class ControlPlaneEnvironment implements DrillEnvironment<Fault, PlannedA
   options(): readonly (DrillChoice & { readonly action: PlannedAction | ControlPlaneAction })[] {
     const [step] = this.lastPlan.steps;
     const quorum = `unchanged (${etcdLine(this.world)})`;
-    const next = step && { title: `${step.kind} on ${step.node}: ${step.reason}`, quorum };
+    const next = step && { title: `${titleOf(step)}: ${step.reason}`, quorum };
     return [...plannedChoices(next, quorum), ...availableManualActions(this.world)];
   }
 
@@ -158,6 +161,7 @@ export class ControlPlaneEnvironment implements DrillEnvironment<Fault, PlannedA
   private async up(record: DrillRecord, isOneStep: boolean): Promise<void> {
     const seen = { looked: false, stepped: false };
     let ending: ReturnType<DrillRecord["begin"]> | undefined;
+    let addStepEvent: ReturnType<DrillRecord["beginEvent"]> | undefined;
     const onEvent = (event: ConvergeEvent): void => {
       switch (event.kind) {
         case "planned":
@@ -173,13 +177,14 @@ export class ControlPlaneEnvironment implements DrillEnvironment<Fault, PlannedA
           return;
         case "step-started":
           ending = record.begin(titleOf(event.step), this.how.renderStep?.(event.step), event.step.reason);
+          addStepEvent = record.beginEvent();
           return;
         case "step-ended": {
           const { outcome, step } = event;
           const message = outcome.kind === "done" ? etcdLine(this.world) : outcome.message;
           ending?.(outcome.kind === "done" ? "done" : "failed", message);
           const end = outcome.kind === "done" ? "" : `: ${message}`;
-          record.addEvent({ kind: "operator", id: step.kind, text: `${titleOf(step)}: ${step.reason}${end}` });
+          addStepEvent?.({ kind: "operator", id: step.kind, text: `${titleOf(step)}: ${step.reason}${end}` });
           seen.stepped = true;
           return;
         }
@@ -217,13 +222,16 @@ function describeFindings({ drifts, blockers, problems }: Plan): string {
   const evidence = drifts.flatMap((drift) =>
     "evidence" in drift && drift.evidence !== undefined ? [drift.evidence] : [],
   );
-  const differences = [...drifts.map((drift) => `${drift.kind} on ${drift.node}`), ...evidence];
+  const differences = [
+    ...drifts.map((drift) => driftFinding(drift)).map(({ where, cause }) => `${where}: ${oneLine(cause, ", ")}`),
+    ...evidence,
+  ];
   const obstacles = [...blockers.map(({ reason }) => `refused: ${reason}`), ...problems.map(({ cause }) => cause)];
   const findings = [...new Set([...differences, ...obstacles])];
   return `quorate checks the nodes: ${findings.length === 0 ? "everything is in sync" : findings.join("; ")}`;
 }
 
-function titleOf(step: ChangeStep): string {
+function titleOf(step: Step): string {
   const { title } = guideStep(step);
   return isNodeInTitle(step) ? title : `${title} on ${step.node}`;
 }

@@ -32,6 +32,8 @@ export class DrillRecord {
   readonly events: DrillEvent[] = [];
   /** The steps taken, in order. */
   readonly steps: DrillStep[] = [];
+  /** The end times of the events that were added through `beginEvent`. */
+  private readonly endSeconds = new Map<DrillEvent, number>();
   private readonly spans = new Map<string, Span[]>();
   private readonly lastParameters = new Map<string, readonly string[]>();
 
@@ -39,6 +41,20 @@ export class DrillRecord {
 
   addEvent({ parameters = [], ...event }: NewDrillEvent): void {
     this.events.push({ ...event, parameters, atSeconds: this.nowSeconds() });
+  }
+
+  /**
+   * Reserves the place of an action's event, so that the timeline shows the action before its effects. Returns a function that adds
+   * the event when the action has finished.
+   */
+  beginEvent(): (event: NewDrillEvent) => void {
+    const atSeconds = this.nowSeconds();
+    const index = this.events.length;
+    return ({ parameters = [], ...given }) => {
+      const event = { ...given, parameters, atSeconds };
+      this.events.splice(index, 0, event);
+      this.endSeconds.set(event, this.nowSeconds());
+    };
   }
 
   /** Records the start of a step. Returns a function to call when the step finishes. */
@@ -77,9 +93,10 @@ export class DrillRecord {
     }
   }
 
-  /** Returns the time of the first event with this id, or undefined if there is none yet. */
+  /** Returns the time at which the first event with this id ended, or undefined if there is none yet. */
   momentOf(id: string): number | undefined {
-    return this.events.find((event) => event.id === id)?.atSeconds;
+    const first = this.events.find((event) => event.id === id);
+    return first && (this.endSeconds.get(first) ?? first.atSeconds);
   }
 
   /** Returns a service's health at the given time, and when that state started. Returns undefined if no health was recorded by then. */

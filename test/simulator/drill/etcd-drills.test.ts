@@ -68,6 +68,17 @@ const endings: readonly Ending[] = [
 describe("an etcd drill", function () {
   this.timeout(60_000);
 
+  it("shows each step at its start time, and names differences in words", async () => {
+    const { events, steps } = await play("pks-lost-etcd-data");
+    const actions = events.filter(({ kind }) => kind === "operator");
+    expect(actions.map(({ atSeconds }) => atSeconds)).to.deep.equal(steps.map(({ atSeconds }) => atSeconds));
+    const times = events.map(({ atSeconds }) => atSeconds);
+    expect(times).to.deep.equal([...times].sort((a, b) => a - b));
+    expect(events.find(({ id }) => id === "looked")?.text)
+      .to.contain("etcd member ")
+      .and.not.to.contain("etcd-member");
+  });
+
   for (const { name, isRecovered, eventIds, missed } of endings)
     it(`${name} ${isRecovered ? "recovers" : "is refused"}, and reports ${eventIds.join(", ")}`, async () => {
       const result = await play(name);

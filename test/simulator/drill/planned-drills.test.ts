@@ -247,7 +247,7 @@ describe("the drill of broken static pods", function () {
   it("can be run interactively: a kubelet restart does not help, but the planned step does", async () => {
     const session = openOne("broken-static-pods", [], false);
     while (!ids(session.result()).includes("scheduling-down")) await session.next();
-    expect(session.plan()[0]).to.match(/^writeManifest on cp-0: .*kube-scheduler/);
+    expect(session.plan()[0]).to.match(/kube-scheduler on cp-0: /);
     await session.choose("kubelet-cp-0");
     expect(session.status().find(({ name }) => name === "scheduling")?.health).to.equal("down");
     await session.choose("step");
