@@ -1,5 +1,16 @@
 // Measures how close a misspelled name is to a known name.
 
+/**
+ * Returns "did you mean NAME?" for the known names that are closest to `name`, or undefined if none is close. At most two edits
+ * count as a typo, and at most half of the name may differ.
+ */
+export function didYouMean(name: string, known: readonly string[]): string | undefined {
+  const distances = known.map((other) => editDistance(name, other));
+  const limit = Math.min(2, Math.floor(name.length / 2), ...distances);
+  const closest = known.filter((other, index) => other !== name && distances[index] === limit);
+  return closest.length === 0 ? undefined : `did you mean ${closest.join(" or ")}?`;
+}
+
 /** Returns the Levenshtein distance: the number of insertions, deletions and substitutions that turn `a` into `b`. */
 export function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, index) => index);

@@ -1,6 +1,7 @@
 // Messages for invalid input, built from zod's typed issues. They never contain the value, which may be a secret.
 
 import type { z } from "zod";
+import { didYouMean } from "./edit-distance";
 
 /**
  * Parse options that replace zod's default messages: `schema.safeParse(value, plainMessages)`. Each message completes a sentence
@@ -16,7 +17,7 @@ function describeIssue(issue: z.core.$ZodRawIssue): string | undefined {
     case "invalid_value":
       return mustBeOneOf(issue.values);
     case "unrecognized_keys":
-      return `unknown ${issue.keys.length === 1 ? "key" : "keys"} ${issue.keys.map(literal).join(", ")}`;
+      return `unknown ${issue.keys.length === 1 ? "key" : "keys"} ${issue.keys.map((key) => describeUnknownKey(key, issue.inst)).join(", ")}`;
     case "too_small":
       return describeLimit(issue, issue.inclusive === true ? "at least" : "more than", issue.minimum);
     case "too_big":
@@ -36,6 +37,12 @@ function describeIssue(issue: z.core.$ZodRawIssue): string | undefined {
     default:
       return undefined;
   }
+}
+
+function describeUnknownKey(key: string, schema: object | undefined): string {
+  const shape = schema !== undefined && "shape" in schema ? schema.shape : undefined;
+  const suggestion = didYouMean(key, Object.keys(shape ?? {}));
+  return suggestion === undefined ? literal(key) : `${literal(key)} (${suggestion})`;
 }
 
 const typeNames: Readonly<Record<string, string>> = {

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { lock } from "proper-lockfile";
 import type { Document } from "yaml";
 import { replaceFile } from "../core/durable-file";
+import { didYouMean } from "../core/edit-distance";
 import { inputError } from "../core/errors";
 import { isJsonObject, mapValues, parsedJson } from "../core/json";
 import { readUserText } from "../core/user-file";
@@ -92,6 +93,15 @@ export class StackConfig {
       values: Object.fromEntries(entries.map(({ key, value }) => [key, value])),
       secretKeys: entries.filter(({ secret }) => secret).map(({ key }) => key),
     };
+  }
+
+  /** Returns "did you mean KEY?" if a similar key is set in the same namespace. */
+  suggestKey(key: string): string | undefined {
+    const [namespace = "", name = ""] = this.fullKey(key).split(":");
+    const prefix = `${namespace}:`;
+    const keys = Object.keys(this.stored()).map((stored) => this.fullKey(stored));
+    const names = keys.filter((other) => other.startsWith(prefix)).map((other) => other.slice(prefix.length));
+    return didYouMean(name, names);
   }
 
   /** Returns one value, or undefined if it is not set. */

@@ -1,5 +1,6 @@
 // Finds, opens and creates stacks. An open stack has its state, its config and the keys that decrypt them.
 
+import { didYouMean } from "../core/edit-distance";
 import { inputError, invariantError, isRecoveryError } from "../core/errors";
 import {
   type Checkpoint,
@@ -9,7 +10,15 @@ import {
   parseCheckpoint,
   renderCheckpoint,
 } from "./checkpoint";
-import { type FileBackend, findBackend, openBackend, readState, stateFile, writeState } from "./file-backend";
+import {
+  type FileBackend,
+  findBackend,
+  listStacks,
+  openBackend,
+  readState,
+  stateFile,
+  writeState,
+} from "./file-backend";
 import { type Crypter, findPassphrase, openCrypter } from "./passphrase";
 import { checkStackName, type Project, readProject, readSelectedStack } from "./project";
 import { organization } from "./run-context";
@@ -84,12 +93,22 @@ function withoutOrganization(named: string): string {
 }
 
 /** Returns the contents of a stack's state file. @throws RecoveryError "input" if the stack does not exist. */
-export function requireState({ backend, project, name }: FoundStack): string {
+export function requireState(found: FoundStack): string {
+  const { backend, project, name } = found;
   const text = readState(backend, project.name, name);
   if (text !== undefined) return text;
   throw inputError(`stack ${name} of project ${project.name} not found in ${backend.url}`, {
-    hint: `set PULUMI_BACKEND_URL to the backend that stores its state, or create a new stack with \`quorate stack init ${name}\``,
+    hint: withSimilarStack(
+      found,
+      `set PULUMI_BACKEND_URL to the backend that stores its state, or create a new stack with \`quorate stack init ${name}\``,
+    ),
   });
+}
+
+/** Returns the hint for a stack that was not found. The hint starts with the name of a similar stack, if there is one. */
+export function withSimilarStack({ backend, project, name }: FoundStack, hint: string): string {
+  const suggestion = didYouMean(name, listStacks(backend, project.name));
+  return suggestion === undefined ? hint : `${suggestion} If not, ${hint}`;
 }
 
 /**

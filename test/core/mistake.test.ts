@@ -33,6 +33,13 @@ describe("plainMessages", () => {
       expectWording(issue?.message);
     });
 
+  it("suggests a known key for a typo, but not for an unrelated key", () => {
+    const schema = z.strictObject({ services: z.string().optional(), id: z.string().optional() });
+    const messageFor = (key: string) => schema.safeParse({ [key]: 1 }, plainMessages).error?.issues[0]?.message;
+    expect(messageFor("servics")).to.contain("did you mean services?");
+    for (const key of ["colour", "os"]) expect(messageFor(key)).not.to.contain("did you mean");
+  });
+
   it("keeps a schema's own message", () => {
     expect(z.string("MESSAGE").safeParse(1, plainMessages).error?.issues[0]?.message).to.equal("MESSAGE");
   });

@@ -14,7 +14,7 @@ import { findSalt, openCheckpoint } from "../../engine/checkpoint";
 import { readState } from "../../engine/file-backend";
 import { type Crypter, openCrypter } from "../../engine/passphrase";
 import { type PathPart, parsePath } from "../../engine/property-path";
-import { findStack, openStack, passphraseFor } from "../../engine/stack";
+import { findStack, openStack, passphraseFor, withSimilarStack } from "../../engine/stack";
 import { StackConfig } from "../../engine/stack-config";
 import { type CommandContext, type LocationOptions, locate, renderResult, runCommand, withLocation } from "../context";
 import { writeData } from "../screen";
@@ -90,7 +90,7 @@ async function set(
   const { isFile, path: file } = StackConfig.read(found.project, found.name);
   if (!isFile && state === undefined)
     throw inputError(`stack ${found.name} not found, and ${file} does not exist`, {
-      hint: `run \`quorate stack init ${found.name}\`, or select another stack with --stack`,
+      hint: withSimilarStack(found, `run \`quorate stack init ${found.name}\`, or select another stack with --stack`),
     });
   const passphrase = options.secret === true ? await passphraseFor(location) : undefined;
   const value = given ?? (await text(context.stdin)).replace(/\r?\n$/, "");
@@ -131,7 +131,7 @@ async function get(context: CommandContext, name: string, options: ConfigOptions
   const entry = config.find(key, crypter, path);
   if (entry === undefined) {
     throw inputError(`${name} is not set in ${config.path}`, {
-      hint: "run `quorate config` to list the keys that are set",
+      hint: config.suggestKey(key) ?? "run `quorate config` to list the keys that are set",
     });
   }
   const { value, secret } = entry;
@@ -144,7 +144,11 @@ async function remove(context: CommandContext, name: string, options: ConfigOpti
   await StackConfig.change(found.project, found.name, async (config) => {
     if (config.remove(key, path)) config.write();
     // As in the Pulumi CLI, removing a key that is not set is not an error, so scripts can be rerun.
-    else context.stderr.write(`${name} is not set in ${config.path}: nothing was changed\n`);
+    else {
+      const suggestion = config.suggestKey(key);
+      context.stderr.write(`${name} is not set in ${config.path}: nothing was changed\n`);
+      if (suggestion !== undefined) context.stderr.write(`  ${nextStepLine(suggestion)}\n`);
+    }
   });
 }
 

@@ -10,7 +10,15 @@ import { listStacks, readState, removeState } from "../../engine/file-backend";
 import { removeLocks, takeLock } from "../../engine/lock";
 import { readSelectedStack, writeSelectedStack } from "../../engine/project";
 import { type PropertyMap, withoutSecrets } from "../../engine/property-value";
-import { createStack, findProject, findStack, openStack, requireState, saveStack } from "../../engine/stack";
+import {
+  createStack,
+  findProject,
+  findStack,
+  openStack,
+  requireState,
+  saveStack,
+  withSimilarStack,
+} from "../../engine/stack";
 import { stackType } from "../../engine/urn";
 import {
   type CommandContext,
@@ -48,7 +56,10 @@ async function select(context: CommandContext, name: string, options: StackOptio
     if (options.create === true) return init(context, name, options);
     const known = listStacks(found.backend, found.project.name).join(", ");
     throw inputError(`stack ${name} of project ${found.project.name} not found in ${found.backend.url}`, {
-      hint: known === "" ? `create it with \`quorate stack init ${name}\`` : `use one of: ${known}`,
+      hint: withSimilarStack(
+        found,
+        known === "" ? `create it with \`quorate stack init ${name}\`` : `use one of: ${known}`,
+      ),
     });
   }
   writeSelectedStack(found.project, context.env, found.name);

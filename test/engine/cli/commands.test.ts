@@ -66,6 +66,19 @@ describe("engine commands", function () {
     expectWording(expecting.stderr);
   });
 
+  it("suggests the closest name for a mistyped stack or config key", async () => {
+    start("");
+    await quorate(["config", "set", "region", "eu", "-s", "prod"]);
+    for (const [command, meant] of [
+      ["stack select prdo", "prod"],
+      ["stack export -s prd", "prod"],
+      ["config set region eu -s prd", "prod"],
+      ["config get regoin -s prod", "region"],
+      ["config rm regoin -s prod", "region"],
+    ] as const)
+      expect((await quorate(command.split(" "))).stderr, command).to.contain(`did you mean ${meant}?`);
+  });
+
   it("preview --json prints one document that contains no secret", async () => {
     start(`new Thing("a", { password: pulumi.secret("hunter2hunter2") });`);
     const { code, stdout } = await quorate(["preview", "-s", "prod", "--json"], {}, "");
