@@ -9,6 +9,7 @@ import { timeFaults } from "../../etcd/plan/certificates";
 import { isKubelet } from "../../nodes/declaration";
 import { describeUnreadable, podUnprobedKind } from "../../nodes/drift";
 import { isEtcdPod } from "../../nodes/etcd-pod";
+import { managers } from "../../nodes/managers";
 import { type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
 import { canonicalPod } from "../../nodes/plan/canonical-pod";
 import { controlPlaneComponents, podName } from "../../nodes/pod";
@@ -46,7 +47,7 @@ export function findFaults(
     ...observed.flatMap(expiredCertificates),
     ...plan.drifts
       .filter((drift) => !isCoveredByMemberDrift(drift, plan.drifts, nodes))
-      .flatMap((drift) => driftFault(drift, etcdNextStep)),
+      .flatMap((drift) => driftFault(drift, declared, etcdNextStep)),
     ...notes,
   ];
   const bare = new Set(observed.filter(isBare).map(({ node }) => node));
@@ -108,8 +109,8 @@ function isCoveredByMemberDrift(
   return hasMember && pod !== undefined && isEtcdPod(pod);
 }
 
-function driftFault(drift: Drift, etcdNextStep: string): readonly Finding[] {
-  const nextStep = nextStepFor(drift, etcdNextStep);
+function driftFault(drift: Drift, declared: ControlPlaneDeclaration, etcdNextStep: string): readonly Finding[] {
+  const nextStep = nextStepFor(drift, declared, etcdNextStep);
   if (nextStep === undefined) return [];
   const finding = { ...driftFinding(drift), nextStep };
   const isUnprobed = drift.kind === "pod-not-running" && drift.isUnprobed === true;
@@ -117,14 +118,14 @@ function driftFault(drift: Drift, etcdNextStep: string): readonly Finding[] {
 }
 
 /** Returns what to do about a drift by hand, or undefined if doctor does not report it. */
-function nextStepFor(drift: Drift, etcdNextStep: string): string | undefined {
+function nextStepFor(drift: Drift, { nodes }: ControlPlaneDeclaration, etcdNextStep: string): string | undefined {
   switch (drift.kind) {
     case "manifest-stray":
       return "move it out of the manifest directory";
-    case "service-not-running":
-      return drift.state === "paused"
-        ? `ask the operator who masked it, because a repair may be in progress; then run \`systemctl unmask --runtime ${drift.service}\` and start the service`
-        : `find out why it stopped (journalctl -u ${drift.service}), then start it`;
+    case "service-not-running": {
+      const manager = nodes[drift.node]?.services[drift.service]?.manager ?? "systemd";
+      return managers[manager].advise(drift.service, drift.state === "paused");
+    }
     case "pod-not-running":
       return `read the pod's log on the node: \`crictl ps -a --name ${drift.pod}\`, then \`crictl logs ID\`; if the pod has no container, read \`journalctl -u kubelet\``;
     case "pod-outdated":

@@ -23,6 +23,10 @@ export const monit: ServiceManager = {
     return { ...classifyMonitStatus(status), detail: status };
   },
   verify: (name) => ({ command: "/var/vcap/bosh/bin/monit summary", shows: `${name} running` }),
+  advise: (name, isPaused) =>
+    isPaused
+      ? `ask the operator who stopped it, because a repair may be in progress; then run \`/var/vcap/bosh/bin/monit start ${name}\``
+      : `find out why it stopped (its logs are in /var/vcap/sys/log), then run \`/var/vcap/bosh/bin/monit restart ${name}\``,
   // monit ignores `start` for a failed process if an earlier start is still pending, so use `restart`.
   restartsFailed: true,
   runsServers: true,

@@ -26,6 +26,8 @@ export interface ServiceManager {
   read(records: readonly ProbeRecord[], service: string): ServiceReport;
   /** Returns the command that an operator uses to check that the service is running. */
   verify(service: string): StepGuidance["verification"];
+  /** Returns what an operator does by hand about a service that is not running. `isPaused` means that nothing restarts it. */
+  advise(service: string, isPaused: boolean): string;
   /** True if a failed service needs a restart, because the manager ignores a start. */
   readonly restartsFailed: boolean;
   /**

@@ -14,6 +14,10 @@ export const systemd: ServiceManager = {
     return parseUnit(Number(record[2]), decodeText(record[3]), decodeText(record[4] ?? ""));
   },
   verify: (unit) => ({ command: `systemctl is-active ${quoteWord(unit)}`, shows: "active" }),
+  advise: (unit, isPaused) =>
+    isPaused
+      ? `ask the operator who masked it, because a repair may be in progress; then run \`systemctl unmask --runtime ${unit}\` and start the service`
+      : `find out why it stopped (journalctl -u ${unit}), then start it`,
   restartsFailed: false,
   runsServers: false,
   simulated: {

@@ -1,5 +1,6 @@
 import { expect } from "chai";
 import { findFaults } from "../../../src/control-plane/plan/findings";
+import { mapValues } from "../../../src/core/json";
 import {
   container,
   controlPlane,
@@ -103,6 +104,18 @@ describe("findFaults", () => {
     expect(found.map(({ about }) => about)).to.have.members(["kube-scheduler", "kubelet"]);
     expect(found.find(({ about }) => about === "kubelet")?.nextStep).to.match(/unmask/);
     expectWording(found.map(({ cause }) => cause));
+  });
+
+  it("advises monit commands for a monit process", () => {
+    const services = { "kube-apiserver": { manager: "monit", state: "running" } } as const;
+    const declared = { ...nodes, nodes: mapValues(nodes.nodes, (node) => ({ ...node, services })) };
+    for (const fields of [{ state: "failed" }, { state: "not-monitored", paused: true }] as const) {
+      const down = service("kube-apiserver", { manager: "monit", ...fields });
+      const [finding] = findFaults(declared, [observed("cp-0", [scheduler], { services: seen([down]) })]);
+      expect(finding?.nextStep)
+        .to.match(/monit (re)?start kube-apiserver/)
+        .and.not.to.match(/journalctl|systemctl/);
+    }
   });
 
   const cases = [
