@@ -26,9 +26,11 @@ export function holdUnapproved(plan: Plan, { agreed }: ScopeFacts): PlanHold {
 
 /** Compares each plan of a run with the preview. */
 export class AgreedPlan {
-  private isFirstPlan = true;
-  /** True once a plan that changes a node has passed the comparison with the preview. Until then, every plan is compared. */
-  private hasBegun = false;
+  /**
+   * "new" before the first plan. "comparing" until a plan that changes a node has passed the comparison with the preview. Then
+   * "begun", and no further plan is compared.
+   */
+  private state: "new" | "comparing" | "begun" = "new";
   /**
    * The nodes whose retired etcd members the preview showed. Steps on these nodes count as approved, although the planner may add the
    * steps only later, when the new members can join.
@@ -49,9 +51,8 @@ export class AgreedPlan {
   judge(plan: Plan): PlanHold {
     const { shown, shownNodes = [], isAgreed = false } = this.order ?? {};
     if (shown === undefined) return noHold;
-    const { isFirstPlan } = this;
-    this.isFirstPlan = false;
-    if (!this.hasBegun) {
+    const isFirstPlan = this.state === "new";
+    if (this.state !== "begun") {
       const refusal = this.compareWithPreview(plan, shown);
       if (refusal !== undefined) return refusal;
     }
@@ -66,7 +67,7 @@ export class AgreedPlan {
     const planned = plannedSteps({ steps: changes, drifts: plan.drifts }, digestKey);
     const unshown = planned.filter((step) => !shown.includes(stepKey(step)));
     const [first] = unshown;
-    this.hasBegun = changes.length > 0 && (first === undefined || !isAgreed);
+    this.state = changes.length > 0 && (first === undefined || !isAgreed) ? "begun" : "comparing";
     if (first === undefined) return undefined;
     if (!isAgreed) {
       this.onUnshownSteps?.(unshown.map(stepText));
