@@ -4,6 +4,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { expect } from "chai";
 import { changedFiles, changeRules, fastTierOnly, filesFor, renderChangeRules } from "./changes";
+import { skip } from "./skip";
 import { filesOf, tierOf, tiers } from "./tiers";
 
 const root = path.resolve(__dirname, "..");
@@ -42,7 +43,7 @@ describe("the tests to run for a change", () => {
 
   it("are defined for every file in the repository", function () {
     const { status, stdout } = spawnSync("git", ["ls-files", "-z"], { cwd: root, encoding: "utf8" });
-    if (status !== 0) return this.skip();
+    if (status !== 0) return skip(this, "needs git and a git checkout");
     const places = [...changeRules.flatMap(({ change }) => change), ...fastTierOnly, "test/"];
     const files = stdout.split("\0").filter((file) => file !== "");
     expect(files.filter((file) => !places.some((place) => file.startsWith(place)))).to.deep.equal([]);

@@ -4,6 +4,7 @@ import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
+import { skip } from "./skip";
 
 interface Package {
   readonly name: string;
@@ -123,7 +124,7 @@ ${tableOf(
 describe("runtime dependencies", () => {
   it("match docs/dependencies.md (QUORATE_TEST_GOLDEN=update writes it)", function () {
     // esbuild's binary package has a different name and size on other platforms.
-    if (`${process.platform} ${process.arch}` !== "linux x64") this.skip();
+    if (`${process.platform} ${process.arch}` !== "linux x64") skip(this, "the page lists the packages for linux x64");
     const file = path.join(root, "docs/dependencies.md");
     const text = renderDependencies();
     if (process.env.QUORATE_TEST_GOLDEN === "update") fs.writeFileSync(file, text);

@@ -19,6 +19,7 @@ import { etcdDeclarationSchema } from "../../src/etcd/declaration";
 import { resolveMember } from "../../src/etcd/settings";
 import { type EtcdCollectSnapshotStep, snapshotMismatchMessage } from "../../src/etcd/steps/collect-snapshot";
 import type { EtcdDeliverSnapshotStep } from "../../src/etcd/steps/deliver-snapshot";
+import { skip } from "../skip";
 
 /** A node to transfer files to and from. Its paths may not exist on this machine. */
 export interface TransferSubject {
@@ -177,7 +178,8 @@ export function describeTransfers(makeSubject: () => TransferSubject): void {
   });
 
   it("reports a full local disk, and leaves no partial file", async function () {
-    if (!existsSync("/dev/shm") || process.getuid?.() !== 0) return this.skip();
+    if (!existsSync("/dev/shm") || process.getuid?.() !== 0)
+      return skip(this, "needs /dev/shm, and root to mount a file system");
     const path = await subject().put("printed.db", awkward);
     const { execFileSync } = await import("node:child_process");
     const small = join(local, "small");
@@ -185,7 +187,7 @@ export function describeTransfers(makeSubject: () => TransferSubject): void {
     try {
       execFileSync("mount", ["-t", "tmpfs", "-o", "size=1m", "none", small], { stdio: "ignore" });
     } catch {
-      return this.skip();
+      return skip(this, "could not mount a tmpfs");
     }
     try {
       const into = { path: join(small, "snapshot.db") };

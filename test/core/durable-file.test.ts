@@ -4,16 +4,17 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import { replaceFile } from "../../src/core/durable-file";
+import { skip } from "../skip";
 
 describe("replaceFile", () => {
   it("leaves the old file intact when the disk fills up during the write", function () {
-    if (process.getuid?.() !== 0) return this.skip();
+    if (process.getuid?.() !== 0) return skip(this, "only root can mount a file system");
     const directory = mkdtempSync(join(tmpdir(), "quorate-small-disk-"));
     try {
       execFileSync("mount", ["-t", "tmpfs", "-o", "size=64k", "none", directory], { stdio: "ignore" });
     } catch {
       rmSync(directory, { recursive: true });
-      return this.skip();
+      return skip(this, "could not mount a tmpfs");
     }
     try {
       const file = join(directory, "state.json");

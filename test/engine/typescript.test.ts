@@ -5,6 +5,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { expect } from "chai";
 import { typescriptHook } from "../../src/engine/child-process";
+import { skip } from "../skip";
 
 describe("TypeScript programs", function () {
   this.timeout(30_000);
@@ -99,7 +100,7 @@ describe("TypeScript programs", function () {
   });
 
   it("are not loaded from a directory that another user owns", function () {
-    if (process.getuid?.() !== 0) this.skip();
+    if (process.getuid?.() !== 0) skip(this, "only root can change the owner of a directory");
     run(hello);
     plant(kept(), strange);
     fs.chownSync(kept(), 65_534, 65_534);

@@ -23,6 +23,7 @@ import { type NodeObservation, nodeObservationVersion } from "../../src/nodes/ob
 import { controlPlaneBackupResource } from "../../src/provider/control-plane-backup";
 import type { ResourceContext } from "../../src/provider/resource";
 import { declare, healthyViews, kept, membership, nodeNames } from "../etcd/plan/builders";
+import { skip } from "../skip";
 import { expectRejection, expectWording } from "../wording";
 
 const nodes = nodeNames(3);
@@ -335,13 +336,13 @@ describe("ControlPlaneBackup", function () {
   });
 
   it("reports a full disk, and leaves no partial backup", async function () {
-    if (process.getuid?.() !== 0) return this.skip();
+    if (process.getuid?.() !== 0) return skip(this, "only root can mount a file system");
     const small = join(directory, "small");
     mkdirSync(small);
     try {
       execFileSync("mount", ["-t", "tmpfs", "-o", "size=64k", "none", small], { stdio: "ignore" });
     } catch {
-      return this.skip();
+      return skip(this, "could not mount a tmpfs");
     }
     try {
       members.sends = Buffer.alloc(200_000);

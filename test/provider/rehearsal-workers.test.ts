@@ -7,6 +7,7 @@ import { withWorkers } from "../../src/provider/rehearsal-workers";
 import { findDrills } from "../../src/simulator/drill";
 import { rehearseDrill } from "../../src/simulator/rehearsal/rehearse-drill";
 import type { PlayedCase, SearchOptions } from "../../src/simulator/rehearsal/search";
+import { skip } from "../skip";
 
 const unshown = () => ({ title: "" });
 
@@ -15,7 +16,7 @@ describe("a rehearsal on several threads", function () {
 
   for (const name of ["lost-one-master", "pks-lost-job-directory"])
     it(`gets the same result from a worker as from the main thread for each case of ${name}`, async function () {
-      if (availableParallelism() === 1) this.skip();
+      if (availableParallelism() === 1) skip(this, "needs more than one CPU");
       const file = findDrills(name)[0] ?? expect.fail("no such drill");
       const options = { sample: { casesMax: 12, seed: "threads" } };
       const summary = await withWorkers({ kind: "drill", file, options }, (team) => {

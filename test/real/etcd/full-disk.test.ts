@@ -3,6 +3,7 @@
 import { expect } from "chai";
 import { resolveMember } from "../../../src/etcd/settings";
 import type { EtcdSaveSnapshotStep } from "../../../src/etcd/steps/save-snapshot";
+import { skip } from "../../skip";
 import { LoopbackNodes } from "./loopback-nodes";
 import { converge, readKeys, writeKeys } from "./loopback-run";
 import { leaderOf, wipeStopped } from "./real-fault";
@@ -15,7 +16,7 @@ describe("a healthy voter without disk space for a copy of its database", functi
   const etcd = useEtcd("3.5");
   let lab: LoopbackNodes;
   beforeEach(async function () {
-    if (process.getuid?.() !== 0) this.skip();
+    if (process.getuid?.() !== 0) skip(this, "only root can mount a file system");
     lab = await LoopbackNodes.start(etcd(), "", { node: "cp-1", megabytes });
     writeKeys(lab);
     for (let put = 0; put < 90; put += 1) lab.cluster.etcdctl(["cp-0"], "put", `big${put}`, "x".repeat(1_000_000));

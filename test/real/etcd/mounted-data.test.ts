@@ -4,6 +4,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
+import { skip } from "../../skip";
 import { LoopbackNodes } from "./loopback-nodes";
 import { converge, readKeys, writeKeys } from "./loopback-run";
 import { useEtcd } from "./use-etcd";
@@ -13,7 +14,7 @@ describe("a data directory that is a mount point, on real etcd 3.5", function ()
   const etcd = useEtcd("3.5");
   let lab: LoopbackNodes;
   beforeEach(async function () {
-    if (process.getuid?.() !== 0) this.skip();
+    if (process.getuid?.() !== 0) skip(this, "only root can mount a file system");
     lab = await LoopbackNodes.start(etcd());
   });
   afterEach(async () => {
