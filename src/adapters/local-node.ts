@@ -2,18 +2,26 @@
 
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";
 import type { NodeAccess } from "../control-plane/node-access";
+import { startChannel } from "./channel";
+import { accessByLinks } from "./node-link";
 import { runProcess } from "./run-process";
-import { accessByScripts, type RunScript, shellCommand } from "./script-run";
+import { type RunScript, sectionsThrough, shellCommand } from "./script-run";
 
 /** Opens access to the nodes of a control plane that are declared as `local`. */
 export function openLocalNode(controlPlane: ControlPlaneDeclaration): NodeAccess {
-  const runOn = (node: string): RunScript => {
+  return accessByLinks(controlPlane, (node) => {
     const access = controlPlane.nodes[node]?.access;
     const isSudo = (access?.kind === "local" ? access.sudo : undefined) ?? true;
-    return (script, secondsMax, streams) => {
+    const run: RunScript = (script, secondsMax, streams) => {
       const command = shellCommand(secondsMax, isSudo, streams && Buffer.byteLength(script));
       return runProcess("sh", ["-c", command], { ...streams, input: script, timeoutMs: (secondsMax + 15) * 1000 });
     };
-  };
-  return accessByScripts(controlPlane, runOn, () => Promise.resolve());
+    return {
+      run,
+      runSections: (request) => sectionsThrough(run, node, request),
+      openChannel: async (script, secondsMax) =>
+        startChannel({ file: "sh", args: ["-c", shellCommand(secondsMax, isSudo, Buffer.byteLength(script))] }, script),
+      close: () => Promise.resolve(),
+    };
+  });
 }

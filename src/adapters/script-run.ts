@@ -4,21 +4,20 @@
 import { randomBytes } from "node:crypto";
 import { hostname, userInfo } from "node:os";
 import type { Readable, Writable } from "node:stream";
-import { type ControlPlaneDeclaration, probeTimeoutOf } from "../control-plane/declaration";
-import type { NodeAccess, ObserveOptions } from "../control-plane/node-access";
-import { parseProbe } from "../control-plane/probe/probe";
-import { probeSecondsMax, renderProbe } from "../control-plane/probe/script";
+import { renderSections } from "../control-plane/probe/script";
 import type { AppliedStep, CollectStep, DeliverStep } from "../control-plane/step";
 import { renderCollectScript, renderDeliverScript, renderStepScript } from "../control-plane/text/step-script";
 import { knownFields } from "../core/known-fields";
 import { oneLine } from "../core/printable";
+import { splitSections } from "../core/probe-output";
 import type { LocalFile, ReplacedFile, StepOutcome, TransferOutcome } from "../core/step";
 import { stepTimeoutSeconds } from "../etcd/database-size";
 import { snapshotMismatchMessage } from "../etcd/steps/collect-snapshot";
-import { type NodeObservation, nodeObservationVersion, type UnreachableNode } from "../nodes/observation";
+import { nodeObservationVersion, type UnreachableNode } from "../nodes/observation";
 import { parseLock } from "../nodes/probe/host";
 import { isCutOff, localFiles } from "./local-files";
-import { logProbeSections, withVerboseLog } from "./verbose-nodes";
+import type { SectionsAnswer, SectionsRequest } from "./node-shell";
+import { logProbeSections } from "./verbose-nodes";
 
 /** The result of a script, as observed by the caller. */
 export interface ScriptRun {
@@ -50,34 +49,18 @@ export type RunScript = (
 /** Enough for 8 GiB, the largest database size that etcd recommends, at 10 Mbit/s. A dead connection fails much earlier. */
 const transferSecondsMax = 7200;
 
-/** Builds a `NodeAccess` from `runOn`, which runs a script on a node. If `isRepeatable`, `runOn` may retry after a lost connection. */
-export function accessByScripts(
-  controlPlane: ControlPlaneDeclaration,
-  runOn: (node: string, isRepeatable: boolean, timeoutSeconds?: number) => RunScript,
-  close: () => Promise<void>,
-): NodeAccess {
-  return withVerboseLog({
-    // A probe is read-only, so it is retried after a lost connection. A step is never retried.
-    observe: async (node, wish) => observeThrough(runOn(node, true, wish?.timeoutSeconds), controlPlane, node, wish),
-    apply: async (step) => applyThrough(runOn(step.node, false), step),
-    collect: async (step, into) => collectThrough(runOn(step.node, false), step, into),
-    deliver: async (step, from) => deliverThrough(runOn(step.node, false), step, from),
-    close,
-  });
-}
-
-/** Probes one node through `run`. Node failures are returned, not thrown. */
-export async function observeThrough(
+/** Runs probe sections through `run`. Node failures are returned, not thrown. */
+export async function sectionsThrough(
   run: RunScript,
-  controlPlane: ControlPlaneDeclaration,
   node: string,
-  { withClues = false, timeoutSeconds = probeTimeoutOf(controlPlane) }: ObserveOptions = {},
-): Promise<NodeObservation> {
+  request: SectionsRequest,
+): Promise<SectionsAnswer | UnreachableNode> {
   const boundary = newBoundary();
-  const secondsMax = probeSecondsMax(timeoutSeconds);
-  const result = await run(renderProbe(controlPlane, node, boundary, withClues, timeoutSeconds), secondsMax);
+  const secondsMax = Math.max(0, ...request.sections.map(({ deadlineSeconds }) => deadlineSeconds)) + 5;
+  const result = await run(renderSections(request.sections, boundary), secondsMax);
   if ("kind" in result) return result;
-  logProbeSections(node, result.stdout, boundary);
+  const sections = splitSections(Buffer.from(result.stdout).toString("latin1"), boundary);
+  logProbeSections(node, sections);
   if (result.isTimedOut || result.exitCode === 124)
     return slowNode(node, `the probe did not finish in ${secondsMax} s`);
   const hasStarted = Buffer.from(result.stdout).toString("latin1").includes(`@${boundary} begin `);
@@ -87,7 +70,7 @@ export async function observeThrough(
     const why = output || `exit code ${result.exitCode ?? "unknown"}`;
     return unreachableNode(node, "connect", `connected to ${node}, but could not run the probe: ${why}`);
   }
-  return parseProbe(controlPlane, node, boundary, result.stdout);
+  return { sections, unchanged: new Set(), fingerprints: new Map(), connection: boundary };
 }
 
 /** Applies one step through `run`. Node failures are returned, not thrown. */
@@ -100,7 +83,7 @@ export async function applyThrough(run: RunScript, step: AppliedStep): Promise<S
 }
 
 /** Downloads the output of a step to a local file. Node failures are returned, not thrown. */
-async function collectThrough(run: RunScript, step: CollectStep, into: LocalFile): Promise<TransferOutcome> {
+export async function collectThrough(run: RunScript, step: CollectStep, into: LocalFile): Promise<TransferOutcome> {
   const boundary = newBoundary();
   const written = await localFiles.write(
     into,
@@ -120,7 +103,7 @@ async function collectThrough(run: RunScript, step: CollectStep, into: LocalFile
 }
 
 /** Uploads a local file to a step. Node failures are returned, not thrown. */
-async function deliverThrough(run: RunScript, step: DeliverStep, from: LocalFile): Promise<TransferOutcome> {
+export async function deliverThrough(run: RunScript, step: DeliverStep, from: LocalFile): Promise<TransferOutcome> {
   const boundary = newBoundary();
   const { data, sums } = localFiles.read(from);
   let broken: Error | undefined;

@@ -4,7 +4,7 @@
 import type { NodeAccess } from "../control-plane/node-access";
 import { effectsOf, subjectOf } from "../control-plane/step";
 import { countText } from "../core/count";
-import { hasTimedOut, type ProbeSection, splitSections } from "../core/probe-output";
+import { hasTimedOut, type ProbeSection, type ProbeSections } from "../core/probe-output";
 import type { TransferOutcome } from "../core/step";
 import type { EtcdObservation } from "../etcd/observation";
 import { type NodeObservation, type Section, valueIn } from "../nodes/observation";
@@ -58,10 +58,9 @@ async function logged<Result>(
 }
 
 /** Logs the result of each section of the probe, which is the script that reads a node's state. */
-export function logProbeSections(node: string, output: Uint8Array, boundary: string): void {
+export function logProbeSections(node: string, sections: ProbeSections): void {
   logVerbose(() => {
-    const sections = [...splitSections(Buffer.from(output).toString("latin1"), boundary)];
-    const described = sections.map(([name, section]) => `${name} ${describeSection(section)}`);
+    const described = [...sections].map(([name, section]) => `${name} ${describeSection(section)}`);
     return `${node}: probe sections: ${described.join("; ") || "none"}`;
   });
 }

@@ -1,7 +1,6 @@
 import { expect } from "chai";
 import { runProcess } from "../../src/adapters/run-process";
-import { applyThrough, observeThrough, type RunScript } from "../../src/adapters/script-run";
-import { controlPlaneSchema } from "../../src/control-plane/declaration";
+import { applyThrough, type RunScript, sectionsThrough } from "../../src/adapters/script-run";
 import { schedulerStep } from "../builders";
 import { expectWording } from "../wording";
 
@@ -21,9 +20,8 @@ describe("a node that prints 130 MB of zeros", function () {
   const run: RunScript = () => runProcess("head", ["-c", "130000000", "/dev/zero"], { timeoutMs: 50_000 });
 
   it("is reported as unreachable", async () => {
-    const controlPlane = controlPlaneSchema.parse({ nodes: { "cp-0": { access: { kind: "local" } } } });
-    const observation = await observeThrough(run, controlPlane, "cp-0");
-    const message = observation.kind === "unreachable" ? observation.message : undefined;
+    const answer = await sectionsThrough(run, "cp-0", { sections: [], timeoutSeconds: 10 });
+    const message = "kind" in answer ? answer.message : undefined;
     expect(message).to.contain("cp-0").and.contain("32 MiB");
     expectWording(message);
   });

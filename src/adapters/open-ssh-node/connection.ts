@@ -7,6 +7,8 @@ import { closeSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync }
 import { join } from "node:path";
 import { quoteWord } from "../../core/quote";
 import type { UnreachableNode } from "../../nodes/observation";
+import { startChannel } from "../channel";
+import type { Channel } from "../node-shell";
 import { runProcess } from "../run-process";
 import { type DataStreams, type ScriptRun, shellCommand, slowNode, unreachableNode } from "../script-run";
 import { softConcurrencyLimit } from "../soft-limit";
@@ -74,6 +76,14 @@ export class SshConnection {
     // The host is only slow: if it were dead, ssh's keepalive would have closed the connection long before this timeout.
     if (run.isTimedOut) return { ...this.timedOut(secondsMax), isSlow: true };
     return retries > 0 ? this.run(script, secondsMax, retries - 1, streams) : this.explain(run.stderr);
+  }
+
+  async openChannel(script: string, secondsMax: number): Promise<Channel | UnreachableNode> {
+    const failed = await this.ensureMaster();
+    if (failed !== undefined) return failed;
+    const command = shellCommand(secondsMax, this.isSudo, Buffer.byteLength(script));
+    const args = [...this.sessionArguments(), "--", this.access.host, `exec sh -c ${quoteWord(command)}`];
+    return startChannel({ file: "ssh", args, environment: sshEnvironment }, script);
   }
 
   /** Closes the connection. Safe to call twice. */

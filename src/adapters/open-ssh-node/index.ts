@@ -4,8 +4,9 @@ import pLimit from "p-limit";
 import { type ControlPlaneDeclaration, probeTimeoutOf } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
 import { inputError } from "../../core/errors";
+import { accessByLinks } from "../node-link";
 import { type PrivateDirectory, privateDirectory } from "../private-directory";
-import { accessByScripts, type RunScript } from "../script-run";
+import { sectionsThrough } from "../script-run";
 import { SshConnection } from "./connection";
 
 export interface SshNodesOptions {
@@ -18,30 +19,35 @@ export interface SshNodesOptions {
 /** Opens access to the nodes of a control plane that are declared as `ssh`. Connects to each node on first use. */
 export function openSshNodes(controlPlane: ControlPlaneDeclaration, options: SshNodesOptions = {}): NodeAccess {
   const limit = pLimit(options.parallel ?? 32);
-  const connections = new Map<string, SshConnection>();
+  let count = 0;
   let directory: PrivateDirectory | undefined;
-  const connectionTo = (node: string): SshConnection => {
-    const known = connections.get(node);
-    if (known !== undefined) return known;
+  const nodes = accessByLinks(controlPlane, (node) => {
     const access = controlPlane.nodes[node]?.access;
     if (access?.kind !== "ssh") throw inputError(`node ${node} is not declared with ssh access`);
     directory ??= privateDirectory();
     const { connectTimeoutSeconds = probeTimeoutOf(controlPlane) } = options;
-    const connection = new SshConnection(node, access, directory.path, connections.size, connectTimeoutSeconds);
-    connections.set(node, connection);
-    return connection;
-  };
-  const runOn = (node: string, isRepeatable: boolean, timeoutSeconds?: number): RunScript => {
-    const connection = connectionTo(node);
-    if (timeoutSeconds !== undefined) connection.setConnectTimeout(timeoutSeconds);
-    return (script, secondsMax, streams) =>
-      limit(() => connection.run(script, secondsMax, isRepeatable ? 1 : 0, streams));
-  };
-  return accessByScripts(controlPlane, runOn, async () => {
-    const open = [...connections.values()];
-    connections.clear();
-    await Promise.all(open.map((connection) => connection.close()));
-    directory?.remove();
-    directory = undefined;
+    const connection = new SshConnection(node, access, directory.path, count++, connectTimeoutSeconds);
+    return {
+      run: (script, secondsMax, streams) => limit(() => connection.run(script, secondsMax, 0, streams)),
+      runSections: (request) => {
+        if (request.timeoutSeconds !== probeTimeoutOf(controlPlane))
+          connection.setConnectTimeout(request.timeoutSeconds);
+        return sectionsThrough(
+          (script, secondsMax) => limit(() => connection.run(script, secondsMax, 1)),
+          node,
+          request,
+        );
+      },
+      openChannel: (script, secondsMax) => connection.openChannel(script, secondsMax),
+      close: () => connection.close(),
+    };
   });
+  return {
+    ...nodes,
+    close: async () => {
+      await nodes.close();
+      directory?.remove();
+      directory = undefined;
+    },
+  };
 }

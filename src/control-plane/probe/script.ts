@@ -7,7 +7,6 @@ import { timeoutMarker } from "../../core/probe-output";
 import { defaultProbeTimeoutSeconds, scaleLimit } from "../../core/probe-timeout";
 import { renderTemplate } from "../../core/template";
 import { etcdDataDirectories, etcdSections } from "../../etcd/probe/script";
-import { etcdSectionTimeouts } from "../../etcd/probe-sections";
 import { stagedFilePrefix } from "../../nodes/declaration";
 import {
   type DiagnosticName,
@@ -31,12 +30,12 @@ const patienceSeconds = 12;
 const deadlines = { host: 10, manifests: 10, containers: 25, services: 20, residue: 10 } as const;
 const machineDeadlines = { equipment: 15, registration: 10 } as const;
 
-/** Returns the longest time that a probe can take, in seconds, excluding the time to connect. */
-export function probeSecondsMax(timeoutSeconds: number): number {
-  const limits = [deadlines, machineDeadlines, etcdSectionTimeouts, diagnosticTimeouts].flatMap((all) =>
-    Object.values(all),
-  );
-  return scaleLimit(Math.max(...limits) + 5, timeoutSeconds);
+/** One section of the probe. */
+export interface SectionScript {
+  readonly name: string;
+  /** Already scaled by the probe timeout. */
+  readonly deadlineSeconds: number;
+  readonly text: string;
 }
 
 /** Renders the probe of one declared node. `boundary` must be random for every run. `withClues` adds the diagnostics sections. */
@@ -47,6 +46,21 @@ export function renderProbe(
   withClues = false,
   timeoutSeconds = probeTimeoutOf(controlPlane),
 ): string {
+  return renderSections(probeSections(controlPlane, node, withClues, timeoutSeconds), boundary);
+}
+
+/** Renders a script that runs these sections once. */
+export function renderSections(sections: readonly SectionScript[], boundary: string): string {
+  return renderTemplate("control-plane/probe", { sections, boundary, sectionBytesMax });
+}
+
+/** Renders the sections of one declared node. `withClues` adds the diagnostics sections. */
+export function probeSections(
+  controlPlane: ControlPlaneDeclaration,
+  node: string,
+  withClues: boolean,
+  timeoutSeconds: number,
+): readonly SectionScript[] {
   const declared = controlPlane.nodes[node];
   const pods = Object.values(declared?.staticPods ?? {});
   const namespaces = [...new Set(["kube-system", ...pods.map((pod) => podIdentity(pod).namespace)])].sort();
@@ -81,15 +95,11 @@ export function renderProbe(
       : (["certificates"] as const);
   const all = [...sections, ...etcdSections(controlPlane, node, timeoutSeconds), ...clueSections(variables, asked)];
   const scaling = renderTemplate("core/parts/timeout", { timeoutSeconds, defaultProbeTimeoutSeconds, timeoutMarker });
-  return renderTemplate("control-plane/probe", {
-    sections: all.map(({ name, deadlineSeconds, text }) => ({
-      name,
-      deadlineSeconds: scaleLimit(deadlineSeconds, timeoutSeconds),
-      text: /\btimeout [0-9]/.test(text) ? `${scaling}\n${text}` : text,
-    })),
-    boundary,
-    sectionBytesMax,
-  });
+  return all.map(({ name, deadlineSeconds, text }) => ({
+    name,
+    deadlineSeconds: scaleLimit(deadlineSeconds, timeoutSeconds),
+    text: /\btimeout [0-9]/.test(text) ? `${scaling}\n${text}` : text,
+  }));
 }
 
 function clueSections(variables: object, names: readonly DiagnosticName[]) {

@@ -1,0 +1,71 @@
+// Starts a program whose standard input and output stay open in both directions.
+
+import { spawn } from "node:child_process";
+import type { Channel } from "./node-shell";
+import { commandLineText, logExchange } from "./verbose-log";
+
+/** Large enough for the last output of any tool. */
+export const errorCharactersMax = 64 * 1024;
+/** How long a program may take to exit after the end of its input. */
+const exitPatienceMs = 2000;
+
+/** A program to start on this machine. */
+export interface Command {
+  readonly file: string;
+  readonly args: readonly string[];
+  /** Added to the environment of this process. */
+  readonly environment?: Readonly<Record<string, string>>;
+}
+
+export interface ProcessChannel extends Channel {
+  /** Kills the local program without waiting for it to exit by itself. */
+  kill(): void;
+}
+
+/** Starts a program in its own session, like `runProcess`, and writes `first` to its input. Never throws. */
+export function startChannel({ file, args, environment }: Command, first: string): ProcessChannel {
+  const logEnd = logExchange(() => commandLineText(file, args));
+  const child = spawn(file, [...args], { detached: true, env: { ...process.env, ...environment } });
+  let stderr = "";
+  child.stderr.setEncoding("utf8").on("data", (text: string) => {
+    stderr = (stderr + text).slice(-errorCharactersMax);
+  });
+  // A program that exits before reading all its input reports the reason itself.
+  child.stdin.on("error", () => undefined);
+  child.stdin.write(first);
+  // With a shared connection, ssh passes its pipes to the master process. They stay open after ssh is killed, so close them here.
+  const dropPipes = () => {
+    for (const pipe of [child.stdin, child.stdout, child.stderr]) pipe.destroy();
+  };
+  child.once("exit", (_code, signal) => {
+    if (signal !== null) dropPipes();
+  });
+  child.on("error", (error) => {
+    stderr ||= error.message;
+  });
+  const ended: Channel["ended"] = new Promise((resolve) => {
+    child.once("close", (code) => {
+      // A program that could not be started has a negative exit code here.
+      const exitCode = code === null || code < 0 ? undefined : code;
+      logEnd(() => (exitCode === undefined ? "killed or not started" : `exit ${exitCode}`));
+      resolve({ exitCode, stderr });
+    });
+  });
+  const kill = () => {
+    child.kill("SIGKILL");
+    dropPipes();
+  };
+  return {
+    input: child.stdin,
+    output: child.stdout,
+    ended,
+    kill,
+    close: async () => {
+      child.stdin.end();
+      child.stdout.resume();
+      const timer = setTimeout(kill, exitPatienceMs);
+      await ended;
+      clearTimeout(timer);
+    },
+  };
+}

@@ -1,0 +1,39 @@
+// Builds a `NodeAccess` from the connections to single nodes.
+
+import type { ControlPlaneDeclaration } from "../control-plane/declaration";
+import type { NodeAccess } from "../control-plane/node-access";
+import { type NodeObserver, openObserver } from "./node-observer";
+import type { NodeShell } from "./node-shell";
+import { applyThrough, collectThrough, deliverThrough, type RunScript } from "./script-run";
+import { withVerboseLog } from "./verbose-nodes";
+
+/** The connection to one node. It connects on first use. */
+export interface NodeLink extends NodeShell {
+  /** Runs the script of a step. Never retries. */
+  readonly run: RunScript;
+  close(): Promise<void>;
+}
+
+/** Calls `linkTo` once for each node that is used. */
+export function accessByLinks(controlPlane: ControlPlaneDeclaration, linkTo: (node: string) => NodeLink): NodeAccess {
+  const opened = new Map<string, { readonly link: NodeLink; readonly observer: NodeObserver }>();
+  const open = (node: string) => {
+    const known = opened.get(node);
+    if (known !== undefined) return known;
+    const link = linkTo(node);
+    const entry = { link, observer: openObserver(controlPlane, node, link) };
+    opened.set(node, entry);
+    return entry;
+  };
+  return withVerboseLog({
+    observe: async (node, wish) => open(node).observer.observe(wish),
+    apply: async (step) => applyThrough(open(step.node).link.run, step),
+    collect: async (step, into) => collectThrough(open(step.node).link.run, step, into),
+    deliver: async (step, from) => deliverThrough(open(step.node).link.run, step, from),
+    close: async () => {
+      const entries = [...opened.values()];
+      opened.clear();
+      await Promise.all(entries.map(({ link, observer }) => observer.close().finally(() => link.close())));
+    },
+  });
+}

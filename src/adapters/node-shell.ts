@@ -1,0 +1,51 @@
+// What an observation needs from the connection to one node, over ssh or in a local shell.
+
+import type { Readable, Writable } from "node:stream";
+import type { SectionScript } from "../control-plane/probe/script";
+import type { ProbeSections } from "../core/probe-output";
+import type { UnreachableNode } from "../nodes/observation";
+
+export interface RequestedSection extends SectionScript {
+  /** The section is skipped if its fingerprint still has this value. */
+  readonly knownFingerprint?: string | undefined;
+}
+
+export interface SectionsRequest {
+  /** These run in parallel. */
+  readonly sections: readonly RequestedSection[];
+  /** Runs to its end before any section starts. Prints at most one line `SECTION VALUE` for each section. */
+  readonly fingerprints?: Omit<SectionScript, "name"> | undefined;
+  /** The `connection` of the answers that the known fingerprints came from. On any other connection, no section is skipped. */
+  readonly knownConnection?: string | undefined;
+  /** The probe timeout, which limits a login. */
+  readonly timeoutSeconds: number;
+}
+
+export interface SectionsAnswer {
+  /** The sections that ran. */
+  readonly sections: ProbeSections;
+  /** The names of the sections that were skipped. */
+  readonly unchanged: ReadonlySet<string>;
+  /** By section name. Empty if the fingerprint script failed or timed out. */
+  readonly fingerprints: ReadonlyMap<string, string>;
+  /** Identifies the connection. It changes with every reconnect, and so with every reboot. */
+  readonly connection: string;
+}
+
+/** The standard input and output of a script that is running on a node. */
+export interface Channel {
+  readonly input: Writable;
+  readonly output: Readable;
+  /** Resolves when the script has exited or the connection is lost. Never rejects. */
+  readonly ended: Promise<{ readonly exitCode: number | undefined; readonly stderr: string }>;
+  /** Closes both streams. The script must exit at the end of its input. Safe to call twice. */
+  close(): Promise<void>;
+}
+
+/** Runs read-only scripts on one node, with the privileges of a step. Node failures are returned, not thrown. */
+export interface NodeShell {
+  /** Runs probe sections. Reconnects once if the connection is lost. */
+  runSections(request: SectionsRequest): Promise<SectionsAnswer | UnreachableNode>;
+  /** Starts a script that is stopped after `secondsMax`. It must check its own PATH (templates/core/parts/path.hbs). */
+  openChannel(script: string, secondsMax: number): Promise<Channel | UnreachableNode>;
+}
