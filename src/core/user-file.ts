@@ -17,7 +17,7 @@ export function readUserBytes(path: string, limit: Limit = limits.fileBytes): Bu
     for (let total = 0; total <= limit.max; ) {
       const chunk = Buffer.allocUnsafe(Math.max(size - total, chunkBytes));
       const count = readSync(descriptor, chunk);
-      if (count === 0) return Buffer.concat(chunks);
+      if (count === 0) return (chunks.length === 1 ? chunks[0] : undefined) ?? Buffer.concat(chunks);
       chunks.push(count < chunk.length ? Buffer.from(chunk.subarray(0, count)) : chunk);
       total += count;
     }

@@ -1,8 +1,8 @@
 // Parses inventory host patterns. For example, `node[01:20:2].example.org:2222` expands to ten hosts with a port.
 // Source: ansible-core lib/ansible/parsing/utils/addresses.py and lib/ansible/plugins/inventory/__init__.py.
 
-import { exceeds, limits } from "../../core/limits";
-import { EntrySyntaxError } from "./entry-syntax-error";
+import { limits } from "../../core/limits";
+import { EntryLimitError, EntrySyntaxError } from "./entry-syntax-error";
 
 /** The hosts of one entry. Names are generated on demand, so that the count can be checked first. */
 export interface HostPattern extends Sequence {
@@ -25,16 +25,17 @@ export function parseHostPattern(text: string): HostPattern {
   if (text === "---")
     throw new EntrySyntaxError("found the YAML document marker '---', but the file is being read as INI");
   if (text.includes("[") && text.length > limits.hostPattern.max)
-    throw new EntrySyntaxError(`the entry ${exceeds(limits.hostPattern)}`);
+    throw new EntryLimitError("the entry", limits.hostPattern);
   const { pattern, port } = splitPort(text);
   if (port === undefined && text.endsWith(":"))
     throw new EntrySyntaxError(`invalid host '${text}': the trailing ':' must be followed by a port`);
   const hosts = parseRanges(pattern, pattern);
-  if (hosts.count > limits.hosts.max) throw new EntrySyntaxError(`the range in '${pattern}' ${exceeds(limits.hosts)}`);
+  if (hosts.count > limits.hosts.max) throw new EntryLimitError(`the range in '${pattern}'`, limits.hosts);
   return { count: hosts.count, nameAt: hosts.nameAt, port };
 }
 
 function splitPort(text: string): { readonly pattern: string; readonly port: number | undefined } {
+  if (!text.includes(":")) return { pattern: text, port: undefined };
   const match = /^\[(.+)\]:([0-9]+)$/.exec(text) ?? /^((?:[^:[\]]|\[[^\]]*\])*):([0-9]+)$/.exec(text);
   const host = match?.[1];
   // Split off the port only from a valid host name or address. Any other entry is used unchanged.

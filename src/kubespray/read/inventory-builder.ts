@@ -3,7 +3,7 @@
 
 import { countText } from "../../core/count";
 import { inputError } from "../../core/errors";
-import { exceeds, limits } from "../../core/limits";
+import { exceeds, limitError, limits } from "../../core/limits";
 import type {
   Inventory,
   InventoryComment,
@@ -14,7 +14,7 @@ import type {
   InventoryVariable,
   SourcePosition,
 } from "../inventory";
-import { EntrySyntaxError } from "./entry-syntax-error";
+import { EntryLimitError, EntrySyntaxError } from "./entry-syntax-error";
 import type { HostPattern } from "./host-pattern";
 import { HostTally } from "./inventory-size";
 
@@ -51,6 +51,8 @@ export class InventoryBuilder {
   private readonly problems: string[] = [];
   /** Total number of errors. Only the first `problemsMax` are stored, because the user may have passed a large, unrelated file. */
   private problemsCount = 0;
+  /** Whether one of the errors is an exceeded limit. */
+  private isOverLimit = false;
 
   /** `sources`: the files and directories as the user gave them. */
   constructor(private readonly sources: readonly string[]) {}
@@ -70,6 +72,7 @@ export class InventoryBuilder {
       entry();
     } catch (thrown) {
       if (!(thrown instanceof EntrySyntaxError)) throw thrown;
+      if (thrown instanceof EntryLimitError) this.isOverLimit = true;
       this.problem(position, thrown.message);
     }
   }
@@ -94,7 +97,8 @@ export class InventoryBuilder {
 
   /** @throws RecoveryError "input" if the entry makes the inventory exceed a limit. */
   hostEntry(entry: HostEntry): void {
-    this.tally.add(entry.pattern, entry.listed.length, entry.position);
+    const excess = this.tally.add(entry.pattern, entry.listed.length);
+    if (excess !== undefined) throw limitError(`${entry.position.file}:${entry.position.line}: the inventory`, excess);
     this.entries.push(entry);
   }
 
@@ -135,9 +139,10 @@ export class InventoryBuilder {
 
   /** @throws RecoveryError "input" with every problem found, each with file and line. */
   build(format: Inventory["format"]): Inventory {
+    this.checkNesting();
+    if (this.isOverLimit) this.refuseIfProblems();
     for (const entry of this.entries.splice(0))
       for (let index = 0; index < entry.pattern.count; index += 1) this.host(entry.pattern.nameAt(index), entry);
-    this.checkNesting();
     for (const { name, position } of this.hosts.values()) {
       const group = this.groups.get(name);
       // A group that contains only the host of the same name, such as kubespray's [bastion], is unambiguous.
@@ -200,6 +205,7 @@ export class InventoryBuilder {
       }
       if (group !== undefined && below > nestingMax) {
         this.problem(group.position, `group '${name}' ${exceeds(limits.nesting)}`);
+        this.isOverLimit = true;
         below = 0;
       }
       levels.set(name, below);

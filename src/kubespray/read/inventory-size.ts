@@ -1,32 +1,42 @@
 // Rejects an oversized inventory before the expensive steps: parsing it and expanding its ranges.
 
 import { type Limit, limitError, limits } from "../../core/limits";
-import { findOutlineExcess } from "../../core/read/yaml-outline";
-import type { SourcePosition } from "../inventory";
+import { NameTable } from "../../core/read/name-table";
+import type { YamlOutline } from "../../core/read/yaml-outline";
+import { scanYaml } from "../../core/read/yaml-scanner";
 import type { HostPattern } from "./host-pattern";
+
+/** Shorter input is not scanned first. The parsers handle it in well under a second, and their errors include the line number. */
+export const longTextCharacters = 400_000;
+
+/** Receives the host entries and child groups that a scan finds. */
+export interface InventoryCounter {
+  readonly names: NameTable;
+  hosts(entry: string, variables: number): void;
+  /** Both arguments are numbers from `names`. */
+  child(group: number, child: number): void;
+}
 
 /** Counts the hosts across all inventory files, with ranges expanded. */
 export class HostTally {
-  private readonly names = new Set<string>();
+  private readonly names = new NameTable();
   private entries = 0;
   private variables = 0;
 
-  /** @throws RecoveryError "input" at the first entry that exceeds a limit. */
-  add(pattern: HostPattern, variables: number, { file, line }: SourcePosition): void {
-    const check = (count: number, limit: Limit) => {
-      if (count > limit.max) throw limitError(`${file}:${line}: the inventory`, limit);
-    };
+  /** Adds an entry. Returns the limit that the inventory now exceeds, if any. */
+  add(pattern: HostPattern, variables: number): Limit | undefined {
     this.entries += pattern.count;
     this.variables += pattern.count * variables;
-    check(this.entries, limits.hostEntries);
-    check(this.variables, limits.hostVariables);
-    for (let index = 0; index < pattern.count; index += 1) this.names.add(pattern.nameAt(index));
-    check(this.names.size, limits.hosts);
+    if (this.entries > limits.hostEntries.max) return limits.hostEntries;
+    if (this.variables > limits.hostVariables.max) return limits.hostVariables;
+    for (let index = 0; index < pattern.count; index += 1) this.names.numberOf(pattern.nameAt(index));
+    return this.names.size > limits.hosts.max ? limits.hosts : undefined;
   }
 }
 
 /** @throws RecoveryError "input" if the text has too many lines and list items. */
 export function checkLength(path: string, text: string): void {
+  if (text.length <= limits.inventoryTokens.max) return;
   const separator = /[\n\r,[{]|[-?] /g;
   for (let count = 1; separator.test(text); count += 1) {
     if (text[separator.lastIndex - 1] === "\r" && text[separator.lastIndex] === "\n") separator.lastIndex += 1;
@@ -34,14 +44,13 @@ export function checkLength(path: string, text: string): void {
   }
 }
 
-/** Shorter texts skip `checkOutline`. The full parser handles them in well under a second, and its errors include the line number. */
-const longTextCharacters = 1_000_000;
-
 /**
- * Checks a long YAML text for excessive nesting and alias expansion, without parsing all of it.
+ * Checks the length, nesting and aliases of a YAML text without parsing it. Returns its outline, unless the syntax is invalid.
  * @throws RecoveryError "input" if a limit is exceeded.
  */
-export function checkOutline(path: string, text: string): void {
-  const excess = text.length < longTextCharacters ? undefined : findOutlineExcess(text);
+export function checkYaml(path: string, text: string): YamlOutline | undefined {
+  checkLength(path, text);
+  const { outline, excess } = scanYaml(text);
   if (excess !== undefined) throw limitError(path, excess);
+  return outline;
 }

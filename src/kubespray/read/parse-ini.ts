@@ -8,15 +8,14 @@ import { EntrySyntaxError } from "./entry-syntax-error";
 import { parseHostPattern } from "./host-pattern";
 import { InventoryBuilder } from "./inventory-builder";
 import { checkLength } from "./inventory-size";
-import { checkListedHosts } from "./listed-hosts";
 import { parsePythonLiteral } from "./python-literal";
 
-const sectionPattern = /^\[([^:\]\s]+)(?::(\w+))?\]\s*(#.*)?$/;
-const childPattern = /^([^:\]\s]+)\s*(#.*)?$/;
+export const sectionPattern = /^\[([^:\]\s]+)(?::(\w+))?\]\s*(#.*)?$/;
+export const childPattern = /^([^:\]\s]+)\s*(#.*)?$/;
 
 // Ansible uses Python's splitlines, which also breaks lines at these characters.
 const lineSeparators = String.fromCharCode(0x0b, 0x0c, 0x1c, 0x1d, 0x1e, 0x85, 0x2028, 0x2029);
-const lineBreak = new RegExp(`\r\n|[\n\r${lineSeparators}]`);
+export const lineBreak = new RegExp(`\r\n|[\n\r${lineSeparators}]`);
 
 /** A reference to a group. If the group is never declared, the error message starts with `description`. */
 interface GroupReference {
@@ -46,7 +45,6 @@ export function parseIniInventory(path: string, text: string): Inventory {
 /** Adds an INI inventory to the builder. It may refer to groups from earlier files. */
 export function addIniInventory(builder: InventoryBuilder, path: string, text: string): void {
   checkLength(path, text);
-  checkListedHosts(path, text, "ini");
   new IniReader(builder, path).read(text);
 }
 
@@ -192,7 +190,7 @@ const piece = /[ \t\r]+|(#.*)|\\(.)|'([^']*)'|"([^"\\]*(?:\\.[^"\\]*)*)"|([^ \t\
  * Splits a line on whitespace. Handles quotes, backslashes and `#` as Python's shlex does.
  * @throws EntrySyntaxError for an unclosed quote or a trailing backslash.
  */
-function splitHostLine(line: string): { readonly words: readonly string[]; readonly comment?: string } {
+export function splitHostLine(line: string): { readonly words: readonly string[]; readonly comment?: string } {
   // Fast path: a large site has many lines, and most contain no special characters.
   if (!/["'\\#\u00a0-\uffff]/.test(line)) return { words: line.split(/[ \t\r]+/).filter(Boolean) };
   const words: string[] = [];

@@ -6,7 +6,6 @@ import type { Inventory, InventoryValue, InventoryVariable, SourcePosition } fro
 import { EntrySyntaxError } from "./entry-syntax-error";
 import { parseHostPattern } from "./host-pattern";
 import { InventoryBuilder } from "./inventory-builder";
-import { checkListedHosts } from "./listed-hosts";
 import { emptyScalar, parseYamlNodes, type YamlMap, type YamlNode, type YamlPair } from "./yaml-nodes";
 import { plainYamlValue } from "./yaml-scalar";
 
@@ -108,7 +107,6 @@ export function parseYamlInventory(path: string, text: string): Inventory {
  * @throws RecoveryError "input" if the file is not an inventory.
  */
 export function addYamlInventory(builder: InventoryBuilder, path: string, text: string): void {
-  checkListedHosts(path, text, "yaml");
   const file = new YamlFile(path, text);
   const { root } = file;
   if (root.kind !== "map") throw inputError(`${path}:1: expected a map of groups with hosts, children and vars`);

@@ -6,9 +6,11 @@ import { basename, extname, join, resolve } from "node:path";
 import { inputError } from "../../core/errors";
 import { limits } from "../../core/limits";
 import { encodingOf, readUserBytes } from "../../core/user-file";
-import type { ExtraVarsFile, Inventory, Site, VariablesFile } from "../inventory";
+import type { Inventory, Site, VariablesFile } from "../inventory";
 import { GroupTree } from "./group-tree";
 import { InventoryBuilder } from "./inventory-builder";
+import { InventoryScan } from "./inventory-scan";
+import { checkYaml, longTextCharacters } from "./inventory-size";
 import { type InventoryFile, isDirectory, listInventoryFiles } from "./inventory-sources";
 import { addIniInventory } from "./parse-ini";
 import { addYamlInventory, dynamicInventoryHint, parseVariables } from "./parse-yaml";
@@ -21,22 +23,45 @@ export interface ExtraVarsOption {
   readonly playbookFolder: string | undefined;
 }
 
+interface FileText {
+  readonly path: string;
+  readonly text: string;
+}
+
+interface InventoryText extends FileText {
+  readonly format: Inventory["format"];
+}
+
+/** A group_vars or host_vars file that has not been parsed yet. */
+interface VariablesText extends Pick<VariablesFile, "kind" | "owner" | "path"> {
+  readonly source: FileText;
+}
+
 /**
  * Reads a site (an inventory with its variable files) from one or more sources. Each source is a file or a directory.
  * @throws RecoveryError "input" with file and line.
  */
 export function readSite(source: string | readonly string[], extraVars: ExtraVarsOption): Site {
   const sources = [source].flat();
-  const inventory = readInventory(sources);
+  // Check the limits of every file before parsing any.
+  const parseInventory = loadInventory(sources);
   const layers = variablesLayers(sources);
-  const variablesFiles = layers.flatMap(({ directory, copy }, layer) => {
+  const variablesTexts = layers.flatMap(({ directory, copy }, layer) => {
     const files = [...readVariablesFiles(directory, "group"), ...readVariablesFiles(directory, "host")];
     return files.map((file) => ({ ...file, path: join(copy, file.path), layer }));
   });
+  const extraTexts = extraVars.paths.map((path) => readExtraVars(path, extraVars.playbookFolder));
+  const texts = [...variablesTexts.map(({ source }) => source), ...extraTexts];
+  if (texts.reduce((sum, { text }) => sum + text.length, 0) >= longTextCharacters)
+    for (const { path, text } of texts) checkYaml(path, text);
+  const inventory = parseInventory();
   return {
     inventory,
-    variablesFiles,
-    extraVars: extraVars.paths.map((path) => readExtraVars(path, extraVars.playbookFolder)),
+    variablesFiles: variablesTexts.map(({ source, ...file }) => ({
+      ...file,
+      variables: parseVariables(source.path, source.text),
+    })),
+    extraVars: extraTexts.map(({ path, text }) => ({ path, variables: parseVariables(path, text) })),
     copies: directoriesToCopy(sources, inventory),
     variablesSources: layers.slice(0, -1).map(({ copy }) => join(copy, "hosts.ini")),
   };
@@ -48,16 +73,21 @@ export function readSite(source: string | readonly string[], extraVars: ExtraVar
  * define no etcd hosts.
  */
 export function readInventory(source: string | readonly string[]): Inventory {
-  const sources = [source].flat();
+  return loadInventory([source].flat())();
+}
+
+/** Reads the inventory files and checks their limits. Returns the function that parses them. */
+function loadInventory(sources: readonly string[]): () => Inventory {
   const files = listInventoryFiles(sources);
   const iniFiles = files.filter(({ path, isFound }) => isFound && path.endsWith(".ini"));
-  const others = mergeFiles(
-    sources,
-    files.filter((file) => !iniFiles.includes(file)),
-  );
+  const texts = loadFiles(files.filter((file) => !iniFiles.includes(file)));
+  return () => withIniFiles(mergeFiles(sources, texts), iniFiles, () => mergeFiles(sources, loadFiles(files)));
+}
+
+function withIniFiles(others: Inventory, iniFiles: readonly InventoryFile[], readAll: () => Inventory): Inventory {
   if (iniFiles.length === 0) return others;
   const isComplete = new GroupTree(others).hostsOf("etcd").length > 0;
-  const inventory = isComplete ? others : mergeFiles(sources, files);
+  const inventory = isComplete ? others : readAll();
   const remarks = iniFiles.map(({ path }) =>
     isComplete
       ? `${path} was not read, because kubespray's ansible.cfg skips .ini files in a directory. Specify the file directly to include it.`
@@ -66,22 +96,37 @@ export function readInventory(source: string | readonly string[]): Inventory {
   return { ...inventory, remarks: [...remarks, ...inventory.remarks] };
 }
 
-/** Merges inventory files. The result is INI if all files are INI. Otherwise it is YAML, which can represent every value. */
-function mergeFiles(sources: readonly string[], files: readonly InventoryFile[]): Inventory {
-  const builder = new InventoryBuilder(sources);
-  let format: Inventory["format"] = "ini";
+/** Reads inventory files. Once they are long enough to be slow to parse, scans them for exceeded limits. */
+function loadFiles(files: readonly InventoryFile[]): readonly InventoryText[] {
+  const texts: InventoryText[] = [];
+  let scan: InventoryScan | undefined;
+  let [characters, scanned] = [0, 0];
   for (const { path } of files) {
     const text = readText(path, "the inventory");
     // An empty YAML file is an error on its own, but harmless alongside other files.
     const isEmpty = !/^(?![^\S\n]*(#|$)|---[^\S\n]*$)/m.test(text);
     if (isEmpty && files.length > 1 && !text.startsWith("#!")) continue;
-    if (addFile(builder, path, text) === "yaml") format = "yaml";
+    texts.push({ path, text, format: formatOf(path, text) });
+    characters += text.length;
+    if (characters < longTextCharacters) continue;
+    scan ??= new InventoryScan();
+    for (const file of texts.slice(scanned)) scan.add(file.path, file.text, file.format);
+    scanned = texts.length;
   }
-  return builder.build(format);
+  scan?.finish();
+  return texts;
 }
 
-/** Adds one file and returns its format, which is detected from the extension or else from the first lines. */
-function addFile(builder: InventoryBuilder, path: string, text: string): Inventory["format"] {
+/** Merges inventory files. The result is INI if all files are INI. Otherwise it is YAML, which can represent every value. */
+function mergeFiles(sources: readonly string[], texts: readonly InventoryText[]): Inventory {
+  const builder = new InventoryBuilder(sources);
+  for (const { path, text, format } of texts)
+    (format === "ini" ? addIniInventory : addYamlInventory)(builder, path, text);
+  return builder.build(texts.every(({ format }) => format === "ini") ? "ini" : "yaml");
+}
+
+/** Detects a file's format from the extension or else from the first lines. @throws RecoveryError "input" if it is not supported. */
+function formatOf(path: string, text: string): Inventory["format"] {
   if (text.startsWith("$ANSIBLE_VAULT;")) {
     throw inputError(`${path} is vault-encrypted`, { hint: `decrypt it first: ansible-vault decrypt ${path}` });
   }
@@ -92,10 +137,7 @@ function addFile(builder: InventoryBuilder, path: string, text: string): Invento
     });
   }
   if (text.includes("\u0000")) throw inputError(`${path}:1: this is a binary file, not an inventory`);
-  if (isYaml(path, text)) {
-    addYamlInventory(builder, path, text);
-    return "yaml";
-  }
+  if (isYaml(path, text)) return "yaml";
   if (text.startsWith("\ufeff")) {
     throw inputError(
       `${path}:1: the file starts with a byte order mark, which Ansible reads as part of the first line`,
@@ -104,7 +146,6 @@ function addFile(builder: InventoryBuilder, path: string, text: string): Invento
       },
     );
   }
-  addIniInventory(builder, path, text);
   return "ini";
 }
 
@@ -148,9 +189,9 @@ function decode(path: string, bytes: Buffer): string {
 }
 
 /** Reads group_vars or host_vars. Like Ansible, tries a directory or file with the exact name first, then the known extensions. */
-function readVariablesFiles(directory: string, kind: VariablesFile["kind"]): readonly VariablesFile[] {
+function readVariablesFiles(directory: string, kind: VariablesFile["kind"]): readonly VariablesText[] {
   const root = `${kind}_vars`;
-  const files: VariablesFile[] = [];
+  const files: VariablesText[] = [];
   const owners = listDirectory(join(directory, root)).map((name) =>
     isVariablesName(name) ? basename(name, extname(name)) : name,
   );
@@ -161,7 +202,7 @@ function readVariablesFiles(directory: string, kind: VariablesFile["kind"]): rea
     if (name === undefined) continue;
     for (const path of variablePaths(directory, `${root}/${name}`)) {
       const full = join(directory, path);
-      files.push({ kind, owner, path, variables: parseVariables(full, readText(full, "the variables file")) });
+      files.push({ kind, owner, path, source: { path: full, text: readText(full, "the variables file") } });
     }
   }
   return files;
@@ -187,7 +228,7 @@ function isVariablesName(name: string): boolean {
   return [".yml", ".yaml", ".json"].includes(extname(name));
 }
 
-function readExtraVars(path: string, playbookFolder: string | undefined): ExtraVarsFile {
+function readExtraVars(path: string, playbookFolder: string | undefined): FileText {
   const found = playbookFolder === undefined ? path : resolve(playbookFolder, path);
-  return { path, variables: parseVariables(path, readText(found, "the extra variables file")) };
+  return { path, text: readText(found, "the extra variables file") };
 }

@@ -1,5 +1,5 @@
 // Parses YAML into nodes with line numbers; yaml-scalar.ts interprets the scalars. Other files use the `yaml` package, which preserves
-// comments when writing. Only this file uses js-yaml, because `yaml` is five times slower on inventories with thousands of hosts.
+// comments when writing. This file uses js-yaml, because `yaml` is five times slower on inventories with thousands of hosts.
 
 import {
   EVENT_ID,
@@ -14,7 +14,7 @@ import {
 import { inputError } from "../../core/errors";
 import { limitError, limits, valuesInString } from "../../core/limits";
 import { explainSyntaxError, findLookalike, lookalikeError } from "../../core/lookalikes";
-import { checkLength, checkOutline } from "./inventory-size";
+import { checkLength } from "./inventory-size";
 
 export interface YamlScalar {
   readonly kind: "scalar";
@@ -59,7 +59,6 @@ export function emptyScalar(line: number): YamlScalar {
 /** Parses a single YAML document. @throws RecoveryError "input" with the line number, if the YAML is invalid. */
 export function parseYamlNodes(path: string, text: string): YamlNode {
   checkLength(path, text);
-  checkOutline(path, text);
   for (
     let read = text.replace(/\r(?!\n)/g, "\n"), charactersLeft = rereadCharactersMax;
     ;
@@ -140,7 +139,8 @@ function compose(path: string, text: string): YamlNode {
     place.levels = Math.max(place.levels, levels + 1);
     if (open.length + levels > limits.nesting.max + 1) throw limitError(`${path}:${line}: the file`, limits.nesting);
   };
-  for (const event of parseEvents(text, { maxDepth: limits.nesting.max })) {
+  // Add 2, because the parser also counts one level for a scalar and one for a possible key.
+  for (const event of parseEvents(text, { maxDepth: limits.nesting.max + 2 })) {
     if (event.type === EVENT_ID.DOCUMENT) open.push({ parent: documents, values: 0, levels: 0 });
     else if (event.type === EVENT_ID.POP) {
       const { values = 0, levels = 0, anchored } = open.pop() ?? {};
