@@ -24,22 +24,26 @@ const alsoBuiltFrom = [
   "bin/compiled.js",
 ];
 
+/** Lists the files below a directory. This takes a third of the time of `readdirSync` with `recursive`, and every command waits for it. */
+function listFiles(directory) {
+  return fs.readdirSync(`${root}/${directory}`, { withFileTypes: true }).flatMap((entry) => {
+    const name = `${directory}/${entry.name}`;
+    const status = entry.isSymbolicLink() ? fs.statSync(`${root}/${name}`, { throwIfNoEntry: false }) : entry;
+    return status?.isDirectory() ? listFiles(name) : name;
+  });
+}
+
 /**
  * Returns two hashes of the sources. `contents` covers the file contents and decides whether to rebuild. `times` covers only names,
  * sizes and timestamps: if it is unchanged, the files need not be read.
  * Neither hash includes an absolute path, so a clone can be moved, copied or mounted elsewhere.
  */
 exports.stateOfSources = () => {
-  const entries = ["src", "stacks"].flatMap((folder) =>
-    fs
-      .readdirSync(path.join(root, folder), { recursive: true, encoding: "utf8" })
-      .sort()
-      .map((name) => `${folder}/${name}`),
-  );
+  const entries = ["src", "stacks"].flatMap(listFiles).sort();
   // Only the programs in stacks/ are compiled. Editing a stack config file or a manifest must not trigger a build.
   const compiled = entries.filter((name) => name.startsWith("src/") || name.endsWith(".ts"));
   const files = [...alsoBuiltFrom, ...compiled].flatMap((name) => {
-    const status = fs.statSync(path.join(root, name), { throwIfNoEntry: false });
+    const status = fs.statSync(`${root}/${name}`, { throwIfNoEntry: false });
     return status?.isFile() ? [{ name, status }] : [];
   });
   const times = createHash("sha256");

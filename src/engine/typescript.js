@@ -1,17 +1,17 @@
 // Preloaded into programs and tests (`node --require`) to run TypeScript without a build step. esbuild compiles each file when it is
 // first required. Types are stripped, not checked. Forked processes inherit this hook like any other preload.
 //
-// Compiled code is cached in `${XDG_CACHE_HOME:-~/.cache}/quorate/typescript`, keyed by a hash of all compiler inputs. Cached code runs
-// as the current user, so the cache is used only if its directory is private to that user, and each file is verified on read. If the
-// cache directory is not private or cannot be created, every file is compiled in memory on each start.
+// Compiled code is cached in `${XDG_CACHE_HOME:-~/.cache}/quorate/typescript`, keyed by a hash of all compiler inputs. If that
+// directory is not private or cannot be created, every file is compiled in memory on each start.
 
 require("./late-optimizer.js");
-const { createHash } = require("node:crypto");
 const fs = require("node:fs");
 const Module = require("node:module");
-const os = require("node:os");
 const path = require("node:path");
 const sourceMapSupport = require("source-map-support");
+const { attempt, digest, openCache } = require("./private-cache.js");
+
+const cache = openCache("typescript");
 
 // Make preload paths absolute, because a program may fork from a different working directory.
 process.execArgv = process.execArgv.map((arg) =>
@@ -47,16 +47,11 @@ function compile(file) {
   const source = fs.readFileSync(file, "utf8");
   // The key omits the directory, so that copies of a project share cache entries.
   const key = digest(JSON.stringify([compilerVersion(), settings().compilerOptions, path.basename(file), source]));
-  const stored = cacheDirectory() === undefined ? undefined : path.join(cacheDirectory(), key);
-  const known = stored === undefined ? undefined : readStored(stored);
-  if (known !== undefined) return known;
+  const known = cache.read(key);
+  if (known !== undefined) return known.toString();
   const code = transform(file, source);
-  if (stored !== undefined) store(stored, code);
+  cache.write(key, Buffer.from(code));
   return code;
-}
-
-function digest(text) {
-  return createHash("sha256").update(text).digest("hex");
 }
 
 function transform(file, source) {
@@ -182,102 +177,6 @@ let knownVersion;
 function compilerVersion() {
   knownVersion ??= `${require("esbuild/package.json").version} ${digest(fs.readFileSync(__filename, "utf8"))}`;
   return knownVersion;
-}
-
-/** The cache directory, or undefined if no directory private to the current user is available. */
-let knownDirectory;
-function cacheDirectory() {
-  knownDirectory ??= { path: attempt(createCacheDirectory) };
-  return knownDirectory.path;
-}
-
-/** Returns undefined if `action` throws. Cache errors are safe to ignore: they only slow down startup. */
-function attempt(action) {
-  try {
-    return action();
-  } catch {
-    return undefined;
-  }
-}
-
-function createCacheDirectory() {
-  const wanted = process.env.XDG_CACHE_HOME ?? "";
-  // A relative path must be ignored. Source: specifications.freedesktop.org/basedir-spec.
-  const cache = path.isAbsolute(wanted) ? wanted : path.join(os.homedir(), ".cache");
-  const named = path.join(cache, "quorate", "typescript");
-  if (!path.isAbsolute(named)) return undefined;
-  let present = named;
-  while (!fs.existsSync(present)) present = path.dirname(present);
-  const real = fs.realpathSync(present);
-  // Check every ancestor, because write access to any of them is enough to redirect the path.
-  for (let ancestor = real; ; ancestor = path.dirname(ancestor)) {
-    if (!isSafe(fs.lstatSync(ancestor))) return undefined;
-    if (path.dirname(ancestor) === ancestor) break;
-  }
-  // Use the path with symlinks resolved from here on, because no other user can redirect that path.
-  const own = path.join(real, path.relative(present, named));
-  fs.mkdirSync(own, { recursive: true, mode: 0o700 });
-  const status = fs.lstatSync(own);
-  const isOwn = status.isDirectory() && status.uid === process.getuid?.() && (status.mode & 0o077) === 0;
-  return isOwn ? own : undefined;
-}
-
-/**
- * Checks that only the current user and root can replace a directory's entries. In a sticky directory (/tmp), other users can add entries
- * but cannot replace them.
- */
-function isSafe(status) {
-  if (status.uid !== process.getuid?.() && status.uid !== 0) return false;
-  return (status.mode & 0o022) === 0 || (status.mode & 0o1000) !== 0;
-}
-
-/** Computes the checksum for the first line of a cache file. A match shows that the file is complete and has not been renamed. */
-function seal(file, code) {
-  return digest(`${path.basename(file)}\n${code}`);
-}
-
-function readStored(file) {
-  return attempt(() => {
-    const descriptor = fs.openSync(file, fs.constants.O_RDONLY | fs.constants.O_NOFOLLOW);
-    try {
-      const status = fs.fstatSync(descriptor);
-      if (!status.isFile() || status.uid !== process.getuid?.() || (status.mode & 0o022) !== 0) return undefined;
-      const text = fs.readFileSync(descriptor, "utf8");
-      const code = text.slice(text.indexOf("\n") + 1);
-      return text === `${seal(file, code)}\n${code}` ? code : undefined;
-    } finally {
-      fs.closeSync(descriptor);
-    }
-  });
-}
-
-function store(file, code) {
-  const temporary = `${file}.${process.pid}`;
-  attempt(() => {
-    fs.writeFileSync(temporary, `${seal(file, code)}\n${code}`, { mode: 0o600, flag: "wx" });
-    fs.renameSync(temporary, file);
-  });
-  attempt(() => fs.rmSync(temporary, { force: true }));
-  attempt(() => prune(path.dirname(file)));
-}
-
-/** Cache files expire after this many days, because every source edit leaves a stale file. An expired file is recompiled if needed. */
-const storedDays = 30;
-const dayMs = 24 * 3600 * 1000;
-function prune(directory) {
-  // Prune at most once a day. The mtime of the `stamp` file records when the cache was last pruned.
-  const stamp = `${directory}-pruned`;
-  const last = fs.lstatSync(stamp, { throwIfNoEntry: false });
-  if (last !== undefined && Date.now() - last.mtimeMs < dayMs) return;
-  // Write and rename, because another process may be pruning at the same time.
-  fs.writeFileSync(`${stamp}.${process.pid}`, "", { mode: 0o600, flag: "wx" });
-  fs.renameSync(`${stamp}.${process.pid}`, stamp);
-  const oldest = Date.now() - storedDays * dayMs;
-  for (const name of fs.readdirSync(directory)) {
-    const file = path.join(directory, name);
-    const status = fs.lstatSync(file, { throwIfNoEntry: false });
-    if (status !== undefined && status.mtimeMs < oldest) fs.rmSync(file, { force: true });
-  }
 }
 
 module.exports = { readSettings };
