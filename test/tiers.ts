@@ -64,6 +64,15 @@ export const longFiles: readonly string[] = [
   "control-plane/converge/address.test.ts",
   "provider/rehearsal.test.ts",
   "readers/cuts.test.ts",
+  "bin/package-types.test.ts",
+  "cli/printed-commands.test.ts",
+  "conformance/recorded-plugin.test.ts",
+  "simulator/rehearsal/live-subject.test.ts",
+  "etcd/plan/restore.test.ts",
+  "control-plane/plan/limit.test.ts",
+  "simulator/rehearsal/director-exploration.test.ts",
+  "explore.test.ts",
+  "etcd/plan/lost-quorum.test.ts",
 ];
 
 /** The slowest fast-tier files. They start first, so that a parallel run does not end up waiting for one of them. */
@@ -71,7 +80,6 @@ export const longest: readonly string[] = [
   "cli/example-stack.test.ts",
   "conformance/replay.test.ts",
   "cli/screen.test.ts",
-  "cli/printed-commands.test.ts",
   "cli/watch/run.test.ts",
   "cli/bad-input.test.ts",
   "engine/deployment.test.ts",
