@@ -5,8 +5,8 @@
 // If the user passed --global, the inner `npm install` inherits that option. It then installs no dependencies, and it replaces the
 // global install directory with a link to the temporary clone. This script corrects both problems.
 //
-// package.json has a bundled dependency only to control the order of unpacking. With a bundled dependency, npm unpacks this package
-// first and the other dependencies afterwards. Without one, npm unpacks them all at the same time.
+// The link must be gone before npm unpacks the dependencies into that directory. package.json lists a bundled dependency for this reason
+// only: npm then unpacks this package, and so runs this script, before the other dependencies. Otherwise it unpacks them all at once.
 // Source: npm/pacote lib/git.js and lib/dir.js; npm/cli workspaces/arborist/lib/arborist/reify.js.
 
 const { spawnSync } = require("node:child_process");

@@ -57,7 +57,8 @@ export const boshReasons = {
     act: "To start it, list it in `mustRun`. To keep it stopped, run `bosh stop --no-converge` for it.",
   },
   "needs-whole-deployment": {
-    meaning: "The instance is not started, because this director cannot start a single instance.",
+    meaning:
+      "The instance is not started, because this director cannot start one instance without affecting the others.",
     cause: `Before version ${oneInstanceSince}, \`bosh start\` deploys the last successful manifest to every instance.`,
     act: "If the last deploy failed, fix it and deploy again. Otherwise run `bosh start` for the instance yourself.",
     avoid: "Do not run `bosh start` after a deploy that failed partway. It would roll back the updated instances.",

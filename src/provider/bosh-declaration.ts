@@ -59,7 +59,7 @@ const base = z.strictObject({
     .regex(/^[A-Za-z0-9][A-Za-z0-9 ._:-]{2,60}$/, "must name the outage: 3 to 61 letters, digits, spaces and '._:-'")
     .optional()
     .describe(
-      "The name of an outage of many VMs to recover from. Instead of querying each agent, one scan finds the unresponsive agents and all problems are resolved together. Runs once per name.",
+      "Requests a recovery after many VMs have failed at once. Choose any name for the outage. Instead of querying each agent, one scan finds the unresponsive agents and all problems are resolved together. Runs once per name.",
     ),
   monitorIntervalSeconds: z
     .number()

@@ -395,7 +395,7 @@ export interface BoshDeploymentArgs {
   readonly mustRun?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** Repair even if more than one member of a quorum group is down. Members are still repaired one at a time. Default: false. */
   readonly repairSeveral?: pulumi.Input<boolean>;
-  /** The name of an outage of many VMs to recover from. Instead of querying each agent, one scan finds the unresponsive agents and all problems are resolved together. Runs once per name. */
+  /** Requests a recovery after many VMs have failed at once. Choose any name for the outage. Instead of querying each agent, one scan finds the unresponsive agents and all problems are resolved together. Runs once per name. */
   readonly massRecovery?: pulumi.Input<string>;
   /** How often the health monitor reads resurrection configs (`hm.intervals` of the director). Quorate waits one interval before the first destructive step. Default: 60. */
   readonly monitorIntervalSeconds?: pulumi.Input<number>;
@@ -415,7 +415,7 @@ export interface BoshDeploymentOutputs {
   readonly mustRun: pulumi.Output<readonly string[]>;
   /** Repair even if more than one member of a quorum group is down. Members are still repaired one at a time. Default: false. */
   readonly repairSeveral: pulumi.Output<boolean>;
-  /** The name of an outage of many VMs to recover from. Instead of querying each agent, one scan finds the unresponsive agents and all problems are resolved together. Runs once per name. */
+  /** Requests a recovery after many VMs have failed at once. Choose any name for the outage. Instead of querying each agent, one scan finds the unresponsive agents and all problems are resolved together. Runs once per name. */
   readonly massRecovery: pulumi.Output<string | undefined>;
   /** How often the health monitor reads resurrection configs (`hm.intervals` of the director). Quorate waits one interval before the first destructive step. Default: 60. */
   readonly monitorIntervalSeconds: pulumi.Output<number>;

@@ -94,7 +94,7 @@ describe("the stacks behind a BOSH director", function () {
       expect(writes).to.deep.equal([]);
       const shut = await project.up();
       expect(shut.exitCode, shut.output).to.be.greaterThan(0);
-      expect(shut.output).to.contain(`could not restart fluentd on ${broken}, so no more disruptive step is tried: `);
+      expect(shut.output).to.contain(`could not restart fluentd on ${broken}, so the repair will not escalate: `);
       const { instances } = practice.director.deployment(pksDeploymentName);
       expect(instances.map(({ vm }) => vm?.cid)).to.deep.equal(before);
       const fluentd = instances

@@ -21,7 +21,7 @@ export interface InstanceCase extends DiagnosedInstance, DeploymentCase {
   readonly name: string;
   /** The attempts on this instance in this run, whether or not they succeeded. */
   readonly tried: readonly BoshAttempt[];
-  /** All other instances. Empty when escalation.ts predicts later remedies, because it assumes that the other instances are repaired. */
+  /** All other instances. To show the fallback steps in a preview, escalation.ts passes none: it assumes that they are healthy by then. */
   readonly others: () => readonly DiagnosedInstance[];
 }
 
@@ -94,7 +94,7 @@ export function notCarriedOut(given: InstanceCase): Remedy | undefined {
     );
   if (step.kind === "restartProcess")
     return refuse(
-      `could not restart ${step.process} on ${name}, so no more disruptive step is tried: ${why}`,
+      `could not restart ${step.process} on ${name}, so the repair will not escalate: ${why}`,
       `find out why \`bosh -d ${declaration.deployment} ssh ${name}\` fails, or restart the process manually (\`sudo /var/vcap/bosh/bin/monit restart ${step.process}\`), then run \`quorate up\` again`,
     );
   if (step.kind === "deleteVm")

@@ -65,7 +65,7 @@ function describeTargets(targets: readonly ProblemTarget[]): string {
   ].join(" and ");
 }
 
-/** Returns one line for each instance with a known problem. Suspected instances share a line. */
+/** Returns one line for each instance with a known problem. Instances that may have a problem but were not scanned yet share a line. */
 function renderResolutions(targets: readonly ProblemTarget[]): readonly object[] {
   const textOf = ({ preferences }: ProblemTarget) =>
     preferences.map(({ type, names }) => `${type} -> ${names.join(" or ")}`).join("; ");

@@ -76,7 +76,7 @@ export function judgeLostQuorum(
   const describeRest = (): string => {
     if (canBeStarted) return "enough members have intact data and can be started";
     if (areEnough)
-      return `the members' data is older than revision ${minimumRevision} and no newer than the declared snapshot`;
+      return `the members have lost data: they are behind the last recorded revision (${minimumRevision}) and no newer than the declared snapshot`;
     if (areApart && wholeNodes.length >= needed)
       return "the members still connect to each other's old addresses, and peer URLs cannot be updated without a quorum";
     const failing = nodesIn("start-failed");
@@ -136,7 +136,7 @@ function shareOneCluster(views: readonly EtcdNodeView[], nodes: readonly string[
 }
 
 /**
- * Checks whether a snapshot restore is declared and these members have lost the cluster's data. A member that restarted alone with an
+ * Checks whether these members have only outdated data, if a snapshot restore is declared. A member that restarted alone with an
  * empty data directory soon has keys again, and so looks intact. The restore stops such a member. Without this check, the next plan
  * would mistake that member for the original cluster and restart it.
  */

@@ -1,6 +1,7 @@
-// Restores a cluster that has lost its quorum, when the declaration names a restore: stop the API servers, copy the source off its node,
-// stop and archive all other members, restore one member with a new token, and start it. The other members then rejoin as learners, as in
-// a normal replacement. Restored data is recognized by its cluster id, which is derived from the restore's name.
+// Restores a cluster that has lost its quorum, from the snapshot or surviving member that the declaration names. It stops the API servers,
+// downloads the survivor's data, stops all members and archives their data, then restores and starts one member with a new cluster token.
+// The other members rejoin as learners, as in a normal replacement.
+// Restored data is recognized by its cluster id, which is derived from the restore's name.
 
 import { basename } from "node:path";
 import { backupFileName, parseBackupFileName } from "../assessment";
@@ -45,7 +46,7 @@ export function restoreQuorum(planning: Planning, restore: EtcdRestore): PlanPar
   const why = "it is not responding, so it must be stopped to read the revision from its database";
   if (unread.length > 0) return act(unread.map(({ node }) => stopMember(planning, node, why)));
   const stops = stopAll(planning, goal);
-  // A source member that is read from its files is stopped first. A source member that still responds must serve its snapshot first.
+  // If the survivor responds, save its snapshot and then stop it. Otherwise stop it and then copy its database file.
   const before = isReadFromFiles(planning, goal) ? stops.filter(({ node }) => node === restore.source.node) : [];
   return act([
     ...stopAllWriters(planning),
@@ -80,7 +81,8 @@ function storeSource(planning: Planning, goal: RestoreGoal): readonly EtcdStep[]
   if (source.kind === "snapshot") {
     const { file: localFile, sha256 } = source;
     const deliveries = pending.flatMap((node) => deliver(planning, goal, node, localFile, sha256));
-    // Download only to a path that quorate suggested, never to a path that the operator chose.
+    // The declared snapshot may exist only on a node, and must then be downloaded first. Do that only if its declared path is in Quorate's
+    // own snapshot directory, so that no file of the operator's is overwritten.
     const named = parseBackupFileName(basename(localFile));
     const isOffered = named && localFile === `${planning.input.history.directory ?? "."}/${backupFileName(named)}`;
     const onNode = isOffered

@@ -82,7 +82,7 @@ const nodeFaults = {
   }),
   // etcd is running, but its unit is masked or its job is unmonitored, so it would not be restarted.
   "etcd-left-paused": (_node, { runner }) => (etcdRunnerKinds[runner].canPause ? { isPaused: true } : {}),
-  // Flags in the unit override the written configuration: without data, etcd bootstraps a single-member cluster.
+  // Flags in the unit override the member list that Quorate writes: without data, etcd bootstraps a single-member cluster.
   "etcd-flag-wins": ({ memberName, peerUrl, definition }, { runner }) => {
     if (etcdRunnerKinds[runner].membershipPlace === undefined) return {};
     const cluster = [{ name: memberName, peerUrl }];
@@ -153,7 +153,7 @@ export const etcdFaultSchemas = [
     node,
     seconds: z
       .union([z.literal(0), z.number().int().gt(defaultProbeTimeoutSeconds)])
-      .describe("Minimum probe timeout at which the node responds. 0 clears the fault."),
+      .describe("How long the node takes to respond. A probe with a shorter timeout fails. 0 clears the fault."),
     isEtcdOnly: z
       .boolean()
       .optional()

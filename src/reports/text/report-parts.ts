@@ -8,7 +8,7 @@ export function actionOf(action: Partial<ReportAction>): ReportAction {
   return { title: "", what: "", why: "", command: undefined, reason: "", story: [], ...action };
 }
 
-/** Lays out a finding or blocker as an entry of a report's list of actions. */
+/** Converts the text of a problem or a refusal to a `ReportAction`, the type of every list entry in a report. */
 export function actionOfParts({ summary, code = "", details }: TextParts): ReportAction {
   const withRole = (role: Detail["role"]) => details.filter((detail) => detail.role === role);
   const textOf = (role: Detail["role"]) =>

@@ -32,7 +32,10 @@ export function checkFaultAlone(
   const { keepsQuorum, harm: known } = faultAlone(start.etcd, etcdFaultOf(fault));
   const found: Violation[] = [];
   if (keepsQuorum && !isShrunkBelowThree(etcd) && !isQuorate(end.etcd))
-    found.push({ checker: "quorum-kept", text: "quorum was lost although it would have survived the fault alone" });
+    found.push({
+      checker: "quorum-kept",
+      text: "quorum was lost, but without the repair the same fault would not have lost it",
+    });
   // For nodes with a simulated kubelet, play-case.ts checks the damage instead, by comparison with a run in which no repair happens.
   if (isFullyModelled(start)) return found;
   // A machine that boots with an empty disk starts etcd on its own, sooner or later, regardless of what quorate did before.

@@ -7,7 +7,7 @@ import { hostUnreachableError } from "../../core/errors";
 import type { DirectorWorld } from "../drill/director-site";
 import { OperatorKilled } from "../simulated-nodes";
 
-/** An operator with a separate connection and separate stored snapshots. */
+/** A simulated operator. Each operator has its own connection to the director and its own store of etcd snapshots. */
 export class Operator {
   readonly quorum: SimulatedQuorum;
   readonly reach: BoshClients;
