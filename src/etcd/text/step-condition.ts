@@ -32,7 +32,7 @@ export function withCondition(
     ownWords: leaderless === undefined ? undefined : etcdctlCommand(leaderless.client, undefined, timeoutSeconds),
     needed: voters?.needed ?? 0,
     // etcdctl prints IDs in decimal.
-    readRevision: `s/.*"cluster_id":${BigInt(`0x${voters?.clusterId ?? "0"}`)},.*"revision":\\([0-9]*\\).*/\\1/p`,
+    clusterField: `"cluster_id":${BigInt(`0x${voters?.clusterId ?? "0"}`)},`,
   });
   return `${text.trimEnd()} &&\n${commands}`;
 }

@@ -41,6 +41,7 @@ export function etcdToolVariables(settings: EtcdMemberSettings, timeoutSeconds =
     dataDirectory,
     databaseFile: `${dataDirectory}/member/snap/db`,
     ownerUser: owner.split(":")[0] ?? "root",
+    clientProgram: program,
     declaredPrograms: client.declaredPrograms,
     // A tool that is not on PATH may be in etcdctl's directory.
     toolDirectory: program.startsWith("/") ? dirname(program) : "/usr/local/bin",
