@@ -2,33 +2,38 @@
 // partial file is never used. Encrypted files go through `openssl enc`, so that they can be decrypted without quorate.
 
 import { spawn } from "node:child_process";
-import { createHash, randomBytes } from "node:crypto";
+import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { createReadStream, createWriteStream, mkdirSync, renameSync, rmSync } from "node:fs";
+import { createReadStream, mkdirSync, renameSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { type Readable, Transform, Writable } from "node:stream";
+import { type Readable, Writable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { openSslCommand } from "../core/encryption";
 import type { LocalFiles, WriteOutcome } from "../core/local-files";
 import type { FileSums, LocalFile } from "../core/step";
 import { syncPath } from "../core/sync-path";
+import { ChecksumStream, transferBufferBytes } from "./checksum-stream";
+import { SyncedFileStream } from "./synced-file-stream";
 
 export const localFiles: LocalFiles = { write: writeLocalFile, read: readLocalFile };
 
 /** Marks the name of a file that is still being written. A killed quorate process may leave such a file behind. */
 export const partialFileMarker = ".quorate-part-";
 
+const damagedSnapshotMessage =
+  "the snapshot on the node is damaged: its data does not match the checksum that etcd appended; check the node's disk, move the snapshot away, then retry";
+
 async function writeLocalFile<T>(
   { path, passphrase }: LocalFile,
   fill: (sink: Writable) => Promise<T>,
   isComplete: (filled: T) => boolean,
-  sha256?: string,
+  snapshotSha256?: string,
 ): Promise<WriteOutcome<T>> {
   const part = join(dirname(path), `${partialFileMarker}${basename(path)}-${randomBytes(4).toString("hex")}`);
   try {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     const [data, file] = sumsFor(passphrase);
-    const disk = createWriteStream(part, { flags: "wx", mode: 0o600 });
+    const disk = new SyncedFileStream(part);
     const stages = passphrase === undefined ? [disk] : [openSsl("encrypt", passphrase), file, disk];
     const writing = failureOf(flow(data, ...stages));
     try {
@@ -41,8 +46,10 @@ async function writeLocalFile<T>(
       }
       const broken = await writing;
       if (broken !== undefined) return failed(path, broken);
-      if (sha256 !== undefined && data.digest !== sha256) return { kind: "refused", filled };
-      syncPath(part);
+      if (snapshotSha256 !== undefined) {
+        if (data.digest !== snapshotSha256) return { kind: "refused", filled };
+        if (data.hasWrongTrailer) return { kind: "failed", message: damagedSnapshotMessage };
+      }
       renameSync(part, path);
       syncPath(dirname(path));
       return { kind: "kept", filled, sums: sumsOf(data, file) };
@@ -61,7 +68,7 @@ function readLocalFile({ path, passphrase }: LocalFile): { readonly data: Readab
   const [data, file] = sumsFor(passphrase);
   // An error destroys `data`, so its reader receives the error.
   const stages = passphrase === undefined ? [data] : [file, openSsl("decrypt", passphrase), data];
-  flow(createReadStream(path), ...stages).catch(() => undefined);
+  flow(createReadStream(path, { highWaterMark: transferBufferBytes }), ...stages).catch(() => undefined);
   return { data, sums: () => sumsOf(data, file) };
 }
 
@@ -70,30 +77,13 @@ type Stage = Writable | ((source: AsyncIterable<Uint8Array>) => AsyncGenerator<U
 // The type definitions of `pipeline` only allow a fixed number of stages.
 const flow = pipeline as (source: Readable, ...stages: readonly Stage[]) => Promise<void>;
 
-class Sum extends Transform {
-  bytes = 0;
-  private readonly hash = createHash("sha256");
-  private result: string | undefined;
-
-  get digest(): string {
-    this.result ??= this.hash.digest("hex");
-    return this.result;
-  }
-
-  override _transform(chunk: Buffer, _encoding: BufferEncoding, done: (error: null, chunk: Buffer) => void): void {
-    this.bytes += chunk.length;
-    this.hash.update(chunk);
-    done(null, chunk);
-  }
-}
-
 /** Returns the checksum streams for the data and for its file. They are the same stream unless the file is encrypted. */
-function sumsFor(passphrase: string | undefined): readonly [Sum, Sum] {
-  const data = new Sum();
-  return [data, passphrase === undefined ? data : new Sum()];
+function sumsFor(passphrase: string | undefined): readonly [ChecksumStream, ChecksumStream] {
+  const data = new ChecksumStream();
+  return [data, passphrase === undefined ? data : new ChecksumStream()];
 }
 
-function sumsOf(data: Sum, file: Sum): FileSums {
+function sumsOf(data: ChecksumStream, file: ChecksumStream): FileSums {
   return { sha256: data.digest, bytes: data.bytes, fileSha256: file.digest };
 }
 

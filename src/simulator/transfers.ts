@@ -32,6 +32,7 @@ export async function collectFrom(
       return outcome;
     },
     () => outcome.kind === "done",
+    step.kind === "etcdCollectSnapshot" ? step.sha256 : undefined,
   );
   if (kept.kind === "kept") return { kind: "done", ...kept.sums };
   if (kept.kind === "failed") return { kind: "failed", message: kept.message };

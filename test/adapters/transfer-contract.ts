@@ -127,6 +127,21 @@ export function describeTransfers(makeSubject: () => TransferSubject): void {
     expect(readdirSync(local)).to.deep.equal(["snapshot.db"]);
   });
 
+  it("keeps a snapshot only if the checksum at its end matches its data", async () => {
+    const database = randomBytes(4096 * 50);
+    const intact = Buffer.concat([database, createHash("sha256").update(database).digest()]);
+    const damaged = Buffer.concat([Buffer.alloc(4096), intact.subarray(4096)]);
+    const download = async (name: string, data: Buffer) => {
+      const step = collectStep(subject().node, await subject().put(name, data), sumOf(data));
+      return (await nodes.collect(step, { path: join(local, name) })).kind;
+    };
+    expect([await download("intact.db", intact), await download("damaged.db", damaged)]).to.deep.equal([
+      "done",
+      "failed",
+    ]);
+    expect(readdirSync(local)).to.deep.equal(["intact.db"]);
+  });
+
   it("leaves nothing on the node when the uploaded file has the wrong checksum", async () => {
     const from = join(local, "mine.db");
     writeFileSync(from, "something else");
