@@ -12,7 +12,7 @@ import { runProcess } from "./run-process";
 const buildDirectory = join(__dirname, "build");
 
 /** A directory under `build/`: one Go module, built into one cache entry. */
-export type Component = "kubernetes" | "etcd-3.3" | "etcd-3.5" | "etcd-3.6" | "crictl" | "pause";
+export type Component = "kubernetes" | "etcd-3.3" | "etcd-3.5" | "etcd-3.6" | "etcd-3.7" | "crictl" | "pause";
 
 /** The location of a cache entry. */
 export interface Built {

@@ -7,7 +7,7 @@ import type { Site } from "./site";
 import { waitUntil } from "./wait-until";
 
 /** etcd releases that a lab can run. 3.4 is Debian's package, the others are built from Go modules. */
-export type EtcdVersion = "3.3" | "3.4" | "3.5" | "3.6";
+export type EtcdVersion = "3.3" | "3.4" | "3.5" | "3.6" | "3.7";
 
 /** Three healthy members. */
 export interface EtcdLab extends Site {
