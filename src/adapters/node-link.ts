@@ -25,11 +25,14 @@ export function accessByLinks(controlPlane: ControlPlaneDeclaration, linkTo: (no
     opened.set(node, entry);
     return entry;
   };
+  const afterStep = (step: Parameters<NodeObserver["afterStep"]>[0]) => () => {
+    for (const { observer } of opened.values()) observer.afterStep(step);
+  };
   return withVerboseLog({
     observe: async (node, wish) => open(node).observer.observe(wish),
-    apply: async (step) => applyThrough(open(step.node).link.run, step),
+    apply: async (step) => applyThrough(open(step.node).link.run, step).finally(afterStep(step)),
     collect: async (step, into) => collectThrough(open(step.node).link.run, step, into),
-    deliver: async (step, from) => deliverThrough(open(step.node).link.run, step, from),
+    deliver: async (step, from) => deliverThrough(open(step.node).link.run, step, from).finally(afterStep(step)),
     close: async () => {
       const entries = [...opened.values()];
       opened.clear();

@@ -22,7 +22,7 @@ export const etcdReasons = {
     avoid: "Do not delete old snapshots or archives until this is resolved.",
   },
   "etcd-tool-failure": {
-    meaning: "etcd on this node could not be queried, so no changes are made to it.",
+    meaning: "etcd on this node could not be queried, or a repair needs `etcdctl` on it, so no changes are made.",
     cause: "`etcdctl` is not installed on the node, or its version is incompatible.",
     act: "Install an `etcdctl` that matches the server version on the node, or set its path in `client.command` under `quorate:etcd`.",
   },

@@ -4,6 +4,12 @@
 /** The timeout for hashing a member's store. Reading 8 GB takes about 10 s. */
 export const hashSeconds = 18;
 
+/** An earlier revision is hashed too only if the first hash took less than this. */
+export const secondHashWithinSeconds = 3;
+
+/** The timeout for any other query to etcd. */
+export const callSeconds = 4;
+
 /**
  * The timeout in seconds for each etcd section, templates/etcd/probe/<name>.hbs. One etcdctl call times out after 6 s. The hash
  * section makes two calls in addition to hashing the store. On a node without a declared member, only the data section runs.

@@ -66,6 +66,13 @@ export function resolveMember(etcd: EtcdDeclaration, node: string) {
   };
 }
 
+/** Checks whether Quorate's own client can query the member. It needs TLS, and does not know the options of a declared command. */
+export function isQueriedDirectly(etcd: EtcdDeclaration, node: string): boolean {
+  const member = etcd.members[node] ?? etcd.retired?.[node];
+  const command = member?.client?.command ?? etcd.client?.command;
+  return member?.clientUrl?.startsWith("https:") === true && command === undefined;
+}
+
 /** Checks whether the peer URLs include the member's current or former peer URL. */
 export function isListedAt(
   peerUrls: readonly string[],

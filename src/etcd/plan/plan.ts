@@ -16,6 +16,7 @@ import { type PlanPart, refuse } from "./plan-part";
 import { expiredCertificateBlocker } from "./preflight";
 import { withRetiredVoters } from "./retired-voters";
 import { asChain } from "./step-condition";
+import { requireEtcdctl } from "./tools";
 import { afterUpgradeSnapshot } from "./upgrade";
 import { planWithQuorum } from "./with-quorum";
 import { type MembersPlan, planWithoutQuorum } from "./without-quorum";
@@ -31,7 +32,7 @@ export function planEtcd(given: EtcdPlanInput): EtcdPlan {
   const planning = planningOf(input, assessment);
   const { clusterState, quorum } = assessment;
   const planned = planMembers(planning);
-  const part = withTimeoutBlockers(planning, withFailedStarts(planning, planned));
+  const part = withTimeoutBlockers(planning, requireEtcdctl(planning, withFailedStarts(planning, planned)));
   // A timeout in the middle of a restore must not let the API servers start.
   const mayBeRestoring = quorum === undefined && clusterState.kind === "timed-out" && input.etcd.restore !== undefined;
   const pauses = planPauses(planning);

@@ -1,4 +1,5 @@
 // Parses the output of etcd's tools, as collected by the probe script on a node: their versions and the endpoint's responses.
+// The exported schemas also read the responses that come directly from etcd's API, because etcdctl prints them with the same field names.
 
 import { z } from "zod";
 import { knownFields } from "../../core/known-fields";
@@ -28,8 +29,8 @@ export function parseToolVersions(output: ToolOutput | undefined): EtcdTools {
   });
 }
 
-const statusAnswer = firstEndpoint({
-  Status: z.object({
+export const statusResponse = z
+  .object({
     header: header.extend({ member_id: id }),
     version: text,
     raftTerm: count,
@@ -40,17 +41,18 @@ const statusAnswer = firstEndpoint({
     dbSizeQuota: size,
     isLearner: isSet,
     errors: stringList,
-  }),
-}).transform(
-  ({ Status: { header, leader, dbSize, dbSizeInUse, dbSizeQuota, ...status } }): EtcdStatus => ({
-    ...status,
-    clusterId: header.cluster_id,
-    memberId: header.member_id,
-    revision: header.revision,
-    dbSizeBytes: dbSize,
-    ...knownFields({ leaderId: leader, dbSizeInUseBytes: dbSizeInUse, dbQuotaBytes: dbSizeQuota }),
-  }),
-);
+  })
+  .transform(
+    ({ header, leader, dbSize, dbSizeInUse, dbSizeQuota, ...status }): EtcdStatus => ({
+      ...status,
+      clusterId: header.cluster_id,
+      memberId: header.member_id,
+      revision: header.revision,
+      dbSizeBytes: dbSize,
+      ...knownFields({ leaderId: leader, dbSizeInUseBytes: dbSizeInUse, dbQuotaBytes: dbSizeQuota }),
+    }),
+  );
+const statusAnswer = firstEndpoint({ Status: statusResponse }).transform(({ Status }) => Status);
 
 /** Parses `endpoint status -w json` for one endpoint. */
 export function parseEndpointStatus(output: ToolOutput | undefined): EtcdAnswer<EtcdStatus> {
@@ -63,11 +65,14 @@ const memberEntry = z
     return { id: ID, name, peerUrls: peerURLs, clientUrls: clientURLs, isLearner };
   });
 
+// A server always lists itself, so an empty list is invalid. A partly parsed list is worse than none.
+export const memberListResponse = z
+  .object({ members: z.array(memberEntry).min(1) })
+  .transform(({ members }) => members);
+
 /** Parses `member list -w json`. */
 export function parseMemberList(output: ToolOutput | undefined): EtcdAnswer<EtcdMember[]> {
-  // A server always lists itself, so an empty list is invalid. A partly parsed list is worse than none.
-  const answer = z.object({ members: z.array(memberEntry).min(1) });
-  return readCall(output, "a JSON member list", (stdout) => readJsonLine(stdout, answer)?.members);
+  return readCall(output, "a JSON member list", (stdout) => readJsonLine(stdout, memberListResponse));
 }
 
 // Source: etcd api/etcdserverpb rpc.proto AlarmType: 1 NOSPACE, 2 CORRUPT.
@@ -75,30 +80,42 @@ const activeAlarm = z
   .object({ memberID: id, alarm: z.literal([1n, 2n]) })
   .transform(({ memberID, alarm }): EtcdAlarm => ({ memberId: memberID, alarm: alarm === 1n ? "NOSPACE" : "CORRUPT" }));
 
+export const alarmResponse = z
+  .object({ alarms: z.array(activeAlarm).nullish() })
+  .transform(({ alarms }) => alarms ?? []);
+
 /** Parses `alarm list -w json`. 3.3 and 3.4 print an empty object if there are no alarms. */
 export function parseAlarmList(output: ToolOutput | undefined): EtcdAnswer<EtcdAlarm[]> {
-  const answer = z.object({ alarms: z.array(activeAlarm).nullish() }).transform(({ alarms }) => alarms ?? []);
-  return readCall(output, "a JSON alarm list", (stdout) => readJsonLine(stdout, answer));
+  return readCall(output, "a JSON alarm list", (stdout) => readJsonLine(stdout, alarmResponse));
 }
 
-const rangeAnswer = z.object({ header, count });
+const rangeResponse = z.object({ header, count });
+export const readResponse = rangeResponse.transform(({ header }) => ({ revision: header.revision }));
+export const keyCountResponse = rangeResponse.transform(({ count }) => count);
 
 /** Parses `get <key> -w json`. A successful read proves that the member had quorum. */
 export function parseLinearizableRead(output: ToolOutput | undefined): EtcdAnswer<{ revision: number }> {
-  return readCall(output, "a JSON range response", (stdout) => {
-    const answer = readJsonLine(stdout, rangeAnswer);
-    return answer && { revision: answer.header.revision };
-  });
+  return readCall(output, "a JSON range response", (stdout) => readJsonLine(stdout, readResponse));
 }
 
 /** Parses the number of keys in the local store from `get "" --from-key --limit=1 --keys-only --consistency=s -w json`. */
 export function parseKeyCount(output: ToolOutput | undefined): EtcdAnswer<number> {
-  return readCall(output, "a JSON range response", (stdout) => readJsonLine(stdout, rangeAnswer)?.count);
+  return readCall(output, "a JSON range response", (stdout) => readJsonLine(stdout, keyCountResponse));
 }
 
-const hashAnswer = firstEndpoint({
-  HashKV: z.object({ header, hash: z.bigint(), compact_revision: z.bigint().catch(0n) }),
-});
+export const hashResponse = z
+  .object({ header, hash: z.bigint(), compact_revision: z.bigint().catch(0n) })
+  // An empty store has revision 1.
+  .refine(({ header }) => header.revision > 0)
+  .transform(
+    ({ header, hash, compact_revision }): EtcdHash => ({
+      hash: String(hash),
+      revision: header.revision,
+      // etcd reports -1 for "never compacted".
+      compactRevision: Math.max(0, Number(compact_revision)),
+    }),
+  );
+const hashAnswer = firstEndpoint({ HashKV: hashResponse }).transform(({ HashKV }) => HashKV);
 const earlierQuestion = z.object({ earlierRevision: count });
 
 /**
@@ -110,21 +127,16 @@ const earlierQuestion = z.object({ earlierRevision: count });
 export function parseHash(output: ToolOutput | undefined): EtcdAnswer<EtcdHash> {
   return readCall(output, "the JSON status and hash of one endpoint", (stdout) => {
     const [, newest, question, older] = readJsonLines(stdout) ?? [];
-    const found = hashAnswer.safeParse(newest).data?.HashKV;
-    // An empty store has revision 1.
-    if (found === undefined || found.header.revision === 0) return undefined;
-    const earlierRevision = earlierQuestion.safeParse(question).data?.earlierRevision;
-    const earlier = hashAnswer.safeParse(older).data?.HashKV;
-    // A hash covers only the uncompacted revisions, so a compaction between the two calls makes the hashes incomparable.
-    const isComparable = earlierRevision !== undefined && earlier?.compact_revision === found.compact_revision;
-    return {
-      hash: String(found.hash),
-      revision: found.header.revision,
-      // etcd reports -1 for "never compacted".
-      compactRevision: Math.max(0, Number(found.compact_revision)),
-      ...(isComparable ? { earlier: { hash: String(earlier.hash), revision: earlierRevision } } : {}),
-    };
+    const found = hashAnswer.safeParse(newest).data;
+    const revision = earlierQuestion.safeParse(question).data?.earlierRevision;
+    return found && revision !== undefined ? withEarlierHash(found, revision, hashAnswer.safeParse(older).data) : found;
   });
+}
+
+/** Adds the hash of an earlier revision. A hash covers only uncompacted revisions, so a compaction between the two calls voids it. */
+export function withEarlierHash(newest: EtcdHash, revision: number, earlier: EtcdHash | undefined): EtcdHash {
+  if (earlier?.compactRevision !== newest.compactRevision) return newest;
+  return { ...newest, earlier: { hash: earlier.hash, revision } };
 }
 
 /**
@@ -133,7 +145,11 @@ export function parseHash(output: ToolOutput | undefined): EtcdAnswer<EtcdHash> 
  */
 export function findSharedAddress(outputs: readonly (ToolOutput | undefined)[]): FailedAnswer | undefined {
   const found = outputs.flatMap((output) => [...(output?.stdout ?? "").matchAll(/"member_id":([0-9]+)/g)]);
-  const ids = new Set<MemberId>(found.flatMap(([, digits]) => parseDecimalId(digits ?? "") ?? []));
+  return findSeveralResponders(new Set(found.flatMap(([, digits]) => parseDecimalId(digits ?? "") ?? [])));
+}
+
+/** Returns a failure if the responses at one address had several member IDs. */
+export function findSeveralResponders(ids: ReadonlySet<MemberId>): FailedAnswer | undefined {
   if (ids.size < 2) return undefined;
   const message = `several members respond at its address: ${[...ids].sort().join(", ")}`;
   return { kind: "failed", failure: "misrouted", message };

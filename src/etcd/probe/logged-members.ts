@@ -3,9 +3,9 @@
 // Source: etcd server/etcdserver/api/membership/cluster.go, ValidateConfigurationChange; raftpb Entry and ConfChange; walpb Record.
 
 import { z } from "zod";
+import { readFields } from "../../core/protobuf";
 import { type MemberId, memberIdOf, parseDecimalId, parseHexId } from "../member-id";
 import type { EtcdObservation, LoggedMember } from "../observation";
-import { readFields } from "./protobuf";
 import type { ToolOutput } from "./tool-output";
 
 /** The names of raftpb.ConfChangeType, by value. */

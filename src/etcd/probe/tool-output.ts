@@ -1,5 +1,5 @@
 // Classifies why a call to an etcd tool failed. The input is the output of one section, the part of the probe script that made the call.
-// The patterns match the messages of etcd 3.3 to 3.6. Any other failure is "other", and no decision depends on it.
+// The patterns match the messages of etcd 3.3 to 3.7. Any other failure is "other", and no decision depends on it.
 
 import { certificateError } from "../certificate-error";
 import type { EtcdAnswer, EtcdCallFailure, FailedAnswer } from "../observation";
@@ -54,9 +54,12 @@ export function explainFailure(output: ToolOutput): FailedAnswer | undefined {
   if (output.exitCode === timedOutExitCode) return failed("tool-hung", message);
   if (output.exitCode === refusedExitCode) return failed("refused", message);
   if (output.exitCode === 127 || output.exitCode === 126) return failed("tool-missing", message);
-  const text = `${output.stderr}\n${output.stdout}`;
-  const found = failurePatterns.find(([, pattern]) => pattern.test(text));
-  return failed(found?.[0] ?? "other", message);
+  return failed(failureIn(`${output.stderr}\n${output.stdout}`), message);
+}
+
+/** Classifies an error message of etcd or its tools. */
+export function failureIn(text: string): EtcdCallFailure {
+  return failurePatterns.find(([, pattern]) => pattern.test(text))?.[0] ?? "other";
 }
 
 /** Returns a call's parsed output or its failure. Output that `read` cannot parse is a "garbage" failure. */
@@ -74,7 +77,7 @@ export function readCall<T>(
   return failed("garbage", `expected ${expected}, found ${JSON.stringify(excerpt)}`);
 }
 
-function failed(failure: EtcdCallFailure, message: string): FailedAnswer {
+export function failed(failure: EtcdCallFailure, message: string): FailedAnswer {
   return { kind: "failed", failure, message: message.slice(0, 400) };
 }
 

@@ -2,9 +2,9 @@
 // stopped member. In etcd 3.3 to 3.6, every segment starts with the same metadata record.
 // Source: etcd server/storage/wal/{encoder,decoder}.go (frame: little-endian length, record, padding), walpb/record.proto.
 
+import { readFields } from "../../core/protobuf";
 import { memberIdOf } from "../member-id";
 import type { EtcdDataIdentity } from "../observation";
-import { readFields } from "./protobuf";
 
 const metadataType = 1n;
 /** Only a checksum record precedes the metadata, so a valid segment has it within the first few records. */

@@ -3,7 +3,7 @@
 import { dirname } from "node:path";
 import { defaultProbeTimeoutSeconds, scaleLimit } from "../../core/probe-timeout";
 import { etcdClientFlags } from "../etcdctl-command";
-import { hashSeconds } from "../probe-sections";
+import { callSeconds, hashSeconds, secondHashWithinSeconds } from "../probe-sections";
 import { podNameOf } from "../runners";
 import { disableFileOf, pauseFileOf } from "../runners/systemd";
 import type { EtcdMemberSettings } from "../settings";
@@ -13,14 +13,14 @@ export function etcdClientVariables(settings: EtcdMemberSettings, timeoutSeconds
   const { client } = settings;
   const limit = (seconds: number) => scaleLimit(seconds, timeoutSeconds);
   // etcdctl must time out before the probe does, so that it can report the cause.
-  const clientTimeouts = [`--dial-timeout=${limit(2)}s`, `--command-timeout=${limit(4)}s`];
+  const clientTimeouts = [`--dial-timeout=${limit(2)}s`, `--command-timeout=${limit(callSeconds)}s`];
   return {
     ...etcdToolVariables(settings, timeoutSeconds),
     clientCommand: client.command,
     clientFlags: etcdClientFlags(client, clientTimeouts),
     fileCommand: client.fileCommand,
     hashSeconds: limit(hashSeconds),
-    secondHashWithinSeconds: limit(3),
+    secondHashWithinSeconds: limit(secondHashWithinSeconds),
   };
 }
 

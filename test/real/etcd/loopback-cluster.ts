@@ -170,6 +170,10 @@ export class LoopbackCluster {
     return child !== undefined && child.exitCode === null && child.signalCode === null;
   }
 
+  signal(name: string, signal: NodeJS.Signals): void {
+    this.processes.get(name)?.kill(signal);
+  }
+
   /** Kills one member's process and waits for it to exit. */
   async stop(name: string, signal: NodeJS.Signals = "SIGKILL"): Promise<void> {
     const child = this.processes.get(name);
