@@ -1,22 +1,12 @@
 // Names the sections of an observation, such as the manifests or etcd's member list, and defines how a caller requests each of them.
 // The names are the ones that the probe (the script that inspects a node) uses in its output.
 
+import { knownFields } from "../core/known-fields";
 import { type EtcdProbeSection, etcdProbeSections } from "../etcd/probe-sections";
 import type { ObservedNode, SectionReadings } from "../nodes/observation";
+import { type NodeSection, nodeSections } from "../nodes/probe-sections";
 
-const nodeSections = [
-  "host",
-  "manifests",
-  "containers",
-  "services",
-  "residue",
-  "equipment",
-  "registration",
-  // The control plane's certificates. The other diagnostics are requested with `withClues`, and are never reused.
-  "clues-certificates",
-] as const;
-
-export type SectionName = (typeof nodeSections)[number] | `etcd-${EtcdProbeSection}`;
+export type SectionName = NodeSection | `etcd-${EtcdProbeSection}`;
 
 export const sectionNames: readonly SectionName[] = [
   ...nodeSections,
@@ -67,8 +57,12 @@ export function withReadings(
 /** Marks the hash as not requested, so that its missing output does not count as a fault. */
 function withoutHash(observed: ObservedNode): ObservedNode {
   if (observed.etcd?.kind !== "seen") return observed;
-  const { unseen: allUnseen = [], ...etcd } = observed.etcd.value;
-  const unseen = allUnseen.filter((section) => section !== "hash");
-  const value = { ...etcd, hash: { kind: "not-requested" } as const, ...(unseen.length > 0 && { unseen }) };
+  const { unseen, timedOut, ...etcd } = observed.etcd.value;
+  const others = (sections: readonly EtcdProbeSection[] = []) => {
+    const left = sections.filter((section) => section !== "hash");
+    return left.length === 0 ? undefined : left;
+  };
+  const faults = knownFields({ unseen: others(unseen), timedOut: others(timedOut) });
+  const value = { ...etcd, hash: { kind: "not-requested" } as const, ...faults };
   return { ...observed, etcd: { kind: "seen", value } };
 }

@@ -19,6 +19,7 @@ import { managers } from "../nodes/managers";
 import { type NodeChangeStep, type NodeEffect, type NodeStep, type NodeWaitStep, nodeStepKind } from "../nodes/steps";
 import type { CollectArchivedManifestStep } from "../nodes/steps/collect-archived-manifest";
 import type { CopyAuthoritiesStep } from "../nodes/steps/copy-authorities";
+import type { SectionName } from "./sections";
 
 /** A step's precondition. If there is none, only the step's own checks apply. */
 interface Conditional {
@@ -44,6 +45,14 @@ export function stepKind(step: Step): StepKind<Step, NodeEffect | EtcdEffectKind
 
 export function effectsOf(step: Step): readonly (NodeEffect | EtcdEffectKind)[] {
   return stepKind(step).effects;
+}
+
+/** Returns the sections that must be fresh before a step runs, besides the votes. For a wait, returns those that show its condition. */
+export function sectionsNeededBy(step: Step): readonly SectionName[] {
+  if (isEtcdStep(step)) return etcdStepKind(step).needs.map((section) => `etcd-${section}` as const);
+  // A step with a precondition could start or stop the node's etcd member.
+  const ofMember = step.condition === undefined ? [] : (["etcd-data", "etcd-definition"] as const);
+  return [...nodeStepKind(step).needs, ...ofMember];
 }
 
 export function guideStep(step: Step): StepGuidance {

@@ -8,7 +8,7 @@ export interface Repair<Observed, Plan, Step> {
   /** Returns the next step, which may be a wait, or undefined to stop. Must eventually return undefined, regardless of the plans. */
   readonly choose: (plan: Plan, observed: Observed) => Step | undefined;
   /** Applies the step and records its outcome for later choices. */
-  readonly act: (step: Step, plan: Plan) => Promise<void>;
+  readonly act: (step: Step, plan: Plan, observed: Observed) => Promise<void>;
 }
 
 /** Runs the loop until no step is chosen. Returns the last observation and its plan. */
@@ -23,6 +23,6 @@ export async function repair<Observed, Plan, Step>({
     const plan = await make(seen);
     const step = choose(plan, seen);
     if (step === undefined) return { seen, plan };
-    await act(step, plan);
+    await act(step, plan, seen);
   }
 }

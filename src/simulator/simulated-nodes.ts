@@ -9,12 +9,14 @@ import type { LocalFiles } from "../core/local-files";
 import type { StepOutcome, TransferOutcome } from "../core/step";
 import { isEtcdStep } from "../etcd/steps";
 import { databaseBytes } from "../etcd/world/disk-space";
+import type { NodeObservation } from "../nodes/observation";
 import { advance } from "./advance";
 import { withDiagnostics } from "./diagnostics";
 import { observeNode } from "./observe-node";
+import { partialObservations } from "./partial-observations";
 import { type Operator, runStep, type Scripts } from "./script";
 import { collectFrom, deliverTo } from "./transfers";
-import type { WorldHolder } from "./world";
+import type { World, WorldHolder } from "./world";
 
 /** Thrown by every call after an injected fault has killed the operator's process, so that nothing more reaches a node. */
 export class OperatorKilled extends Error {
@@ -36,10 +38,14 @@ export interface SimulatedNodesOptions {
   readonly scripts?: Scripts;
   /** The operator's local files. Without them, no file content can be transferred. */
   readonly files?: LocalFiles;
+  /** Returns the full observation of a node, for example from a cache. Default: `observeNode`. */
+  readonly observe?: (world: World, node: string, timeoutSeconds: number | undefined) => NodeObservation;
 }
 
 export function simulatedNodes(holder: WorldHolder, options: SimulatedNodesOptions = {}): NodeAccess {
   const operator = options.operator ?? { holder: "operator", host: "laptop" };
+  const { observe = (world, node, seconds) => observeNode(world, node, options.controlPlane, seconds) } = options;
+  const narrow = partialObservations();
   let isDead = false;
   const run = async (step: ChangeStep): Promise<StepOutcome> => {
     if (isDead) throw new OperatorKilled();
@@ -68,7 +74,8 @@ export function simulatedNodes(holder: WorldHolder, options: SimulatedNodesOptio
     observe: async (node, wish) => {
       if (isDead) throw new OperatorKilled();
       const world = holder.read();
-      const observation = observeNode(world, node, options.controlPlane, wish?.timeoutSeconds);
+      const full = observe(world, node, wish?.timeoutSeconds);
+      const observation = narrow(world, full, wish?.sections);
       return wish?.withClues === true ? withDiagnostics(world, observation) : observation;
     },
     apply: run,

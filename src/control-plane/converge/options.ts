@@ -30,6 +30,6 @@ export interface ConvergeOptions {
   /** Checked before every step and poll. If it returns true, the current step finishes and no other step starts. */
   readonly isCancelled?: () => boolean;
   readonly onEvent?: (event: ConvergeEvent) => void;
-  /** Poll interval during a wait, in milliseconds. Default: 2000. Each poll runs a probe, which takes about 200 ms on a node. */
+  /** The longest pause between two rounds, in milliseconds. Default: 2000. If the nodes can be watched, a change ends it early. */
   readonly pollMs?: number;
 }

@@ -14,12 +14,16 @@ import type { NodeAccess, ObserveOptions } from "../node-access";
 import { withoutRetired } from "../plan/retirement";
 import { type ChangeStep, isWait, type Step } from "../step";
 import { FailFastChecks } from "./fail-fast";
+import { Freshness } from "./freshness";
 import { type EndedStep, withGiveUpRefusal } from "./given-up";
 import { skippingAbsentRetired } from "./observe-retired";
 import type { ConvergeOptions } from "./options";
+import { Pauses } from "./pauses";
 import { permanentCauseFinder } from "./permanent-causes";
 import { Run } from "./run";
+import { stepKey } from "./run-holds";
 import type { TransientWait } from "./transient-waits";
+import { withoutRepeatedWaits } from "./wait-events";
 
 export type { ConvergeEvent, ConvergeOptions, MakePlan } from "./options";
 
@@ -66,41 +70,59 @@ async function applyStep(nodes: NodeAccess, step: ChangeStep): Promise<StepOutco
   return nodes.apply(step);
 }
 
+/** What the loop does after a round. "observe-again" starts the next round at once, to read a section that this one left out. */
+type Action = Step | TransientWait | { readonly kind: "observe-again" };
+
 /** Brings the control plane as close to the declaration as possible, one step at a time. */
 export async function converge(options: ConvergeOptions): Promise<ConvergeResult> {
-  const { controlPlane, nodes, clock, planner, onEvent } = options;
-  const run = new Run(options);
+  const { controlPlane, nodes, clock, planner } = options;
+  const onEvent = withoutRepeatedWaits(options.onEvent);
+  const run = new Run({ ...options, onEvent });
   const obstacles = new FailFastChecks(permanentCauseFinder(controlPlane, nodes), clock);
-  const observe = skippingAbsentRetired(controlPlane, clock, (node) =>
-    nodes.observe(node, { timeoutSeconds: run.retries.timeoutFor(node) }),
+  const freshness = new Freshness(clock);
+  const pauses = new Pauses(nodes, clock, run.pollMs);
+  const observe = skippingAbsentRetired(controlPlane, clock, (node, wish) =>
+    nodes.observe(node, { ...wish, timeoutSeconds: run.retries.timeoutFor(node) }),
   );
   let lastOfEtcd: EndedStep | undefined;
+  const refused = new Set<string>();
+  const change = async (step: ChangeStep) => {
+    obstacles.reset();
+    onEvent({ kind: "step-started", step });
+    const outcome = await applyStep(nodes, run.retries.allowTime(step));
+    onEvent({ kind: "step-ended", step, outcome });
+    run.record(step, outcome);
+    freshness.noteStep(step);
+    if (isEtcdStep(step)) lastOfEtcd = { step, outcome };
+    if (outcome.kind !== "locked" && outcome.kind !== "changed") return pauses.reset();
+    await pauses.afterRefusal(!refused.has(stepKey(step)));
+    refused.add(stepKey(step));
+  };
   const { seen: last, plan } = await repair({
-    observe: () => observeAll(withRetiredNodes(controlPlane), { observe }),
+    observe: () =>
+      freshness.observe((sections) => observeAll(withRetiredNodes(controlPlane), { observe }, { sections })),
     plan: async (seen: readonly NodeObservation[]) => {
       const made = await planner(controlPlane, seen);
-      onEvent?.({ kind: "planned", plan: made, observations: withoutRetired(controlPlane, seen) });
+      freshness.notePlan(made, seen);
+      onEvent({ kind: "planned", plan: made, observations: withoutRetired(controlPlane, seen) });
       return made;
     },
-    choose: (made: Plan, seen) => run.choose(made, seen),
-    act: async (step: Step | TransientWait) => {
-      if (step.kind === "waiting-for-node") {
-        onEvent?.(step);
-        return clock.sleep(run.pollMs);
+    choose: (made: Plan, seen): Action | undefined => {
+      const next = run.choose(made, seen);
+      if (next?.kind === "waiting-for-node") return next;
+      return !run.isCancelled() && freshness.requestMissing(next, seen) ? { kind: "observe-again" } : next;
+    },
+    act: async (action: Action, _plan, seen) => {
+      if (action.kind === "observe-again") return;
+      if (action.kind === "waiting-for-node") {
+        onEvent(action);
+        return pauses.transient(seen);
       }
-      if (isWait(step)) {
-        const obstacle = step.kind === "waitForPod" ? await obstacles.check(step) : undefined;
-        if (obstacle !== undefined) return run.giveUpWait(step, obstacle);
-        run.beginWait(step);
-        return clock.sleep(run.pollMs);
-      }
-      obstacles.reset();
-      onEvent?.({ kind: "step-started", step });
-      const outcome = await applyStep(nodes, run.retries.allowTime(step));
-      onEvent?.({ kind: "step-ended", step, outcome });
-      run.record(step, outcome);
-      if (isEtcdStep(step)) lastOfEtcd = { step, outcome };
-      if (outcome.kind === "locked" || outcome.kind === "changed") await clock.sleep(run.pollMs);
+      if (!isWait(action)) return change(action);
+      const obstacle = action.kind === "waitForPod" ? await obstacles.check(action) : undefined;
+      if (obstacle !== undefined) return run.giveUpWait(action, obstacle);
+      run.beginWait(action);
+      return pauses.during(action, seen);
     },
   });
   const observations = withoutRetired(controlPlane, last);

@@ -54,13 +54,15 @@ export class Run {
   readonly retries: ProbeRetries;
   /** Poll interval during a wait, in milliseconds. */
   readonly pollMs: number;
+  /** Step key -> when its precondition first failed. */
+  private readonly changedAtMs = new Map<string, number>();
   /** Counts lost connections by node name, and failed preconditions by step key. */
   private readonly counts = new Map<string, number>();
 
   constructor(private readonly options: ConvergeOptions) {
     this.pollMs = options.pollMs ?? defaultPollMs;
     this.waits = new Waits(options.controlPlane.containerStartTimeoutSeconds);
-    this.passing = new TransientWaits(this.pollMs);
+    this.passing = new TransientWaits(this.pollMs, options.clock);
     this.retries = new ProbeRetries(probeTimeoutOf(options.controlPlane), options.clock);
     this.locks = new LockWaits(options.clock);
     this.proofs = new RolloutTracker(options.controlPlane, options.clock);
@@ -79,6 +81,7 @@ export class Run {
   /** Returns the next step or wait. Returns undefined if nothing more can be done or the run was cancelled. */
   choose(plan: Plan, observations: readonly NodeObservation[]): Step | TransientWait | undefined {
     this.waits.end(this.options.clock.nowMs());
+    this.passing.end();
     const retry = this.isCancelled() ? undefined : this.retries.escalate(plan);
     if (retry !== undefined) return { kind: "waiting-for-node", ...retry };
     for (;;) {
@@ -230,13 +233,21 @@ export class Run {
         this.giveUpStep(step, stepFailure(step, outcome.message));
         return;
       case "changed":
-        // The step changed nothing, so plan again. A precondition that keeps failing is not transient.
-        if (this.count(stepKey(step)) >= changesMax) this.giveUpStep(step, stepFailure(step, outcome.message));
+        // The step changed nothing, so plan again.
+        if (this.keepsChanging(stepKey(step))) this.giveUpStep(step, stepFailure(step, outcome.message));
         return;
       case "locked":
         if (this.locks.waitedSeconds(step.node) > lockWaitSeconds) this.giveUp(stepFailure(step, outcome.message));
         return;
     }
+  }
+
+  /** Checks whether a precondition has failed too often, and for too long, to be transient. */
+  private keepsChanging(key: string): boolean {
+    const nowMs = this.options.clock.nowMs();
+    const sinceMs = this.changedAtMs.get(key) ?? nowMs;
+    this.changedAtMs.set(key, sinceMs);
+    return this.count(key) >= changesMax && nowMs - sinceMs >= (changesMax - 1) * this.pollMs;
   }
 
   private count(key: string): number {

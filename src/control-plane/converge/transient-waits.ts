@@ -1,5 +1,6 @@
 // Decides how long a run keeps polling when a blocker may be transient.
 
+import type { Clock } from "../../core/clock";
 import type { Blocker, BlockerReason } from "../control-plane-plan";
 
 /** A wait for a transient condition: another operator's lock, a timeout, or a part of the node's state that could not be read. */
@@ -19,27 +20,38 @@ const unseenWaitSeconds = 30;
 const restartWaitSeconds = 32;
 
 export class TransientWaits {
-  private rounds = 0;
+  private waitedMs = 0;
+  /** When the current wait started. */
+  private sinceMs: number | undefined;
 
-  constructor(private readonly pollMs: number) {}
+  constructor(
+    private readonly pollMs: number,
+    private readonly clock: Clock,
+  ) {}
 
   /** Resets the timeouts after a change. */
   reset(): void {
-    this.rounds = 0;
+    this.waitedMs = 0;
+  }
+
+  /** Stops timing the current wait. A round counts as one poll interval at most, so slow probes on a busy node do not use up the time. */
+  end(): void {
+    if (this.sinceMs !== undefined) this.waitedMs += Math.min(this.pollMs, this.clock.nowMs() - this.sinceMs);
+    this.sinceMs = undefined;
   }
 
   /** Returns the next wait, or undefined after the timeout. `unjoined` is the error for a started member that has not joined. */
   next(blockers: readonly Blocker[], unjoined: string | undefined, hasChanged: boolean): TransientWait | undefined {
-    const waitedSeconds = (this.rounds * this.pollMs) / 1000;
+    const waitedSeconds = this.waitedMs / 1000;
     const unseen = blockers.find(({ reason }) => unseenReasons.has(reason))?.message ?? unjoined;
     const failedStart = blockers.find(({ reason }) => reason === "etcd-start-failed")?.message;
-    // Before the first change, giving up cannot leave a repair half done. So the run then waits for only one more observation.
+    // Before the first change, giving up cannot leave a repair half done. So the run then waits for only one poll interval.
     const unseenSecondsMax = hasChanged ? unseenWaitSeconds : this.pollMs / 1000;
     const message =
       (waitedSeconds < unseenSecondsMax ? unseen : undefined) ??
       (waitedSeconds < restartWaitSeconds ? failedStart : undefined);
     if (message === undefined) return undefined;
-    this.rounds += 1;
-    return { kind: "waiting-for-node", message, waitedSeconds };
+    this.sinceMs = this.clock.nowMs();
+    return { kind: "waiting-for-node", message, waitedSeconds: Math.floor(waitedSeconds) };
   }
 }

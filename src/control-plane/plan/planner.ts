@@ -52,7 +52,9 @@ export interface PlannerOptions extends Pick<PlannerInput, "controlPlane" | "onl
   readonly onUnshownSteps?: (steps: readonly string[]) => void;
   readonly parts?: PlannerParts;
   /** May return a cached result of `make` if the simulated nodes and the recorded state have not changed. */
-  readonly cache?: ((recorded: RecordedState, make: () => Plan) => Plan) | undefined;
+  readonly cache?:
+    | ((recorded: RecordedState, observations: readonly NodeObservation[], make: () => Plan) => Plan)
+    | undefined;
 }
 
 /** Makes the plans of one run, and remembers the cluster that it first observed. */
@@ -139,7 +141,7 @@ export class Planner {
         planControlPlane(allowed, observations, history, (input) => makeEtcdPlan({ ...input, ...limits })),
       );
     };
-    return cache === undefined ? make() : cache(this.known, make);
+    return cache === undefined ? make() : cache(this.known, observations, make);
   }
 }
 

@@ -99,6 +99,7 @@ function hashNotes(planning: Planning): readonly Finding[] {
   const { quorum, clusterState } = planning.assessment;
   if (quorum === undefined || clusterState.kind !== "healthy" || quorum.nodes.length < 2) return [];
   if (planning.assessment.hashes?.isCompared === true) return [];
+  if (planning.settings.some(({ node }) => etcdOf(planning, node)?.hash.kind === "not-requested")) return [];
   const text =
     "could not compare the voters' data hashes: they were read at different revisions because the cluster is receiving writes";
   return [

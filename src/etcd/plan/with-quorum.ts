@@ -24,6 +24,7 @@ import { hasYetToJoin, installationBlocker } from "./add-blockers";
 import { type Chain, extendChain } from "./chain";
 import { isDown } from "./completeness";
 import { diskFullBlocker } from "./disk-space";
+import { missingHashes } from "./hash-need";
 import { isRefused, memberBlockers, timeoutBlocker } from "./member-blockers";
 import { act, blocker, firstNode, nothing, type PlanPart, refuse } from "./plan-part";
 import { expiredCertificateBlocker, startBlocker } from "./preflight";
@@ -50,6 +51,8 @@ export function planWithQuorum(planning: QuorumPlanning): PlanPart {
   const resumed = resumePaused(planning);
   const refusals = refusedMembers(planning);
   const { isUndecided = false, isProvenEqual = false, corrupt = [] } = planning.assessment.hashes ?? {};
+  const unhashed = missingHashes(planning);
+  if (unhashed !== undefined) return refuse(unhashed);
   const held = severalDown(planning) ?? (isUndecided ? noMajority(planning) : undefined);
   const copies = isUndecided ? copyAllVariants(planning) : [];
   if (held !== undefined)

@@ -28,6 +28,7 @@ export function addMember(planning: Planning, survivor: string, node: string, ve
 export const addingMember: EtcdStepKind<ReturnType<typeof addMember>, "addEtcdMember"> = {
   kind: "etcdAddMember",
   effects: ["addEtcdMember"],
+  needs: ["data", "service", "definition", "certificates"],
   describe: (step) => `add member ${step.memberName} at ${step.peerUrl}${step.isLearner ? " as a learner" : ""}`,
   variables: ({ memberName, peerUrl, isLearner }) => ({ memberName, ...peerUrlVariables(peerUrl), isLearner }),
   guide: (step) => ({

@@ -13,6 +13,7 @@ export function archiveData(planning: Planning, node: string, reason: string) {
 export const archivingData: EtcdStepKind<ReturnType<typeof archiveData>, "archiveEtcdData"> = {
   kind: "etcdArchiveData",
   effects: ["archiveEtcdData"],
+  needs: ["data", "service", "definition"],
   describe: ({ at }) => `move the old data from ${at.dataDirectory} to ${at.archiveDirectory}`,
   variables: () => ({}),
   guide: ({ at }) => ({

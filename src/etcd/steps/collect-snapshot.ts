@@ -33,6 +33,7 @@ export type EtcdCollectSnapshotStep = ReturnType<typeof collectSnapshot>;
 export const collectingSnapshot: EtcdStepKind<EtcdCollectSnapshotStep, "collectEtcdSnapshot"> = {
   kind: "etcdCollectSnapshot",
   effects: ["collectEtcdSnapshot"],
+  needs: ["snapshots"],
   describe: (step) =>
     `copy ${step.path} to ${step.localFile ?? "a file"} on this machine${step.isVariant === true ? variantExplanation : ""}`,
   variables: ({ path }) => ({ path }),

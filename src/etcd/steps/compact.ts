@@ -15,6 +15,7 @@ export function compact(planning: Planning, node: string, revision: number, reas
 export const compacting: EtcdStepKind<ReturnType<typeof compact>, "compactEtcd"> = {
   kind: "etcdCompact",
   effects: ["compactEtcd"],
+  needs: ["hash", "snapshots"],
   describe: (step) => `compact the history up to revision ${step.revision}`,
   variables: (step) => ({ revision: step.revision, timeoutFlag: timeoutFlag(step) }),
   guide: (step) => ({

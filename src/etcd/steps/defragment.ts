@@ -24,6 +24,7 @@ export function defragment(planning: Planning, node: string, sizeMaxBytes: numbe
 export const defragmenting: EtcdStepKind<ReturnType<typeof defragment>, "defragmentEtcd"> = {
   kind: "etcdDefragment",
   effects: ["defragmentEtcd"],
+  needs: ["hash", "data", "snapshots"],
   describe: () => "defragment the database",
   variables: (step) => ({
     timeoutFlag: timeoutFlag(step),

@@ -19,6 +19,7 @@ export type EtcdDeliverSnapshotStep = ReturnType<typeof deliverSnapshot>;
 export const deliveringSnapshot: EtcdStepKind<EtcdDeliverSnapshotStep, "deliverEtcdSnapshot"> = {
   kind: "etcdDeliverSnapshot",
   effects: ["deliverEtcdSnapshot"],
+  needs: ["snapshots"],
   describe: (step) =>
     `copy the ${step.localFile ? `snapshot ${step.localFile}` : "collected snapshot"} from this machine to ${step.path}`,
   variables: (step) => ({

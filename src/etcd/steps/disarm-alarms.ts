@@ -12,6 +12,7 @@ export function disarmAlarms(planning: Planning, node: string, reason: string) {
 export const disarmingAlarms: EtcdStepKind<ReturnType<typeof disarmAlarms>, "disarmEtcdAlarms"> = {
   kind: "etcdDisarmAlarms",
   effects: ["disarmEtcdAlarms"],
+  needs: ["hash"],
   describe: () => "disarm the alarms",
   variables: () => ({}),
   guide: (step) => ({

@@ -15,6 +15,7 @@ export function makeMemberDirectory(planning: Planning, node: string) {
 export const makingMemberDirectory: EtcdStepKind<ReturnType<typeof makeMemberDirectory>, "makeEtcdMemberDirectory"> = {
   kind: "etcdMakeMemberDirectory",
   effects: ["makeEtcdMemberDirectory"],
+  needs: ["data", "service"],
   describe: ({ at }) => `create the empty directory ${at.dataDirectory}/member`,
   variables: () => ({}),
   guide: ({ at }) => ({

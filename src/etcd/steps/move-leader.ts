@@ -16,6 +16,7 @@ export function moveLeader(planning: Planning, leader: string, transferee: strin
 export const movingLeader: EtcdStepKind<ReturnType<typeof moveLeader>, "moveEtcdLeader"> = {
   kind: "etcdMoveLeader",
   effects: ["moveEtcdLeader"],
+  needs: ["certificates"],
   describe: (step) => `transfer leadership to ${step.subject}`,
   variables: ({ toMemberId }) => ({ toMemberId }),
   guide: (step) => ({

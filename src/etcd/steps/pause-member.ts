@@ -15,6 +15,7 @@ export function pauseMember(planning: Planning, node: string, reason: string) {
 export const pausingMember: EtcdStepKind<ReturnType<typeof pauseMember>, "pauseEtcdMember"> = {
   kind: "etcdPauseMember",
   effects: ["pauseEtcdMember"],
+  needs: ["data", "service", "definition"],
   describe: ({ place }) =>
     place === undefined ? "keep etcd from starting" : `move ${place.fileName} out of the manifest directory`,
   variables: () => ({}),

@@ -29,6 +29,7 @@ export const promotingMember: EtcdStepKind<
 > = {
   kind: "etcdPromoteMember",
   effects: ["promoteEtcdMember", "compareEtcdHashes"],
+  needs: [],
   describe: (step) => `promote ${step.subject} to voter and compare its data hash`,
   variables: ({ probeTimeoutSeconds, memberId, at, promotedClientUrl }) => ({
     // Without an ID, the step is only printed and never run. Show a placeholder for the ID that `member add` will print.

@@ -14,6 +14,7 @@ export function quarantineData(planning: Planning, node: string, memberId: Membe
 export const quarantiningData: EtcdStepKind<ReturnType<typeof quarantineData>, "quarantineEtcdData"> = {
   kind: "etcdQuarantineData",
   effects: ["quarantineEtcdData"],
+  needs: ["data"],
   describe: (step) => `quarantine the data of member ${step.memberId} so that it is not used again`,
   variables: ({ memberId, at }) => ({ memberId, mark: `${at.archiveDirectory}/quarantined-${memberId}` }),
   guide: ({ memberId, at }) => ({

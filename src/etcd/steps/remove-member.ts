@@ -16,6 +16,7 @@ export function removeMember(planning: Planning, survivor: string, { id, name }:
 export const removingMember: EtcdStepKind<ReturnType<typeof removeMember>, "removeEtcdMember"> = {
   kind: "etcdRemoveMember",
   effects: ["removeEtcdMember"],
+  needs: ["data", "service", "definition", "certificates", "snapshots"],
   describe: ({ memberId, memberName }) => `remove member ${memberId}${memberName === "" ? "" : ` (${memberName})`}`,
   variables: ({ memberId }) => ({ memberId }),
   guide: (step) => ({

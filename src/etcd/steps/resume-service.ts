@@ -12,6 +12,7 @@ export function resumeService(planning: Planning, node: string, reason: string) 
 export const resumingService: EtcdStepKind<ReturnType<typeof resumeService>, "resumeEtcdService"> = {
   kind: "etcdResumeService",
   effects: ["resumeEtcdService"],
+  needs: ["data", "service", "definition"],
   describe: () => "re-enable automatic restarts of etcd",
   variables: () => ({}),
   guide: (step) => ({

@@ -54,6 +54,7 @@ export const startingMember: EtcdStepKind<
 > = {
   kind: "etcdStartMember",
   effects: ["writeEtcdMembership", "startEtcdService"],
+  needs: ["data", "service", "definition", "certificates"],
   describe: ({ initialCluster: members, place, manifest, rewrite, at }) => {
     const peers = members.map(({ name }) => name).filter((name) => name !== at.name);
     const start = `start etcd (${peers.length === 0 ? "as the only member" : `joining ${peers.join(", ")}`})`;

@@ -4,6 +4,7 @@
 import type { StepKind } from "../../core/step-kind";
 import type { AssessedMember, EtcdQuorum } from "../assessment";
 import { type Planning, settingsOf } from "../planning";
+import type { EtcdProbeSection } from "../probe-sections";
 import type { EtcdMemberSettings } from "../settings";
 import type { StepCondition } from "../step-condition";
 import { type VoteCount, withoutVote } from "../vote-count";
@@ -47,6 +48,11 @@ export interface EtcdStepBase {
 /** Everything that defines an etcd step kind, except its template. */
 export interface EtcdStepKind<Step extends EtcdStepBase & { readonly kind: string }, Effect extends string>
   extends StepKind<Step, Effect> {
+  /**
+   * The sections of the probe that the decision for this step rests on, besides the votes. They must have been read on every member, or
+   * checked and found unchanged, since the last step or wait. For a wait: the sections that show its condition.
+   */
+  readonly needs: readonly EtcdProbeSection[];
   /** Returns the worst-case vote count after the step: a new voter does not vote yet, and an affected member is lost. */
   votesAfter(votes: VoteCount, step: Step, quorum: EtcdQuorum, members: readonly AssessedMember[]): VoteCount;
   /** Returns the vote count while the step runs, if it is lower than afterwards. */

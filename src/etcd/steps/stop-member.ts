@@ -28,6 +28,7 @@ export function stopMemberPermanently(planning: Planning, node: string, reason: 
 export const stoppingMember: EtcdStepKind<StopMemberStep, "pauseEtcdService" | "stopEtcdService"> = {
   kind: "etcdStopMember",
   effects: ["pauseEtcdService", "stopEtcdService"],
+  needs: ["data", "service", "definition"],
   describe: ({ isPermanent }) => `stop etcd and keep it from restarting${isPermanent ? " (the node is retired)" : ""}`,
   variables: ({ timeoutSeconds, isPermanent = false }) => ({ timeoutSeconds, isPermanent }),
   guide: (step) => ({

@@ -22,6 +22,7 @@ export function stopWriters(planning: Planning, node: string) {
 export const stoppingWriters: EtcdStepKind<ReturnType<typeof stopWriters>, "stopEtcdWriters"> = {
   kind: "etcdStopWriters",
   effects: ["stopEtcdWriters"],
+  needs: ["service"],
   describe: () => "stop the API server",
   variables: ({ at: { runner }, manifestDirectory, pausedDirectory, writers }) => {
     const monit = "monit" in runner ? runner.monit : "monit";

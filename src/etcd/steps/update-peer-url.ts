@@ -22,6 +22,7 @@ export function updatePeerUrl(
 export const updatingPeerUrl: EtcdStepKind<ReturnType<typeof updatePeerUrl>, "updateEtcdPeerUrl"> = {
   kind: "etcdUpdatePeerUrl",
   effects: ["updateEtcdPeerUrl"],
+  needs: ["data", "certificates"],
   describe: (step) => `update the peer URL of member ${step.memberId} to ${step.peerUrl}`,
   variables: ({ memberId, peerUrl }) => ({ memberId, ...peerUrlVariables(peerUrl) }),
   guide: (step) => ({

@@ -23,6 +23,7 @@ export function waitForMember(planning: Planning, node: string, isVoter: boolean
 export const waitingForMember: EtcdStepKind<ReturnType<typeof waitForMember>, never> = {
   kind: "etcdWaitForMember",
   effects: [],
+  needs: [],
   describe: ({ isVoter, timeoutSeconds }) =>
     `wait for etcd to respond${isVoter ? " as a voter" : ""} (timeout ${timeoutSeconds} s)`,
   variables: ({ isVoter, timeoutSeconds }) => ({

@@ -14,6 +14,7 @@ export interface ArchiveStrayManifestStep extends ManifestStep<"archiveStrayMani
 export const archiveStrayManifest: NodeStepKind<ArchiveStrayManifestStep, "moveManifestToArchive"> = {
   kind: "archiveStrayManifest",
   effects: ["moveManifestToArchive"],
+  needs: ["manifests", "containers"],
   subject: (step) => step.fileName,
   reach: (step) => ({ kind: "file-removed", fileName: step.fileName }),
   describe: (step) =>

@@ -47,6 +47,7 @@ export function filesToCopy({ authorities, others, added, settings }: CopyAuthor
 export const copyAuthorities: NodeStepKind<CopyAuthoritiesStep, "receiveAuthorities" | "installAuthorities"> = {
   kind: "copyAuthorities",
   effects: ["receiveAuthorities", "installAuthorities"],
+  needs: ["clues-certificates"],
   subject: () => "authorities",
   reach: () => ({ kind: "nothing" }),
   describe: ({ from, authorities }) =>

@@ -48,6 +48,7 @@ export const renewCertificates: NodeStepKind<
 > = {
   kind: "renewCertificates",
   effects: ["signCertificates", "stopCertificateUsers", "installCertificates", "startCertificateUsers"],
+  needs: ["clues-certificates", "manifests", "containers", "services"],
   subject: ({ isOfEtcd }) => (isOfEtcd ? "etcd" : "node"),
   reach: ({ restarted }) =>
     restarted === undefined ? { kind: "nothing" } : { kind: "service-started", service: restarted.service },

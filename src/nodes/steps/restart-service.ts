@@ -7,6 +7,7 @@ import type { NodeStepKind } from "./step-kind";
 export const restartService: NodeStepKind<ServiceStep<"restartService">, "restartService"> = {
   kind: "restartService",
   effects: ["restartService"],
+  needs: ["services", "manifests"],
   subject: (step) => step.service,
   reach: (step) => ({ kind: "service-started", service: step.service }),
   describe: (step) => `restart ${step.service}`,

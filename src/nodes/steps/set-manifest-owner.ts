@@ -15,6 +15,7 @@ export interface SetManifestOwnerStep extends ManifestStep<"setManifestOwner"> {
 export const setManifestOwner: NodeStepKind<SetManifestOwnerStep, "setManifestOwner"> = {
   kind: "setManifestOwner",
   effects: ["setManifestOwner"],
+  needs: ["manifests"],
   subject: (step) => step.fileName,
   reach: () => ({ kind: "nothing" }),
   describe: (step) => `change the owner of ${manifestPath(step)} to ${step.owner}`,

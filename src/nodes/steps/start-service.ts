@@ -7,6 +7,7 @@ import type { NodeStepKind } from "./step-kind";
 export const startService: NodeStepKind<ServiceStep<"startService">, "startService"> = {
   kind: "startService",
   effects: ["startService"],
+  needs: ["services", "manifests"],
   subject: (step) => step.service,
   reach: (step) => ({ kind: "service-started", service: step.service }),
   describe: (step) => `start ${step.service}`,

@@ -2,6 +2,7 @@
 
 import type { JsonObject } from "../../core/json";
 import type { StepKind } from "../../core/step-kind";
+import type { NodeSection } from "../probe-sections";
 import type { NodeWorld } from "../simulated-node";
 import type { EffectResult } from "../world/node-world";
 
@@ -33,6 +34,11 @@ export type NodeStepSideEffect =
 /** The definition of one step kind. Its commands are in templates/nodes/steps. */
 export interface NodeStepKind<Step extends NodeStepBase & { readonly kind: string }, Effect extends string>
   extends StepKind<Step, Effect> {
+  /**
+   * The sections of the probe that the decision for this step rests on. They must have been read on every node, or checked and found
+   * unchanged, since the last step or wait. For a wait: the sections that show its condition.
+   */
+  readonly needs: readonly NodeSection[];
   /** Returns the step's target, such as a file or a service. The kind, the node and this value together identify a step. */
   subject(step: Step): string;
   /**

@@ -11,6 +11,7 @@ export interface WaitForNodeStep extends NodeStepBase {
 export const waitForNode: NodeStepKind<WaitForNodeStep, never> = {
   kind: "waitForNode",
   effects: [],
+  needs: ["registration"],
   subject: () => "its Node object",
   reach: () => ({ kind: "nothing" }),
   describe: (step) => `wait for the kubelet to register with the API server (timeout ${step.timeoutSeconds} s)`,

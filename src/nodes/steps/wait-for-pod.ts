@@ -24,6 +24,7 @@ export function podWait(
 export const waitForPod: NodeStepKind<WaitForPodStep, never> = {
   kind: "waitForPod",
   effects: [],
+  needs: ["containers"],
   subject: (step) => step.fileName,
   reach: () => ({ kind: "nothing" }),
   describe: (step) => `wait for pod ${step.pod} to be running (timeout ${step.timeoutSeconds} s)`,

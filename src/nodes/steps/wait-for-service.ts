@@ -10,6 +10,7 @@ export interface WaitForServiceStep extends ServiceStep<"waitForService"> {
 export const waitForService: NodeStepKind<WaitForServiceStep, never> = {
   kind: "waitForService",
   effects: [],
+  needs: ["services"],
   subject: (step) => step.service,
   reach: () => ({ kind: "nothing" }),
   describe: (step) => `wait for ${step.service} to be running (timeout ${step.timeoutSeconds} s)`,

@@ -33,6 +33,7 @@ export function stagedPath(manifestDirectory: string, fileName: string): string 
 export const writeManifest: NodeStepKind<WriteManifestStep, "stageManifest" | "archiveManifest" | "installManifest"> = {
   kind: "writeManifest",
   effects: ["stageManifest", "archiveManifest", "installManifest"],
+  needs: ["manifests", "containers"],
   subject: (step) => step.fileName,
   reach: (step) => ({ kind: "pod-written", pod: step.manifest }),
   describe: (step) =>

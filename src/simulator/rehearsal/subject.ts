@@ -10,12 +10,12 @@ import { Planner, type PlannerInput, type PlannerParts } from "../../control-pla
 import type { Clock } from "../../core/clock";
 import type { applyEtcdEffect } from "../../etcd/simulated/etcd-effects";
 import type { NodeObservation } from "../../nodes/observation";
-import { withDiagnostics } from "../diagnostics";
 import { observeNode } from "../observe-node";
 import type { AppliedEffect } from "../script";
-import { aroundSteps, OperatorKilled, simulatedClock, simulatedNodes } from "../simulated-nodes";
+import { OperatorKilled, simulatedClock, simulatedNodes } from "../simulated-nodes";
 import type { Violation } from "../violation";
 import { isFullyModelled, type World, type WorldHolder } from "../world";
+import { FreshnessChecker } from "./freshness-checker";
 import type { DeclaredCluster } from "./truth";
 import { WorldCache } from "./world-cache";
 
@@ -76,7 +76,7 @@ function plannerOf(subject: Subject, readWorld: () => World, memory?: WorldCache
     recorded,
     listSnapshots: () => ({ backups: readWorld().etcd?.backups ?? [], variants: readWorld().etcd?.variants }),
     parts: { planner, planEtcd },
-    cache: memory && ((known, make) => memory.plan(readWorld(), known, make)),
+    cache: memory && ((known, observations, make) => memory.plan(readWorld(), known, observations, make)),
   });
 }
 
@@ -99,58 +99,32 @@ export async function runUp(
   const { controlPlane, applyEtcd } = subject;
   const { onEffect, watchNodes = (nodes) => nodes, watchClock = (clock) => clock } = watcher;
   const scripts = { onEffect, applyEtcd };
-  const access = simulatedNodes(holder, { controlPlane, scripts });
-  const nodes: NodeAccess = {
-    ...access,
-    observe: async (node, wish) => {
-      const world = holder.read();
-      const observation = memory.observe(world, node, () =>
-        observeNode(world, node, withRetiredNodes(controlPlane), wish?.timeoutSeconds),
-      );
-      return wish?.withClues === true ? withDiagnostics(world, observation) : observation;
-    },
-  };
-  const clock = watchClock(simulatedClock(holder, scripts));
-  const watched = watchObservations(Object.keys(controlPlane.nodes), watchNodes(nodes), clock);
+  const declared = withRetiredNodes(controlPlane);
+  const nodes = simulatedNodes(holder, {
+    scripts,
+    observe: (world, node, seconds) => memory.observe(world, node, () => observeNode(world, node, declared, seconds)),
+  });
+  const checker = new FreshnessChecker(Object.keys(controlPlane.nodes));
   // If a test replaces the repair loop, the loop may plan from stale or partial observations, so it must not use the plan cache.
   const planner = plannerOf(subject, () => holder.read(), subject.converge === undefined ? memory : undefined);
   try {
     const result = await (subject.converge ?? converge)({
       controlPlane,
-      nodes: watched.nodes,
-      clock: watched.clock,
-      planner: (_controlPlane, observations) => planner.plan(observations),
+      nodes: checker.watchNodes(watchNodes(nodes)),
+      clock: checker.watchClock(watchClock(simulatedClock(holder, scripts))),
+      planner: (_controlPlane, observations) => {
+        const plan = planner.plan(observations);
+        checker.notePlan(plan, observations);
+        return plan;
+      },
       pollMs: watcher.pollMs ?? (isFullyModelled(holder.read()) ? pollMs.whole : pollMs.bare),
       isCancelled: () => watcher.isCancelled?.() ?? false,
       onEvent: (event) => watcher.onEvent?.(event),
     });
-    return { result, violations: watched.violations, recorded: planner.settle(result.plan) };
+    checker.checkEnd(result);
+    return { result, violations: checker.violations, recorded: planner.settle(result.plan) };
   } catch (error) {
-    if (error instanceof OperatorKilled) return { result: undefined, violations: watched.violations };
+    if (error instanceof OperatorKilled) return { result: undefined, violations: checker.violations };
     throw error;
   }
-}
-
-/**
- * Wraps the node access and the clock to detect steps that are based on stale observations. Any node may change during a wait or a
- * step, so the next step must be planned from a new observation of all nodes.
- */
-function watchObservations(names: readonly string[], access: NodeAccess, clock: Clock) {
-  const seen = new Set<string>();
-  const violations: Violation[] = [];
-  const watched = aroundSteps(access, ({ kind, node }) => {
-    const old = names.filter((name) => !seen.has(name));
-    const text = `${kind} ran on ${node}, but ${old.join(", ")} had not been observed since the last wait or step`;
-    if (old.length > 0) violations.push({ checker: "fresh-look", text });
-    seen.clear();
-  });
-  const observe: NodeAccess["observe"] = (node, wish) => {
-    seen.add(node);
-    return access.observe(node, wish);
-  };
-  const sleep = (ms: number) => {
-    seen.clear();
-    return clock.sleep(ms);
-  };
-  return { nodes: { ...watched, observe }, clock: { nowMs: clock.nowMs, sleep }, violations };
 }

@@ -5,13 +5,13 @@ import type { Plan } from "../../control-plane/control-plane-plan";
 import type { RecordedState } from "../../control-plane/plan/history";
 import { memoized } from "../../core/memoized";
 import type { EtcdWorld } from "../../etcd/world/etcd-world";
-import type { NodeObservation } from "../../nodes/observation";
+import { type NodeObservation, valueIn } from "../../nodes/observation";
 import { isFullyModelled, type World } from "../world";
 
 interface Seen {
   readonly observations: Map<string, NodeObservation>;
-  /** The key is a number that identifies the stack's recorded state at the time of planning. */
-  readonly plans: Map<number, Plan>;
+  /** The key identifies the stack's recorded state at the time of planning, and whether the hashes were left out. */
+  readonly plans: Map<string, Plan>;
 }
 
 /** A cache of observations and plans by world. Fully modeled worlds (with kubelets) change every second, so they never share entries. */
@@ -37,11 +37,15 @@ export class WorldCache {
     return observation;
   }
 
-  plan(world: World, recorded: RecordedState, make: () => Plan): Plan {
+  plan(world: World, recorded: RecordedState, observations: readonly NodeObservation[], make: () => Plan): Plan {
     if (dependsOnTimeout(world)) return make();
     const { plans } = this.seenOf(world);
-    const plan = plans.get(this.numberOf(recorded)) ?? make();
-    plans.set(this.numberOf(recorded), plan);
+    const isPartial = observations.some(
+      (one) => one.kind === "observed" && valueIn(one.etcd)?.hash.kind === "not-requested",
+    );
+    const key = `${this.numberOf(recorded)} ${isPartial}`;
+    const plan = plans.get(key) ?? make();
+    plans.set(key, plan);
     return plan;
   }
 
