@@ -15,11 +15,16 @@ export interface ObserveOptions {
   readonly sections?: SectionRequests;
 }
 
+/** For a caller whose decision does not depend on etcd's data hash. */
+export const skippingHash: ObserveOptions = { sections: { "etcd-hash": "not-requested" } };
+
 export interface WatchRequest {
   /** The node's latest observation. A change is a difference from it. */
   readonly since: ObservedNode;
   /** The sections that show the awaited condition. The votes of the node's etcd member are always watched. */
   readonly sections: readonly SectionName[];
+  /** The shortest time between two polls, in milliseconds. */
+  readonly intervalMs: number;
   /** The longest time to watch, in milliseconds. */
   readonly timeoutMs: number;
   /** Ends the watch early, because another node has changed. */

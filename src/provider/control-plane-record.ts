@@ -3,6 +3,7 @@
 
 import { daysUntil } from "../certificates/renewal";
 import type { Drift, Plan } from "../control-plane/control-plane-plan";
+import { lacksHashes } from "../control-plane/converge/freshness";
 import type { ConvergeEvent } from "../control-plane/converge/round";
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";
 import { guideStep, subjectOf, writtenFile } from "../control-plane/step";
@@ -48,7 +49,10 @@ export function seenEntry(
 ): NewEntry {
   const places = observations.map((observation) => placeOf(observation, controlPlane, plan));
   const unobserved = observations.filter(isShellDenied).map(({ node }) => node);
-  const whole = knownFields({ whole: etcdHealth(plan, unobserved.length === observations.length) });
+  const whole = knownFields({
+    whole: etcdHealth(plan, unobserved.length === observations.length),
+    hashes: hashState(plan, observations),
+  });
   const instances = Object.entries(controlPlane.nodes).flatMap(([name, { access }]) =>
     access.kind === "bosh" ? [[name, access.instance]] : [],
   );
@@ -64,6 +68,12 @@ export function seenEntry(
   const isSimulated = Object.values(controlPlane.nodes).some(({ access }) => access.kind === "simulated");
   const optional = { ...(unobserved.length > 0 && { unobserved }), ...(isSimulated && { isSimulated }) };
   return { kind: "seen", of: "nodes", places, ...named, ...whole, ...optional };
+}
+
+function hashState({ etcd }: Plan, observations: readonly NodeObservation[]) {
+  if (etcd === undefined) return undefined;
+  if (lacksHashes(observations)) return "not-requested" as const;
+  return etcd.assessment.hashes?.isCompared === true ? ("compared" as const) : ("not-compared" as const);
 }
 
 function etcdHealth({ etcd }: Plan, isUnobserved: boolean): Extract<NewEntry, { kind: "seen" }>["whole"] {

@@ -88,6 +88,10 @@ export const runEntrySchema = z.discriminatedUnion("kind", [
       .optional()
       .describe("Node name -> full days until that expiry, on the node's clock."),
     backup: newestBackupSchema.optional(),
+    hashes: z
+      .enum(["compared", "not-compared", "not-requested"])
+      .optional()
+      .describe("Whether the data hashes of the etcd voters were compared. Absent if etcd is not declared."),
     leftToEtcd: z
       .array(z.string())
       .readonly()

@@ -1,7 +1,7 @@
 // Runs `quorate restore-pki` through the repair loop: observe the node, deliver the archive, observe again.
 
 import type { DeliverPkiStep } from "../../certificates/steps/deliver-pki";
-import type { NodeAccess } from "../../control-plane/node-access";
+import { type NodeAccess, skippingHash } from "../../control-plane/node-access";
 import { convergenceError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import { repair } from "../../core/repair-loop";
@@ -20,7 +20,7 @@ export async function convergePki(
 ): Promise<void> {
   let outcome: StepOutcome | undefined;
   const { plan } = await repair<NodeObservation, PkiPlan, DeliverPkiStep>({
-    observe: () => nodes.observe(restore.node),
+    observe: () => nodes.observe(restore.node, skippingHash),
     plan: (observation) => planPkiRestore(restore, observation, outcome),
     choose: ({ steps }) => (outcome === undefined ? steps[0] : undefined),
     act: async (step) => {

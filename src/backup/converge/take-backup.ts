@@ -1,7 +1,7 @@
 // Takes one backup: a snapshot from a healthy member, and the certificates and keys of every node. The backup counts only after
 // it is verified and stored on the operator's machine. The only change on a node is one snapshot file.
 
-import type { NodeAccess } from "../../control-plane/node-access";
+import { type NodeAccess, skippingHash } from "../../control-plane/node-access";
 import type { Clock } from "../../core/clock";
 import { type Finding, note } from "../../core/finding";
 import { knownFields } from "../../core/known-fields";
@@ -92,7 +92,7 @@ async function fetchSnapshot(run: BackupRun, draft: BackupDraft) {
   run.onProgress(`${node}: save a snapshot and verify it`);
   const outcome = await nodes.apply(plan.snapshot);
   if (outcome.kind !== "done") return failed(outcome.message);
-  const observation = await nodes.observe(node);
+  const observation = await nodes.observe(node, skippingHash);
   const etcd = observation.kind === "observed" ? valueIn(observation.etcd) : undefined;
   const saved = etcd && answered(etcd.snapshots)?.files.find((snapshot) => snapshot.path === path);
   if (saved === undefined) return failed(`snapshot ${path} not found after it was saved`);

@@ -25,6 +25,10 @@ export interface CheckResult {
   /** Set if the declaration is outdated. */
   readonly outdated?: readonly object[] | undefined;
   readonly blockers: readonly { readonly reason: string; readonly where: string }[];
+  /** When this process last compared the data hashes of the etcd members, in ISO 8601. Absent if it has not compared them yet. */
+  readonly hashesComparedAt?: string;
+  /** False if that comparison was made by an earlier check. */
+  readonly areHashesCompared?: boolean;
 }
 
 /** Returns a key that changes when there is something new to report. It leaves out messages, because they contain counters and times. */

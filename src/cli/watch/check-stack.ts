@@ -1,24 +1,28 @@
 // Checks a stack once by running a preview that expects no changes.
 
 import { isRecoveryError } from "../../core/errors";
-import type { RunResult } from "../../reports/run-result";
 import { resultOfRun } from "../../reports/text/result-of-run";
 import { type CommandContext, exitCodeOfError, type LocationOptions } from "../context";
 import { resultOfError } from "../error-result";
 import type { ProbeTimeoutOptions } from "../probe-timeout-option";
 import { previewQuietly } from "../quiet-preview";
+import type { HashedCheck } from "./hash-schedule";
 
 /** Runs one check. Expected errors become the check's result; only bugs are thrown. */
 export async function checkStack(
   context: CommandContext,
   options: LocationOptions & ProbeTimeoutOptions,
-): Promise<RunResult> {
+  skipsHashes: boolean,
+): Promise<HashedCheck> {
   const command = "preview";
   try {
-    const { deployment, run } = await previewQuietly(context, options, { probeTimeoutSeconds: options.probeTimeout });
-    return resultOfRun({ command, run, hasChanges: deployment.hasChanges, expectsNoChanges: true });
+    const order = { probeTimeoutSeconds: options.probeTimeout, skipsHashes };
+    const { deployment, run } = await previewQuietly(context, options, order);
+    const result = resultOfRun({ command, run, hasChanges: deployment.hasChanges, expectsNoChanges: true });
+    const hashes = run.records.flatMap((record) => record.findLast((entry) => entry.kind === "seen")?.hashes ?? []);
+    return { result, hashes };
   } catch (error) {
     if (!isRecoveryError(error) || error.code === "invariant") throw error;
-    return resultOfError(command, error, exitCodeOfError(error));
+    return { result: resultOfError(command, error, exitCodeOfError(error)), hashes: [] };
   }
 }

@@ -8,7 +8,8 @@ import type { WatchCommandOptions } from "./options";
 export function register(program: Command, context: CommandContext): void {
   withLocation(program.command("watch").description("check the nodes periodically and report state changes"))
     .option("--every <time>", "interval between checks, such as 30s, 15m or 2h", "15m")
-    .addOption(new Option("--once", "check once and exit with the result code").conflicts("every"))
+    .option("--hash-every <time>", "interval between comparisons of etcd's data hashes while etcd is healthy", "1h")
+    .addOption(new Option("--once", "check once and exit with the result code").conflicts(["every", "hashEvery"]))
     .addOption(new Option("--webhook <url>", "POST JSON to this URL when the state changes").env("QUORATE_WEBHOOK"))
     .option("--metrics <file>", "write metrics to this .prom file for node_exporter's textfile collector")
     .option(

@@ -71,6 +71,11 @@ export function renderMetrics(
     metric("look_duration_seconds", "Duration of the last check.", [{}, check.seconds]),
     metric("last_look_timestamp_seconds", "Time at which the last check finished.", [{}, lookedAtSeconds]),
     metric(
+      "last_hash_comparison_timestamp_seconds",
+      "Time at which the data hashes of the etcd members were last compared.",
+      ...(check.hashesComparedAt === undefined ? [] : [[{}, Date.parse(check.hashesComparedAt) / 1000] as const]),
+    ),
+    metric(
       "newest_backup_timestamp_seconds",
       "Time at which the newest good backup was taken.",
       ...(backupAtSeconds === undefined ? [] : [[{}, backupAtSeconds] as const]),

@@ -5,6 +5,7 @@ import type { ProbeTimeoutOptions } from "../probe-timeout-option";
 
 export interface WatchCommandOptions extends LocationOptions, ProbeTimeoutOptions {
   readonly every: string;
+  readonly hashEvery: string;
   readonly once?: boolean;
   readonly webhook?: string;
   readonly metrics?: string;

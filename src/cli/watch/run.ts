@@ -15,9 +15,10 @@ import { checkWritable } from "../file-errors";
 import { writeData } from "../screen";
 import type { CheckResult } from "./check-result";
 import { checkStack } from "./check-stack";
+import { withHashSchedule } from "./hash-schedule";
 import { renderMetrics } from "./metrics";
 import type { WatchCommandOptions } from "./options";
-import { parseEvery } from "./schedule";
+import { parseEvery, parseHashEvery } from "./schedule";
 import { type NotifiedState, watch } from "./watch";
 
 /**
@@ -26,6 +27,7 @@ import { type NotifiedState, watch } from "./watch";
  */
 export async function watchStack(context: CommandContext, options: WatchCommandOptions): Promise<number> {
   const everySeconds = options.once === true ? undefined : parseEvery(options.every);
+  const hashEverySeconds = parseHashEvery(options.hashEvery);
   const webhook = options.webhook === undefined ? undefined : parseWebhook(options.webhook);
   const route = webhook === undefined ? [] : webhookRoute(webhook, context.env);
   const metrics = options.metrics === undefined ? undefined : metricsFile(resolve(context.cwd, options.metrics));
@@ -41,8 +43,10 @@ export async function watchStack(context: CommandContext, options: WatchCommandO
   const stopListening = context.onInterrupt(() => process.exit(options.once === true ? 1 : 0));
   const publish = async (check: CheckResult, atMs: number) => {
     const at = new Date(atMs).toISOString();
+    const hashAge =
+      check.areHashesCompared === false ? ` Data hashes were last compared at ${check.hashesComparedAt}.` : "";
     const line =
-      options.json === true ? JSON.stringify({ at, stack: stack.name, ...check }) : `${at}  ${check.verdict}`;
+      options.json === true ? JSON.stringify({ at, stack: stack.name, ...check }) : `${at}  ${check.verdict}${hashAge}`;
     writeData(context.stdout, `${line}\n`);
     if (metrics === undefined) return;
     const backupAtSeconds =
@@ -62,7 +66,7 @@ export async function watchStack(context: CommandContext, options: WatchCommandO
   try {
     const last = await watch({
       ...{ clock, everySeconds, publish },
-      check: () => checkStack({ ...context, env }, options),
+      check: withHashSchedule((skips) => checkStack({ ...context, env }, options, skips), hashEverySeconds, clock),
       notify: webhook && ((check, atMs) => notify(webhook, check, atMs)),
       notified: notifiedStateFile(stack, options.webhook ?? "", warn),
     });

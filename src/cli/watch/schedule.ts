@@ -10,10 +10,19 @@ const longestSeconds = 7 * unitSeconds.d;
 
 /** Parses a duration such as 30s, 15m, 2h or 1d into seconds. @throws RecoveryError "input" if it is invalid or out of range. */
 export function parseEvery(text: string): number {
+  return parseInterval("--every", text);
+}
+
+/** Parses the value of --hash-every in the same way. */
+export function parseHashEvery(text: string): number {
+  return parseInterval("--hash-every", text);
+}
+
+function parseInterval(flag: string, text: string): number {
   const [, count, unit = ""] = /^([1-9]\d{0,5})([smhd])$/.exec(text) ?? [];
   const seconds = Number(count) * unitSeconds[unit as keyof typeof unitSeconds];
   if (seconds >= shortestSeconds && seconds <= longestSeconds) return seconds;
-  throw inputError(`invalid --every value ${JSON.stringify(text)}: must be a duration from 10s to 7d, such as 15m`);
+  throw inputError(`invalid ${flag} value ${JSON.stringify(text)}: must be a duration from 10s to 7d, such as 15m`);
 }
 
 /**

@@ -12,8 +12,8 @@ import { type ChangeStep, type Step, sectionsNeededBy } from "../step";
 /** After this time, the voters' hashes are compared again. */
 const hashAgeMsMax = 60_000;
 
-/** The host section has the node's clock and its lock, and the key count tells an emptied member from a healthy one. */
-const alwaysRead: readonly string[] = [...voteSections, "host", "etcd-keys", "etcd-hash"];
+/** No cheap check shows whether these have changed. */
+const alwaysRead: readonly string[] = [...voteSections, "etcd-keys", "etcd-hash"];
 
 const withHashes: SectionRequests = Object.fromEntries(
   sectionNames.filter((section) => !alwaysRead.includes(section)).map((section) => [section, "if-changed"]),

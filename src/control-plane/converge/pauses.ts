@@ -3,22 +3,27 @@
 
 import type { Clock } from "../../core/clock";
 import type { NodeObservation } from "../../nodes/observation";
-import type { NodeAccess } from "../node-access";
-import type { SectionName } from "../sections";
+import type { NodeAccess, WatchRequest } from "../node-access";
 import { sectionsNeededBy, type WaitStep } from "../step";
 import { stepKey } from "./run-holds";
 
 /** The first pause for a condition that cannot be watched. Each further pause is twice as long, up to the poll interval. */
-const firstRetryMs = 100;
+const firstRetryMs = 50;
 
 /** If pauses keep ending early, the next watch starts after a growing delay, so that a flapping node cannot keep the loop busy. */
 const delay = { firstMs: 10, factor: 1.6 } as const;
 
+/** The awaited node is polled at a twentieth of the time waited so far, within these bounds. The others are polled at the longest interval. */
+const interval = { shortestMs: 25, longestMs: 250, share: 1 / 20 } as const;
+
 type Observations = readonly NodeObservation[];
 
+/** What to watch on one node, and how often. */
+type Focus = (node: string) => Pick<WatchRequest, "sections" | "intervalMs">;
+
 export class Pauses {
-  /** The latest reason for pausing, and how many pauses for it have followed each other. */
-  private streak = { key: "", count: 0 };
+  /** The latest reason for pausing, when its first pause started, and how many of its pauses have followed each other. */
+  private streak = { key: "", sinceMs: 0, count: 0 };
 
   constructor(
     private readonly nodes: Pick<NodeAccess, "watch">,
@@ -28,23 +33,29 @@ export class Pauses {
 
   /** Starts with short pauses again. Call it after a step has changed a node. */
   reset(): void {
-    this.streak = { key: "", count: 0 };
+    this.streak.key = "";
   }
 
   /** Pauses during a wait step. Watches the step's condition and the votes. */
   async during(step: WaitStep, observations: Observations): Promise<void> {
     const count = this.next(stepKey(step));
-    const delayMs = count === 0 ? 0 : Math.min(this.pollMs / 2, delay.firstMs * delay.factor ** count);
-    const sectionsOn = (node: string) => (node === step.node ? sectionsNeededBy(step) : []);
     const startedAtMs = this.clock.nowMs();
-    await this.pause(observations, sectionsOn, this.pollMs, delayMs);
-    if (this.clock.nowMs() - startedAtMs >= this.pollMs) this.reset();
+    const waitedMs = startedAtMs - this.streak.sinceMs;
+    const intervalMs = Math.min(interval.longestMs, Math.max(interval.shortestMs, waitedMs * interval.share));
+    const focus: Focus = (node) =>
+      node === step.node
+        ? { sections: sectionsNeededBy(step), intervalMs }
+        : { sections: [], intervalMs: interval.longestMs };
+    const delayMs = count === 0 ? 0 : Math.min(this.pollMs / 2, delay.firstMs * delay.factor ** count);
+    await this.pause(observations, focus, this.pollMs, delayMs);
+    if (this.clock.nowMs() - startedAtMs > this.pollMs * 0.9) this.streak.count = 0;
   }
 
   /** Pauses for a condition that may pass by itself, such as a lock or a member that is just starting. */
   transient(observations: Observations): Promise<void> {
     const timeoutMs = Math.min(this.pollMs, firstRetryMs * 2 ** this.next("transient"));
-    return this.pause(observations, () => [], timeoutMs, timeoutMs / 2);
+    const focus: Focus = () => ({ sections: [], intervalMs: Math.max(interval.shortestMs, timeoutMs / 8) });
+    return this.pause(observations, focus, timeoutMs, timeoutMs / 4);
   }
 
   /**
@@ -55,26 +66,18 @@ export class Pauses {
     return isFirst && this.nodes.watch !== undefined ? Promise.resolve() : this.clock.sleep(this.pollMs);
   }
 
+  /** Counts a pause, and returns how many pauses for the same reason came right before it. */
   private next(key: string): number {
-    const count = this.streak.key === key ? this.streak.count + 1 : 0;
-    this.streak = { key, count };
-    return count;
+    if (this.streak.key !== key) this.streak = { key, sinceMs: this.clock.nowMs(), count: 0 };
+    return this.streak.count++;
   }
 
-  private async pause(
-    observations: Observations,
-    sectionsOn: (node: string) => readonly SectionName[],
-    timeoutMs: number,
-    delayMs: number,
-  ): Promise<void> {
+  private async pause(observations: Observations, focus: Focus, timeoutMs: number, delayMs: number): Promise<void> {
     const { nodes, clock } = this;
     if (nodes.watch === undefined) return clock.sleep(this.pollMs);
-    const watched = observations.flatMap((since) => {
-      const sections = sectionsOn(since.node);
-      return since.kind === "observed" && (since.etcd !== undefined || sections.length > 0)
-        ? [{ since, sections }]
-        : [];
-    });
+    const watched = observations
+      .flatMap((since) => (since.kind === "observed" ? [{ since, ...focus(since.node) }] : []))
+      .filter(({ since, sections }) => since.etcd !== undefined || sections.length > 0);
     if (watched.length === 0) return clock.sleep(timeoutMs);
     if (delayMs > 0) await clock.sleep(delayMs);
     const stop = new AbortController();

@@ -6,7 +6,7 @@ import { fault } from "../../core/finding";
 import { isEtcdPod } from "../../nodes/etcd-pod";
 import { observedNode, valueIn } from "../../nodes/observation";
 import type { ControlPlaneDeclaration } from "../declaration";
-import type { NodeAccess } from "../node-access";
+import { type NodeAccess, skippingHash } from "../node-access";
 import { diagnoseNodes } from "../plan/diagnose";
 import type { FindPermanentCause } from "./fail-fast";
 
@@ -29,7 +29,7 @@ export function permanentCauseFinder(
   nodes: Pick<NodeAccess, "observe">,
 ): FindPermanentCause {
   return async ({ node, pod }) => {
-    const observations = [await nodes.observe(node, { withClues: true })];
+    const observations = [await nodes.observe(node, { ...skippingHash, withClues: true })];
     const seen = observedNode(observations, node);
     const declared = controlPlane.nodes[node];
     if (seen === undefined || declared === undefined) return undefined;

@@ -10,11 +10,11 @@ import type { NodeObservation } from "../../nodes/observation";
 import { withRetiredNodes } from "../change-members";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
-import type { NodeAccess, ObserveOptions } from "../node-access";
+import { type NodeAccess, type ObserveOptions, skippingHash } from "../node-access";
 import { withoutRetired } from "../plan/retirement";
 import { type ChangeStep, isWait, type Step } from "../step";
 import { FailFastChecks } from "./fail-fast";
-import { Freshness } from "./freshness";
+import { Freshness, lacksHashes, needsHashes } from "./freshness";
 import { type EndedStep, withGiveUpRefusal } from "./given-up";
 import { skippingAbsentRetired } from "./observe-retired";
 import type { ConvergeOptions } from "./options";
@@ -22,6 +22,7 @@ import { Pauses } from "./pauses";
 import { permanentCauseFinder } from "./permanent-causes";
 import { Run } from "./run";
 import { stepKey } from "./run-holds";
+import { Settling } from "./settling";
 import type { TransientWait } from "./transient-waits";
 import { withoutRepeatedWaits } from "./wait-events";
 
@@ -60,6 +61,15 @@ export async function observeAll(
   );
 }
 
+/** Like `observeAll`, but reads etcd's data hashes only if an alarm or quarantined data cannot be judged without them. */
+export async function observeSkippingHashes(
+  ...[controlPlane, nodes, wish, justSeen]: Parameters<typeof observeAll>
+): Promise<readonly NodeObservation[]> {
+  const observations = await observeAll(controlPlane, nodes, { ...wish, ...skippingHash }, justSeen);
+  const isEnough = !lacksHashes(observations) || !needsHashes(observations);
+  return isEnough ? observations : observeAll(controlPlane, nodes, wish, observations);
+}
+
 /** Applies one step. A snapshot step transfers data to or from the step's local file. */
 async function applyStep(nodes: NodeAccess, step: ChangeStep): Promise<StepOutcome> {
   if (step.kind === "etcdDeliverSnapshot") return nodes.deliver(step, { path: step.localFile });
@@ -70,8 +80,11 @@ async function applyStep(nodes: NodeAccess, step: ChangeStep): Promise<StepOutco
   return nodes.apply(step);
 }
 
-/** What the loop does after a round. "observe-again" starts the next round at once, to read a section that this one left out. */
-type Action = Step | TransientWait | { readonly kind: "observe-again" };
+/**
+ * What the loop does after a round. "observe-again" starts the next round at once, to read a section that this one left out. "settle"
+ * starts it after a short pause, because the last step may not have taken effect yet.
+ */
+type Action = Step | TransientWait | { readonly kind: "observe-again" } | { readonly kind: "settle" };
 
 /** Brings the control plane as close to the declaration as possible, one step at a time. */
 export async function converge(options: ConvergeOptions): Promise<ConvergeResult> {
@@ -81,18 +94,21 @@ export async function converge(options: ConvergeOptions): Promise<ConvergeResult
   const obstacles = new FailFastChecks(permanentCauseFinder(controlPlane, nodes), clock);
   const freshness = new Freshness(clock);
   const pauses = new Pauses(nodes, clock, run.pollMs);
+  // Simulated nodes cannot be watched, and their steps take effect at once.
+  const settling = new Settling(clock, nodes.watch === undefined ? 0 : run.pollMs);
   const observe = skippingAbsentRetired(controlPlane, clock, (node, wish) =>
     nodes.observe(node, { ...wish, timeoutSeconds: run.retries.timeoutFor(node) }),
   );
   let lastOfEtcd: EndedStep | undefined;
   const refused = new Set<string>();
-  const change = async (step: ChangeStep) => {
+  const change = async (step: ChangeStep, from: Plan) => {
     obstacles.reset();
     onEvent({ kind: "step-started", step });
     const outcome = await applyStep(nodes, run.retries.allowTime(step));
     onEvent({ kind: "step-ended", step, outcome });
     run.record(step, outcome);
     freshness.noteStep(step);
+    if (outcome.kind === "done") await settling.after(step, from);
     if (isEtcdStep(step)) lastOfEtcd = { step, outcome };
     if (outcome.kind !== "locked" && outcome.kind !== "changed") return pauses.reset();
     await pauses.afterRefusal(!refused.has(stepKey(step)));
@@ -108,17 +124,19 @@ export async function converge(options: ConvergeOptions): Promise<ConvergeResult
       return made;
     },
     choose: (made: Plan, seen): Action | undefined => {
+      if (!run.isCancelled() && settling.isTooEarly(made)) return { kind: "settle" };
       const next = run.choose(made, seen);
       if (next?.kind === "waiting-for-node") return next;
       return !run.isCancelled() && freshness.requestMissing(next, seen) ? { kind: "observe-again" } : next;
     },
-    act: async (action: Action, _plan, seen) => {
+    act: async (action: Action, made, seen) => {
       if (action.kind === "observe-again") return;
+      if (action.kind === "settle") return pauses.transient(seen);
       if (action.kind === "waiting-for-node") {
         onEvent(action);
         return pauses.transient(seen);
       }
-      if (!isWait(action)) return change(action);
+      if (!isWait(action)) return change(action, made);
       const obstacle = action.kind === "waitForPod" ? await obstacles.check(action) : undefined;
       if (obstacle !== undefined) return run.giveUpWait(action, obstacle);
       run.beginWait(action);

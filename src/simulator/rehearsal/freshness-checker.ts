@@ -138,6 +138,7 @@ function staleData({ node, state }: AssessedMember, etcd: EtcdObservation | unde
   const isContradicted =
     (state === "empty" && data.state === "present") ||
     (state === "voting" && data.isDeletedUnderProcess) ||
+    (state === "damaged" && hasNoData) ||
     (statesWithData.includes(state) && status.kind === "failed" && hasNoData);
   return isContradicted ? `took ${node} for ${state}, which its data directory (${data.state}) contradicts` : undefined;
 }

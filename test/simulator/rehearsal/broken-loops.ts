@@ -2,10 +2,12 @@
 
 import type { Plan } from "../../../src/control-plane/control-plane-plan";
 import { type ConvergeOptions, converge } from "../../../src/control-plane/converge/round";
+import { skippingHash } from "../../../src/control-plane/node-access";
 import { type AppliedStep, type ChangeStep, isWait, type Step } from "../../../src/control-plane/step";
 import type { StepOutcome } from "../../../src/core/step";
 import { isEtcdStep } from "../../../src/etcd/steps";
-import type { NodeObservation } from "../../../src/nodes/observation";
+import { type NodeObservation, seen } from "../../../src/nodes/observation";
+import { reusingFirst } from "./credulous-planners";
 
 type Converge = typeof converge;
 
@@ -66,6 +68,29 @@ export const observesOnlyChangedNode = withStaleObservations(
 
 /** Observes each node only once. */
 export const observesOnce = withStaleObservations(() => false);
+
+/** Observes every node in every round, but passes on each member's first result for `field`. */
+const reusing =
+  (field: "members" | "data"): Converge =>
+  (options) => {
+    const reuse = reusingFirst(field);
+    const observe: typeof options.nodes.observe = async (node, wish) => {
+      const observation = await options.nodes.observe(node, wish);
+      if (observation.kind !== "observed" || observation.etcd?.kind !== "seen") return observation;
+      return { ...observation, etcd: seen(reuse(node, observation.etcd.value)) };
+    };
+    return converge({ ...options, nodes: { ...options.nodes, observe } });
+  };
+
+export const reusesVotes = reusing("members");
+export const reusesDataDirectory = reusing("data");
+
+/** Never requests the data hashes. */
+export const skipsHashes: Converge = (options) =>
+  converge({
+    ...options,
+    nodes: { ...options.nodes, observe: (node, wish) => options.nodes.observe(node, { ...wish, ...skippingHash }) },
+  });
 
 /** Returns the step without its forecast marker. */
 function asFirst(step: Step): Step {

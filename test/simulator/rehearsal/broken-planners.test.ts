@@ -19,6 +19,7 @@ import {
   ignoresLoggedMembers,
   ignoresSnapshots,
   ignoresTimeouts,
+  remembering,
   skipsPreflight,
   trustsAddresses,
   unconditional,
@@ -59,6 +60,20 @@ const restoring = {
 };
 
 const broken: readonly BrokenPlanner[] = [
+  {
+    rule: "no stale facts",
+    title: "counts votes from an earlier round",
+    checker: "fresh-look",
+    scenario: wiped,
+    planner: remembering("members"),
+  },
+  {
+    rule: "no stale facts",
+    title: "judges a member by its data directory from an earlier round",
+    checker: "fresh-look",
+    scenario: { topology: etcd, faults: [fault("etcd-data-damaged", "cp-2")] },
+    planner: remembering("data"),
+  },
   ...(["etcd-flag-wins", "etcd-data-stays"] as const).map((kind) => ({
     rule: "preflight",
     title: `removes a member that cannot be replaced (${kind})`,
@@ -433,6 +448,7 @@ describe("a deliberately broken etcd planner", function () {
       "one member down",
       "bound locks",
       "unknown is not healthy",
+      "no stale facts",
       "one ID, one vote",
       "preflight",
       "leave disk space",

@@ -16,6 +16,26 @@ const reading =
     return planEtcd({ ...input, views: seen });
   };
 
+/** Returns a function that replaces one field of a member's observation with the value that it saw first for that member. */
+export function reusingFirst(field: "members" | "data") {
+  const first = new Map<string, EtcdObservation>();
+  return (node: string, etcd: EtcdObservation): EtcdObservation => {
+    if (!first.has(node)) first.set(node, etcd);
+    return { ...etcd, [field]: first.get(node)?.[field] };
+  };
+}
+
+/** Returns a planner that keeps using the member lists or the data directories from its first plan. */
+export function remembering(field: "members" | "data"): EtcdPlanner {
+  const reuse = reusingFirst(field);
+  return (input) => {
+    const views = input.views.map((view) =>
+      view.kind === "observed" ? { ...view, etcd: reuse(view.node, view.etcd) } : view,
+    );
+    return planEtcd({ ...input, views });
+  };
+}
+
 /** Assumes that every response comes from the node's own member, even if its data directory says otherwise. */
 export const trustsAddresses = reading((etcd) => {
   const status = answered(etcd.status);

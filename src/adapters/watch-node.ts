@@ -1,0 +1,85 @@
+// Polls one node during a wait, and returns when its votes or the awaited sections differ from its last observation. Only the fields that
+// can end a wait are compared. Others, such as etcd's revision, change all the time on a healthy cluster.
+
+import { setTimeout as sleep } from "node:timers/promises";
+import type { WatchRequest } from "../control-plane/node-access";
+import type { SectionName } from "../control-plane/sections";
+import { answered, type EtcdObservation } from "../etcd/observation";
+import { type ObservedNode, valueIn } from "../nodes/observation";
+
+type Votes = Pick<EtcdObservation, "status" | "members">;
+
+/** The cheap readings of one node. Each returns undefined if it has no result, for example because the node is unreachable. */
+export interface NodeReadings {
+  votes(): Promise<Votes | undefined>;
+  /** Returns an observation in which only the named sections are known. */
+  sections(names: readonly SectionName[]): Promise<ObservedNode | undefined>;
+}
+
+/** The pause after a poll is at least this many times as long as the poll took, so that watching a busy node adds little to its load. */
+const restFactor = 3;
+
+/** The fields of each section that can end a wait. */
+const conditions: Partial<Record<SectionName, (observation: ObservedNode) => unknown>> = {
+  containers: ({ containers }) =>
+    valueIn(containers)
+      ?.containers.map(({ pod, name, state, ready, createdAtSeconds }) =>
+        [pod, name, state, ready, createdAtSeconds].join(),
+      )
+      .sort(),
+  services: ({ services }) => valueIn(services)?.map(({ name, state }) => [name, state]),
+  registration: ({ registration }) => valueIn(registration),
+};
+
+/** Returns when the node has changed, when the timeout has passed or when the watch is aborted, even if a poll is still running. */
+export async function watchNode(readings: NodeReadings, request: WatchRequest): Promise<void> {
+  const ended = new AbortController();
+  const stop = () => ended.abort();
+  const timer = setTimeout(stop, request.timeoutMs);
+  request.signal.addEventListener("abort", stop);
+  const isOver = new Promise((resolve) => ended.signal.addEventListener("abort", resolve));
+  try {
+    if (!request.signal.aborted) await Promise.race([isOver, pollUntilChanged(readings, request, ended.signal)]);
+  } finally {
+    stop();
+    clearTimeout(timer);
+    request.signal.removeEventListener("abort", stop);
+  }
+}
+
+async function pollUntilChanged(readings: NodeReadings, request: WatchRequest, signal: AbortSignal): Promise<void> {
+  let tookMs = 0;
+  for (;;) {
+    await sleep(Math.max(request.intervalMs, restFactor * tookMs), undefined, { signal }).catch(() => undefined);
+    const startedAtMs = performance.now();
+    if (signal.aborted || (await hasChanged(readings, request))) return;
+    tookMs = performance.now() - startedAtMs;
+  }
+}
+
+async function hasChanged(readings: NodeReadings, { since, sections }: WatchRequest): Promise<boolean> {
+  const member = valueIn(since.etcd);
+  if (member !== undefined && isElectionOver(member)) return true;
+  const [votes, now] = await Promise.all([
+    member && readings.votes(),
+    sections.length === 0 ? undefined : readings.sections(sections),
+  ]);
+  if (member !== undefined && votes !== undefined && keyOfVotes(votes) !== keyOfVotes(member)) return true;
+  const keyOf = (observation: ObservedNode) => JSON.stringify(sections.map((name) => conditions[name]?.(observation)));
+  return now !== undefined && keyOf(now) !== keyOf(since);
+}
+
+/** Checks whether a voter reported a leader although its read found none. The votes then stay the same, but the next read may succeed. */
+function isElectionOver({ status, read }: EtcdObservation): boolean {
+  const own = answered(status);
+  const hasLeader = own?.leaderId !== undefined && !own.isLearner;
+  return hasLeader && read.kind === "failed" && ["no-leader", "no-answer"].includes(read.failure);
+}
+
+function keyOfVotes({ status, members }: Votes): string {
+  const own = answered(status);
+  const listed = answered(members)?.map(({ id, name, isLearner }) => [id, name, isLearner].join());
+  // A learner is promoted once its log has caught up, so its progress counts as a change.
+  const progress = own?.isLearner === true ? own.raftIndex : undefined;
+  return JSON.stringify([own?.clusterId, own?.memberId, own?.leaderId, progress, listed?.sort()]);
+}
