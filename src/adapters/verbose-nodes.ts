@@ -4,6 +4,7 @@
 import type { NodeAccess } from "../control-plane/node-access";
 import { effectsOf, subjectOf } from "../control-plane/step";
 import { countText } from "../core/count";
+import { knownFields } from "../core/known-fields";
 import { hasTimedOut, type ProbeSection, type ProbeSections } from "../core/probe-output";
 import type { TransferOutcome } from "../core/step";
 import type { EtcdObservation } from "../etcd/observation";
@@ -20,6 +21,7 @@ export function withVerboseLog(nodes: NodeAccess): NodeAccess {
         () => nodes.observe(node, wish),
         describeObservation,
       ),
+    ...knownFields({ watch: nodes.watch }),
     apply: (step) =>
       logged(
         step.node,

@@ -2,10 +2,14 @@
 // can end a wait are compared. Others, such as etcd's revision, change all the time on a healthy cluster.
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { type ControlPlaneDeclaration, probeTimeoutOf } from "../control-plane/declaration";
 import type { WatchRequest } from "../control-plane/node-access";
+import { parseSections } from "../control-plane/probe/probe";
+import { probeSections } from "../control-plane/probe/script";
 import type { SectionName } from "../control-plane/sections";
 import { answered, type EtcdObservation } from "../etcd/observation";
 import { type ObservedNode, valueIn } from "../nodes/observation";
+import type { NodeShell } from "./node-shell";
 
 type Votes = Pick<EtcdObservation, "status" | "members">;
 
@@ -30,6 +34,24 @@ const conditions: Partial<Record<SectionName, (observation: ObservedNode) => unk
   services: ({ services }) => valueIn(services)?.map(({ name, state }) => [name, state]),
   registration: ({ registration }) => valueIn(registration),
 };
+
+/** Returns the `sections` reading of a node. */
+export function sectionReadings(
+  controlPlane: ControlPlaneDeclaration,
+  node: string,
+  shell: NodeShell,
+): NodeReadings["sections"] {
+  const timeoutSeconds = probeTimeoutOf(controlPlane);
+  let all: ReturnType<typeof probeSections> | undefined;
+  return async (names: readonly string[]) => {
+    all ??= probeSections(controlPlane, node, false, timeoutSeconds);
+    const answer = await shell.runSections({
+      sections: all.filter(({ name }) => names.includes(name)),
+      timeoutSeconds,
+    });
+    return "kind" in answer ? undefined : parseSections(controlPlane, node, answer.sections);
+  };
+}
 
 /** Returns when the node has changed, when the timeout has passed or when the watch is aborted, even if a poll is still running. */
 export async function watchNode(readings: NodeReadings, request: WatchRequest): Promise<void> {
@@ -61,12 +83,20 @@ async function hasChanged(readings: NodeReadings, { since, sections }: WatchRequ
   const member = valueIn(since.etcd);
   if (member !== undefined && isElectionOver(member)) return true;
   const [votes, now] = await Promise.all([
-    member && readings.votes(),
+    member && readVotes(readings, member),
     sections.length === 0 ? undefined : readings.sections(sections),
   ]);
   if (member !== undefined && votes !== undefined && keyOfVotes(votes) !== keyOfVotes(member)) return true;
   const keyOf = (observation: ObservedNode) => JSON.stringify(sections.map((name) => conditions[name]?.(observation)));
   return now !== undefined && keyOf(now) !== keyOf(since);
+}
+
+/** If the member must be queried with etcdctl, each call starts a process, so only its status is read. */
+async function readVotes(readings: NodeReadings, { members }: Votes): Promise<Votes | undefined> {
+  const votes = await readings.votes();
+  if (votes !== undefined) return votes;
+  const status = valueIn((await readings.sections(["etcd-status"]))?.etcd)?.status;
+  return status && { status, members };
 }
 
 /** Checks whether a voter reported a leader although its read found none. The votes then stay the same, but the next read may succeed. */

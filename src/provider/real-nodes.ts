@@ -45,6 +45,7 @@ export function openNodes(controlPlane: ControlPlaneDeclaration, bosh?: BoshNode
   };
   return {
     observe: async (node, wish) => accessTo(node).observe(node, wish),
+    watch: async (node, request) => accessTo(node).watch?.(node, request),
     apply: async (step) => {
       if (step.kind !== "copyAuthorities") return accessTo(step.node).apply(step);
       return copyCas(accessTo(step.from), accessTo(step.node), step);

@@ -186,6 +186,7 @@ export const simulatedPages: Readonly<Record<string, readonly TypedRow<Simulated
       answers: [{ to: /in sync/, press: "\x03" }],
     },
     { types: "quorate watch -s prod --once", before: inject(misspeltScheduler("cp-0")), exitCode: 7 },
+    { types: "quorate watch -s prod --every 5m --hash-every 6h", answers: [{ to: /has drifted/, press: "\x03" }] },
   ],
   "docs/how-to/one-broken-master.md": [
     {

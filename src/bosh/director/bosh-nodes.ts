@@ -81,6 +81,7 @@ export function openNodesByShells(
       if (observation.kind === "unreachable") await disconnect(node);
       return observation;
     },
+    watch: async (node, request) => void (await withConnection(node, async (nodes) => nodes.watch?.(node, request))),
     apply: (step) => withConnection(step.node, (nodes) => nodes.apply(step)),
     collect: (step, into) => withConnection(step.node, (nodes) => nodes.collect(step, into)),
     deliver: (step, from) => withConnection(step.node, (nodes) => nodes.deliver(step, from)),

@@ -105,6 +105,8 @@ describe("quorate watch", function () {
   const badInputs: readonly (readonly [readonly string[], RegExp])[] = [
     [["--every", "5"], /^error: .*--every .*10s to 7d.*\n$/],
     [["--every", "1h", "--once"], /^error: option '--once' cannot be used with option '--every /],
+    [["--hash-every", "soon"], /^error: .*--hash-every .*10s to 7d.*\n$/],
+    [["--hash-every", "1h", "--once"], /^error: option '--once' cannot be used with option '--hash-every /],
     [["--webhook", "ftp://u:s3cr3t@x"], /^error: .*--webhook.*https:/],
     [["--metrics", "quorate.txt"], /^error: .*\.prom/],
     [["--metrics", "no/such/quorate.prom"], /^error: .*no\/such/],
