@@ -3,7 +3,7 @@
 import { defaultProbeTimeoutSeconds, scaleLimit } from "../core/probe-timeout";
 import type { EtcdClient } from "./settings";
 
-/** The longest timeout for one call. A step may query seven voters in turn, and all calls must fit in the step's timeout of 240 s. */
+/** The longest timeout for one call. A step makes several calls in turn, and all of them must fit in the step's timeout of 240 s. */
 const callSecondsMax = 30;
 
 /** Returns the command that runs etcdctl against one endpoint. Its timeouts scale with the probe timeout, `timeoutSeconds`. */
