@@ -1,4 +1,4 @@
-// Preloaded into Pulumi programs to keep V8's bytecode for installed packages between runs. Compiling the SDK's modules would take a
+// Loaded into programs and tests to keep V8's bytecode for installed packages between runs. Compiling the SDK's modules would take a
 // quarter of a program's CPU time. The bytecode is saved when the program exits, so it includes every function that the program called.
 // Node.js 20 has no such cache of its own.
 

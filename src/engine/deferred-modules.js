@@ -43,10 +43,7 @@ if (preloadIndex > 0) process.execArgv.splice(preloadIndex - 1, 2);
 
 const testedByDirectory = new Map();
 const load = Module._load;
-if (isMainThread) {
-  require("./code-cache.js");
-  Module._load = loadLater;
-}
+if (isMainThread) Module._load = loadLater;
 
 function loadLater(request, parent, isMain) {
   const loadNow = () => {

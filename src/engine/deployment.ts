@@ -5,25 +5,20 @@ import pLimit from "p-limit";
 import { inputError, isRecoveryError } from "../core/errors";
 import { withNextStep } from "../core/finding-text";
 import type { Checkpoint } from "./checkpoint";
-import { commandProvider } from "./command-provider";
 import { migrateCommandProvider } from "./command-version";
 import { deleteUnregistered } from "./delete-resources";
 import { startEngineServer } from "./engine-server";
-import { cliOnlyError } from "./errors";
 import { type DeploymentKind, type EngineEvent, type EventSink, message, type Step, type StepOp } from "./events";
-import { findInstalledPlugin } from "./installed-plugin";
 import { takeLock } from "./lock";
-import { startPlugin } from "./plugin-process";
-import { connectPlugin } from "./plugin-provider";
+import { PluginHost } from "./plugin-host";
 import { PreviewReads } from "./preview-reads";
 import { briefProgramError, exitAfterLogging, startProgram } from "./program-process";
-import type { Provider } from "./provider";
 import { ProviderRegistry } from "./provider-registry";
 import { refresh } from "./refresh";
 import { Registrations } from "./registrations";
 import { indexOlds, type RunContext } from "./run-context";
 import { SnapshotStore } from "./snapshot-store";
-import { openStack, openStackEarly, type ReadStack, type StackLocation, saveStack } from "./stack";
+import { findStack, openStackEarly, type ReadStack, requireState, type StackLocation, saveStack } from "./stack";
 import { isDefaultProvider, matchesTarget, parseUrn, stackUrn } from "./urn";
 
 export interface DeploymentOptions extends StackLocation {
@@ -42,6 +37,8 @@ export interface DeploymentOptions extends StackLocation {
   readonly isInputsOnly?: boolean;
   /** For an `up` that follows a preview: the cached results of the preview's resource reads. Default: read everything again. */
   readonly previewReads?: PreviewReads | undefined;
+  /** Shares plugin processes between a preview and the run that follows it. The caller closes it. Default: nothing is shared. */
+  readonly plugins?: PluginHost | undefined;
   /** Cancels the run. Running steps finish, and no new step starts. */
   readonly signal?: AbortSignal;
 }
@@ -80,12 +77,12 @@ class Deployment {
   private engineAddress = "";
 
   constructor(
-    private readonly options: DeploymentOptions,
+    private readonly options: DeploymentOptions & { readonly plugins: PluginHost },
     private readonly stack: ReadStack,
     private readonly sink: EventSink,
-    persist?: (checkpoint: Checkpoint) => void,
+    persist: ((checkpoint: Checkpoint) => void) | undefined,
     /** Resolves to true once the passphrase is verified. No resource is read or registered before then. */
-    private readonly isUnlocked = Promise.resolve(true),
+    private readonly isUnlocked: Promise<boolean>,
   ) {
     const { kind, previewOf = "up", parallel, targets = [] } = options;
     const preview = kind === "preview";
@@ -98,7 +95,7 @@ class Deployment {
       preview,
       isInputsOnly: preview && options.isInputsOnly === true,
       parallel,
-      registry: new ProviderRegistry((packageName) => this.loadProvider(packageName)),
+      registry: new ProviderRegistry((name) => options.plugins.load(name, { ...this.context, env: options.env })),
       snapshot: new SnapshotStore(checkpoint, persist),
       reads: new PreviewReads(options.refresh === true ? undefined : options.previewReads),
       emit: (event) => this.emit(event),
@@ -112,8 +109,10 @@ class Deployment {
 
   async run(): Promise<DeploymentResult> {
     const { registrations, context } = this;
-    const { signal, kind } = this.options;
-    const server = await startEngineServer(context, registrations, (request) => this.log(request));
+    const { signal, kind, plugins } = this.options;
+    const server = await startEngineServer(plugins.engineSocket, context, registrations, (request) =>
+      this.log(request),
+    );
     this.engineAddress = server.address;
     const cancel = () => {
       registrations.stop(inputError("the run was cancelled"));
@@ -127,6 +126,7 @@ class Deployment {
       signal?.removeEventListener("abort", cancel);
       await registrations.settle();
       registrations.finishStackOutputs(!succeeded);
+      if (succeeded && context.preview) await context.registry.handOver((provider) => plugins.keep(provider));
       await context.registry.cancelAll();
       await context.registry.closeAll();
       context.snapshot.flush();
@@ -156,23 +156,6 @@ class Deployment {
     }
     this.context.reads.take(event);
     this.sink(event);
-  }
-
-  private async loadProvider(packageName: string): Promise<Provider> {
-    const { emit, project } = this.context;
-    const { env } = this.options;
-    const named = project.plugins.find(({ name }) => name === packageName);
-    if (named === undefined && packageName === "command") return commandProvider(emit);
-    const plugin = named ?? findInstalledPlugin(packageName, project.programDirectory, env);
-    if (plugin === undefined) throw cliOnlyError(`the embedded engine could not find provider ${packageName}`);
-    const process = await startPlugin({
-      plugin,
-      cwd: project.programDirectory,
-      engineAddress: this.engineAddress,
-      env,
-      onLine: (_stream, line) => emit(message("info", "", `${packageName}: ${line}`)),
-    });
-    return connectPlugin(process, plugin, this.engineAddress);
   }
 
   private async runPhases(): Promise<boolean> {
@@ -220,6 +203,9 @@ class Deployment {
   private async runProgram(refreshed: Promise<boolean>): Promise<boolean> {
     const { context, registrations } = this;
     registrations.startAfter(refreshed);
+    // Outside a preview, the program's own code may have side effects.
+    if (!context.preview && !(await this.isUnlocked)) return false;
+    if (registrations.stopped.aborted) return false;
     const printed: string[] = [];
     const program = startProgram(context, this.engineAddress, this.options.env, (stream, line) => {
       if (stream === "stderr") printed.push(line);
@@ -270,29 +256,35 @@ class Deployment {
  * @throws RecoveryError if the run cannot start: the stack is missing or locked, the passphrase is wrong, or the state is unsupported.
  */
 export async function runDeployment(options: DeploymentOptions, sink: EventSink): Promise<DeploymentResult> {
-  if (options.kind === "preview") return runPreview(options, sink);
-  const found = await openStack(options);
-  const lock = takeLock(found.backend, found.project.name, found.name);
+  const found = findStack(options);
+  requireState(found);
+  const lock = options.kind === "preview" ? undefined : takeLock(found.backend, found.project.name, found.name);
+  const plugins = options.plugins ?? new PluginHost();
   try {
-    for (const note of lock.notes) sink(message("info", "", note));
-    // Read the stack again, because it may have changed before the lock was acquired.
-    const stack = await openStack(options);
-    return await new Deployment(options, stack, sink, (checkpoint) => saveStack(stack, checkpoint)).run();
+    for (const note of lock?.notes ?? []) sink(message("info", "", note));
+    return await openAndRun({ ...options, plugins }, sink);
   } finally {
-    lock.release();
+    if (options.plugins === undefined) await plugins.close();
+    lock?.release();
   }
 }
 
-// Runs a preview. Deriving the encryption key from the passphrase takes as long as starting the plugin and the program. To save time,
-// both are done in parallel if the stack has no secrets.
-async function runPreview(options: DeploymentOptions, sink: EventSink): Promise<DeploymentResult> {
+// Deriving the encryption key from the passphrase takes as long as starting the plugin. To save time, both are done in parallel if the
+// stack has no secrets.
+async function openAndRun(options: DeploymentOptions & { readonly plugins: PluginHost }, sink: EventSink) {
   const { stack, unlocked } = await openStackEarly(options);
+  let save: ((checkpoint: Checkpoint) => void) | undefined;
   const isUnlocked = unlocked.then(
-    () => true,
+    (keys) => {
+      save = (checkpoint) => saveStack({ ...stack, ...keys }, checkpoint);
+      return true;
+    },
     () => false,
   );
+  // The state does not change before the passphrase is verified, so `save` is set in time.
+  const persist = options.kind === "preview" ? undefined : (checkpoint: Checkpoint) => save?.(checkpoint);
   try {
-    return await new Deployment(options, stack, sink, undefined, isUnlocked).run();
+    return await new Deployment(options, stack, sink, persist, isUnlocked).run();
   } finally {
     await unlocked;
   }

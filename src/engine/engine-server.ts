@@ -1,7 +1,6 @@
 // The gRPC services that the Pulumi program and the plugins call: ResourceMonitor, Engine and ResourceStatus. A call to an unsupported
 // method stops the run with an error that names the feature.
 
-import { join } from "node:path";
 import {
   type handleUnaryCall,
   Server,
@@ -15,7 +14,6 @@ import { ResourceMonitorService } from "@pulumi/pulumi/proto/resource_grpc_pb";
 import * as messages from "@pulumi/pulumi/proto/resource_pb";
 import { ResourceStatusService } from "@pulumi/pulumi/proto/resource_status_grpc_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
-import { privateDirectory } from "../adapters/private-directory";
 import { listenAtSocket } from "../wire/private-listener";
 import { cliOnlyError } from "./errors";
 import { type Goal, parseGoal } from "./goal";
@@ -128,8 +126,9 @@ async function registerResource(
   return response.setResult(result.succeeded ? messages.Result.SUCCESS : messages.Result.FAIL);
 }
 
-/** Starts the server. The returned gRPC `address` is a Unix socket in a directory that only the current user can access. */
+/** Starts the server. `socket` must be in a directory that only the current user can access. */
 export async function startEngineServer(
+  socket: string,
   context: RunContext,
   registrations: Registrations,
   onLog: (request: engineMessages.LogRequest) => void,
@@ -144,13 +143,9 @@ export async function startEngineServer(
     const table = Object.keys(service).map((name) => [name, handlers[name] ?? refuse(registrations, name)] as const);
     server.addService(service, Object.fromEntries(table));
   }
-  const directory = privateDirectory();
-  const close = (): void => {
-    server.forceShutdown();
-    directory.remove();
-  };
+  const close = (): void => server.forceShutdown();
   try {
-    return { address: await listenAtSocket(server, join(directory.path, "engine")), close };
+    return { address: await listenAtSocket(server, socket), close };
   } catch (error) {
     close();
     throw error;

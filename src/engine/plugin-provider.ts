@@ -6,6 +6,7 @@ import { credentials } from "@grpc/grpc-js";
 import { ResourceProviderClient } from "@pulumi/pulumi/proto/provider_grpc_pb";
 import * as messages from "@pulumi/pulumi/proto/provider_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
+import { nextRunMethod } from "../wire/next-run";
 import { socketScheme } from "../wire/private-listener";
 import { callIfImplemented, callUnary, describeCallError, findInitFailure, type UnaryCall, unary } from "./grpc-call";
 import {
@@ -90,6 +91,12 @@ export async function connectPlugin(
   return {
     // Only our own plugin listens on a Unix socket.
     isOurs: process.address.startsWith(socketScheme),
+    startNextRun: (env) => {
+      const { path, requestSerialize, responseDeserialize } = nextRunMethod;
+      return new Promise((resolve) =>
+        client.makeUnaryRequest(path, requestSerialize, responseDeserialize, env, (error) => resolve(error === null)),
+      );
+    },
     checkConfig: async ({ urn, oldInputs = {}, newInputs }) => {
       const request = about(new messages.CheckRequest(), urn);
       request.setOlds(renderStruct(oldInputs, { keepSecrets: false }));

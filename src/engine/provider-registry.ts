@@ -18,7 +18,7 @@ export class ProviderRegistry {
   private readonly byReference = new Map<string, Promise<Provider>>();
   private readonly unconfigured = new Map<string, Provider>();
   private readonly configured = new Map<string, Promise<Provider>>();
-  private readonly started: Promise<Provider>[] = [];
+  private started: Promise<Provider>[] = [];
 
   /** `load` starts the provider of a package. */
   constructor(private readonly load: (packageName: string) => Promise<Provider>) {}
@@ -82,6 +82,12 @@ export class ProviderRegistry {
     this.byReference.set(renderReference({ urn, id }), ready);
     this.configured.set(urn, ready);
     await ready;
+  }
+
+  /** Offers each provider to `take`. A provider for which it returns true is no longer cancelled or closed by this registry. */
+  async handOver(take: (provider: Provider) => boolean): Promise<void> {
+    const isTaken = await Promise.all(this.started.map((starting) => starting.then(take, () => false)));
+    this.started = this.started.filter((_, index) => !isTaken[index]);
   }
 
   /** Asks every provider to cancel its running calls. */

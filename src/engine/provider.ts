@@ -99,6 +99,8 @@ export type ConfigureCall = Omit<ReadCall, "outputs">;
 export interface Provider {
   /** True for quorate's own plugin. Any other plugin must be started and called exactly as the Pulumi CLI would do it. */
   readonly isOurs?: boolean;
+  /** Prepares the plugin for another run with this environment. Returns false if it has exited or is too old to support this. */
+  startNextRun?(env: NodeJS.ProcessEnv): Promise<boolean>;
   checkConfig(call: CheckCall): Promise<ProviderCheckResult>;
   diffConfig(call: DiffCall): Promise<ProviderDiffResult>;
   configure(call: ConfigureCall): Promise<void>;

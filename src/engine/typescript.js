@@ -5,6 +5,7 @@
 // directory is not private or cannot be created, every file is compiled in memory on each start.
 
 require("./late-optimizer.js");
+require("./code-cache.js");
 const fs = require("node:fs");
 const Module = require("node:module");
 const path = require("node:path");

@@ -19,35 +19,39 @@ import { openBoshFrom } from "./open-bosh";
 import { openDirector } from "./open-director";
 import { openNodes } from "./open-nodes";
 import { recoveryInventoryResource } from "./recovery-inventory";
-import { openRun, runDirectoryVariable } from "./run-recorder";
+import { runOf } from "./run-recorder";
 import { serveProvider } from "./server";
+import { SharedNodes } from "./shared-nodes";
 import { staticPodResource } from "./static-pod";
 
 async function main(): Promise<void> {
   exitWithEngine();
   // The engine passes its address as the last argument, and sends it again in its Handshake call.
   const engineAddress = process.argv.at(-1);
+  // Only quorate's embedded engine has a Unix socket as its address.
+  const isEmbedded = engineAddress?.startsWith(socketScheme) === true;
+  const nodes = new SharedNodes(openNodes, isEmbedded);
   const types = [
-    controlPlaneResource(openNodes),
-    staticPodResource(openNodes),
-    nodeServiceResource(openNodes),
+    controlPlaneResource(nodes.open),
+    staticPodResource(nodes.open),
+    nodeServiceResource(nodes.open),
     recoveryInventoryResource(observeSite),
-    controlPlaneBackupResource(openNodes, localBackupStore),
+    controlPlaneBackupResource(nodes.open, localBackupStore),
     boshDeploymentResource(openBoshFrom(openDirector)),
     boshResurrectionResource(openDirector),
     foundationResource(openDirector),
   ];
-  const runDirectory = process.env[runDirectoryVariable] || undefined;
   const engineLog = new EngineLog(engineAddress);
   // The Pulumi CLI hides a provider's standard error, so send the verbose log through the engine instead. Quorate's embedded engine
-  // does not need this, because it forwards standard error. Only the embedded engine has a Unix socket as its address.
-  if (engineAddress?.startsWith(socketScheme) !== true) redirectVerboseLog((line) => engineLog.log("", "info", line));
+  // does not need this, because it forwards standard error.
+  if (!isEmbedded) redirectVerboseLog((line) => engineLog.log("", "info", line));
   const options = {
     version: packageVersion(),
     readSchema: () => readFileSync(join(packageRoot, "schemas/pulumi-package.json"), "utf8"),
     types,
     engineLog,
-    run: runDirectory === undefined ? undefined : openRun(runDirectory),
+    run: runOf(process.env),
+    close: () => nodes.close(),
   };
   process.stdout.write(`${await serveProvider(options, engineAddress)}\n`);
 }

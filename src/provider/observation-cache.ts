@@ -17,12 +17,12 @@ export class ObservationCache {
   private readonly kept = new Map<string, { readonly atMs: number; readonly observations: Observations }>();
 
   keep(controlPlane: ControlPlaneDeclaration, clock: Clock, observations: Observations): void {
-    this.kept.set(keyOf(controlPlane), { atMs: clock.nowMs(), observations });
+    this.kept.set(declarationKey(controlPlane), { atMs: clock.nowMs(), observations });
   }
 
   /** Returns and removes the recent observations for an identical declaration, if any. */
   take(controlPlane: ControlPlaneDeclaration, clock: Clock): Observations | undefined {
-    const key = keyOf(controlPlane);
+    const key = declarationKey(controlPlane);
     const found = this.kept.get(key);
     this.kept.delete(key);
     return found !== undefined && clock.nowMs() - found.atMs <= ageMsMax ? found.observations : undefined;
@@ -33,6 +33,7 @@ export class ObservationCache {
   }
 }
 
-function keyOf(controlPlane: ControlPlaneDeclaration): string {
+/** Returns a string that is equal for equal declarations. */
+export function declarationKey(controlPlane: ControlPlaneDeclaration): string {
   return JSON.stringify(sortKeys(controlPlane as unknown as JsonValue));
 }

@@ -108,3 +108,9 @@ export function openRun(folder: string): RequestedRun {
     });
   }
 }
+
+/** Returns the run that an environment requests, if any. @throws the same errors as {@link openRun}. */
+export function runOf(env: NodeJS.ProcessEnv): RequestedRun | undefined {
+  const folder = env[runDirectoryVariable];
+  return folder ? openRun(folder) : undefined;
+}

@@ -2,28 +2,22 @@
 // flag, a detailed diff, the old inputs in Read, and a way to report an unhealthy resource.
 
 import { dirname, join } from "node:path";
-import {
-  status as code,
-  Server,
-  type ServerUnaryCall,
-  type StatusObject,
-  type sendUnaryData,
-  type UntypedServiceImplementation,
-} from "@grpc/grpc-js";
+import { Server, type UntypedServiceImplementation } from "@grpc/grpc-js";
 import { PluginInfo } from "@pulumi/pulumi/proto/plugin_pb";
 import { ResourceProviderService } from "@pulumi/pulumi/proto/provider_grpc_pb";
 import * as wire from "@pulumi/pulumi/proto/provider_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
 import { maskInVerboseLog } from "../adapters/verbose-log";
-import { blockedError, inputError, isRecoveryError, unsupportedError } from "../core/errors";
-import { errorText } from "../core/finding-text";
+import { blockedError, inputError, unsupportedError } from "../core/errors";
 import type { JsonObject } from "../core/json";
 import { printable } from "../core/printable";
+import { nextRunMethod } from "../wire/next-run";
 import { listenAtSocket, listenOnLoopback, socketScheme } from "../wire/private-listener";
 import { objectOf, structOf } from "../wire/struct";
 import { diffResponse } from "./diff-response";
 import type { EngineLog } from "./engine-log";
+import { refuse, unary } from "./grpc-handlers";
 import { initFailedError } from "./init-failed";
 import { markKnownSecrets } from "./known-secrets";
 import {
@@ -35,7 +29,7 @@ import {
   wrapSecrets,
 } from "./property-value";
 import type { ResourceContext, ResourceState, ResourceType } from "./resource";
-import { openRecorder, type RequestedRun } from "./run-recorder";
+import { openRecorder, type RequestedRun, runOf } from "./run-recorder";
 import { maskSecretProperties } from "./verbose-secrets";
 
 export interface ProviderOptions {
@@ -46,6 +40,8 @@ export interface ProviderOptions {
   readonly engineLog: EngineLog;
   /** Where to record the run. Undefined if no command requested a record. */
   readonly run?: RequestedRun | undefined;
+  /** Closes the connections that were kept open between calls. */
+  readonly close?: () => Promise<void>;
 }
 
 type Phase = Parameters<typeof openRecorder>[1]["phase"];
@@ -56,15 +52,25 @@ type Phase = Parameters<typeof openRecorder>[1]["phase"];
  */
 export async function serveProvider(options: ProviderOptions, engineAddress = ""): Promise<string> {
   const server = new Server({ "grpc.max_receive_message_length": -1, "grpc.max_send_message_length": -1 });
-  server.addService(ResourceProviderService, new Provider(options).implementation());
+  const provider = new Provider(options);
+  server.addService(ResourceProviderService, provider.implementation());
   if (!engineAddress.startsWith(socketScheme)) return String(await listenOnLoopback(server));
+  const nextRun = unary(async (env: NodeJS.ProcessEnv) => provider.startRun(env, engineAddress));
+  server.addService({ nextRun: nextRunMethod }, { nextRun });
   return listenAtSocket(server, join(dirname(engineAddress.slice(socketScheme.length)), `plugin-${process.pid}`));
 }
 
 class Provider {
   private isCancelled = false;
 
-  constructor(private readonly options: ProviderOptions) {}
+  constructor(private options: ProviderOptions) {}
+
+  /** Switches to the next run of the same command, which has its own options, records and engine server. */
+  startRun(env: NodeJS.ProcessEnv, engineAddress: string): true {
+    this.options = { ...this.options, run: runOf(env) };
+    this.options.engineLog.connect(engineAddress);
+    return true;
+  }
 
   implementation(): UntypedServiceImplementation {
     const methods: UntypedServiceImplementation = {
@@ -94,6 +100,7 @@ class Provider {
   // Called on Ctrl-C and at every normal exit. The running step finishes, and no further step starts.
   private async cancel(): Promise<Empty> {
     this.isCancelled = true;
+    await this.options.close?.();
     return new Empty();
   }
 
@@ -243,27 +250,6 @@ function declarationOf(type: ResourceType, inputs: JsonObject): JsonObject {
     problems: checked.problems,
     hint: `pass the resource's arguments to ${type.name}.get; existing infrastructure needs no import, because up adopts it`,
   });
-}
-
-function unary<Request>(method: (request: Request) => Promise<unknown>): UntypedServiceImplementation[string] {
-  return (call: ServerUnaryCall<Request, unknown>, callback: sendUnaryData<unknown>) => {
-    method(call.request).then(
-      (response) => callback(null, response),
-      (error: unknown) => callback(toStatus(error)),
-    );
-  };
-}
-
-function refuse(name: string): UntypedServiceImplementation[string] {
-  return (_call: unknown, callback: sendUnaryData<unknown>) =>
-    callback({ code: code.UNIMPLEMENTED, details: `quorate does not implement ${name}` });
-}
-
-function toStatus(error: unknown): Partial<StatusObject> {
-  if (typeof error === "object" && error !== null && "metadata" in error) return error as Partial<StatusObject>;
-  if (!isRecoveryError(error))
-    return { code: code.UNKNOWN, details: error instanceof Error ? error.message : String(error) };
-  return { code: code.UNKNOWN, details: printable(errorText(error)) };
 }
 
 function propertiesOf(struct: Struct | undefined) {

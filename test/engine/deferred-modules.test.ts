@@ -9,7 +9,11 @@ const root = resolve(__dirname, "../..");
 /** Runs a script with the hook preloaded, like a program, and parses its output as JSON. */
 function run(script: string): unknown {
   const hook = resolve(root, "src/engine/deferred-modules.js");
-  const end = spawnSync(process.execPath, ["--require", hook, "--eval", script], { cwd: root, encoding: "utf8" });
+  const cache = resolve(root, "src/engine/code-cache.js");
+  const end = spawnSync(process.execPath, ["--require", cache, "--require", hook, "--eval", script], {
+    cwd: root,
+    encoding: "utf8",
+  });
   expect(end.status, end.stderr).to.equal(0);
   return JSON.parse(end.stdout);
 }
@@ -127,7 +131,7 @@ describe("lazily loaded modules", () => {
     const script = `new (require("node:worker_threads").Worker)(
         'const { automation } = require("@pulumi/pulumi"); const { isProxy } = require("node:util").types;' +
         'require("node:worker_threads").parentPort.postMessage(isProxy(automation))', { eval: true })
-      .once("message", (isProxy) => console.log(JSON.stringify([isProxy, process.execArgv[0]])));`;
+      .once("message", (isProxy) => console.log(JSON.stringify([isProxy, process.execArgv[2]])));`;
     expect(run(script)).to.deep.equal([false, "--eval"]);
   });
 });

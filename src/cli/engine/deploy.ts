@@ -7,6 +7,7 @@ import { stepKey } from "../../core/planned-step";
 import { printable } from "../../core/printable";
 import { type DeploymentOptions, type DeploymentResult, runDeployment } from "../../engine/deployment";
 import type { DeploymentKind } from "../../engine/events";
+import { PluginHost } from "../../engine/plugin-host";
 import { findStack, passphraseFor, requireState } from "../../engine/stack";
 import type { RunRequest } from "../../provider/run-recorder";
 import type { RunResult } from "../../reports/run-result";
@@ -79,7 +80,7 @@ interface DeploymentOutcome {
 async function runAndPrint(
   context: CommandContext,
   options: DeployOptions,
-  run: Pick<DeploymentOptions, "kind" | "previewOf" | "signal" | "previewReads">,
+  run: Pick<DeploymentOptions, "kind" | "previewOf" | "signal" | "previewReads" | "plugins">,
   log: RunLog,
 ): Promise<DeploymentOutcome> {
   const plain = locate(context, options);
@@ -152,6 +153,7 @@ export async function preview(
   options: DeployOptions,
   previewOf: Exclude<DeploymentKind, "preview">,
   signal: AbortSignal,
+  plugins?: PluginHost,
 ): Promise<DeploymentOutcome> {
   const { project, name } = findStack(locate(context, options));
   const log = new RunLog(`${name} of ${project.name}`, true, {
@@ -159,7 +161,7 @@ export async function preview(
     probeTimeoutSeconds: options.probeTimeout,
   });
   try {
-    return await runAndPrint(context, options, { kind: "preview", previewOf, signal }, log);
+    return await runAndPrint(context, options, { kind: "preview", previewOf, signal, plugins }, log);
   } finally {
     log.close();
   }
@@ -184,6 +186,7 @@ export async function runAndRecord(
   kind: Exclude<DeploymentKind, "preview">,
   signal: AbortSignal,
   before?: DeploymentOutcome,
+  plugins?: PluginHost,
 ): Promise<DeploymentOutcome> {
   const found = findStack(locate(context, options));
   const log = new RunLog(`${found.name} of ${found.project.name}`, false, orderOf(options, before?.result));
@@ -194,7 +197,8 @@ export async function runAndRecord(
     // Save periodically, so that the steps of a killed run are recorded too.
     const saveTimer = setInterval(() => saveRun(found, kind, log.read(end), false, id), saveIntervalMs).unref();
     try {
-      const shown = await runAndPrint(context, options, { kind, signal, previewReads: before?.deployment.reads }, log);
+      const run = { kind, signal, plugins, previewReads: before?.deployment.reads };
+      const shown = await runAndPrint(context, options, run, log);
       end = shown.deployment;
       return shown;
     } finally {
@@ -244,13 +248,14 @@ export async function deploy(given: CommandContext, action: DeploymentKind, opti
   const passphrase = await passphraseFor(locate(given, options));
   const context = { ...given, env: { ...given.env, PULUMI_CONFIG_PASSPHRASE: passphrase } };
   const { signal, stop } = listenForInterrupts(context);
+  const plugins = new PluginHost();
   try {
     const kind = action === "preview" ? "up" : action;
     if (isPreviewOnly) return conclude(context, options, await preview(context, options, kind, signal));
     let before: DeploymentOutcome | undefined;
     // --json prints a single document, the result of the update, so it skips the preview.
     if (options.skipPreview !== true && options.json !== true) {
-      before = await preview(context, options, kind, signal);
+      before = await preview(context, options, kind, signal, plugins);
       if (!before.deployment.succeeded) return conclude(context, options, before);
       // Without changes there is nothing to confirm.
       if (options.yes !== true && !before.deployment.hasChanges) return conclude(context, options, before);
@@ -259,10 +264,11 @@ export async function deploy(given: CommandContext, action: DeploymentKind, opti
         return exitCodes.error;
       }
     }
-    const shown = await runAndRecord(context, options, kind, signal, before);
+    const shown = await runAndRecord(context, options, kind, signal, before, plugins);
     if (options.report !== undefined && options.json !== true) context.stdout.write(`wrote ${options.report}\n`);
     return conclude(context, options, shown);
   } finally {
+    await plugins.close();
     stop();
   }
 }
