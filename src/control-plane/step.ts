@@ -49,7 +49,10 @@ export function effectsOf(step: Step): readonly (NodeEffect | EtcdEffectKind)[] 
 
 /** Returns the sections that must be fresh before a step runs, besides the votes. For a wait, returns those that show its condition. */
 export function sectionsNeededBy(step: Step): readonly SectionName[] {
-  if (isEtcdStep(step)) return etcdStepKind(step).needs.map((section) => `etcd-${section}` as const);
+  if (isEtcdStep(step)) {
+    const { needs, needsTools = false } = etcdStepKind(step);
+    return [...needs, ...(needsTools ? (["tool"] as const) : [])].map((section) => `etcd-${section}` as const);
+  }
   // A step with a precondition could start or stop the node's etcd member.
   const ofMember = step.condition === undefined ? [] : (["etcd-data", "etcd-definition"] as const);
   return [...nodeStepKind(step).needs, ...ofMember];

@@ -49,7 +49,7 @@ const freshName = ".quorate-restore";
 export const restoringSnapshot: EtcdStepKind<EtcdRestoreSnapshotStep, "restoreEtcdSnapshot" | "installEtcdData"> = {
   kind: "etcdRestoreSnapshot",
   effects: ["restoreEtcdSnapshot", "installEtcdData"],
-  needs: ["data", "service", "definition", "snapshots", "tool"],
+  needs: ["data", "service", "definition", "snapshots"],
   describe: (step) => `restore ${step.path} as a new cluster`,
   variables: (step) => ({
     path: step.path,

@@ -41,7 +41,7 @@ export const savingSnapshot: EtcdStepKind<
 > = {
   kind: "etcdSaveSnapshot",
   effects: ["saveEtcdSnapshot", "verifyEtcdSnapshot", "keepEtcdSnapshot"],
-  needs: ["data", "service", "snapshots", "tool"],
+  needs: ["data", "service", "snapshots"],
   describe: (step) =>
     step.isOfFiles === true
       ? `save a snapshot of the stopped member's files to ${step.path} and verify it; ${lastWritesCaveat}`
