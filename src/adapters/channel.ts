@@ -1,11 +1,11 @@
 // Starts a program whose standard input and output stay open in both directions.
 
 import { spawn } from "node:child_process";
+import type { Socket } from "node:net";
 import type { Channel } from "./node-shell";
+import { errorCharactersMax } from "./run-process";
 import { commandLineText, logExchange } from "./verbose-log";
 
-/** Large enough for the last output of any tool. */
-export const errorCharactersMax = 64 * 1024;
 /** How long a program may take to exit after the end of its input. */
 const exitPatienceMs = 2000;
 
@@ -39,6 +39,8 @@ export function startChannel({ file, args, environment }: Command, first: string
   };
   child.once("exit", (_code, signal) => {
     if (signal !== null) dropPipes();
+    // A background process that the program started, such as the master for a jump host, may keep standard error open.
+    else setTimeout(() => child.stderr.destroy(), 500).unref();
   });
   child.on("error", (error) => {
     stderr ||= error.message;
@@ -51,7 +53,11 @@ export function startChannel({ file, args, environment }: Command, first: string
       resolve({ exitCode, stderr });
     });
   });
+  const handles = [child, ...([child.stdin, child.stdout, child.stderr] as Socket[])];
+  for (const handle of handles) handle.unref();
   const kill = () => {
+    // Whoever kills the program may wait for its end.
+    child.ref();
     child.kill("SIGKILL");
     dropPipes();
   };

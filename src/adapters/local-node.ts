@@ -1,27 +1,25 @@
 // Treats the machine that quorate runs on as a node. It runs the same scripts as over ssh, in a local shell.
 
-import type { ControlPlaneDeclaration } from "../control-plane/declaration";
+import { type ControlPlaneDeclaration, probeTimeoutOf } from "../control-plane/declaration";
 import type { NodeAccess } from "../control-plane/node-access";
-import { startChannel } from "./channel";
 import { accessByLinks } from "./node-link";
-import { runProcess } from "./run-process";
-import { type RunScript, sectionsThrough, shellCommand } from "./script-run";
+import { SessionLink, type Transport } from "./session/session-link";
 
 /** Opens access to the nodes of a control plane that are declared as `local`. */
 export function openLocalNode(controlPlane: ControlPlaneDeclaration): NodeAccess {
   return accessByLinks(controlPlane, (node) => {
     const access = controlPlane.nodes[node]?.access;
     const isSudo = (access?.kind === "local" ? access.sudo : undefined) ?? true;
-    const run: RunScript = (script, secondsMax, streams) => {
-      const command = shellCommand(secondsMax, isSudo, streams && Buffer.byteLength(script));
-      return runProcess("sh", ["-c", command], { ...streams, input: script, timeoutMs: (secondsMax + 15) * 1000 });
-    };
-    return {
-      run,
-      runSections: (request) => sectionsThrough(run, node, request),
-      openChannel: async (script, secondsMax) =>
-        startChannel({ file: "sh", args: ["-c", shellCommand(secondsMax, isSudo, Buffer.byteLength(script))] }, script),
-      close: () => Promise.resolve(),
-    };
+    return new SessionLink(node, localTransport(isSudo), { timeoutSeconds: probeTimeoutOf(controlPlane) });
   });
+}
+
+export function localTransport(isSudo: boolean): Transport {
+  const command = (shell: string) => ({ file: "sh", args: ["-c", shell] });
+  return {
+    isSudo,
+    command,
+    connect: (shell, _timeoutSeconds, start) => start(command(shell)).reply,
+    explainLoss: () => Promise.resolve(undefined),
+  };
 }

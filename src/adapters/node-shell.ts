@@ -1,14 +1,9 @@
 // What an observation needs from the connection to one node, over ssh or in a local shell.
 
 import type { Readable, Writable } from "node:stream";
-import type { SectionScript } from "../control-plane/probe/script";
+import type { RequestedSection, SectionScript } from "../control-plane/probe/session-script";
 import type { ProbeSections } from "../core/probe-output";
 import type { UnreachableNode } from "../nodes/observation";
-
-export interface RequestedSection extends SectionScript {
-  /** The section is skipped if its fingerprint still has this value. */
-  readonly knownFingerprint?: string | undefined;
-}
 
 export interface SectionsRequest {
   /** These run in parallel. */
@@ -32,7 +27,7 @@ export interface SectionsAnswer {
   readonly connection: string;
 }
 
-/** The standard input and output of a script that is running on a node. */
+/** The standard input and output of a script that is running on a node. An open channel does not keep this process alive. */
 export interface Channel {
   readonly input: Writable;
   readonly output: Readable;

@@ -17,9 +17,17 @@ export interface ProcessOptions extends DataStreams {
 }
 
 /** Far more than the largest probe output. If a node prints endlessly, only its command fails, and the rest of the run continues. */
-const outputBytesMax = 32 * 1024 * 1024;
+export const outputBytesMax = 32 * 1024 * 1024;
+/** The result of a program that was killed for too much output. */
+export const tooMuchOutput: ScriptRun = {
+  stdout: new Uint8Array(),
+  stderr: `the output exceeded ${outputBytesMax / 1024 / 1024} MiB`,
+  exitCode: undefined,
+  isTimedOut: false,
+  isTooMuch: true,
+};
 /** Large enough for the line in which a script reports its result, plus the last output of any tool. */
-const errorCharactersMax = 64 * 1024;
+export const errorCharactersMax = 64 * 1024;
 
 /**
  * Runs a program in its own session, so that it has no terminal to prompt on, does not receive a Ctrl-C meant for quorate, and keeps
@@ -92,10 +100,7 @@ async function runToEnd(file: string, args: readonly string[], options: ProcessO
   clearTimeout(timer);
   data?.destroy();
   await Promise.all([feeding, draining]);
-  if (printedBytes > outputBytesMax) {
-    const why = `the output exceeded ${outputBytesMax / 1024 / 1024} MiB`;
-    return { stdout: new Uint8Array(), stderr: why, exitCode: undefined, isTimedOut: false, isTooMuch: true };
-  }
+  if (printedBytes > outputBytesMax) return tooMuchOutput;
   // A program that could not be started has a negative exit code here.
   const exitCode = child.exitCode === null || child.exitCode < 0 ? undefined : child.exitCode;
   return { stdout: Buffer.concat(chunks), stderr, exitCode, isTimedOut };

@@ -1,23 +1,18 @@
-// Runs scripts on a node, over ssh or in a local shell, and interprets their results. A probe script reads the state of the node.
-// A step script performs one step of a plan.
+// Runs the script of a step on a node, over ssh or in a local shell, and interprets its result.
 
 import { randomBytes } from "node:crypto";
 import { hostname, userInfo } from "node:os";
 import type { Readable, Writable } from "node:stream";
-import { renderSections } from "../control-plane/probe/script";
 import type { AppliedStep, CollectStep, DeliverStep } from "../control-plane/step";
 import { renderCollectScript, renderDeliverScript, renderStepScript } from "../control-plane/text/step-script";
 import { knownFields } from "../core/known-fields";
 import { oneLine } from "../core/printable";
-import { splitSections } from "../core/probe-output";
 import type { LocalFile, ReplacedFile, StepOutcome, TransferOutcome } from "../core/step";
 import { stepTimeoutSeconds } from "../etcd/database-size";
 import { snapshotMismatchMessage } from "../etcd/steps/collect-snapshot";
 import { nodeObservationVersion, type UnreachableNode } from "../nodes/observation";
 import { parseLock } from "../nodes/probe/host";
 import { isCutOff, localFiles } from "./local-files";
-import type { SectionsAnswer, SectionsRequest } from "./node-shell";
-import { logProbeSections } from "./verbose-nodes";
 
 /** The result of a script, as observed by the caller. */
 export interface ScriptRun {
@@ -48,30 +43,6 @@ export type RunScript = (
 
 /** Enough for 8 GiB, the largest database size that etcd recommends, at 10 Mbit/s. A dead connection fails much earlier. */
 const transferSecondsMax = 7200;
-
-/** Runs probe sections through `run`. Node failures are returned, not thrown. */
-export async function sectionsThrough(
-  run: RunScript,
-  node: string,
-  request: SectionsRequest,
-): Promise<SectionsAnswer | UnreachableNode> {
-  const boundary = newBoundary();
-  const secondsMax = Math.max(0, ...request.sections.map(({ deadlineSeconds }) => deadlineSeconds)) + 5;
-  const result = await run(renderSections(request.sections, boundary), secondsMax);
-  if ("kind" in result) return result;
-  const sections = splitSections(Buffer.from(result.stdout).toString("latin1"), boundary);
-  logProbeSections(node, sections);
-  if (result.isTimedOut || result.exitCode === 124)
-    return slowNode(node, `the probe did not finish in ${secondsMax} s`);
-  const hasStarted = Buffer.from(result.stdout).toString("latin1").includes(`@${boundary} begin `);
-  if (!hasStarted && isSudoRefused(result)) return unreachableNode(node, "sudo", sudoMessage(node, result));
-  if (!hasStarted && result.exitCode !== 0) {
-    const output = outputTail(result.stderr || Buffer.from(result.stdout).toString("utf8"));
-    const why = output || `exit code ${result.exitCode ?? "unknown"}`;
-    return unreachableNode(node, "connect", `connected to ${node}, but could not run the probe: ${why}`);
-  }
-  return { sections, unchanged: new Set(), fingerprints: new Map(), connection: boundary };
-}
 
 /** Applies one step through `run`. Node failures are returned, not thrown. */
 export async function applyThrough(run: RunScript, step: AppliedStep): Promise<StepOutcome> {
@@ -180,7 +151,7 @@ export function shellCommand(secondsMax: number, isSudo: boolean, scriptBytes?: 
 }
 
 /** Returns a random marker that does not occur in any other output. */
-function newBoundary(): string {
+export function newBoundary(): string {
   return randomBytes(16).toString("hex");
 }
 
@@ -213,19 +184,19 @@ function withoutResult(node: string, run: ScriptRun, secondsMax: number): StepOu
 }
 
 // Returns the end of a tool's output on one line.
-function outputTail(text: string): string {
+export function outputTail(text: string): string {
   return oneLine(text.trim().slice(-600), "; ");
 }
 
 // Source: sudo plugins/sudoers/{auth,logging,sudoers}.c and src/sudo.c. The "not found" message comes from the shell.
-function isSudoRefused(run: ScriptRun): boolean {
+export function isSudoRefused(run: ScriptRun): boolean {
   if (run.exitCode === 0) return false;
   return /^sudo: |is not (in the sudoers file|allowed to (run sudo|execute))|sudo: (command )?not found/m.test(
     run.stderr,
   );
 }
 
-function sudoMessage(node: string, run: ScriptRun): string {
+export function sudoMessage(node: string, run: ScriptRun): string {
   const sudoLine = run.stderr.split("\n").find((line) => /sudo/.test(line)) ?? "";
   return `passwordless sudo failed on ${node}: ${sudoLine.trim().slice(0, 300)}`;
 }

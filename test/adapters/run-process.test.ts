@@ -1,6 +1,8 @@
 import { expect } from "chai";
+import { localTransport } from "../../src/adapters/local-node";
 import { runProcess } from "../../src/adapters/run-process";
-import { applyThrough, type RunScript, sectionsThrough } from "../../src/adapters/script-run";
+import { applyThrough, type RunScript } from "../../src/adapters/script-run";
+import { SessionLink, type Transport } from "../../src/adapters/session/session-link";
 import { schedulerStep } from "../builders";
 import { expectWording } from "../wording";
 
@@ -20,7 +22,13 @@ describe("a node that prints 130 MB of zeros", function () {
   const run: RunScript = () => runProcess("head", ["-c", "130000000", "/dev/zero"], { timeoutMs: 50_000 });
 
   it("is reported as unreachable", async () => {
-    const answer = await sectionsThrough(run, "cp-0", { sections: [], timeoutSeconds: 10 });
+    const flooding = { file: "head", args: ["-c", "130000000", "/dev/zero"] };
+    const transport: Transport = {
+      ...localTransport(false),
+      connect: (_shell, _seconds, start) => start(flooding).reply,
+    };
+    const link = new SessionLink("cp-0", transport, { timeoutSeconds: 10 });
+    const answer = await link.runSections({ sections: [], timeoutSeconds: 10 });
     const message = "kind" in answer ? answer.message : undefined;
     expect(message).to.contain("cp-0").and.contain("32 MiB");
     expectWording(message);

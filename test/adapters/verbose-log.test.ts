@@ -54,8 +54,9 @@ describe("the verbose log of a node", function () {
       expect(JSON.stringify(await nodes.observe("cp-0"))).to.contain(planted);
     });
     expect(log).to.contain("> cp-0: step writeManifest kube-scheduler.yaml [stageManifest, archiveManifest, install");
-    expect(log).to.match(/> sh -c 'exec timeout .* < script of \d+ bytes\n/);
-    expect(log).to.match(/< exit 0, stdout \d+ bytes, stderr 0 bytes \(\d+ ms\)\n/);
+    expect(log).to.match(/> sh -c 'exec timeout .* sh -s'\n/);
+    expect(log).to.match(/> cp-0: request of \d+ bytes\n/);
+    expect(log).to.match(/< cp-0: answered, \d+ bytes \(\d+ ms\)\n/);
     expect(log).to.match(/cp-0: probe sections: host exit 0, \d+ bytes.*; manifests exit 0, \d+ bytes/);
     expect(log).to.contain("< cp-0: manifests: 1; containers: 0 of 0 running, from crictl");
     expectNoSecrets(log, [planted, renderManifest(step.manifest)]);

@@ -1,4 +1,4 @@
-// Reaches nodes with the system's ssh. Each node has one shared connection, and each probe or step is one session on it.
+// Reaches nodes with the system's ssh. Each node has one shared connection, which stays open until the nodes are closed.
 
 import pLimit from "p-limit";
 import { type ControlPlaneDeclaration, probeTimeoutOf } from "../../control-plane/declaration";
@@ -6,7 +6,7 @@ import type { NodeAccess } from "../../control-plane/node-access";
 import { inputError } from "../../core/errors";
 import { accessByLinks } from "../node-link";
 import { type PrivateDirectory, privateDirectory } from "../private-directory";
-import { sectionsThrough } from "../script-run";
+import { SessionLink } from "../session/session-link";
 import { SshConnection } from "./connection";
 
 export interface SshNodesOptions {
@@ -14,6 +14,8 @@ export interface SshNodesOptions {
   readonly parallel?: number;
   /** Connection timeout in seconds. Default: the probe timeout. */
   readonly connectTimeoutSeconds?: number;
+  /** The session on a node ends when it has not heard from this process for so many seconds. Default: 60. */
+  readonly silenceSeconds?: number;
 }
 
 /** Opens access to the nodes of a control plane that are declared as `ssh`. Connects to each node on first use. */
@@ -25,21 +27,19 @@ export function openSshNodes(controlPlane: ControlPlaneDeclaration, options: Ssh
     const access = controlPlane.nodes[node]?.access;
     if (access?.kind !== "ssh") throw inputError(`node ${node} is not declared with ssh access`);
     directory ??= privateDirectory();
-    const { connectTimeoutSeconds = probeTimeoutOf(controlPlane) } = options;
-    const connection = new SshConnection(node, access, directory.path, count++, connectTimeoutSeconds);
+    const declaredSeconds = probeTimeoutOf(controlPlane);
+    const { connectTimeoutSeconds = declaredSeconds, silenceSeconds } = options;
+    const connection = new SshConnection(node, access, directory.path, count++);
+    const link = new SessionLink(node, connection, { timeoutSeconds: connectTimeoutSeconds, silenceSeconds });
     return {
-      run: (script, secondsMax, streams) => limit(() => connection.run(script, secondsMax, 0, streams)),
+      run: (script, secondsMax, streams) => limit(() => link.run(script, secondsMax, streams)),
       runSections: (request) => {
-        if (request.timeoutSeconds !== probeTimeoutOf(controlPlane))
-          connection.setConnectTimeout(request.timeoutSeconds);
-        return sectionsThrough(
-          (script, secondsMax) => limit(() => connection.run(script, secondsMax, 1)),
-          node,
-          request,
-        );
+        const timeoutSeconds =
+          request.timeoutSeconds === declaredSeconds ? connectTimeoutSeconds : request.timeoutSeconds;
+        return limit(() => link.runSections({ ...request, timeoutSeconds }));
       },
-      openChannel: (script, secondsMax) => connection.openChannel(script, secondsMax),
-      close: () => connection.close(),
+      openChannel: (script, secondsMax) => link.openChannel(script, secondsMax),
+      close: () => link.close(),
     };
   });
   return {

@@ -26,7 +26,9 @@ export function classifySshError(stderr: string): { readonly level: UnreachableL
   const lines = stderr
     .split(/\r?\n/)
     .map((line) => line.trim())
-    .filter((line) => line !== "" && !line.startsWith("@"));
+    .filter((line) => line !== "" && !line.startsWith("@"))
+    // ssh logs in by itself if it cannot use the shared connection, so these lines never have the cause.
+    .filter((line) => !/^(mux_client_request_session: session request failed|Control socket connect)/.test(line));
   for (const [level, pattern] of patterns) {
     const words = lines.find((line) => pattern.test(line));
     if (words !== undefined) return { level, words: words.slice(0, 300) };

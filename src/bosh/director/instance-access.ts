@@ -6,6 +6,7 @@ import { SshConnection } from "../../adapters/open-ssh-node/connection";
 import type { SshAccess } from "../../adapters/open-ssh-node/ssh-options";
 import { privateDirectory } from "../../adapters/private-directory";
 import { applyThrough, type RunScript } from "../../adapters/script-run";
+import { SessionLink } from "../../adapters/session/session-link";
 import { isRecoveryError, RecoveryError } from "../../core/errors";
 import { renderTemplate } from "../../core/template";
 import { type InstanceRef, instanceName } from "../deployment";
@@ -90,18 +91,13 @@ function writeConfig(target: ShellTarget, lines: readonly string[]): string {
 function connectBySsh(node: string, target: ShellTarget) {
   const directory = privateDirectory();
   // The name becomes part of a HostKeyAlias, which should not contain a slash.
-  const connection = new SshConnection(
-    node.replace("/", "-"),
-    shellAccess(target),
-    directory.path,
-    0,
-    connectTimeoutSeconds,
-  );
-  const run: RunScript = (script, secondsMax) => connection.run(script, secondsMax, 0);
+  const alias = node.replace("/", "-");
+  const connection = new SshConnection(alias, shellAccess(target), directory.path, 0);
+  const link = new SessionLink(alias, connection, { timeoutSeconds: connectTimeoutSeconds });
   return {
-    run,
+    run: link.run,
     close: async () => {
-      await connection.close();
+      await link.close();
       directory.remove();
     },
   };

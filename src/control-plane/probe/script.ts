@@ -1,6 +1,5 @@
 // Renders the probe, a read-only script for one node. It has one section per topic, such as manifests or services. The sections run in
-// parallel, each with its own timeout. Their output is then printed one section at a time, between marker lines. The markers contain a
-// random boundary string, so that nothing on the node can forge the end of a section.
+// parallel, each with its own timeout.
 
 import { limits } from "../../core/limits";
 import { timeoutMarker } from "../../core/probe-output";
@@ -18,11 +17,10 @@ import { containersIn, podIdentity } from "../../nodes/pod";
 import { serviceQueries } from "../../nodes/probe/services";
 import { type ControlPlaneDeclaration, canBeSetUp, probeTimeoutOf } from "../declaration";
 import { checkedMove } from "../plan/moved-machine";
+import { renderRequest, renderSessionStart, type SectionScript, SentTexts } from "./session-script";
 
 /** Larger manifests are not read. kubeadm's manifests are 2 to 5 KB. */
 const manifestBytesMax = limits.manifestBytes.max;
-/** Longer section output is truncated. The kubelet's `/pods` response on a full worker is about 2 MB, and a third more in base64. */
-const sectionBytesMax = 16_000_000;
 /** The containers section starts no new query after this many seconds. */
 const patienceSeconds = 12;
 
@@ -30,15 +28,7 @@ const patienceSeconds = 12;
 const deadlines = { host: 10, manifests: 10, containers: 25, services: 20, residue: 10 } as const;
 const machineDeadlines = { equipment: 15, registration: 10 } as const;
 
-/** One section of the probe. */
-export interface SectionScript {
-  readonly name: string;
-  /** Already scaled by the probe timeout. */
-  readonly deadlineSeconds: number;
-  readonly text: string;
-}
-
-/** Renders the probe of one declared node. `boundary` must be random for every run. `withClues` adds the diagnostics sections. */
+/** Renders a script that probes one declared node once, without a session. `boundary` must be random for every run. `withClues` adds the diagnostics sections. */
 export function renderProbe(
   controlPlane: ControlPlaneDeclaration,
   node: string,
@@ -46,12 +36,8 @@ export function renderProbe(
   withClues = false,
   timeoutSeconds = probeTimeoutOf(controlPlane),
 ): string {
-  return renderSections(probeSections(controlPlane, node, withClues, timeoutSeconds), boundary);
-}
-
-/** Renders a script that runs these sections once. */
-export function renderSections(sections: readonly SectionScript[], boundary: string): string {
-  return renderTemplate("control-plane/probe", { sections, boundary, sectionBytesMax });
+  const sections = probeSections(controlPlane, node, withClues, timeoutSeconds);
+  return renderSessionStart() + renderRequest(new SentTexts().sectionCommands(sections), boundary, 0);
 }
 
 /** Renders the sections of one declared node. `withClues` adds the diagnostics sections. */

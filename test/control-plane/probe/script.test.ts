@@ -135,7 +135,7 @@ describe("renderProbe", function () {
   it("loses only the section that hangs, after its timeout", () => {
     shim("hostname", "sleep 60");
     const started = Date.now();
-    const seen = run((script) => script.replace("timeout -s KILL 10 sh", "timeout -s KILL 1 sh"));
+    const seen = run((script) => script.replace("start_section host 10 ", "start_section host 1 "));
     expect(Date.now() - started).to.be.lessThan(15_000);
     expect(kinds(seen)).to.deep.equal(["unknown", "seen", "seen", "seen"]);
     expectWording(seen.host.kind === "unknown" ? seen.host.reason : undefined);

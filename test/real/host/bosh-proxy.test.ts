@@ -19,6 +19,7 @@ import { tmpdir, userInfo } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect } from "chai";
+import { SessionLink } from "../../../src/adapters/session/session-link";
 import { SshConnection } from "../../../src/adapters/open-ssh-node/connection";
 import { connectDirector } from "../../../src/bosh/director/connect-director";
 import { openInstances, shellAccess } from "../../../src/bosh/director/instance-access";
@@ -230,8 +231,9 @@ describe("BOSH through a jumpbox or proxy", () => {
     writeFileSync(join(instance.root, "data"), data);
     const options = shellOptions({ ...(await deployment("localhost", "127.0.0.1")), ...viaJumpbox() });
     const result = await withInstanceShell(options, pksDeploymentName, pksBrokenMaster, async (target) => {
-      const connection = new SshConnection("vm", shellAccess(target), dirname(target.identityFile), 0, 15);
-      return connection.run(`cat ${instance.root}/data`, 30, 0).finally(() => connection.close());
+      const connection = new SshConnection("vm", shellAccess(target), dirname(target.identityFile), 0);
+      const link = new SessionLink("vm", connection, { timeoutSeconds: 15 });
+      return link.run(`cat ${instance.root}/data`, 30).finally(() => link.close());
     });
     expect("stdout" in result && data.equals(result.stdout)).to.equal(true);
   });

@@ -1,24 +1,28 @@
 #!/bin/bash
-# Stands before ssh on the PATH of a command under test. A step's script that it carries stops before the effect that
-# $QUORATE_TEST_HOLD/point counts to (from 0, over all scripts), says so on the node, and goes on once it is let go there.
+# Replaces ssh on the PATH of a command under test. A step's script pauses before the effect whose index is in $QUORATE_TEST_HOLD/point
+# (from 0, across all scripts). It then creates /run/quorate-held on the node, and continues once /run/quorate-let-go exists.
 hold=$QUORATE_TEST_HOLD
 real=/usr/bin/ssh
-case "$*" in *"sh -s"*) ;; *) exec "$real" "$@" ;; esac
-script=$(mktemp "$hold/script.XXXXXX")
-cat >"$script"
-if grep -q '^# effect: ' "$script"; then
-  held=$(mktemp "$hold/held.XXXXXX")
-  (
-    flock 9
-    awk -v n="$(cat "$hold/count" 2>/dev/null || echo 0)" -v point="$(cat "$hold/point")" -v count="$hold/count" -v seen="$hold/effects" '
-      /^# effect: / {
-        if (n == point) print "touch /run/quorate-held; while [ ! -e /run/quorate-let-go ]; do sleep 0.1; done"
-        print $3 >> seen
-        n++
-      }
-      { print }
-      END { print n > count }' "$script" >"$held"
-  ) 9>"$hold/lock"
-  exec "$real" "$@" <"$held"
+# Works line by line, because a session's input stays open.
+holding() {
+  local LC_ALL=C line effect
+  while IFS= read -r line; do
+    if [[ "$line" == "# effect: "* ]]; then
+      read -r _ _ effect _ <<<"$line"
+      (
+        flock 9
+        count=$(cat "$hold/count" 2>/dev/null || echo 0)
+        if [ "$count" = "$(cat "$hold/point")" ]; then
+          echo "touch /run/quorate-held; while [ ! -e /run/quorate-let-go ]; do sleep 0.1; done"
+        fi
+        echo "$effect" >>"$hold/effects"
+        echo "$((count + 1))" >"$hold/count"
+      ) 9>"$hold/lock"
+    fi
+    printf '%s\n' "$line"
+  done
+}
+if [[ "$*" == *"sh -s"* ]]; then
+  exec "$real" "$@" < <(holding 2>/dev/null)
 fi
-exec "$real" "$@" <"$script"
+exec "$real" "$@"

@@ -1,0 +1,228 @@
+// The link to one node. Probes and steps are requests to a session, a shell that stays open for the whole run. Only binary streams
+// get a channel of their own.
+
+import { renderSessionStart, stepCommands } from "../../control-plane/probe/session-script";
+import { quoteWord } from "../../core/quote";
+import type { UnreachableNode } from "../../nodes/observation";
+import { type Command, startChannel } from "../channel";
+import type { NodeLink } from "../node-link";
+import type { Channel, SectionsAnswer, SectionsRequest } from "../node-shell";
+import { runProcess, textOf } from "../run-process";
+import { type DataStreams, type ScriptRun, shellCommand, slowNode } from "../script-run";
+import { logProbeSections } from "../verbose-nodes";
+import { failedShell, fingerprintsName, sectionsOf, stepRunOf } from "./replies";
+import { type Reply, ShellSession } from "./shell-session";
+
+/** How shell commands reach a node. */
+export interface Transport {
+  readonly isSudo: boolean;
+  /** Logs in and runs `shell`. `start` starts the program and asks for a first reply. */
+  connect(
+    shell: string,
+    timeoutSeconds: number,
+    start: (command: Command) => Starting,
+  ): Promise<Reply | UnreachableNode>;
+  /** Returns the program that runs `shell` next to the first one, over the same connection if possible. */
+  command(shell: string): Command;
+  /** Returns why the connection was lost, or undefined if it was the shell on the node that ended. */
+  explainLoss(run: ScriptRun): Promise<UnreachableNode | undefined>;
+}
+
+export interface Starting {
+  readonly reply: Promise<Reply>;
+  /** Gives up on the reply. */
+  abandon(): void;
+}
+
+export interface LinkOptions {
+  /** The timeout for a login, unless a probe has its own. */
+  readonly timeoutSeconds: number;
+  /** The session on the node ends when it has not heard from this process for so long. Default: 60. */
+  readonly silenceSeconds?: number | undefined;
+}
+
+/** The first session, which also carries the connection, and the sessions that were opened while it was busy. */
+interface Connection {
+  readonly id: string;
+  readonly sessions: [ShellSession, ...ShellSession[]];
+  /** The first session's temporary directory on the node. */
+  readonly directory: string;
+}
+
+interface Failure {
+  readonly failure: UnreachableNode;
+  /** Set if the node was reached, but the session could not start. */
+  readonly isReached?: boolean;
+}
+
+/** sudo may only run `timeout`, so a session has a limit. The session's own watchdog ends it long before. */
+const sessionSecondsMax = 7 * 24 * 3600;
+/** Time for a script to be killed after its timeout, and for its output to arrive. */
+const marginSeconds = 15;
+
+export class SessionLink implements NodeLink {
+  private connection: Connection | undefined;
+  private connecting: Promise<Connection | Failure> | undefined;
+  private timeoutSeconds: number;
+  private readonly silenceSeconds: number;
+
+  constructor(
+    private readonly node: string,
+    private readonly transport: Transport,
+    options: LinkOptions,
+  ) {
+    this.timeoutSeconds = options.timeoutSeconds;
+    this.silenceSeconds = options.silenceSeconds ?? 60;
+  }
+
+  async runSections(request: SectionsRequest, retries = 1): Promise<SectionsAnswer | UnreachableNode> {
+    this.timeoutSeconds = request.timeoutSeconds;
+    const taken = await this.take();
+    if ("failure" in taken) return taken.failure;
+    const { session, id } = taken;
+    const sections =
+      id === request.knownConnection
+        ? request.sections
+        : request.sections.map(({ knownFingerprint: _, ...section }) => section);
+    const fingerprints = request.fingerprints && { ...request.fingerprints, name: fingerprintsName };
+    const longest = Math.max(0, ...sections.map(({ deadlineSeconds }) => deadlineSeconds));
+    const secondsMax = (fingerprints?.deadlineSeconds ?? 0) + longest + this.timeoutSeconds;
+    const reply = await session.ask(session.texts.sectionCommands(sections, fingerprints), secondsMax);
+    session.isTaken = false;
+    if (reply.isAnswered) {
+      const answer = sectionsOf(reply, sections);
+      logProbeSections(this.node, answer.sections);
+      return { ...answer, connection: id };
+    }
+    // The node is only slow: if it were dead, ssh's keepalive would have closed the connection before this timeout.
+    if (reply.isTimedOut) return slowNode(this.node, `the probe did not finish in ${secondsMax} s`);
+    // A probe is read-only, so it can be repeated.
+    if (retries > 0 && reply.isTooMuch !== true) return this.runSections(request, retries - 1);
+    return (await this.transport.explainLoss(reply)) ?? failedShell(this.node, reply);
+  }
+
+  readonly run = async (
+    script: string,
+    secondsMax: number,
+    streams?: DataStreams,
+  ): Promise<ScriptRun | UnreachableNode> => {
+    const taken = await this.takeAnswering();
+    if ("failure" in taken)
+      // A step needs no temporary directory, so it may work where a session does not. Otherwise it reports its own error.
+      return taken.isReached === true ? this.runApart(script, secondsMax, streams) : taken.failure;
+    if (streams !== undefined) {
+      taken.session.isTaken = false;
+      return this.runApart(script, secondsMax, streams);
+    }
+    const reply = await taken.session.ask(stepCommands(script, secondsMax), this.patienceSeconds(secondsMax));
+    taken.session.isTaken = false;
+    return reply.isAnswered ? stepRunOf(reply) : ((await this.transport.explainLoss(reply)) ?? reply);
+  };
+
+  async openChannel(script: string, secondsMax: number): Promise<Channel | UnreachableNode> {
+    const connection = await this.connect();
+    if ("failure" in connection) return connection.failure;
+    // When the session ends, it stops every script that has such a file open.
+    const text = `umask 077\nexec 6>${quoteWord(connection.directory)}/channel.$$\n${script}`;
+    return startChannel(this.transport.command(this.shell(secondsMax, Buffer.byteLength(text))), text);
+  }
+
+  /** Closes the connection. Safe to call twice. */
+  async close(): Promise<void> {
+    await this.connecting;
+    await this.disconnect();
+  }
+
+  private async runApart(script: string, secondsMax: number, streams: DataStreams | undefined) {
+    const {
+      file,
+      args,
+      environment = {},
+    } = this.transport.command(this.shell(secondsMax, streams && Buffer.byteLength(script)));
+    const timeoutMs = this.patienceSeconds(secondsMax) * 1000;
+    const run = await runProcess(file, args, { ...streams, input: script, environment, timeoutMs });
+    return (await this.transport.explainLoss(run)) ?? run;
+  }
+
+  /** Like `take`, but first checks that the session still answers. A step cannot be sent again if that turns out later. */
+  private async takeAnswering(retries = 1): ReturnType<SessionLink["take"]> {
+    const taken = await this.take();
+    if ("failure" in taken) return taken;
+    const reply = await taken.session.ask([], this.patienceSeconds(0));
+    if (reply.isAnswered) return taken;
+    return retries > 0 ? this.takeAnswering(retries - 1) : this.explain(reply);
+  }
+
+  /** Takes an idle session, or opens one. */
+  private async take(): Promise<{ readonly session: ShellSession; readonly id: string } | Failure> {
+    const connection = await this.connect();
+    if ("failure" in connection) return connection;
+    const { sessions, id } = connection;
+    const idle = sessions.find(({ isOpen, isTaken }) => isOpen && !isTaken);
+    if (idle !== undefined) {
+      idle.isTaken = true;
+      return { session: idle, id };
+    }
+    const { session, reply } = this.start(this.transport.command(this.shell(sessionSecondsMax)));
+    sessions.push(session);
+    return (await reply).isAnswered ? { session, id } : this.explain(await reply);
+  }
+
+  private async connect(): Promise<Connection | Failure> {
+    if (this.connection?.sessions[0].isOpen === true) return this.connection;
+    this.connecting ??= this.logIn().finally(() => {
+      this.connecting = undefined;
+    });
+    return this.connecting;
+  }
+
+  private async logIn(): Promise<Connection | Failure> {
+    await this.disconnect();
+    let session: ShellSession | undefined;
+    const reply = await this.transport.connect(this.shell(sessionSecondsMax), this.timeoutSeconds, (command) => {
+      const started = this.start(command);
+      session = started.session;
+      return { reply: started.reply, abandon: () => started.session.abandon() };
+    });
+    if ("kind" in reply) return { failure: reply };
+    const directory = new RegExp(`@${reply.boundary} directory (/[\\w./-]+)`).exec(textOf(reply))?.[1];
+    if (session === undefined || !reply.isAnswered || directory === undefined) {
+      await session?.close();
+      return this.explain(reply);
+    }
+    session.isTaken = false;
+    this.connection = { id: reply.boundary, sessions: [session], directory };
+    return this.connection;
+  }
+
+  private start(command: Command) {
+    const session = new ShellSession(this.node, startChannel(command, renderSessionStart()), this.silenceSeconds);
+    const checkSeconds = Math.ceil(this.silenceSeconds / 12);
+    // sudo alone can take half a minute when DNS is down.
+    const reply = session.ask(
+      [`start_watchdog ${checkSeconds}`, "print_directory"],
+      this.patienceSeconds(3 * this.timeoutSeconds),
+    );
+    return { session, reply };
+  }
+
+  private async disconnect(): Promise<void> {
+    const sessions = this.connection?.sessions ?? [];
+    this.connection = undefined;
+    await Promise.all(sessions.map((session) => session.close()));
+  }
+
+  private async explain(reply: Reply): Promise<Failure> {
+    if (reply.isTimedOut) return { failure: slowNode(this.node, `the shell on ${this.node} did not respond in time`) };
+    const lost = await this.transport.explainLoss(reply);
+    return lost === undefined ? { failure: failedShell(this.node, reply), isReached: true } : { failure: lost };
+  }
+
+  private shell(secondsMax: number, scriptBytes?: number): string {
+    return shellCommand(secondsMax, this.transport.isSudo, scriptBytes);
+  }
+
+  private patienceSeconds(secondsMax: number): number {
+    return secondsMax + this.timeoutSeconds + marginSeconds;
+  }
+}

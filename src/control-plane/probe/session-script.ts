@@ -1,0 +1,83 @@
+// Renders the input of a session: a shell on a node that runs one request after the other (templates/control-plane/session.hbs).
+// The output of each section is printed between marker lines. The markers contain a random boundary string, so that nothing on the
+// node can forge the end of a section.
+
+import { quoteWord } from "../../core/quote";
+import { renderTemplate } from "../../core/template";
+
+/** One section of the probe. */
+export interface SectionScript {
+  readonly name: string;
+  /** Already scaled by the probe timeout. */
+  readonly deadlineSeconds: number;
+  readonly text: string;
+}
+
+export interface RequestedSection extends SectionScript {
+  /** The section is skipped if its fingerprint still has this value. */
+  readonly knownFingerprint?: string | undefined;
+}
+
+/** Longer section output is truncated. The kubelet's `/pods` response on a full worker is about 2 MB, and a third more in base64. */
+const sectionBytesMax = 16_000_000;
+
+/** Sections include the same shell functions. Cutting before each comment and function, and after each function, yields equal pieces. */
+const pieceStart = /(?<=\n)(?=#|\w+\(\) )|(?<=\n[})]\n)/;
+
+let start: string | undefined;
+
+/** Renders the functions that the requests call. */
+export function renderSessionStart(): string {
+  start ??= renderTemplate("control-plane/session", { sectionBytesMax });
+  return start;
+}
+
+/**
+ * Renders a request. `boundary` must be random for every request. The session ends unless another request arrives within
+ * `leaseSeconds`. The braces keep a request that is truncated in transit from running.
+ */
+export function renderRequest(commands: readonly string[], boundary: string, leaseSeconds: number): string {
+  return ["{", `begin_request ${quoteWord(boundary)} ${leaseSeconds}`, ...commands, "end_request", "}\n"].join("\n");
+}
+
+/** Returns the commands that run the script of a step. */
+export function stepCommands(script: string, secondsMax: number): readonly string[] {
+  return ["check_path", `run_step ${secondsMax} ${quoteWord(script)}`];
+}
+
+/** The texts that one session has received. It keeps them in shell variables, so each is sent once. */
+export class SentTexts {
+  private readonly variables = new Map<string, string>();
+  private count = 0;
+
+  /** Returns the commands that run sections in parallel. `fingerprints` runs to its end first. The caller must send the commands. */
+  sectionCommands(sections: readonly RequestedSection[], fingerprints?: SectionScript): readonly string[] {
+    const commands = ["check_path"];
+    const startSection = ({ name, deadlineSeconds, text, knownFingerprint }: RequestedSection) => {
+      const stored = this.store(text, commands, () => {
+        const pieces = text.split(pieceStart).map((piece) => this.store(piece, commands, () => quoteWord(piece)));
+        return `"${pieces.join("")}"`;
+      });
+      const known = knownFingerprint === undefined ? "" : ` ${quoteWord(knownFingerprint)}`;
+      commands.push(`start_section ${quoteWord(name)} ${deadlineSeconds} "${stored}"${known}`);
+    };
+    if (fingerprints !== undefined) {
+      startSection(fingerprints);
+      commands.push(`read_fingerprints ${quoteWord(fingerprints.name)}`);
+    }
+    for (const section of sections) startSection(section);
+    return [...commands, "print_sections"];
+  }
+
+  /** Returns the expansion of the variable that holds `text`. An unset variable ends the session, so no section runs incomplete. */
+  private store(text: string, commands: string[], quoted: () => string): string {
+    const known = this.variables.get(text);
+    if (known !== undefined) return known;
+    const value = quoted();
+    const variable = `q${this.count++}`;
+    const expansion = `\${${variable}?}`;
+    this.variables.set(text, expansion);
+    commands.push(`${variable}=${value}`);
+    return expansion;
+  }
+}
