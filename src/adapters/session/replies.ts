@@ -29,15 +29,16 @@ function fingerprintsOf(sections: ProbeSections): ReadonlyMap<string, string> {
   return new Map([...lines].map(([, name = "", value = ""]) => [name, value]));
 }
 
-/** Returns the result of a step's script. Its standard error is part of its output. */
+/** Returns the result of a step's script. */
 export function stepRunOf(reply: Reply): ScriptRun {
   if (!reply.isAnswered) return reply;
   const text = Buffer.from(reply.stdout).toString("latin1");
   const exit = new RegExp(`\\n@${reply.boundary} exit (\\d+)\\r?\\n`).exec(text);
-  const stdout = Buffer.from(reply.stdout.subarray(0, exit?.index ?? text.lastIndexOf(`@${reply.boundary} done`)));
+  const bytes = Buffer.from(reply.stdout);
+  const end = text.lastIndexOf(`@${reply.boundary} done`);
   return {
-    stdout,
-    stderr: stdout.toString("utf8"),
+    stdout: bytes.subarray(0, exit?.index ?? end),
+    stderr: exit === null ? "" : bytes.toString("utf8", exit.index + exit[0].length, end),
     exitCode: exit === null ? undefined : Number(exit[1]),
     isTimedOut: false,
   };

@@ -19,8 +19,8 @@ import { tmpdir, userInfo } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect } from "chai";
-import { SessionLink } from "../../../src/adapters/session/session-link";
 import { SshConnection } from "../../../src/adapters/open-ssh-node/connection";
+import { SessionLink } from "../../../src/adapters/session/session-link";
 import { connectDirector } from "../../../src/bosh/director/connect-director";
 import { openInstances, shellAccess } from "../../../src/bosh/director/instance-access";
 import { withInstanceShell } from "../../../src/bosh/director/instance-shell";
@@ -314,9 +314,11 @@ describe("BOSH through a jumpbox or proxy", () => {
       `const { openInstanceShell } = require("./src/bosh/director/instance-shell.ts");
       const { shellAccess } = require("./src/bosh/director/instance-access.ts");
       const { SshConnection } = require("./src/adapters/open-ssh-node/connection.ts");
+      const { SessionLink } = require("./src/adapters/session/session-link.ts");
       openInstanceShell(options, "${pksDeploymentName}", ${JSON.stringify(pksBrokenMaster)}).then(async ({ target }) => {
         const directory = require("./src/adapters/private-directory.ts").privateDirectory().path;
-        await new SshConnection("vm", shellAccess(target), directory, 0, 15).run("true", 10, 0);
+        const connection = new SshConnection("vm", shellAccess(target), directory, 0);
+        await new SessionLink("vm", connection, { timeoutSeconds: 15 }).run("true", 10);
         console.log(target.identityFile);
       });`,
     );

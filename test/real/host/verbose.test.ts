@@ -78,7 +78,9 @@ describe("--verbose over a real sshd", function () {
     const stable = (json: string) => json.replace(/"(seconds|duration|digest)": .*/g, "");
     expect(stable(verbose.stdout)).to.equal(stable(quiet.stdout));
     expect(JSON.parse(verbose.stdout).plan).not.to.be.empty;
-    expect(verbose.stderr).to.match(new RegExp(`> ssh -F \\S+ -p ${sshd.port} .* -o ControlMaster=yes .* -- 127.0.0.1 'exec sh -c .*\n`));
+    expect(verbose.stderr).to.match(
+      new RegExp(`> ssh -F \\S+ -p ${sshd.port} .* -o ControlMaster=yes .* -- 127.0.0.1 'exec sh -c .*\n`),
+    );
     expect(verbose.stderr).to.contain("cp-0: probe sections: host exit 0");
 
     const up = await run("up", "--yes", "--skip-preview", "--verbose");

@@ -67,7 +67,8 @@ describe("lost connections against a real sshd", function () {
     }
 
     const cuts: Readonly<Record<string, () => readonly number[]>> = {
-      "kill -9 of the ssh that runs it": () => operator.sshd.processesWith("ControlMaster=yes", operator.sshd.configFile),
+      "kill -9 of the ssh that runs it": () =>
+        operator.sshd.processesWith("ControlMaster=yes", operator.sshd.configFile),
       "killing the session on the node": () => operator.sshd.sessionProcesses,
     };
 
