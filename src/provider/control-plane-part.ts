@@ -87,8 +87,9 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
       const controlPlane = overrideProbeTimeout(declarationOf(inputs), context.probeTimeoutSeconds);
       return withNodes(openNodes, controlPlane, context, async ({ nodes, clock }) => {
         const record = context.openRecord(clock);
-        const observed =
-          (isToBeShown && cache.take(controlPlane, clock)) || (await observeAll(withRetiredNodes(controlPlane), nodes));
+        // Read every section. Passing `sections` lets the diagnosis and the repair reuse the ones that have not changed by then.
+        const observeNow = () => observeAll(withRetiredNodes(controlPlane), nodes, { sections: {} });
+        const observed = (isToBeShown && cache.take(controlPlane, clock)) || (await observeNow());
         const observations = withoutRetired(controlPlane, observed);
         if (!isToBeShown) cache.keep(controlPlane, clock, observed);
         const planner = plannerFor(controlPlane, context, { onlyNodes: record?.order.nodes });

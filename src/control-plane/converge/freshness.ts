@@ -15,7 +15,8 @@ const hashAgeMsMax = 60_000;
 /** No cheap check shows whether these have changed. */
 const alwaysRead: readonly string[] = [...voteSections, "etcd-keys", "etcd-hash"];
 
-const withHashes: SectionRequests = Object.fromEntries(
+/** Reads the votes and the hashes, and every other section if it has changed. */
+export const withHashes: SectionRequests = Object.fromEntries(
   sectionNames.filter((section) => !alwaysRead.includes(section)).map((section) => [section, "if-changed"]),
 );
 const withoutHashes: SectionRequests = { ...withHashes, "etcd-hash": "not-requested" };

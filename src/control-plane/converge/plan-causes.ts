@@ -6,6 +6,7 @@ import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import type { NodeAccess } from "../node-access";
 import { causesOutsidePlan, needsDiagnosis } from "../plan/diagnose";
+import { withHashes } from "./freshness";
 import { observeAll, observeSkippingHashes } from "./round";
 
 /** Observes the nodes again with diagnostics if the plan shows a problem. Returns the causes that the plan does not repair. */
@@ -19,6 +20,6 @@ export async function diagnosePlan(
   // The hashes have just been read. Read them again only if they differed, because the diagnosis must show the same fault.
   const { corrupt = [], isUndecided = false } = plan.etcd?.assessment.hashes ?? {};
   const observe = corrupt.length > 0 || isUndecided ? observeAll : observeSkippingHashes;
-  const observations = await observe(controlPlane, nodes, { withClues: true }, justSeen);
+  const observations = await observe(controlPlane, nodes, { withClues: true, sections: withHashes }, justSeen);
   return causesOutsidePlan(controlPlane, observations, plan);
 }
