@@ -8,9 +8,10 @@ export interface Figure {
   readonly ours: readonly number[];
   /** The baseline, whose runs alternate with quorate's. With a baseline, the target applies to the ratio `ours` / `theirs` of each run. */
   readonly against?: { readonly name: string; readonly theirs: readonly number[] };
-  /** The target. A figure with neither bound is only reported. */
+  /** The target. A figure without one is only reported. */
   readonly atMost?: number;
-  readonly atLeast?: number;
+  /** Marks a figure for the main table of docs/performance.md. Its name must be clear without its benchmark. */
+  readonly isHeadline?: boolean;
 }
 
 export type Point = readonly [x: number, y: number];
@@ -57,16 +58,14 @@ export function median(values: readonly number[]): number {
 }
 
 /** Returns the median of the runs (`value`), half of their range (`spread`) and the verdict. A median of NaN counts as "missed". */
-export function judge({ ours, against, atMost, atLeast }: Figure) {
+export function judge({ ours, against, atMost }: Figure) {
   const values = against === undefined ? ours : ours.map((own, run) => own / (against.theirs[run] ?? Number.NaN));
   const value = median(values);
   const spread = (Math.max(...values) - Math.min(...values)) / 2;
-  if (atMost === undefined && atLeast === undefined) return { value, spread, verdict: "" } as const;
-  const excess = (measured: number) => Math.max(measured - (atMost ?? measured), (atLeast ?? measured) - measured);
-  if (excess(value) <= 0) return { value, spread, verdict: "met" } as const;
+  if (atMost === undefined) return { value, spread, verdict: "" } as const;
+  if (value <= atMost) return { value, spread, verdict: "met" } as const;
   // A narrow miss is tolerated if it is within the spread. One very slow run widens the spread, so allow at most 10% of the target.
-  const tolerance = Math.min(spread, (atMost ?? atLeast ?? 0) / 10);
-  const isNear = excess(value) <= tolerance && values.some((measured) => excess(measured) <= 0);
+  const isNear = value - atMost <= Math.min(spread, atMost / 10) && values.some((measured) => measured <= atMost);
   return { value, spread, verdict: isNear ? "within the spread" : "missed" } as const;
 }
 
@@ -82,15 +81,14 @@ export function numberText(value: number): string {
 
 export function figureRows(figures: readonly Figure[]): Table["rows"] {
   const rows = figures.map((figure) => {
-    const { name, unit, ours, against, atMost, atLeast } = figure;
+    const { name, unit, ours, against, atMost } = figure;
     const { value, spread, verdict } = judge(figure);
     const amount = (values: readonly number[]) => `${numberText(median(values))} ${unit}`;
     const judged = `${numberText(value)}${ours.length > 1 ? ` ± ${numberText(spread)}` : ""}`;
     const sides = against
       ? [amount(ours), `${amount(against.theirs)}, ${against.name}`, judged]
       : [`${judged} ${unit}`, "", ""];
-    const target =
-      atMost !== undefined ? `≤ ${numberText(atMost)}` : atLeast !== undefined ? `≥ ${numberText(atLeast)}` : "";
+    const target = atMost === undefined ? "" : `≤ ${numberText(atMost)}`;
     return [name, ...sides, String(ours.length), target, verdict];
   });
   return [["measurement", "quorate", "baseline", "ratio", "runs", "target", "result"], ...rows];

@@ -10,6 +10,8 @@ import type { BenchResult } from "./figure";
 /** The context of a benchmark, which also collects its results. */
 export interface Bench extends BenchResult {
   readonly runs: number;
+  /** Whether to add CPU profiles. */
+  readonly profiles: boolean;
   /** An empty temporary directory, removed after the benchmark. */
   readonly directory: string;
   /** Registers a cleanup that runs after the benchmark, even if it fails. */

@@ -2,7 +2,6 @@
 
 import { mkdtempSync, readdirSync, readFileSync } from "node:fs";
 import type { Profiler } from "node:inspector";
-import { Session } from "node:inspector/promises";
 import { join } from "node:path";
 import { numberText, type Table } from "./figure";
 import { type Bench, type CommandOptions, measure } from "./measure";
@@ -25,20 +24,6 @@ export async function profile(
   const NODE_OPTIONS = `--require ${JSON.stringify(join(__dirname, "profiled.js"))}`;
   await measure(argv, { ...options, env: { ...options.env, NODE_OPTIONS, QUORATE_PROFILES: directory } });
   return readdirSync(directory).flatMap((name) => samplesOf(JSON.parse(readFileSync(join(directory, name), "utf8"))));
-}
-
-/** Profiles a function in this process. */
-export async function profileHere(work: () => void): Promise<readonly Sample[]> {
-  const session = new Session();
-  session.connect();
-  try {
-    await session.post("Profiler.enable");
-    await session.post("Profiler.start");
-    work();
-    return samplesOf({ script: "", bootMs: 0, ...(await session.post("Profiler.stop")) });
-  } finally {
-    session.disconnect();
-  }
 }
 
 function samplesOf({

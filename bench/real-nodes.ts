@@ -4,7 +4,6 @@ import { ok } from "node:assert/strict";
 import { join } from "node:path";
 import { findRun, runIds } from "../src/cli/engine/run-history";
 import { recordedControlPlane } from "../src/cli/recorded-control-plane";
-import { renderProbe } from "../src/control-plane/probe/script";
 import { quoteWord } from "../src/core/quote";
 import { findStack, openStack } from "../src/engine/stack";
 import { parseUrn } from "../src/engine/urn";
@@ -13,7 +12,7 @@ import type { LabHost, Site } from "../test/real/lab/lab";
 import type { Project } from "../test/real/lab/project";
 import type { LabSkipped } from "../test/real/lab/requirements";
 import { numberText, type Table } from "./figure";
-import { type Bench, findProgram, measure, quorate, secondsOfCommand } from "./measure";
+import { type Bench, findProgram, measure, quorate } from "./measure";
 
 /** Returns the lab, which is closed when the benchmark ends. If the lab is unavailable, records the reason and returns undefined. */
 export function useLab<Lab extends Site>(bench: Bench, lab: Lab | LabSkipped): Lab | undefined {
@@ -36,14 +35,17 @@ export function hostOf({ hosts }: Site, index: number): LabHost {
 }
 
 /** Returns the working directory and environment for a project's commands. */
-export function commandOptionsOf({ folder, environment, stack }: Project) {
+function commandOptionsOf({ folder, environment, stack }: Project) {
   return { cwd: folder, env: { ...environment, PULUMI_STACK: stack } };
 }
 
-/** Runs `quorate up --yes`, which must succeed. Returns its duration, peak memory and history entries. */
-export async function up(project: Project, samplesMemory = false) {
+/**
+ * Runs `quorate up --yes --json`, which must succeed. Returns its duration, peak memory and history entries. With `showsPreview`, it
+ * runs without `--json`, so it first prints a preview.
+ */
+export async function up(project: Project, { samplesMemory = false, showsPreview = false } = {}) {
   const startedAtMs = Date.now();
-  const { seconds, megabytes } = await measure([...quorate, "up", "--yes", "--json"], {
+  const { seconds, megabytes } = await measure([...quorate, "up", "--yes", ...(showsPreview ? [] : ["--json"])], {
     ...commandOptionsOf(project),
     samplesMemory,
   });
@@ -56,11 +58,17 @@ export async function up(project: Project, samplesMemory = false) {
 
 export type Repair = Awaited<ReturnType<typeof up>>;
 
+/** Returns the seconds from the start of a repair's first step to the exit of the command. */
+export function secondsFromFirstStep({ seconds, startedAtMs, entries }: Repair): number {
+  const firstMs = entries.find(({ kind }) => kind === "step-started")?.atMs ?? Number.NaN;
+  return seconds - (firstMs - startedAtMs) / 1000;
+}
+
 /**
- * Times a shell script, in seconds. The script can call `on HOST COMMAND` (ssh) and `copy FROM TO` (scp). These functions share one
+ * Times a shell script, both with its ssh logins (`seconds`) and from its first command on. The script can call `on HOST COMMAND` (ssh) and `copy FROM TO` (scp). These functions share one
  * connection per host, as quorate does.
  */
-export function timeScript(bench: Bench, lab: Site, script: string): Promise<number> {
+export async function timeScript(bench: Bench, lab: Site, script: string) {
   const options = ["-F", lab.sshConfig, "-o", `ControlPath=${join(bench.directory, "%n")}`].map(quoteWord).join(" ");
   const hosts = lab.hosts.map(({ name }) => name).join(" ");
   const input = `set -eu
@@ -68,8 +76,11 @@ on() { ssh -n ${options} "$@"; }
 copy() { scp -q ${options} "$@"; }
 trap 'for host in ${hosts}; do on -O exit $host; done' EXIT
 for host in ${hosts}; do on -MNf $host >/dev/null 2>&1 & done; wait
+echo "$EPOCHREALTIME"
 ${script}`;
-  return secondsOfCommand(["timeout", "900", "bash"], { input, cwd: bench.directory });
+  const { seconds, stdout } = await measure(["timeout", "900", "bash"], { input, cwd: bench.directory });
+  // The locale may use a decimal comma.
+  return { seconds, secondsFromFirstCommand: Date.now() / 1000 - Number.parseFloat(stdout.replace(",", ".")) };
 }
 
 /** Breaks down the last repair by step: the time of each step, and of the observations before it. */
@@ -104,32 +115,4 @@ export async function controlPlaneOf(project: Project) {
   );
   ok(recorded, "the stack has no control plane");
   return recorded.controlPlane;
-}
-
-/** Returns the probe: the script that quorate runs on a node to observe it. */
-export async function probeOf(project: Project, node: string): Promise<string> {
-  return renderProbe(await controlPlaneOf(project), node, "0".repeat(32));
-}
-
-/**
- * Measures the cost of running the probe script `input` once on a node. The elapsed time includes the work that etcd and the container
- * runtime do for the probe. The CPU time and the number of bytes read do not include that work.
- */
-export async function measureObservation(bench: Bench, what: string, host: LabHost, input: string): Promise<void> {
-  const { stdout, stderr } = await host.ssh(
-    "TIMEFORMAT='%R %U %S'; time sh; sed -n 's/^rchar: //p' /proc/$$/io >&2; :",
-    { input },
-  );
-  const [real = 0, user = 0, system = 0, read = 0] = stderr.trim().split(/\s+/).slice(-4).map(Number);
-  const costs = {
-    seconds: real,
-    "CPU seconds": user + system,
-    "kB sent": input.length / 1e3,
-    "kB received": stdout.length / 1e3,
-    "MB read on the node": read / 1e6,
-  };
-  bench.tables.push({
-    title: `Cost of one observation of ${what}`,
-    rows: [Object.keys(costs), Object.values(costs).map(numberText)],
-  });
 }

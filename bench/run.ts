@@ -1,4 +1,4 @@
-// `npm run bench -- [NAME...] [--runs N] [--json]`: measures the targets in docs/performance.md. Exits with 1 if a target is
+// `npm run bench -- [NAME...] [--runs N] [--profile] [--json]`: measures the targets in docs/performance.md. Exits with 1 if a target is
 // missed, a benchmark fails, or a benchmark named on the command line could not run.
 
 import { mkdtempSync, rmSync } from "node:fs";
@@ -20,14 +20,28 @@ import { preview } from "./targets/preview";
 import { quorum } from "./targets/quorum";
 import { rehearsal } from "./targets/rehearsal";
 
-const benchmarks = { drift, member, quorum, pod, preview, inventory, rehearsal, fleet, foundation, database };
+const benchmarks = { member, quorum, pod, database, drift, preview, inventory, rehearsal, fleet, foundation };
 
-async function runOne(name: string, benchmark: (bench: Bench) => Promise<void>, runs: number): Promise<BenchResult> {
+/** Short benchmarks are cheap to repeat and more sensitive to noise, so they run this many times as often as the others. */
+const repeats: Readonly<Record<string, number>> = { member: 5, preview: 5, rehearsal: 2, foundation: 2 };
+
+interface Options {
+  readonly runs: number;
+  readonly profile?: true;
+  readonly json?: true;
+}
+
+async function runOne(
+  name: string,
+  benchmark: (bench: Bench) => Promise<void>,
+  options: Options,
+): Promise<BenchResult> {
+  const settings = { runs: options.runs * (repeats[name] ?? 1), profiles: options.profile === true };
   const result: BenchResult = { name, figures: [], curves: [], tables: [], versions: {}, skipped: [] };
   const directory = mkdtempSync(join(tmpdir(), "quorate-bench-"));
   const cleanups: (() => unknown)[] = [() => rmSync(directory, { recursive: true, force: true })];
   try {
-    await benchmark({ ...result, runs, directory, defer: (cleanup) => cleanups.unshift(cleanup) });
+    await benchmark({ ...result, ...settings, directory, defer: (cleanup) => cleanups.unshift(cleanup) });
   } catch (error) {
     result.error = error instanceof Error ? error.message : String(error);
   }
@@ -42,13 +56,11 @@ function render({ figures, tables, skipped, error }: BenchResult): string {
     ...skipped.map((reason) => `skipped: ${reason}`),
     ...(error === undefined ? [] : [`error: ${error}`]),
   ];
-  return `${lines.join("\n")}\n\n`;
+  return `${lines.join("\n")}\n`;
 }
 
-async function main(
-  names: readonly string[],
-  { runs, json }: { readonly runs: number; readonly json?: true },
-): Promise<void> {
+async function main(names: readonly string[], options: Options): Promise<void> {
+  const { json } = options;
   const screen = json ? process.stderr : process.stdout;
   // Run quorate once, so that it rebuilds dist/. With QUORATE_BUILT set, later commands skip the check for changed sources, as an
   // installed package does.
@@ -58,8 +70,9 @@ async function main(
   for (const [name, benchmark] of Object.entries(benchmarks)) {
     if (names.length > 0 && !names.includes(name)) continue;
     screen.write(`== ${name}\n`);
-    const result = await runOne(name, benchmark, runs);
-    screen.write(render(result));
+    const startedMs = performance.now();
+    const result = await runOne(name, benchmark, options);
+    screen.write(`${render(result)}(${Math.round((performance.now() - startedMs) / 1000)} s)\n\n`);
     all.push(result);
   }
   const machine = `${availableParallelism()} cores of ${cpus()[0]?.model}, ${Math.round(totalmem() / 2 ** 30)} GiB, Linux ${release().split("-")[0]}, Node.js ${process.versions.node}`;
@@ -77,7 +90,13 @@ async function main(
 
 void new Command("npm run bench --")
   .addArgument(new Argument("[name...]", "benchmarks to run (default: all)").choices(Object.keys(benchmarks)))
-  .option("--runs <count>", "number of runs for each side of a comparison", parseCount, 3)
+  .option(
+    "--runs <count>",
+    "number of runs for each side of a comparison; short benchmarks run more often",
+    parseCount,
+    1,
+  )
+  .option("--profile", "also print CPU profiles")
   .option("--json", "print the figures for `npm run bench:page`; the tables go to stderr")
   .action(main)
   .parseAsync();

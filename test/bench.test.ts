@@ -15,7 +15,6 @@ describe("a benchmark figure", () => {
     ["missed", "the median exceeds the target by more than the spread", { ours: [11, 12, 13], atMost: 10 }],
     ["missed", "every run exceeds the target, even with a wide spread", { ours: [2, 2, 4], atMost: 1.1 }],
     ["missed", "one run meets the target and the other is far above it", { ours: [9, 300], atMost: 10 }],
-    ["missed", "a rate is too low", { ours: [7, 8], atLeast: 10 }],
     ["missed", "the baseline has no value", { ours: [1], ...against(), atMost: 10 }],
     ["missed", "nothing was measured", { ours: [], atMost: 10 }],
   ] as const)

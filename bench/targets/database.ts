@@ -1,4 +1,4 @@
-// Restores an etcd database of up to 2 GB from the only surviving member of three. The snapshot is saved, verified, downloaded and
+// Restores an etcd database of 2 GB from the only surviving member of three. The snapshot is saved, verified, downloaded and
 // restored, and then the other two members rejoin.
 
 import { equal } from "node:assert/strict";
@@ -6,11 +6,10 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { systemdProject } from "../../test/real/lab/etcd-project";
 import { openSystemdEtcdLab, type SystemdEtcdLab, waitUntil } from "../../test/real/lab/lab";
-import { median, type Point } from "../figure";
 import { alternate, type Bench } from "../measure";
-import { hostOf, measureObservation, probeOf, type Repair, stepTable, timeScript, up, useLab } from "../real-nodes";
+import { hostOf, type Repair, stepTable, timeScript, up, useLab } from "../real-nodes";
 
-const sizesMb = [20, 500, 2000];
+const sizeMb = 2000;
 const etcdctl = "env $(grep ^ETCDCTL /etc/etcd.env) etcdctl --command-timeout=5m";
 const client = `ctl() { on node1 '${etcdctl}' "$@"; }`;
 
@@ -46,69 +45,56 @@ export async function database(bench: Bench): Promise<void> {
   const survivor = hostOf(lab, 0);
   for (const host of lab.hosts)
     await host.run("printf '%s\\n' ETCD_QUOTA_BACKEND_BYTES=8000000000 >> /etc/etcd.env; systemctl restart etcd");
-  const [memory, own, other]: [Point[], Point[], Point[]] = [[], [], []];
-  for (const [index, size] of sizesMb.entries()) {
-    await grow(bench, lab, sizesMb[index - 1] ?? 0, size);
-    const repairs: Repair[] = [];
-    const isLargest = size === sizesMb.at(-1);
-    const { ours, theirs } = await alternate(isLargest ? bench.runs : 1, {
-      ours: async () => {
-        const project = await systemdProject(lab);
-        try {
-          await up(project);
-          if (isLargest && repairs.length === 0)
-            await measureObservation(bench, "a member with 2 GB", survivor, await probeOf(project, survivor.name));
-          const restore = { name: `of-${size}-${repairs.length}`, source: { kind: "survivor", node: survivor.name } };
-          await project.succeed(
-            "config",
-            "set",
-            "-s",
-            project.stack,
-            "--path",
-            "quorate:etcd.restore",
-            JSON.stringify(restore),
-          );
-          const repair = await afterLoss(lab, size, () => up(project, true));
-          repairs.push(repair);
-          return repair.seconds;
-        } finally {
-          project.remove();
-        }
-      },
-      theirs: () =>
-        afterLoss(lab, size, () => timeScript(bench, lab, script(lab))).finally(() =>
-          rmSync(join(bench.directory, "by-hand.db"), { force: true }),
-        ),
-    });
-    const megabytes = repairs.map((repair) => repair.megabytes);
-    memory.push([size, median(megabytes)]);
-    own.push([size, median(ours)]);
-    other.push([size, median(theirs)]);
-    if (index === 0) bench.figures.push({ name: `memory at ${size} MB, all processes`, unit: "MB", ours: megabytes });
-    if (!isLargest) continue;
-    bench.figures.push(
-      {
-        name: "restore 2 GB and rejoin two members",
-        unit: "s",
-        ours,
-        against: { name: "etcdctl and scp", theirs },
-        atMost: 1.2,
-      },
-      { name: "memory at 2 GB, all processes", unit: "MB", ours: megabytes, atMost: 200 },
-    );
-    bench.tables.push(stepTable("Steps of one 2 GB restore", repairs));
-  }
-  bench.curves.push(
-    { title: "Restore", x: "database size, MB", y: "seconds", lines: { quorate: own, "by hand": other } },
-    { title: "Restore memory", x: "database size, MB", y: "MB", lines: { quorate: memory } },
+  await fill(bench, lab);
+  const repairs: Repair[] = [];
+  const { ours, theirs } = await alternate(bench.runs, {
+    ours: async () => {
+      const project = await systemdProject(lab);
+      try {
+        await up(project);
+        const restore = JSON.stringify({
+          name: `run-${repairs.length}`,
+          source: { kind: "survivor", node: survivor.name },
+        });
+        await project.succeed("config", "set", "-s", project.stack, "--path", "quorate:etcd.restore", restore);
+        const repair = await afterLoss(lab, () => up(project, { samplesMemory: true }));
+        repairs.push(repair);
+        return repair.seconds;
+      } finally {
+        project.remove();
+      }
+    },
+    theirs: async () => {
+      const { seconds } = await afterLoss(lab, () => timeScript(bench, lab, script(lab)));
+      rmSync(join(bench.directory, "by-hand.db"));
+      return seconds;
+    },
+  });
+  bench.figures.push(
+    {
+      name: "save, download and restore 2 GB, and rejoin two members",
+      unit: "s",
+      ours,
+      against: { name: "etcdctl and scp", theirs },
+      atMost: 1.15,
+      isHeadline: true,
+    },
+    {
+      name: "memory during the 2 GB restore, all processes",
+      unit: "MB",
+      ours: repairs.map(({ megabytes }) => megabytes),
+      atMost: 200,
+      isHeadline: true,
+    },
   );
+  bench.tables.push(stepTable("Steps of one 2 GB restore", repairs));
 }
 
 /**
- * Grows the database from `from` to `to` MB with keys of 1 MB each. The cluster is reduced to one member during the writes, because the
+ * Fills the database with keys of 1 MB each. The cluster is reduced to one member during the writes, because the
  * test hosts keep their disks in memory and three write-ahead logs would not fit.
  */
-async function grow(bench: Bench, lab: SystemdEtcdLab, from: number, to: number): Promise<void> {
+async function fill(bench: Bench, lab: SystemdEtcdLab): Promise<void> {
   await lab.lead(hostOf(lab, 0));
   await timeScript(
     bench,
@@ -118,7 +104,7 @@ for number in 3 2; do
 until ctl member remove "$(ctl member list | grep etcd$number | cut -d , -f 1)"; do sleep 0.5; done
 on node$number 'systemctl stop etcd; rm -rf /var/lib/etcd/member'
 done
-on node1 'head -c 1000000 /dev/urandom > /run/value; for key in $(seq ${from + 1} ${to}); do ${etcdctl} put big$key < /run/value || exit; done'
+on node1 'head -c 1000000 /dev/urandom > /run/value; for key in $(seq ${sizeMb}); do ${etcdctl} put big$key < /run/value || exit; done'
 ctl snapshot save /var/lib/by-hand.db
 on node1 'systemctl stop etcd; rm -rf /var/lib/etcd'
 ${restoreScript(lab)}
@@ -126,14 +112,14 @@ on node1 rm /var/lib/by-hand.db`,
   );
 }
 
-async function afterLoss<T>(lab: SystemdEtcdLab, keys: number, repair: () => Promise<T>): Promise<T> {
+async function afterLoss<T>(lab: SystemdEtcdLab, repair: () => Promise<T>): Promise<T> {
   for (const host of lab.hosts.slice(1)) await host.run("systemctl stop etcd; rm -rf /var/lib/etcd/member");
   await waitUntil("the survivor has no leader", async () =>
     /no leader/.test(await lab.etcdctl("endpoint status", hostOf(lab, 0))),
   );
   const result = await repair();
   for (const host of lab.hosts) {
-    equal(JSON.parse(await lab.etcdctl("get big --prefix --keys-only --limit 1 -w json", host)).count, keys);
+    equal(JSON.parse(await lab.etcdctl("get big --prefix --keys-only --limit 1 -w json", host)).count, sizeMb);
     await host.run("rm -rf /var/lib/by-hand.* /var/lib/etcd-* /var/lib/quorate");
   }
   return result;

@@ -14,7 +14,6 @@ import { cfSize } from "../../src/bosh/simulated/scenarios";
 import { foundationDrillSchema, foundationTable } from "../../src/simulator/drill/foundation-drill";
 import { foundationSite } from "../../src/simulator/drill/foundation-site";
 import { chooseParameters } from "../../src/simulator/drill/parts";
-import { median, type Point } from "../figure";
 import { alternate, type Bench, measure, quorate } from "../measure";
 import { flameTable, profile } from "../profile";
 
@@ -49,31 +48,21 @@ function drillOf(vms: number) {
 export async function foundation(bench: Bench): Promise<void> {
   const file = join(bench.directory, "drill.yaml");
   const argv = [...quorate, "drill", file, "--json"];
-  const [drills, requests]: [Point[], Point[]] = [[], []];
-  for (const vms of [500, 1000, 2500, 5000]) {
-    writeFileSync(file, stringify(drillOf(vms)));
-    const { runs } = await alternate(bench.runs, { runs: () => measure(argv) });
-    for (const { stdout } of runs)
-      ok(JSON.parse(stdout).details.drills[0].seconds > 86_400, "the drill finished in less than 24 simulated hours");
-    const ours = runs.map(({ seconds }) => seconds);
-    drills.push([vms, median(ours)]);
-    if (vms === 5000) bench.figures.push({ name: "drill of 5,000 VMs over 24 hours", unit: "s", ours, atMost: 10 });
-    requests.push([vms / 10, await requestsOfRecovery(vms)]);
-  }
-  const each = requests.map(([lost, count]) => count / lost);
+  writeFileSync(file, stringify(drillOf(5000)));
+  const { runs } = await alternate(bench.runs, { runs: () => measure(argv) });
+  for (const { stdout } of runs)
+    ok(JSON.parse(stdout).details.drills[0].seconds > 86_400, "the drill finished in less than 24 simulated hours");
+  const ours = runs.map(({ seconds }) => seconds);
+  bench.figures.push({ name: "drill of 5,000 VMs over 24 hours", unit: "s", ours, atMost: 10 });
   // Time is simulated, so one run is enough: every run sends the same number of requests.
   bench.figures.push({
     name: "recovery of 500 VMs",
     unit: "requests per VM",
-    ours: each.slice(-1),
-    against: { name: "50 VMs", theirs: each.slice(0, 1) },
+    ours: [(await requestsOfRecovery(5000)) / 500],
+    against: { name: "50 VMs", theirs: [(await requestsOfRecovery(500)) / 50] },
     atMost: 1.1,
   });
-  bench.tables.push(flameTable("The drill of 5,000 VMs", await profile(bench, argv)));
-  bench.curves.push(
-    { title: "Drill of 24 hours", x: "VMs", y: "seconds", lines: { quorate: drills } },
-    { title: "Mass recovery", x: "lost VMs", y: "requests to the director", lines: { quorate: requests } },
-  );
+  if (bench.profiles) bench.tables.push(flameTable("The drill of 5,000 VMs", await profile(bench, argv)));
 }
 
 async function requestsOfRecovery(vms: number): Promise<number> {

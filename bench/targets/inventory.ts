@@ -9,7 +9,7 @@ import { alternate, type Bench, quorate, secondsOfCommand } from "../measure";
 import { flameTable, profile } from "../profile";
 import { findAnsible } from "../real-nodes";
 
-const counts = [1000, 5000, 20_000, 50_000, 100_000];
+const counts = [5000, 20_000, 50_000, 100_000];
 const compared = [5000, 50_000];
 
 function inventoryText(format: "ini" | "yaml", count: number): string {
@@ -66,7 +66,7 @@ export async function inventory(bench: Bench): Promise<void> {
         count,
         ours.map((seconds) => (1e6 * seconds) / count),
       );
-      if (count === 50_000 && format === "yaml")
+      if (bench.profiles && count === 50_000 && format === "yaml")
         bench.tables.push(flameTable("50,000 hosts in YAML", await profile(bench, command())));
       if (peer === undefined) continue;
       other.push([count, median(theirs)]);
@@ -78,7 +78,7 @@ export async function inventory(bench: Bench): Promise<void> {
         atMost: 1 / 3,
       });
     }
-    // Compare the largest inventory with the smaller inventory that has the lowest time per host. Always comparing with 1,000 hosts would
+    // Compare the largest inventory with the smaller inventory that has the lowest time per host. Always comparing with 5,000 hosts would
     // hide quadratic growth, because in such a small inventory the startup time inflates the time per host.
     const [size = 0, theirs = []] = [...perHost].slice(0, -1).sort(([, a], [, b]) => median(a) - median(b))[0] ?? [];
     bench.figures.push({

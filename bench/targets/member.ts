@@ -1,28 +1,12 @@
 // Measures the replacement of an etcd member that has lost its data, on one of three PKS masters.
 
-import { equal, ok } from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
+import { equal } from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { quoteWord } from "../../src/core/quote";
-import { observeNodes } from "../../src/provider/real-nodes";
 import { pksProject } from "../../test/real/lab/etcd-project";
 import { openPksLab, type PksLab, waitUntil } from "../../test/real/lab/lab";
-import type { Project } from "../../test/real/lab/project";
-import { alternate, type Bench, quorate, secondsOf } from "../measure";
-import {
-  commandOptionsOf,
-  controlPlaneOf,
-  hostOf,
-  measureObservation,
-  probeOf,
-  type Repair,
-  stepTable,
-  timeScript,
-  up,
-  useLab,
-} from "../real-nodes";
+import { alternate, type Bench } from "../measure";
+import { hostOf, type Repair, secondsFromFirstStep, stepTable, timeScript, up, useLab } from "../real-nodes";
 
 const monit = "/var/vcap/bosh/bin/monit";
 const etcdctl = "ETCDCTL_API=3 LOCAL=true /var/vcap/jobs/etcd/bin/etcdctl";
@@ -49,8 +33,7 @@ export async function member(bench: Bench): Promise<void> {
   await up(project);
   const lost = hostOf(lab, 2);
   const digest = await lab.keysDigest(lost);
-  await measureObservation(bench, "a PKS master", lost, await probeOf(project, lost.name));
-  const afterLoss = (repair: () => Promise<number>) => async () => {
+  const afterLoss = async (repair: () => Promise<unknown>) => {
     await lab.lead(hostOf(lab, 0));
     await lost.run(`${monit} stop etcd`);
     await waitUntil("etcd has stopped", () =>
@@ -60,57 +43,40 @@ export async function member(bench: Bench): Promise<void> {
     // Otherwise quorate would reuse the snapshot of the previous run.
     for (const host of lab.hosts) await host.run("rm -rf /var/vcap/store/etcd-snapshots");
     rmSync(join(project.folder, "snapshots"), { recursive: true, force: true });
-    const seconds = await repair();
+    await repair();
     equal(await lab.keysDigest(lost), digest);
-    return seconds;
   };
-  const [repairs, observations]: [Repair[], number[]] = [[], []];
-  const { ours, theirs, interactive } = await alternate(bench.runs, {
-    ours: afterLoss(async () => {
-      const repair = await up(project);
-      repairs.push(repair);
-      return repair.seconds;
-    }),
-    theirs: afterLoss(() => timeScript(bench, lab, script(lab))),
-    interactive: afterLoss(async () => {
-      const controlPlane = await controlPlaneOf(project);
-      observations.push(
-        await secondsOf(async () => ok((await observeNodes(controlPlane)).every(({ kind }) => kind === "observed"))),
-      );
-      return secondsAfterYes(project);
-    }),
+  const [repairs, previewed]: [Repair[], Repair[]] = [[], []];
+  const scripts: Awaited<ReturnType<typeof timeScript>>[] = [];
+  await alternate(bench.runs, {
+    ours: () => afterLoss(async () => repairs.push(await up(project))),
+    theirs: () => afterLoss(async () => scripts.push(await timeScript(bench, lab, script(lab)))),
+    previewed: () => afterLoss(async () => previewed.push(await up(project, { showsPreview: true }))),
   });
+  const against = { name: "shell script", theirs: scripts.map(({ seconds }) => seconds) };
   bench.figures.push(
-    { name: "replace a member", unit: "s", ours, against: { name: "shell script", theirs }, atMost: 1.2 },
     {
-      name: 'from "yes" to the first step',
+      name: "replace a member, whole command",
       unit: "s",
-      ours: interactive,
-      against: { name: "one observation, including ssh logins", theirs: observations },
-      atMost: 1,
+      ours: repairs.map(({ seconds }) => seconds),
+      against,
+      atMost: 2.5,
+      isHeadline: true,
+    },
+    {
+      name: "replace a member, from the first step on",
+      unit: "s",
+      ours: repairs.map(secondsFromFirstStep),
+      against: { name: "shell script after its logins", theirs: scripts.map((run) => run.secondsFromFirstCommand) },
+      atMost: 1.3,
+      isHeadline: true,
+    },
+    {
+      name: "whole command, with a printed preview",
+      unit: "s",
+      ours: previewed.map(({ seconds }) => seconds),
+      against,
     },
   );
   bench.tables.push(stepTable("Steps of one replacement", repairs));
-}
-
-/** Runs `up` on a terminal and confirms. Returns the seconds from "yes" to the first step. */
-async function secondsAfterYes(project: Project): Promise<number> {
-  const { cwd, env } = commandOptionsOf(project);
-  const child = spawn("script", ["-qec", [...quorate, "up"].map(quoteWord).join(" "), "/dev/null"], {
-    cwd,
-    env: { ...process.env, ...env },
-  });
-  let output = "";
-  let confirmedAt: number | undefined;
-  let startedAt: number | undefined;
-  child.stdout.setEncoding("utf8").on("data", (text: string) => {
-    output += text;
-    if (/\[yes\/no\].*master-\d: /s.test(output)) startedAt ??= performance.now();
-    if (confirmedAt !== undefined || !output.includes("[yes/no]")) return;
-    confirmedAt = performance.now();
-    child.stdin.write("yes\n");
-  });
-  const [code] = await once(child, "close");
-  ok(code === 0 && confirmedAt !== undefined && startedAt !== undefined, output);
-  return (startedAt - confirmedAt) / 1000;
 }

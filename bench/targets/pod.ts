@@ -4,7 +4,7 @@ import { kubeadmProject } from "../../test/real/lab/kubeadm-etcd";
 import { openKubeadmLab, waitUntil } from "../../test/real/lab/lab";
 import type { Project } from "../../test/real/lab/project";
 import { alternate, type Bench, secondsOf } from "../measure";
-import { hostOf, measureObservation, probeOf, type Repair, stepTable, up, useLab } from "../real-nodes";
+import { hostOf, type Repair, stepTable, up, useLab } from "../real-nodes";
 
 const manifest = "/etc/kubernetes/manifests/kube-apiserver.yaml";
 const movedManifest = "/etc/kubernetes/kept.yaml";
@@ -20,8 +20,6 @@ export async function pod(bench: Bench): Promise<void> {
     const project = await kubeadmProject(lab);
     bench.defer(() => project.remove());
     await up(project);
-    if (bench.tables.length === 0)
-      await measureObservation(bench, "a kubeadm control-plane node", host, await probeOf(project, host.name));
     await host.run(`mv ${manifest} ${movedManifest}`);
     await waitUntil(
       "the API server is gone",
@@ -42,10 +40,11 @@ export async function pod(bench: Bench): Promise<void> {
   bench.figures.push(
     { name: "time until the container is running", unit: "s", ours, against: { name: "mv over ssh", theirs } },
     {
-      name: "extra time compared with mv",
+      name: "restore a static pod, extra time compared with mv",
       unit: "s",
       ours: ours.map((seconds, run) => seconds - (theirs[run] ?? 0)),
       atMost: 2,
+      isHeadline: true,
     },
   );
   bench.tables.push(stepTable("Steps of one manifest repair", repairs));

@@ -56,9 +56,10 @@ export async function preview(bench: Bench): Promise<void> {
     });
     lines.quorate.push([count, median(ours)]);
     if (hasPulumi) lines.pulumi.push([count, median(theirs)]);
-    profiles.push(await profile(bench, [...quorate, ...argv], project));
+    if (bench.profiles) profiles.push(await profile(bench, [...quorate, ...argv], project));
   }
   bench.curves.push({ title: "Preview", x: "resources", y: "seconds", lines });
+  if (!bench.profiles) return;
   const rows = phases.map((phase) => [
     phase,
     ...profiles.map((samples) => numberText(totalMs(samples.filter((sample) => phaseOf(sample) === phase)))),

@@ -43,10 +43,11 @@ export async function quorum(bench: Bench): Promise<void> {
     },
   });
   bench.figures.push({
-    name: "time until 3 voters and 3 API servers are ready",
+    name: "lost quorum of three kubeadm nodes",
     unit: "s",
     ours,
-    ...(hasBaseline && { against: { name: "etcd-recovery repair", theirs }, atMost: 1 }),
+    isHeadline: true,
+    ...(hasBaseline && { against: { name: "etcd-recovery repair", theirs }, atMost: 0.45 }),
   });
   bench.tables.push(stepTable("Steps of one rebuild", repairs));
 }
