@@ -4,7 +4,7 @@
 import { withRetiredNodes } from "../control-plane/change-members";
 import type { Plan } from "../control-plane/control-plane-plan";
 import { diagnosePlan } from "../control-plane/converge/plan-causes";
-import { type ConvergeEvent, converge, observeAll } from "../control-plane/converge/round";
+import { type ConvergeEvent, converge, observeAll, observeSkippingHashes } from "../control-plane/converge/round";
 import { type ControlPlaneDeclaration, controlPlaneSchema, overrideProbeTimeout } from "../control-plane/declaration";
 import { liveCertificates } from "../control-plane/plan/certificates";
 import { withoutChangeRefusals } from "../control-plane/plan/changes/outdated";
@@ -30,7 +30,7 @@ import { controlPlaneOutputs, podNamesOf, reasonsOf, unresolvedOf } from "./cont
 import { eventEntry, runbookEntry, seenEntry } from "./control-plane-record";
 import { recordedState, retireSnapshotsAfterRestore, storedSnapshotsOf } from "./etcd-history";
 import { observeBackups } from "./newest-backup";
-import { ObservationCache } from "./observation-cache";
+import { declarationKey, ObservationCache } from "./observation-cache";
 import { type OpenNodes, withNodes } from "./open-nodes";
 import { type PlanSecrets, planSecrets, shownSecrets } from "./plan-secrets";
 import { Rehearsal } from "./rehearsal";
@@ -71,6 +71,8 @@ interface Observed {
 export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): ResourceType {
   const declarationOf = (inputs: JsonObject) => controlPlaneSchema.parse(declaredOnly(part.toControlPlane(inputs)));
   const cache = new ObservationCache();
+  /** The declarations whose etcd had no quorum when it was last observed. */
+  const withoutQuorum = new Set<string>();
   const plannerFor = (controlPlane: ControlPlaneDeclaration, context: ResourceContext, more: Partial<PlannerOptions>) =>
     new Planner({
       controlPlane,
@@ -88,7 +90,8 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
       return withNodes(openNodes, controlPlane, context, async ({ nodes, clock }) => {
         const record = context.openRecord(clock);
         // Read every section. Passing `sections` lets the diagnosis and the repair reuse the ones that have not changed by then.
-        const observeNow = () => observeAll(withRetiredNodes(controlPlane), nodes, { sections: {} });
+        const observe = record?.order.skipsHashes === true ? observeSkippingHashes : observeAll;
+        const observeNow = () => observe(withRetiredNodes(controlPlane), nodes, { sections: {} });
         const observed = (isToBeShown && cache.take(controlPlane, clock)) || (await observeNow());
         const observations = withoutRetired(controlPlane, observed);
         if (!isToBeShown) cache.keep(controlPlane, clock, observed);
@@ -96,6 +99,8 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         const floor = planner.recorded;
         const input = planner.inputFor(observed);
         const fullPlan = planner.plan(observed);
+        if (fullPlan.etcd !== undefined && fullPlan.etcd.assessment.quorum === undefined)
+          withoutQuorum.add(declarationKey(controlPlane));
         const plan = isToBeShown ? fullPlan : withoutChangeRefusals(fullPlan);
         const { notes, ...backup } = await observeBackups(controlPlane.backups, observations, clock.nowMs());
         record?.add({ ...seenEntry(controlPlane, observations, plan), ...backup });
@@ -189,6 +194,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
             }
             return guarded.plan;
           },
+          expectsNoQuorum: withoutQuorum.delete(declarationKey(controlPlane)),
           isCancelled: context.isCancelled,
           onEvent: (event) => {
             record?.add(eventEntry(event, controlPlane, secrets));

@@ -28,6 +28,10 @@ const runOrderSchema = z.object({
   showSecrets: z.boolean().default(false).describe("Include secret values in the record."),
   nodes: z.array(z.string()).readonly().default([]).describe("Change only these nodes. Empty means all nodes."),
   probeTimeoutSeconds: probeTimeoutSchema.optional(),
+  skipsHashes: z
+    .boolean()
+    .optional()
+    .describe("A preview leaves out etcd's data hashes unless its plan depends on them."),
   shown: z.array(z.string()).readonly().optional().describe("The `stepKey` of each step that the preview showed."),
   shownNodes: z.array(z.string()).readonly().default([]).describe("The nodes that the steps in `shown` change."),
   digestKey: z.string().default("").describe("A key unique to this command, shared by its preview and its update."),

@@ -23,6 +23,8 @@ export interface RecordedRunOptions {
   readonly nodeCount?: number;
   /** Only plans the repair. */
   readonly isPreview?: boolean;
+  /** Plans as a check of `quorate watch` between two comparisons of the hashes. */
+  readonly skipsHashes?: boolean;
   /** Receives each line of progress. */
   readonly onStatus?: (message: string) => void;
 }
@@ -56,7 +58,12 @@ export async function recordedRun(
     openRecord: (clock) =>
       folder === undefined
         ? undefined
-        : openRecorder({ folder, order }, about, clock, options.mask ?? ((text) => text)),
+        : openRecorder(
+            { folder, order: { ...order, skipsHashes: options.skipsHashes } },
+            about,
+            clock,
+            options.mask ?? ((text) => text),
+          ),
   };
   try {
     const inputs = { ...(kubeadmDeclaration(nodeCount) as unknown as JsonObject), ...options.declared };

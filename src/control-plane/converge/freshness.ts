@@ -52,14 +52,16 @@ export function needsHashes(observations: Observations): boolean {
 
 /** The freshness policy of one run. */
 export class Freshness {
-  /** True if the next round requests the hashes. The first round does. */
-  private isHashDue = true;
   private wasHashRequested = false;
   /** Node -> the key of its voter, for the voters that had equal hashes and have voted in every round since. */
   private equal = new Map<string, string>();
   private hashedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(private readonly clock: Clock) {}
+  /** `isHashDue` is true if the next round requests the hashes. */
+  constructor(
+    private readonly clock: Clock,
+    private isHashDue: boolean,
+  ) {}
 
   /** Observes all nodes for one round. If the result shows that the hashes are needed, discards it and observes again with them. */
   async observe(observeAll: (sections: SectionRequests) => Promise<Observations>): Promise<Observations> {

@@ -27,6 +27,8 @@ export interface ConvergeOptions {
   readonly nodes: NodeAccess;
   readonly clock: Clock;
   readonly planner: MakePlan;
+  /** True if etcd had no quorum a moment ago. The first round then reads the data hashes only if there are voters to compare. */
+  readonly expectsNoQuorum?: boolean;
   /** Checked before every step and poll. If it returns true, the current step finishes and no other step starts. */
   readonly isCancelled?: () => boolean;
   readonly onEvent?: (event: ConvergeEvent) => void;

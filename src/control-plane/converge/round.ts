@@ -92,7 +92,7 @@ export async function converge(options: ConvergeOptions): Promise<ConvergeResult
   const onEvent = withoutRepeatedWaits(options.onEvent);
   const run = new Run({ ...options, onEvent });
   const obstacles = new FailFastChecks(permanentCauseFinder(controlPlane, nodes), clock);
-  const freshness = new Freshness(clock);
+  const freshness = new Freshness(clock, options.expectsNoQuorum !== true);
   const pauses = new Pauses(nodes, clock, run.pollMs);
   // Simulated nodes cannot be watched, and their steps take effect at once.
   const settling = new Settling(clock, nodes.watch === undefined ? 0 : run.pollMs);

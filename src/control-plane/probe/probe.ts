@@ -4,6 +4,7 @@
 import type { z } from "zod";
 import { describeCertificates } from "../../certificates/probe/certificates";
 import { knownFields } from "../../core/known-fields";
+import { ParseCache } from "../../core/parse-cache";
 import {
   finishedSection,
   hasTimedOut,
@@ -55,10 +56,12 @@ export function parseProbe(
   return parseSections(controlPlane, node, splitSections(Buffer.from(output).toString("latin1"), boundary));
 }
 
+/** Parses the sections of a declared node's probe. A `cache` must be used for only one declaration and node. */
 export function parseSections(
   controlPlane: ControlPlaneDeclaration,
   node: string,
   printed: ProbeSections,
+  cache = new ParseCache(),
 ): ObservedNode {
   const sections = requireComplete(printed, allOrNothing);
   const declared = controlPlane.nodes[node];
@@ -67,7 +70,8 @@ export function parseSections(
   const section = <T>(name: string, schema: z.ZodType<T>, parse: (stdout: string) => unknown) => {
     const cut = successfulSection(sections, name);
     if (cut.kind === "lost") return unknown(`probe section ${name}: ${cut.reason}`);
-    return readPart(name, schema, () => parse(cut.stdout));
+    // The key is the schema, because the certificates section is parsed in two ways.
+    return cache.get(schema, cut.stdout, () => readPart(name, schema, () => parse(cut.stdout)));
   };
   const files = new Set(Object.keys(pods).map(manifestFileName));
   const names: DeclaredContainers = new Map(
@@ -109,7 +113,7 @@ export function parseSections(
   const clues = sections.has(diagnosticSectionName("units"))
     ? (Object.fromEntries(parts) as ObservedNode["clues"])
     : undefined;
-  const etcd = readPart("etcd", shape.etcd, () => parseEtcdMember(controlPlane, withoutEtcd, sections));
+  const etcd = readPart("etcd", shape.etcd, () => parseEtcdMember(controlPlane, withoutEtcd, sections, cache));
   const observed = { ...withoutEtcd, ...knownFields({ etcd, clues }) };
   const timedOut = unknownSections(observed).filter((name) => hasTimedOut(finishedSection(sections, name)));
   return timedOut.length === 0 ? observed : { ...observed, timedOut };

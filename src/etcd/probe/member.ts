@@ -2,6 +2,7 @@
 // systemd or static pod) determines how to read the service state and the definition (the job, unit or manifest that starts etcd).
 
 import { knownFields } from "../../core/known-fields";
+import { ParseCache } from "../../core/parse-cache";
 import { finishedSection, type ProbeSections, recordsOf, valuesOf } from "../../core/probe-output";
 import type { EtcdDeclaration } from "../declaration";
 import type { EtcdDefinition, EtcdObservation, EtcdService } from "../observation";
@@ -25,6 +26,7 @@ export function parseEtcdMember(
   { etcd }: { readonly etcd?: EtcdDeclaration | undefined },
   node: NodeWithoutEtcd,
   printed: ProbeSections,
+  cache = new ParseCache(),
 ): EtcdObservation | undefined {
   const settings = etcd === undefined ? undefined : resolveMember(etcd, node.node);
   if (etcd === undefined || settings === undefined) return undefined;
@@ -48,7 +50,7 @@ export function parseEtcdMember(
   const probe: MemberProbe = { settings, node, service, hasProcess: hasProcess(service), definition: records };
   const definition = runnerReaderOf(settings.runner).readDefinition(probe);
   return {
-    ...parseMemberSections(sections),
+    ...parseMemberSections(sections, cache),
     service: readService(probe, definition, sections.service),
     definition,
     writers: readWriters(etcd, node, service),
@@ -60,6 +62,7 @@ export function parseEtcdMember(
 /** Parses the sections that are the same for every runner. Never throws: missing or invalid output becomes a failure or unknown. */
 export function parseMemberSections(
   sections: MemberSections,
+  cache = new ParseCache(),
 ): Omit<EtcdObservation, "service" | "definition" | "writers" | "unseen" | "timedOut"> {
   const { status, members, alarms, read, keys, hash } = sections;
   const shared = answers.findSharedAddress([status, members, alarms, read, keys, hash]);
@@ -73,7 +76,9 @@ export function parseMemberSections(
     keyCount: shared ?? answers.parseKeyCount(keys),
     hash: shared ?? answers.parseHash(hash),
     data: parseMemberData(sections.data),
-    certificates: parseCertificates(sections.certificates),
+    certificates: cache.get(parseCertificates, JSON.stringify(sections.certificates ?? null), () =>
+      parseCertificates(sections.certificates),
+    ),
     snapshots: parseSnapshots(sections.snapshots),
     logTail: parseLogTail(sections.log),
   };

@@ -3,6 +3,10 @@
 import { expect } from "chai";
 import { withHashSchedule } from "../../../src/cli/watch/hash-schedule";
 import { renderMetrics } from "../../../src/cli/watch/metrics";
+import type { JsonObject } from "../../../src/core/json";
+import type { Fault } from "../../../src/simulator";
+import { recordedRun } from "../../provider/recorded-run";
+import { etcdDeclaration } from "../../simulator/worlds";
 import { checkResultOf } from "./check-results";
 
 type Cluster = "healthy" | "corrupt" | "member down" | "busy" | "error";
@@ -58,5 +62,21 @@ describe("the hash schedule of watch", () => {
     const { hashed, results } = await watched(["busy", "busy", "healthy", "healthy"]);
     expect(hashed).to.deep.equal([0, 1, 2]);
     expect(results[1]).not.to.have.property("hashesComparedAt");
+  });
+});
+
+describe("a check of watch", () => {
+  async function seenBy(skipsHashes: boolean, kind: "etcd-data-corrupt" | "etcd-full") {
+    const fault: Fault = { kind: "member-fault", node: "cp-1", fault: { kind, node: "cp-1" } };
+    const declared = etcdDeclaration() as unknown as JsonObject;
+    const { entries } = await recordedRun([fault], { declared, isPreview: true, skipsHashes });
+    const seen = entries.findLast((entry) => entry.kind === "seen");
+    return [seen?.hashes, seen?.whole?.health];
+  }
+
+  it("records whether it compared the hashes, and compares them anyway if there is an alarm", async () => {
+    expect(await seenBy(false, "etcd-data-corrupt")).to.deep.equal(["compared", "down"]);
+    expect(await seenBy(true, "etcd-data-corrupt")).to.deep.equal(["not-requested", "up"]);
+    expect(await seenBy(true, "etcd-full")).to.deep.equal(["compared", "down"]);
   });
 });

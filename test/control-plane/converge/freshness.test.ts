@@ -3,7 +3,7 @@
 import { expect } from "chai";
 import { isSettled } from "../../../src/control-plane/control-plane-plan";
 import { lacksHashes } from "../../../src/control-plane/converge/freshness";
-import { observeSkippingHashes } from "../../../src/control-plane/converge/round";
+import { converge, observeSkippingHashes } from "../../../src/control-plane/converge/round";
 import { skippingHash } from "../../../src/control-plane/node-access";
 import { voteSections } from "../../../src/control-plane/sections";
 import type { EtcdFault } from "../../../src/etcd/simulated/etcd-fault";
@@ -29,25 +29,29 @@ function clusterWith(faults: readonly NodeFault[], version = "3.5.21") {
   const holder = memoryWorld(world);
   const nodes = simulatedNodes(holder, { controlPlane: subject.controlPlane });
   /** Runs `up`. Its story has one entry for each round, "hashes" or "votes", and one for each step. */
-  const up = async (faultAfter: Readonly<Record<string, NodeFault>> = {}) => {
+  const up = async (faultAfter: Readonly<Record<string, NodeFault>> = {}, expectsNoQuorum = false) => {
     const story: string[] = [];
     const rounds: (readonly NodeObservation[])[] = [];
     const pending = new Map(Object.entries(faultAfter));
-    const { result = expect.fail("the run was killed"), violations } = await runUp(subject, holder, {
-      onEvent: (event) => {
-        if (event.kind === "planned") rounds.push(event.observations);
-        if (event.kind === "planned") story.push(lacksHashes(event.observations) ? "votes" : "hashes");
-        if (event.kind !== "step-ended") return;
-        story.push(event.step.kind);
-        const fault = pending.get(event.step.kind);
-        pending.delete(event.step.kind);
-        if (fault !== undefined)
-          void holder.change((now) => ({
-            world: injectFault(now, { kind: "member-fault", node: fault.node, fault }),
-            result: undefined,
-          }));
+    const { result = expect.fail("the run was killed"), violations } = await runUp(
+      { ...subject, converge: (options) => converge({ ...options, expectsNoQuorum }) },
+      holder,
+      {
+        onEvent: (event) => {
+          if (event.kind === "planned") rounds.push(event.observations);
+          if (event.kind === "planned") story.push(lacksHashes(event.observations) ? "votes" : "hashes");
+          if (event.kind !== "step-ended") return;
+          story.push(event.step.kind);
+          const fault = pending.get(event.step.kind);
+          pending.delete(event.step.kind);
+          if (fault !== undefined)
+            void holder.change((now) => ({
+              world: injectFault(now, { kind: "member-fault", node: fault.node, fault }),
+              result: undefined,
+            }));
+        },
       },
-    });
+    );
     expect(violations).to.deep.equal([]);
     return { ...result, story, rounds, before: (step: string) => story[story.indexOf(step) - 1] };
   };
@@ -69,6 +73,13 @@ describe("the data hashes in a repair", () => {
   it("are read when a member starts to vote without a promotion", async () => {
     const { story } = await clusterWith(wiped, "3.3.27").up();
     expect(story.slice(-3)).to.deep.equal(["votes", "etcdStartMember", "hashes"]);
+  });
+
+  it("are left out of the first round only if the quorum is still lost", async () => {
+    const stopped = (...nodes: readonly string[]) => clusterWith(nodes.map((node) => ({ kind: "etcd-stopped", node })));
+    const { story } = await stopped("cp-1", "cp-2").up({}, true);
+    expect([story[0], story.at(-1)]).to.deep.equal(["votes", "hashes"]);
+    expect((await stopped("cp-2").up({}, true)).story[0]).to.equal("hashes");
   });
 
   it("are read in every round until a member that differs has stopped", async () => {
