@@ -42,6 +42,8 @@ export class GrpcConnection {
       write: (chunk: Buffer, _encoding, done) => send(chunk, done),
       writev: (chunks, done) => send(Buffer.concat(chunks.map(({ chunk }) => chunk)), done),
     });
+    // A member that is shutting down sends GOAWAY, and then waits for up to a second until its clients have disconnected.
+    socket.once("finish", () => this.fail(this.explain()));
     this.session = connect("https://etcd", { createConnection: () => socket, settings: { enablePush: false } });
     this.session.once("remoteSettings", () => {
       this.hasSettings = true;

@@ -11,7 +11,7 @@ import { waitUntil } from "../lab/wait-until";
 import { LoopbackCluster } from "./loopback-cluster";
 import { useEtcd } from "./use-etcd";
 
-for (const minor of ["3.3", "3.4", "3.5", "3.6"] as const)
+for (const minor of ["3.3", "3.4", "3.5", "3.6", "3.7"] as const)
   describe(`the data section of the probe, on real etcd ${minor}`, function () {
     this.timeout(180_000);
     const binaries = useEtcd(minor);

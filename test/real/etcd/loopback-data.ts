@@ -38,12 +38,6 @@ export function describeData(
   ].join("");
 }
 
-/** Adds the member list in a data directory's files to a failed `member list`, as the probe does. */
-export function withLoggedMembers(directory: string, listed: ToolOutput | undefined): ToolOutput | undefined {
-  if (listed === undefined || listed.exitCode === 0) return listed;
-  return { ...listed, stdout: readLoggedMembers(directory).stdout };
-}
-
 /** Runs the probe's reader of raft snapshots and write-ahead logs. */
 export function readLoggedMembers(directory: string): ToolOutput {
   const script = `data=$1\n${renderTemplate("etcd/parts/logged-members", {})}\nlogged_members`;

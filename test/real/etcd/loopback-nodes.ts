@@ -1,12 +1,13 @@
 // Three nodes on loopback that run real etcd the way a BOSH job does: a stand-in for monit starts a script with the job's
 // three branches (index 0 without a member directory: new cluster; another index without: adds itself; with one: existing).
-// The steps' rendered commands run in bash, and observations go through the real parsers.
+// The steps' rendered commands run in bash, and observations go through the real etcd client and parsers.
 
 import { execFileSync, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import { join } from "node:path";
+import type { EtcdAnswers } from "../../../src/adapters/etcd-client/queries";
 import { renderTemplate } from "../../../src/core/template";
 import type { EtcdBackup, EtcdNodeView } from "../../../src/etcd/assessment";
 import { type EtcdDeclaration, etcdDeclarationSchema } from "../../../src/etcd/declaration";
@@ -18,8 +19,9 @@ import type { ToolOutput } from "../../../src/etcd/probe/tool-output";
 import type { EtcdChangeStep } from "../../../src/etcd/steps";
 import { renderEtcdStep } from "../../../src/etcd/text/step-command";
 import { type EtcdVariant, parseVariantFile } from "../../../src/etcd/variant";
+import { askMember } from "./loopback-client";
 import { type EtcdBinaries, LoopbackCluster, runTool } from "./loopback-cluster";
-import { describeData, withLoggedMembers } from "./loopback-data";
+import { describeData, readLoggedMembers } from "./loopback-data";
 import { writeBoshJob, writerName } from "./loopback-job";
 
 const names = ["cp-0", "cp-1", "cp-2"];
@@ -144,7 +146,7 @@ export class LoopbackNodes {
   async input(change: object = {}): Promise<EtcdPlanInput> {
     return {
       etcd: this.declaration(change),
-      views: await Promise.all(names.map((name) => this.view(name))),
+      views: await this.views(),
       history: { lastRevision: undefined, backups: this.backups, variants: this.variants },
       repairSeveral: false,
       manifestDirectory: "/nonexistent/manifests",
@@ -220,37 +222,32 @@ export class LoopbackNodes {
     return join(this.folder(name), "snapshots", path.slice(path.lastIndexOf("/") + 1));
   }
 
-  private async view(name: string): Promise<EtcdNodeView> {
-    return { kind: "observed", node: name, timeSeconds: Math.floor(Date.now() / 1000), etcd: await this.observe(name) };
+  private async views(): Promise<readonly EtcdNodeView[]> {
+    // Ask all members first: reading the files blocks this process, which would let the queries time out.
+    const ask = async (node: string) => ({
+      node,
+      answers: await askMember(this.cluster.member(this.answering(node)).clientUrl),
+    });
+    return (await Promise.all(names.map(ask))).map(({ node, answers }) => ({
+      kind: "observed",
+      node,
+      timeSeconds: Math.floor(Date.now() / 1000),
+      etcd: this.observe(node, answers),
+    }));
   }
 
-  private async observe(name: string): Promise<EtcdObservation> {
-    const ask = (...args: readonly string[]) => this.cluster.ask(this.answering(name), ...args, "-w", "json");
-    const status = await ask("endpoint", "status");
-    const isDown = status.exitCode !== 0;
-    const requests: readonly (readonly string[])[] = [
-      ["member", "list"],
-      ["alarm", "list"],
-      ["get", "quorate-probe", "--keys-only"],
-      ["get", "", "--from-key", "--limit=1", "--keys-only", "--consistency=s"],
-      ["endpoint", "hashkv"],
-    ];
-    const answers = await Promise.all(requests.map((request) => (isDown ? status : ask(...request))));
-    const [members, alarms, read, keys, hash] = answers;
+  private observe(name: string, answers: EtcdAnswers): EtcdObservation {
+    const isDown = answers.status.kind === "failed";
     const sections = parseMemberSections({
       tool: this.outputOf(this.versions),
-      status,
-      members: withLoggedMembers(this.data(name), members),
-      alarms,
-      read,
-      keys,
-      hash: { ...status, stdout: [status, hash].map((output) => output?.stdout ?? "").join("") },
+      members: answers.members.kind === "seen" ? undefined : readLoggedMembers(this.data(name)),
       data: this.outputOf(this.describeData(name, isDown)),
       log: this.outputOf(this.logOf(name)),
       snapshots: this.describeSnapshots(name),
     });
     return {
       ...sections,
+      ...answers,
       service: this.observeService(name),
       definition: this.observeDefinition(name),
       writers: [{ name: writerName, isRunning: existsSync(join(this.folder(name), "run", "writer")) }],

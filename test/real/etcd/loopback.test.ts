@@ -16,7 +16,7 @@ const titles = {
   full: "frees space in a full database, which then accepts writes",
   live: "reports a database that is full of live data, and does not clear the alarm",
 };
-const minors = ["3.3", "3.4", "3.5", "3.6"] as const;
+const minors = ["3.3", "3.4", "3.5", "3.6", "3.7"] as const;
 const chosen = chooseCases(
   "planEtcd on real etcd",
   minors.flatMap((minor) => Object.values(titles).map((title) => ({ name: `${title} (etcd ${minor})`, title }))),

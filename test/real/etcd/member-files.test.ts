@@ -10,7 +10,7 @@ import { LoopbackCluster } from "./loopback-cluster";
 import { readLoggedMembers } from "./loopback-data";
 import { useEtcd } from "./use-etcd";
 
-for (const minor of ["3.3", "3.4", "3.5", "3.6"] as const)
+for (const minor of ["3.3", "3.4", "3.5", "3.6", "3.7"] as const)
   describe(`the member list in the files of real etcd ${minor}`, function () {
     this.timeout(240_000);
     const etcd = useEtcd(minor);

@@ -27,8 +27,8 @@ export interface ClientSettings {
   readonly identity?: string;
   /** Declares etcdctl as the client command. */
   readonly usesEtcdctl?: boolean;
-  /** The PATH on the node. */
-  readonly path?: string;
+  /** Environment variables of the pipe's script. */
+  readonly environment?: Readonly<Record<string, string>>;
 }
 
 export class TlsCluster {
@@ -41,13 +41,14 @@ export class TlsCluster {
     private readonly ports: ReadonlyMap<string, number>,
   ) {}
 
-  /** Starts cp-0 and cp-1. The server certificate is valid for 127.0.0.1 and localhost, unless `start` names another one. */
-  static async open(binaries: EtcdBinaries): Promise<TlsCluster> {
+  /** Starts cp-0 and cp-1. The certificate "root" is valid for 127.0.0.1 and localhost. */
+  static async open(binaries: EtcdBinaries, secondIdentity = "root"): Promise<TlsCluster> {
     const ports = new Map<string, number>();
     for (const name of names) ports.set(name, await freePort());
     const lab = new TlsCluster(await LoopbackCluster.create(binaries, names), ports);
     await lab.issueCertificates();
-    for (const name of ["cp-0", "cp-1"]) lab.start(name);
+    lab.start("cp-0");
+    lab.start("cp-1", secondIdentity);
     return lab;
   }
 
@@ -71,7 +72,10 @@ export class TlsCluster {
   }
 
   /** Returns a client that keeps its connection between observations, as during a repair. */
-  client(name: string, { host = "127.0.0.1", ca = "ca", identity = "root", usesEtcdctl, path }: ClientSettings = {}) {
+  client(
+    name: string,
+    { host = "127.0.0.1", ca = "ca", identity = "root", usesEtcdctl, environment = {} }: ClientSettings = {},
+  ) {
     const { peerUrl, dataDirectory } = this.cluster.member(name);
     const etcd = etcdDeclarationSchema.parse({
       runner: { kind: "systemd" },
@@ -89,7 +93,7 @@ export class TlsCluster {
     const sections = etcdSections(controlPlane, name, timeoutSeconds).filter((section) =>
       queries.includes(section.name.slice(5)),
     );
-    const shell = this.shell(path ?? process.env.PATH ?? "");
+    const shell = this.shell(environment);
     const member = openMemberQueries(usesEtcdctl === true ? declared : etcd, name, shell);
     this.clients.push(member);
     const observe = async () => {
@@ -119,7 +123,7 @@ export class TlsCluster {
     await this.cluster.close();
   }
 
-  private shell(path: string): NodeShell {
+  private shell(environment: Readonly<Record<string, string>>): NodeShell {
     const run = ({ name, text }: SectionScript) =>
       new Promise<[string, ProbeSection]>((resolve) => {
         execFile("sh", ["-c", text], (error, stdout, stderr) => {
@@ -135,7 +139,7 @@ export class TlsCluster {
       }),
       openChannel: async (script) => {
         this.channelCount += 1;
-        return startChannel({ file: "/bin/sh", args: ["-c", script], environment: { PATH: path } }, "");
+        return startChannel({ file: "/bin/sh", args: ["-c", script], environment }, "");
       },
     };
   }

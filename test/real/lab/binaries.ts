@@ -45,9 +45,18 @@ export async function buildUpgrade(version: string): Promise<Built | LabSkipped>
   if (etcd.kind === "skipped") return etcd;
   const scripts = ["upgrade.sh", "image-archive.sh"].map(inputText);
   const directory = cacheEntry("upgrade", [version, basename(etcd.directory), ...scripts]);
+  return installedBy(directory, ["upgrade.sh", version, etcd.directory, directory]);
+}
+
+/** An openssl release from conda-forge. The program is bin/openssl. */
+export function installOpenssl(version: string): Promise<Built | LabSkipped> {
+  const directory = cacheEntry("openssl", [version, inputText("openssl.sh")]);
+  return installedBy(directory, ["openssl.sh", version, directory]);
+}
+
+async function installedBy(directory: string, command: readonly [string, ...string[]]): Promise<Built | LabSkipped> {
   const hasMicromamba = (await runProcess("sh", ["-c", "command -v micromamba"])).exitCode === 0;
-  if (!existsSync(directory) && !hasMicromamba) return skipped("no micromamba on PATH");
-  return builtBy(directory, ["upgrade.sh", version, etcd.directory, directory]);
+  return existsSync(directory) || hasMicromamba ? builtBy(directory, command) : skipped("no micromamba on PATH");
 }
 
 /** Returns the files of an etcd release to copy to a host. `to` is a directory on the host, without a leading slash. */

@@ -12,6 +12,7 @@ const kinds = {
   "systemd-etcd": () => openSystemdEtcdLab(),
   "systemd-etcd-3.4": () => openSystemdEtcdLab({ etcdVersion: "3.4" }),
   "systemd-etcd-3.6": () => openSystemdEtcdLab({ etcdVersion: "3.6" }),
+  "systemd-etcd-3.7": () => openSystemdEtcdLab({ etcdVersion: "3.7" }),
   bare: openBareHost,
 } as const;
 

@@ -1,0 +1,171 @@
+// Tests the etcd client against recorded responses of etcd 3.3 and 3.7. test/real/etcd/client-contract.test.ts uses real etcd.
+
+import { expect } from "chai";
+import type { EtcdVotes } from "../../../src/adapters/etcd-client/queries";
+import { answered, type EtcdAnswer } from "../../../src/etcd/observation";
+import { parseMemberSections } from "../../../src/etcd/probe/member";
+import recordings from "./recorded-calls.json";
+import { framed, RecordedEtcd, type Request, reject, replay, respond } from "./recorded-etcd";
+
+/** With this probe timeout, a call times out after one second. */
+const shortSeconds = 2;
+const seen = "seen seen seen seen seen";
+
+function outcomes(answers: EtcdVotes): string {
+  const all = Object.values<EtcdAnswer<unknown>>(answers);
+  return all.map((answer) => (answer.kind === "seen" ? "seen" : answer.failure)).join(" ");
+}
+
+/** Behaves like a member without a leader. In a protobuf message, a later field overrides an earlier one: 20 00 is `leader: 0`. */
+function leaderless(request: Request): void {
+  if (request.requiresLeader) reject(request, 14, "etcdserver: no leader");
+  else if (request.method !== "Maintenance/Status") replay(request);
+  else respond(request, framed(Buffer.concat([request.recorded, Buffer.from("2000", "hex")])));
+}
+
+describe("the etcd client", function () {
+  this.timeout(20_000);
+  let etcd: RecordedEtcd;
+  const ask = async (seconds = 10) => outcomes(await etcd.client.answers(false, seconds));
+  const onAlarms = (handle: (request: Request) => void) => {
+    etcd.handle = (request) => (request.method === "Maintenance/Alarm" ? handle : replay)(request);
+  };
+  beforeEach(() => {
+    etcd = new RecordedEtcd("3.7");
+  });
+  afterEach(() => etcd.client.close());
+
+  for (const version of ["3.3", "3.7"] as const)
+    it(`reads the same answers as etcdctl ${version}`, async () => {
+      etcd = new RecordedEtcd(version);
+      const printed = Object.entries(recordings[version].etcdctl).map(([name, stdout]) => [
+        name,
+        { stdout, stderr: "", exitCode: 0, timedOut: false },
+      ]);
+      const { status, ...expected } = parseMemberSections(Object.fromEntries(printed));
+      const { status: own, ...answers } = await etcd.client.answers(true, 10);
+      expect(outcomes({ status: own, ...answers })).to.equal(`${seen} seen`);
+      expect(expected).to.deep.include(answers);
+      // The list of alarms goes through raft, so it advanced the index between the two recordings.
+      expect({ ...answered(own), raftIndex: 0 }).to.deep.equal({ ...answered(status), raftIndex: 0 });
+    });
+
+  it("uses one connection, and asks only for what was requested", async () => {
+    expect(await ask()).to.equal(seen);
+    expect(etcd.methods.splice(0)).not.to.include("Maintenance/HashKV");
+    expect(outcomes(await etcd.client.votes(10))).to.equal("seen seen");
+    expect([etcd.connectionCount, etcd.methods]).to.deep.equal([1, ["Maintenance/Status", "Cluster/MemberList"]]);
+  });
+
+  it("repeats the queries on a new connection if the old one has ended or stalled", async () => {
+    await ask();
+    etcd.disconnect();
+    expect(await ask()).to.equal(seen);
+    etcd.handle = (request) => (etcd.connectionCount === 2 ? undefined : replay(request));
+    expect([await ask(shortSeconds), etcd.connectionCount]).to.deep.equal([seen, 3]);
+  });
+
+  it("disconnects when etcd announces its shutdown, which would otherwise wait", async () => {
+    onAlarms((request) => {
+      replay(request);
+      request.stream.session?.goaway();
+    });
+    await Promise.all([etcd.closed(), ask()]);
+    etcd.handle = replay;
+    expect([await ask(), etcd.connectionCount]).to.deep.equal([seen, 2]);
+  });
+
+  it("lets a query finish when its connection is replaced", async () => {
+    const first = ask();
+    etcd.client.reconnect();
+    expect([await first, await ask(), etcd.connectionCount]).to.deep.equal([seen, seen, 2]);
+  });
+
+  it("waits for the end of an election", async () => {
+    etcd.handle = (request) => (etcd.methods.length <= 2 ? leaderless : replay)(request);
+    const answers = await etcd.client.answers(false, 10);
+    expect(outcomes(answers)).to.equal(seen);
+    expect(answered(answers.status)).to.have.property("leaderId");
+  });
+
+  it("retries a call that an election interrupts", async () => {
+    onAlarms((request) => {
+      etcd.handle = replay;
+      reject(request, 14, "etcdserver: leader changed");
+    });
+    expect(await ask()).to.equal(seen);
+  });
+
+  it("waits for a leader once, and again only if an election may have succeeded", async () => {
+    const waits = async () => {
+      etcd.methods.length = 0;
+      return etcd.client.answers(false, shortSeconds).then((answers) => {
+        expect(answers.read).to.include({ failure: "no-answer" });
+        return etcd.methods.filter((method) => method === "Maintenance/Status").length > 1;
+      });
+    };
+    etcd.handle = leaderless;
+    expect([await waits(), await waits()]).to.deep.equal([true, false]);
+    etcd.client.expectElection();
+    expect([await waits(), await waits()]).to.deep.equal([true, false]);
+    // 28 63 is `raftIndex: 99`: an entry was committed, so there was a leader in between.
+    etcd.handle = (request) =>
+      leaderless({ ...request, recorded: Buffer.concat([request.recorded, Buffer.from("2863", "hex")]) });
+    expect(await waits()).to.equal(true);
+  });
+
+  const faults: readonly (readonly [string, string, (request: Request) => void])[] = [
+    ["learner", "a learner", (request) => reject(request, 14, "etcdserver: rpc not supported for learner")],
+    ["denied", "a missing permission", (request) => reject(request, 7, "etcdserver: permission denied")],
+    ["denied", "a missing user", (request) => reject(request, 3, "etcdserver: user name is empty")],
+    ["corrupt", "corrupt data", (request) => reject(request, 15, "etcdserver: corrupt cluster")],
+    ["other", "an unknown error", (request) => reject(request, 2, "%zz%0a")],
+    ["no-connection", "a reset stream", ({ stream }) => stream.close(2)],
+    ["no-connection", "a closed connection", () => etcd.disconnect()],
+    ["garbage", "a response without a message", (request) => respond(request, Buffer.alloc(0))],
+    ["garbage", "a truncated message", (request) => respond(request, framed(request.recorded).subarray(0, -1))],
+    ["garbage", "a field of the wrong type", (request) => respond(request, framed(Buffer.from("1001", "hex")))],
+    ["garbage", "a huge message", (request) => respond(request, framed(Buffer.alloc(1 << 20, 0x78)))],
+    ["garbage", "a web page", ({ stream }) => stream.end("<html>")],
+  ];
+  for (const [failure, name, handle] of faults)
+    it(`reports ${name} as ${failure}, never as an empty list of alarms`, async () => {
+      onAlarms(handle);
+      expect((await etcd.client.answers(false, 10)).alarms).to.include({ kind: "failed", failure });
+    });
+
+  it("reports responses from several members as a shared address", async () => {
+    // A header with another member ID.
+    onAlarms((request) => respond(request, framed(Buffer.from("0a021007", "hex"))));
+    expect(await ask()).to.equal(Array(5).fill("misrouted").join(" "));
+  });
+
+  it("reports an endpoint that does not speak HTTP/2 as garbage", async () => {
+    etcd.distort = () => Buffer.from("HTTP/1.1 400 Bad Request\r\n\r\n");
+    expect(await ask(shortSeconds)).to.equal(Array(5).fill("garbage").join(" "));
+  });
+
+  it("reports a failure wherever the stream is cut or turns into garbage", async () => {
+    let total = 0;
+    etcd.distort = (chunk) => {
+      total += chunk.length;
+      return chunk;
+    };
+    await ask();
+    const cuts = Array.from({ length: Math.floor(total / 13) }, (_, index) => index * 13);
+    const results = cuts.flatMap((cut) =>
+      [false, true].map(async (isGarbage) => {
+        const faulty = new RecordedEtcd("3.7");
+        let sent = 0;
+        faulty.distort = (chunk) => {
+          const kept = chunk.subarray(0, Math.max(0, cut - sent));
+          sent += chunk.length;
+          if (sent > cut && !isGarbage) setImmediate(() => faulty.disconnect());
+          return isGarbage ? Buffer.concat([kept, Buffer.alloc(chunk.length - kept.length, 0xff)]) : kept;
+        };
+        return outcomes(await faulty.client.answers(false, shortSeconds).finally(() => faulty.client.close()));
+      }),
+    );
+    expect(await Promise.all(results)).not.to.include(seen);
+  });
+});
