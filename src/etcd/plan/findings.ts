@@ -9,6 +9,7 @@ import { expiredCertificates, expiringCertificates } from "./certificates";
 import { firstNode } from "./plan-part";
 import { retirementDrifts, retirementNotes } from "./retired-state";
 import { isTimedOut } from "./timeouts";
+import { etcdctlNotes } from "./tools";
 
 /** Returns the differences from the declaration, by node. */
 export function driftsOf(planning: Planning): readonly EtcdDrift[] {
@@ -52,6 +53,7 @@ export function notesOf(planning: Planning): readonly Finding[] {
     ...definitionNotes(planning),
     ...certificateNotes(planning),
     ...hashNotes(planning),
+    ...etcdctlNotes(planning),
     ...restoreNotes(planning),
     ...retirementNotes(planning),
   ];

@@ -3,8 +3,11 @@
 
 import { knownFields } from "../../core/known-fields";
 import type { AssessedMember, EtcdBackup, EtcdMemberState, EtcdNodeView } from "../assessment";
+import type { EtcdDeclaration } from "../declaration";
 import { isSameId } from "../member-id";
+import { lacksEtcdctl } from "../missing-etcdctl";
 import { answered, type EtcdCallFailure, type EtcdObservation } from "../observation";
+import { isUnseen } from "../plan/completeness";
 import type { EtcdPlanInput } from "../planning";
 import type { DiskData, EtcdWorldNode, LatePart } from "../world/etcd-world";
 
@@ -29,12 +32,18 @@ export function copyObservationFaults(
   });
 }
 
-/** Derives the state of the node's tools from the way the status call failed. */
-export function copyTools(view: EtcdNodeView | undefined): EtcdWorldNode["tools"] {
+/** Derives the state of the node's tools from the way the status call failed, and from their versions. */
+export function copyTools(etcd: EtcdDeclaration, view: EtcdNodeView | undefined): EtcdWorldNode["tools"] {
   const status = view?.kind === "observed" ? view.etcd.status : undefined;
   if (view?.kind === "unseen") return "hanging";
-  if (status?.kind !== "failed") return "good";
-  return toolsByFailure[status.failure] ?? "good";
+  const fault = status?.kind === "failed" ? toolsByFailure[status.failure] : undefined;
+  // The real member may respond without etcdctl, but its repair is refused just like that of a simulated one.
+  return (
+    fault ??
+    (view?.kind === "observed" && !isUnseen(view.etcd, "tool") && lacksEtcdctl(etcd, view.node, view.etcd)
+      ? "missing"
+      : "good")
+  );
 }
 
 const toolsByFailure: Readonly<Partial<Record<EtcdCallFailure, EtcdWorldNode["tools"]>>> = {

@@ -221,7 +221,7 @@ function copyNode(copy: Copied, groups: readonly CopiedGroup[], input: EtcdPlanI
     archive: [],
     isWriterRunning: etcd?.writers.some((writer) => writer.isRunning) ?? true,
     certificates: certificatesOf(copy),
-    tools: copyTools(view),
+    tools: copyTools(input.etcd, view),
     ...copyObservationFaults(own.node, input.views, state?.state),
   };
 }

@@ -3,6 +3,8 @@
 import { expect } from "chai";
 import type { EtcdDeclaration } from "../../../src/etcd/declaration";
 import { planEtcd } from "../../../src/etcd/plan/plan";
+import { copyEtcdWorld } from "../../../src/etcd/simulated/copy-world";
+import { worldNodes } from "../../../src/etcd/world/etcd-world";
 import {
   type Change,
   change,
@@ -33,6 +35,17 @@ function plan(toolless: string, fault: Change, etcd: EtcdDeclaration = declare(3
 describe("a member without etcdctl", () => {
   it("is healthy while nothing needs a repair", () => {
     expect(plan("cp-1", (etcd) => etcd)).to.deep.equal({ state: "healthy", kinds: [], blockers: [] });
+  });
+
+  it("is reported in a note, and is not rehearsed as if it had the tool", () => {
+    const input = planInput(declare(3), change(healthy, "cp-1", withoutEtcdctl));
+    const { notes, assessment } = planEtcd(input);
+    expect(notes.filter(({ kind }) => kind === "etcdctl-missing").map(({ where }) => where)).to.deep.equal(["cp-1"]);
+    expect(worldNodes(copyEtcdWorld(input, assessment)).map(({ tools }) => tools)).to.deep.equal([
+      "good",
+      "missing",
+      "good",
+    ]);
   });
 
   for (const node of nodes)

@@ -7,7 +7,7 @@ import { expect } from "chai";
 import { parse } from "yaml";
 import type { RunResult } from "../../../src/reports/run-result";
 import { CountingWriter } from "./counting-writer";
-import { declare, declareEtcd, pksProject, systemdProject } from "./etcd-project";
+import { declare, declareEtcd, declareEtcdctl, pksProject, systemdProject } from "./etcd-project";
 import { kubesprayClient, pksClient } from "./etcd-sampler";
 import type { LabHost } from "./host";
 import { labOrSkip, openPksLab, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab, waitUntil } from "./lab";
@@ -187,6 +187,7 @@ describe("etcd members that are slow, misconfigured or outvoted", function () {
   it("retries a slow member with more time, and then replaces the wiped one", async () => {
     await lab.lead(host(0));
     await host(2).run(wipe);
+    declareEtcdctl(project, "/usr/local/bin/etcdctl");
     const slow =
       '#!/bin/sh\\ncase "$*" in *" alarm list "*) sleep 11 ;; esac\\nexec /usr/local/bin/etcdctl.quick "$@"\\n';
     await host(1).run(`cd /usr/local/bin; mv etcdctl etcdctl.quick; printf '${slow}' >etcdctl; chmod +x etcdctl`);

@@ -50,6 +50,13 @@ export function declareEtcd(project: Project, etcd: object): void {
   declare(project, { "quorate:etcd": etcd });
 }
 
+/** Declares a client command, so that the members are queried with it and not over etcd's API. */
+export function declareEtcdctl(project: Project, command: string): void {
+  const file = path.join(project.folder, "stacks", `Pulumi.${project.stack}.yaml`);
+  const etcd: object = parse(fs.readFileSync(file, "utf8")).config["quorate:etcd"];
+  declareEtcd(project, { ...etcd, client: { command: [command] } });
+}
+
 /** Sets keys in the existing stack config file. */
 export function declare(project: Project, more: Readonly<Record<string, unknown>>): void {
   const file = path.join(project.folder, "stacks", `Pulumi.${project.stack}.yaml`);

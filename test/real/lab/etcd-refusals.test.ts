@@ -6,7 +6,7 @@ import { expect } from "chai";
 import type { EtcdClusterStateKind } from "../../../src/etcd/assessment";
 import { chooseCases } from "../../matrix";
 import { describeEtcd } from "./describe-one";
-import { systemdProject } from "./etcd-project";
+import { declareEtcdctl, systemdProject } from "./etcd-project";
 import {
   Authority,
   type CertificateRequest,
@@ -17,7 +17,7 @@ import {
   type SystemdEtcdLab,
   waitUntil,
 } from "./lab";
-import type { Project } from "./project";
+import { expectExit, type Project } from "./project";
 
 interface Refusal {
   readonly name: string;
@@ -81,7 +81,7 @@ async function rebuild(_lab: SystemdEtcdLab, hosts: readonly LabHost[]): Promise
 const tools = (["is missing", "hangs", "prints garbage", "cannot be executed"] as const).flatMap((how) =>
   ([1, 3] as const).map(
     (count): Refusal => ({
-      name: `etcdctl ${how} on ${count} of 3`,
+      name: `the declared etcdctl ${how} on ${count} of 3`,
       kind: "tool",
       count,
       make: {
@@ -164,12 +164,25 @@ describeEtcd("etcd faults that up refuses to repair", function () {
   const processOf = (host: LabHost) =>
     host.run("systemctl show -p MainPID,ExecMainStartTimestampMonotonic,ActiveState etcd");
 
+  it("observes a member without etcdctl, and replaces no other member until etcdctl is back", async () => {
+    const [first = expect.fail(), toolless = expect.fail(), wiped = expect.fail()] = lab.hosts;
+    await toolless.run(`mv ${tool} ${tool}.away`);
+    expect(expectExit(await project.up("--json"), 0)).to.contain("etcdctl-missing");
+    const members = await lab.etcdctl("member list", first);
+    await wiped.run("systemctl stop etcd; rm -rf /var/lib/etcd/member");
+    expect(expectExit(await project.up(), 3)).to.contain("etcd-tool-failure");
+    expect(await lab.etcdctl("member list", first)).to.equal(members);
+    await toolless.run(`mv ${tool}.away ${tool}`);
+    expectExit(await project.up(), 0);
+  });
+
   for (const { name, kind, make, count, verdicts } of chooseCases(
     "etcd faults that up refuses to repair",
     all,
     ({ kind }) => kind,
   )) {
     it(`reports the problem and changes nothing when ${name}`, async () => {
+      if (kind === "tool") declareEtcdctl(project, tool);
       const first = await project.up();
       expect(first.exitCode, first.output).to.equal(0);
       await lab.writeKeys(100);

@@ -1,11 +1,14 @@
 // On a busy node, a probe can time out at any point. That must not keep the next probe from succeeding.
 
 import { expect } from "chai";
+import { openSshNodes } from "../../../src/adapters/open-ssh-node";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
+import { lacksEtcdctl } from "../../../src/etcd/missing-etcdctl";
 import { etcdSections } from "../../../src/etcd/probe/script";
 import { explainFailure } from "../../../src/etcd/probe/tool-output";
 import { readWriters } from "../../../src/etcd/probe/writers";
 import { type EtcdProbeSection, etcdSectionName } from "../../../src/etcd/probe-sections";
+import { valueIn } from "../../../src/nodes/observation";
 import { observed, unknown } from "../../builders";
 import { type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs } from "./lab";
 
@@ -72,6 +75,22 @@ until [ "$(systemctl show -p SubState --value looping)" = auto-restart ]; do :; 
       ]);
     } finally {
       await host.run("systemctl stop looping");
+    }
+  });
+
+  it("is observed over its API while containerd is down", async () => {
+    const { host, etcd } = await prepare();
+    const access = { kind: "ssh", host: host.name, configFile: lab.sshConfig };
+    const nodes = openSshNodes(controlPlaneSchema.parse({ nodes: { [host.name]: { access } }, etcd }));
+    try {
+      await host.run("systemctl mask --runtime containerd; systemctl kill --kill-who=main -s KILL containerd");
+      const observation = await nodes.observe(host.name);
+      const member = observation.kind === "observed" ? valueIn(observation.etcd) : undefined;
+      expect([member?.status.kind, member?.read.kind, member?.hash.kind]).to.deep.equal(["seen", "seen", "seen"]);
+      expect(lacksEtcdctl(etcd, host.name, member), "steps are refused").to.equal(true);
+    } finally {
+      await nodes.close();
+      await lab.reset();
     }
   });
 
