@@ -1,6 +1,6 @@
 // Chooses how a node's etcd member is queried: over etcd's API if possible, and otherwise with the probe's etcdctl sections.
 
-import type { SectionScript } from "../../control-plane/probe/script";
+import type { SectionScript } from "../../control-plane/probe/session-script";
 import { finishedSection, type ProbeSections } from "../../core/probe-output";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import { pipeTarget } from "../../etcd/probe/tls-pipe";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { startChannel } from "../../../src/adapters/channel";
 import { type MemberQueries, openMemberQueries } from "../../../src/adapters/etcd-client";
 import type { NodeShell } from "../../../src/adapters/node-shell";
-import type { SectionScript } from "../../../src/control-plane/probe/script";
+import type { SectionScript } from "../../../src/control-plane/probe/session-script";
 import type { ProbeSection } from "../../../src/core/probe-output";
 import { etcdDeclarationSchema } from "../../../src/etcd/declaration";
 import { parseMemberSections } from "../../../src/etcd/probe/member";
