@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 // `npm run build`: compiles the sources into dist/. The scripts in bin/ and the Pulumi CLI run the compiled files.
-// Templates, scenarios and stacks are not copied to dist/: quorate reads them from their own directories when it runs.
+// Quorate reads templates, scenarios and stacks from their own directories when it runs, so editing them needs no build.
 //
 // dist/quorate.js            the CLI
 // dist/plugin.js             the Pulumi plugin
@@ -12,6 +12,7 @@
 // dist/private-cache.js      the cache directory
 // dist/provider/             the plugin as a directory, for Pulumi.yaml
 // dist/*.v8                  V8 code caches for the CLI and the plugin
+// dist/templates.json        the compiled form of each template, used as long as the template is unchanged
 // dist/LICENSES.txt          licenses of the bundled packages
 //
 // dist/{rehearsal-thread,report-charts,selfsigned,socks}.js   modules that are loaded on demand
@@ -22,6 +23,7 @@
 
 const { spawnSync } = require("node:child_process");
 const fs = require("node:fs");
+const Module = require("node:module");
 const path = require("node:path");
 const esbuild = require("esbuild");
 const lockfile = require("proper-lockfile");
@@ -96,6 +98,15 @@ function compile(entryPoints, others = []) {
   });
 }
 
+/** Bundles src/core/template.ts in memory, and calls it to compile the templates. */
+async function precompileTemplates() {
+  const { outputFiles } = await compile({ template: "src/core/template.ts" });
+  const { path: file, text } = outputFiles.find((output) => output.path.endsWith(".js"));
+  const bundle = new Module(file);
+  bundle._compile(text, file);
+  return JSON.stringify(bundle.exports.precompileTemplates());
+}
+
 async function build(forPackage = false) {
   // Hash the sources before and after the build, to detect a file that changes while the build runs.
   const { times, contents } = stateOfSources();
@@ -107,12 +118,14 @@ async function build(forPackage = false) {
   });
   // The SDK stays external: the library must share one SDK instance with the user's program.
   const library = await compile({ index: "stacks/library.ts" }, ["@pulumi/*"]);
+  const templates = await precompileTemplates();
   // The stamp file marks dist/ as complete. Remove it while the files are being replaced.
   fs.rmSync(stamp, { force: true });
   for (const { path: file, contents: text } of [...outputFiles, ...library.outputFiles])
     write(path.relative(dist, file), text);
   for (const name of ["code-cache.js", "deferred-modules.js", "late-optimizer.js", "private-cache.js", "typescript.js"])
     write(name, fs.readFileSync(path.join(root, "src/engine", name)));
+  write("templates.json", templates);
   // The package's types include the Pod type of @pulumi/kubernetes, so that package's license is listed too.
   const inputs = ["node_modules/@pulumi/kubernetes/", ...Object.keys(metafile.inputs)];
   write("LICENSES.txt", licences(inputs).join(`\n${"-".repeat(80)}\n\n`));

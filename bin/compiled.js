@@ -110,24 +110,29 @@ exports.run = (name) => {
 };
 
 /**
- * Runs a file as a module, like `require`, but with the V8 code cache from the build: parsing three megabytes of code takes longer
- * than most commands take to run. V8 rejects a cache from another V8 version. `whenRead` receives the script before it runs.
+ * Runs a file as a module, like `require`, but with a V8 code cache: parsing three megabytes of code takes longer than most commands
+ * take to run. V8 rejects a cache from another V8 version. `whenRead` receives the script before it runs.
  */
-exports.load = (file, whenRead = () => undefined) => {
+exports.load = (file, whenRead) => {
   // Sets V8 flags. This must come first, because V8 rejects a cache that was created with different flags.
   require(path.join(dist, "late-optimizer.js"));
-  const cacheFile = `${file}.v8`;
-  const script = new vm.Script(Module.wrap(fs.readFileSync(file, "utf8")), {
-    filename: file,
-    // A script created this way cannot use import(). Our code loads modules lazily with require() instead.
-    cachedData: fs.existsSync(cacheFile) ? fs.readFileSync(cacheFile) : undefined,
-  });
+  const source = Module.wrap(fs.readFileSync(file, "utf8"));
+  const cache = codeCacheOf(file, source, whenRead !== undefined);
+  // A script created this way cannot use import(). Our code loads modules lazily with require() instead.
+  const script = new vm.Script(source, { filename: file, cachedData: cache.data });
   const module = new Module(file);
   module.filename = file;
   module.paths = Module._nodeModulePaths(dist);
-  whenRead(script);
+  whenRead?.(script);
   script.runInThisContext().call(module.exports, module.exports, Module.createRequire(file), module, file, dist);
+  if (script.cachedDataRejected !== false) cache.save?.(script);
 };
+
+/** Returns the code cache from the build. An installed package has none, so it keeps one in the user's cache directory. */
+function codeCacheOf(file, source, isBuilding) {
+  if (fs.existsSync(`${file}.v8`)) return { data: fs.readFileSync(`${file}.v8`) };
+  return isBuilding ? {} : require(path.join(dist, "private-cache.js")).bytecodeOf(file, source);
+}
 
 // The dependencies may also be installed in a parent directory.
 function hasPackages() {

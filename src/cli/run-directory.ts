@@ -14,6 +14,8 @@ const digestKey = randomBytes(16).toString("hex");
 /** The directory of one run, with mode 0700. It is removed when this process exits, for any reason. */
 export class RunDirectory {
   private readonly directory = privateDirectory();
+  /** The complete lines that were already parsed, by file. Records only grow, and a long run reads them every second. */
+  private readonly parsed = new Map<string, { readonly byteCount: number; readonly entries: readonly RunEntry[] }>();
 
   constructor(order: Partial<RunRequest> = {}) {
     writeFileSync(join(this.directory.path, runRequestFile), JSON.stringify({ digestKey, ...order }), { mode: 0o600 });
@@ -29,7 +31,16 @@ export class RunDirectory {
     return readdirSync(this.directory.path)
       .filter((name) => name !== runRequestFile)
       .sort()
-      .map((name) => parseRunRecord(readFileSync(join(this.directory.path, name), "utf8")));
+      .map((name) => this.readRecord(name));
+  }
+
+  private readRecord(name: string): readonly RunEntry[] {
+    const bytes = readFileSync(join(this.directory.path, name));
+    const known = this.parsed.get(name) ?? { byteCount: 0, entries: [] };
+    const byteCount = bytes.lastIndexOf("\n") + 1;
+    const entries = [...known.entries, ...parseRunRecord(bytes.toString("utf8", known.byteCount, byteCount))];
+    this.parsed.set(name, { byteCount, entries });
+    return entries;
   }
 
   remove(): void {

@@ -1,8 +1,9 @@
 // Renders the Handlebars templates under templates/ in strict mode: a missing variable is an error, never an empty string.
 // Nothing is escaped for HTML; shell values pass through the quoting helpers of quote.ts.
 
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join, sep } from "node:path";
+import { runInThisContext } from "node:vm";
 import Handlebars from "handlebars";
 import { templateError } from "./errors";
 import { packageRoot } from "./package-root";
@@ -48,9 +49,10 @@ let hasPartials = false;
 export function renderTemplate(name: string, variables: object): string {
   try {
     registerPartials();
-    const known = compiled.get(name) ?? handlebars.compile(readTemplate(name), options);
-    compiled.set(name, known);
-    return known(guarded(variables), { allowProtoPropertiesByDefault: false, allowProtoMethodsByDefault: false });
+    return templateOf(name)(guarded(variables), {
+      allowProtoPropertiesByDefault: false,
+      allowProtoMethodsByDefault: false,
+    });
   } catch (error) {
     throw templateError(name, error instanceof Error ? error.message : String(error), { cause: error });
   }
@@ -76,12 +78,58 @@ export function readTemplate(name: string): string {
 type CompileOptions = Parameters<typeof handlebars.compile>[1] & { knownHelpers?: Record<string, boolean> };
 options.knownHelpers = Object.fromEntries(quotingHelpers.map((helper) => [helper, true]));
 
+/** JavaScript source by template text. `compiler` identifies the Handlebars version and the options that produced it. */
+interface Precompiled {
+  readonly compiler: string;
+  readonly code: Readonly<Record<string, string>>;
+}
+
+const compiler = JSON.stringify([Handlebars.VERSION, options]);
+let precompiled: ReadonlyMap<string, string> | undefined;
+
+/** Returns the contents of dist/templates.json. Compiling at run time would delay the first observation and every step. */
+export function precompileTemplates(): Precompiled {
+  const entries = templateNames("")
+    .map(readTemplate)
+    .flatMap((text) => {
+      try {
+        return [[text, codeOf(text)]];
+      } catch {
+        // Some templates are rendered elsewhere, with other helpers. Any real error is reported when the template is rendered.
+        return [];
+      }
+    });
+  return { compiler, code: Object.fromEntries(entries) };
+}
+
+function codeOf(text: string): string {
+  // Handlebars adds to the options that it is given.
+  return String(handlebars.precompile(text, { ...options }));
+}
+
+function readPrecompiled(): ReadonlyMap<string, string> {
+  const file = join(packageRoot, "dist/templates.json");
+  const built: Precompiled | undefined = existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : undefined;
+  return new Map(built?.compiler === compiler ? Object.entries(built.code) : []);
+}
+
+// The code is looked up by the template's text, so a template that was edited after the build is compiled now.
+function templateOf(name: string): Handlebars.TemplateDelegate {
+  const known = compiled.get(name);
+  if (known !== undefined) return known;
+  precompiled ??= readPrecompiled();
+  const text = readTemplate(name);
+  const template = handlebars.template(runInThisContext(`(${precompiled.get(text) ?? codeOf(text)})`));
+  compiled.set(name, template);
+  return template;
+}
+
 // A partial is a file in a directory named `parts`. Its name is its path under templates/.
 function registerPartials(): void {
   if (hasPartials) return;
   for (const name of templateNames("")) {
     if (name.split("/").at(-2) === "parts")
-      handlebars.registerPartial(name, handlebars.compile(readTemplate(name), options));
+      handlebars.registerPartial(name, (context, runtime) => templateOf(name)(context, runtime));
   }
   hasPartials = true;
 }

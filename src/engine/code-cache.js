@@ -6,17 +6,13 @@
 require("./late-optimizer.js");
 const Module = require("node:module");
 const path = require("node:path");
-const v8 = require("node:v8");
 const vm = require("node:vm");
-const { digest, openCache } = require("./private-cache.js");
+const { bytecodeOf } = require("./private-cache.js");
 
-const cache = openCache("bytecode");
-/** Identifies the V8 version, its flags and the CPU's features. */
-const compiler = `${process.version} ${v8.cachedDataVersionTag()}`;
 /** quorate's library. In a git clone it is outside node_modules. */
 const library = path.join(__dirname, "index.js");
-/** The scripts that were compiled from source, by cache key. */
-const unsaved = new Map();
+/** Functions that save the bytecode of the scripts that were compiled from source. */
+const unsaved = [];
 
 const compileFromSource = Module.prototype._compile;
 
@@ -33,15 +29,14 @@ function isCacheable(source, file, format = "commonjs") {
   );
 }
 
-/** Returns undefined for a syntax error. Node.js then reports the error, or loads the file as an ES module. */
+/** Returns undefined if there is no cache directory, or for a syntax error: Node.js reports it, or loads the file as an ES module. */
 function scriptOf(source, file) {
-  // V8 compares only the length of the source with the bytecode. The bytecode contains the file name for stack traces.
-  const key = digest(`${compiler}\n${file}\n`, source);
-  const cachedData = cache.read(key);
+  const { data: cachedData, save } = bytecodeOf(file, source);
+  if (save === undefined) return undefined;
   try {
     const wrapped = `(function (exports, require, module, __filename, __dirname) {\n${source}\n})`;
     const script = new vm.Script(wrapped, { filename: file, lineOffset: -1, cachedData });
-    if (script.cachedDataRejected !== false) unsaved.set(key, script);
+    if (script.cachedDataRejected !== false) unsaved.push(() => save(script));
     return script;
   } catch {
     return undefined;
@@ -61,12 +56,8 @@ function requireOf(module) {
   });
 }
 
-function save(exitCode) {
+Module.prototype._compile = compile;
+process.on("exit", (exitCode) => {
   // A failed program may have called only a few functions.
-  if (exitCode === 0) for (const [key, script] of unsaved) cache.write(key, script.createCachedData());
-}
-
-if (cache.isUsable()) {
-  Module.prototype._compile = compile;
-  process.on("exit", save);
-}
+  if (exitCode === 0) for (const save of unsaved) save();
+});

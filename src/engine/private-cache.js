@@ -5,6 +5,7 @@ const { createHash } = require("node:crypto");
 const fs = require("node:fs");
 const os = require("node:os");
 const path = require("node:path");
+const v8 = require("node:v8");
 
 /** Opens the cache directory `name` on first use. Without a private directory, `read` finds nothing and `write` does nothing. */
 function openCache(name) {
@@ -18,6 +19,17 @@ function openCache(name) {
     read: (key) => (directory() === undefined ? undefined : readStored(directory(), key)),
     write: (key, bytes) => (directory() === undefined ? undefined : store(directory(), key, bytes)),
   };
+}
+
+const bytecode = openCache("bytecode");
+
+/** Returns the cached V8 bytecode of a file (`data`), if any, and a function that saves the bytecode of its vm.Script. */
+function bytecodeOf(file, source) {
+  if (!bytecode.isUsable()) return {};
+  // The tag identifies the V8 version and flags. V8 itself compares only the length of the source with the bytecode. The bytecode
+  // contains the file name for stack traces.
+  const key = digest(`${process.version} ${v8.cachedDataVersionTag()}\n${file}\n`, source);
+  return { data: bytecode.read(key), save: (script) => bytecode.write(key, script.createCachedData()) };
 }
 
 /** Returns the SHA-256 of the concatenated parts, in hex. */
@@ -116,4 +128,4 @@ function prune(directory) {
   }
 }
 
-module.exports = { attempt, digest, openCache };
+module.exports = { attempt, bytecodeOf, digest, openCache };

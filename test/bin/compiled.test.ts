@@ -51,6 +51,22 @@ describe("the commands of a clone", function () {
     expect(stdout).to.equal("quorate.js false\nplugin.js false\n");
   });
 
+  it("keep a code cache in the user's cache directory if the build's is missing, as in an installed package", () => {
+    const [built, cache] = [path.join(clone, "dist/quorate.js.v8"), path.join(clone, "cache")];
+    fs.renameSync(built, `${built}.moved`);
+    const inodesAfterRun = () => {
+      const env = { ...process.env, XDG_CACHE_HOME: cache };
+      const { status } = spawnSync(process.execPath, [path.join(clone, "bin/quorate.js"), "explain"], { env });
+      expect(status).to.equal(0);
+      const directory = path.join(cache, "quorate/bytecode");
+      return fs.readdirSync(directory).map((name) => fs.statSync(path.join(directory, name)).ino);
+    };
+    const saved = inodesAfterRun();
+    expect(saved).to.have.length(1);
+    expect(inodesAfterRun()).to.deep.equal(saved);
+    fs.renameSync(`${built}.moved`, built);
+  });
+
   it("are rebuilt when a source file has changed", () => {
     setDescription("changed");
     const { stdout, stderr } = quorate("--help");
