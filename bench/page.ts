@@ -20,6 +20,8 @@ const descriptions: Readonly<Record<string, string>> = {
     "One of three PKS masters has lost its etcd data, and its member is replaced. The script runs the same commands without checks.",
   quorum:
     "Two of three kubeadm control-plane nodes have lost their etcd data. The cluster is rebuilt from the third node. The time ends when three members vote and three API servers are ready.",
+  "node-cpu":
+    "The CPU time that observations cost a whole kubeadm node, including sshd, openssl, etcd, containerd and processes started in containers. Idle use is subtracted. Network interrupts and the operator's machine are not counted. Every third round of the repair follows a change to the node.",
   pod: "The API server's manifest is missing on a single kubeadm node, and is restored.",
   preview: "A preview of a stack whose resources are services on simulated nodes.",
   inventory:

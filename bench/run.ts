@@ -15,12 +15,25 @@ import { fleet } from "./targets/fleet";
 import { foundation } from "./targets/foundation";
 import { inventory } from "./targets/inventory";
 import { member } from "./targets/member";
+import { nodeCpu } from "./targets/node-cpu";
 import { pod } from "./targets/pod";
 import { preview } from "./targets/preview";
 import { quorum } from "./targets/quorum";
 import { rehearsal } from "./targets/rehearsal";
 
-const benchmarks = { member, quorum, pod, database, drift, preview, inventory, rehearsal, fleet, foundation };
+const benchmarks = {
+  member,
+  quorum,
+  pod,
+  "node-cpu": nodeCpu,
+  database,
+  drift,
+  preview,
+  inventory,
+  rehearsal,
+  fleet,
+  foundation,
+};
 
 /** Short benchmarks are cheap to repeat and more sensitive to noise, so they run this many times as often as the others. */
 const repeats: Readonly<Record<string, number>> = { member: 5, preview: 5, rehearsal: 2, foundation: 2 };

@@ -288,7 +288,7 @@ describe("source files", () => {
     const own = ["ANSWERS", "CALLS", "HOLD", "LATE", "LEFT_OUT", "LIVE", "RESULT"];
     // System and product variables.
     const others =
-      /^(HOME|PATH|XDG_CACHE_HOME|PULUMI_HOME|QUORATE_GZIP_DETAILS|PULUMI_NODEJS_TYPESCRIPT|NODE_TLS_REJECT_UNAUTHORIZED)$/;
+      /^(HOME|PATH|XDG_CACHE_HOME|PULUMI_HOME|QUORATE_GZIP_DETAILS|QUORATE_LOCK_FOLDER|PULUMI_NODEJS_TYPESCRIPT|NODE_TLS_REJECT_UNAUTHORIZED)$/;
     const read = sourceFiles("test").flatMap(({ text }) =>
       [...text.matchAll(/process\.env(?:\.|\[")([A-Za-z_]+)/g)].map(([, name = ""]) => name),
     );

@@ -4,10 +4,12 @@ import { type ControlPlaneDeclaration, probeTimeoutOf } from "../control-plane/d
 import type { ObserveOptions } from "../control-plane/node-access";
 import { parseSections } from "../control-plane/probe/probe";
 import { probeSections } from "../control-plane/probe/script";
+import { requestFor, withReadings } from "../control-plane/sections";
 import type { NodeObservation } from "../nodes/observation";
 import { openMemberQueries, withAnswers } from "./etcd-client";
 import type { EtcdVotes } from "./etcd-client/queries";
 import type { NodeShell } from "./node-shell";
+import { SectionReader } from "./section-reader";
 
 export interface NodeObserver {
   /** Node failures are returned, not thrown. */
@@ -22,15 +24,26 @@ export interface NodeObserver {
 
 export function openObserver(controlPlane: ControlPlaneDeclaration, node: string, shell: NodeShell): NodeObserver {
   const member = openMemberQueries(controlPlane.etcd, node, shell);
+  const reader = new SectionReader(controlPlane, node, shell);
+  const rendered = new Map<string, ReturnType<typeof probeSections>>();
+  const scriptsFor = (withClues: boolean, timeoutSeconds: number) => {
+    const key = `${withClues} ${timeoutSeconds}`;
+    const scripts = rendered.get(key) ?? probeSections(controlPlane, node, withClues, timeoutSeconds);
+    rendered.set(key, scripts);
+    return scripts;
+  };
   return {
-    observe: async ({ withClues = false, timeoutSeconds = probeTimeoutOf(controlPlane) } = {}) => {
-      const sections = probeSections(controlPlane, node, withClues, timeoutSeconds);
-      const answer = await member.observe(sections, timeoutSeconds, (rest) =>
-        shell.runSections({ sections: rest, timeoutSeconds }),
+    observe: async ({ withClues = false, timeoutSeconds = probeTimeoutOf(controlPlane), sections } = {}) => {
+      const startedAtMs = Date.now();
+      const scripts = scriptsFor(withClues, timeoutSeconds).filter(
+        ({ name }) => requestFor(sections, name) !== "not-requested",
       );
-      return "kind" in answer
-        ? answer
-        : withAnswers(parseSections(controlPlane, node, answer.sections), answer.answers);
+      const answer = await member.observe(scripts, timeoutSeconds, (rest) =>
+        reader.read(rest, sections, timeoutSeconds),
+      );
+      if ("kind" in answer) return answer;
+      const observed = withAnswers(parseSections(controlPlane, node, answer.sections), answer.answers);
+      return withReadings(observed, sections, startedAtMs, answer.reusedAtMs);
     },
     votes: () => member.votes(probeTimeoutOf(controlPlane)),
     afterStep: member.afterStep,

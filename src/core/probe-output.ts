@@ -5,7 +5,7 @@
 export type ProbeSection =
   | {
       readonly kind: "ended";
-      /** Latin-1: one character for each byte. Values in it are base64. */
+      /** Latin-1: one character for each byte. Values in it are encoded: see `decodeBytes`. */
       readonly stdout: string;
       readonly stderr: string;
       readonly exitCode: number;
@@ -94,13 +94,18 @@ export function valuesOf(records: readonly ProbeRecord[], key: string): readonly
   return records.filter(([name]) => name === key).map(([, ...values]) => values);
 }
 
-/** Decodes a base64 value into bytes. @throws Error if it is missing or invalid. */
+/** A value that templates/nodes/parts/record.hbs printed as plain text, with ~ for a space and ^ for a newline. */
+const plainValue = /^%[A-Za-z0-9/._:@,+=~^-]+$/;
+
+/** Decodes a base64 or plain-text value into bytes. @throws Error if it is missing or invalid. */
 export function decodeBytes(value: string | undefined): Buffer {
+  if (value !== undefined && plainValue.test(value))
+    return Buffer.from(value.slice(1).replaceAll("~", " ").replaceAll("^", "\n"));
   if (value === undefined || !/^[A-Za-z0-9+/]*={0,2}$/.test(value)) throw new Error("a value is not valid base64");
   return Buffer.from(value, "base64");
 }
 
-/** Decodes a base64 value as UTF-8; invalid bytes become U+FFFD. @throws Error if it is missing or is not valid base64. */
+/** Decodes a value as UTF-8; invalid bytes become U+FFFD. @throws Error if it is missing or invalid. */
 export function decodeText(value: string | undefined): string {
   return decodeBytes(value).toString("utf8");
 }

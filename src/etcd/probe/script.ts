@@ -43,7 +43,7 @@ export function etcdSections(controlPlane: EtcdControlPlane, node: string, timeo
 }
 
 /** Returns the template variables for a node's declared member, or undefined if it has none. */
-function memberVariables(controlPlane: EtcdControlPlane, node: string, timeoutSeconds: number | undefined) {
+export function memberVariables(controlPlane: EtcdControlPlane, node: string, timeoutSeconds: number | undefined) {
   const resolved = controlPlane.etcd === undefined ? undefined : resolveMember(controlPlane.etcd, node);
   if (controlPlane.etcd === undefined || resolved === undefined) return undefined;
   const settings = withPodManifests(resolved, controlPlane);

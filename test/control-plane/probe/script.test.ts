@@ -1,6 +1,6 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../../src/control-plane/declaration";
@@ -192,7 +192,10 @@ describe("renderProbe", function () {
     writeFileSync(join(manifests, "a.yaml"), "a: b\n");
     mkdirSync(join(root, "kubernetes", "WRONG"));
     shim("base64", "exit 127");
-    expect(kinds(run())).to.deep.equal(["unknown", "unknown", "unknown", "unknown"]);
+    const seen = run();
+    expect(kinds(seen)).to.deep.equal(["seen", "unknown", "unknown", "unknown"]);
+    // The host section has only plain values, which need no base64.
+    expect(seen.host).to.have.nested.property("value.hostName", hostname());
   });
 
   it("prints nothing when the script is truncated in transit", () => {

@@ -20,6 +20,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
+import { decodeText } from "../../../src/core/probe-output";
 import { quoteWord } from "../../../src/core/quote";
 import { renderTemplate } from "../../../src/core/template";
 import { parseMemberData } from "../../../src/etcd/probe/data";
@@ -92,7 +93,7 @@ describe("etcd's directories on a node", () => {
     mkdirSync(archiveDirectory, { recursive: true });
     for (const name of ["quarantined-2a", "condemned-ff"]) writeFileSync(join(archiveDirectory, name), "");
     const { stdout } = run(probeText());
-    const marks = [...stdout.matchAll(/^quarantined (.*)$/gm)].map(([, mark = ""]) => atob(mark));
+    const marks = [...stdout.matchAll(/^quarantined (.*)$/gm)].map(([, mark = ""]) => decodeText(mark));
     expect(marks).to.deep.equal(["2a", "ff"]);
   });
 

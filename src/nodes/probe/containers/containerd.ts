@@ -18,7 +18,11 @@ export function parseContainerInfo(
   text: string,
   status: StatusFile | undefined,
 ): RuntimeContainer | undefined {
-  const info = readJson(text);
+  return containerOf(id, readJson(text), status);
+}
+
+/** Converts a container in the format of `ctr containers info`. Returns undefined for a container that is not in a pod. */
+export function containerOf(id: string, info: JsonValue, status: StatusFile | undefined): RuntimeContainer | undefined {
   const label = (key: string) => textAt(info, "Labels", key);
   const [name, pod] = [label(labels.container), label(labels.pod)];
   if (name === undefined || pod === undefined) return undefined;

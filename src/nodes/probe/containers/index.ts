@@ -2,9 +2,10 @@
 // API and containerd. Uses the first source that responded, and records why the preferred ones were skipped. The other sources and the
 // logs fill in missing fields, such as the actual command line and the last error of a failed container.
 
-import { decodeText, type ProbeRecord, recordsOf, valuesOf } from "../../../core/probe-output";
+import { decodeBytes, decodeText, type ProbeRecord, recordsOf, valuesOf } from "../../../core/probe-output";
 import type { ContainerObservation, ContainersObservation } from "../../observation";
-import { parseBundle, parseContainerInfo, type StatusFile } from "./containerd";
+import { containerOf, parseBundle, parseContainerInfo, type StatusFile } from "./containerd";
+import { parseContainerList } from "./containerd-api";
 import { parseCrictl } from "./crictl";
 import { type KubeletContainer, parseKubeletPods } from "./kubelet-api";
 import { type ContainerLog, type KubeletError, lastLogError, parseJournal } from "./last-error";
@@ -89,8 +90,11 @@ class ContainerSources {
     const known = this.of("container").map(([id = "", text]) =>
       parseContainerInfo(id, decodeText(text), statuses.get(id)),
     );
+    const listed = this.of("containerd")
+      .flatMap(([response]) => (response === undefined ? [] : parseContainerList(decodeBytes(response))))
+      .map(({ id, info }) => containerOf(id, info, statuses.get(id)));
     const fromBundles = bundles.map(([id = "", text]) => parseBundle(id, decodeText(text), statuses.get(id)));
-    return [...known, ...fromBundles].filter((container) => container !== undefined);
+    return [...listed, ...known, ...fromBundles].filter((container) => container !== undefined);
   }
 
   private of(key: string): readonly (readonly string[])[] {

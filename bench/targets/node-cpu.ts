@@ -1,0 +1,124 @@
+// Measures the CPU time that observations cost a kubeadm node, compared with the release that sent the whole probe in every round.
+//
+// Both sides use their own ssh adapter, and are measured by the cgroup of the whole host. So the figures include the login, openssl, processes
+// started in containers, and the work of etcd, containerd, the kubelet and systemd. What the idle host uses in the same time is subtracted.
+// Not counted: the operator's machine, and kernel work outside the host's cgroup, such as network interrupts.
+
+import { deepEqual, ok } from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { readdirSync, readFileSync, symlinkSync, utimesSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { openSshNodes } from "../../src/adapters/open-ssh-node";
+import type { NodeAccess } from "../../src/control-plane/node-access";
+import { packageRoot } from "../../src/core/package-root";
+import { answered } from "../../src/etcd/observation";
+import { valueIn } from "../../src/nodes/observation";
+import { declareStackedEtcd, kubeadmProject } from "../../test/real/lab/kubeadm-etcd";
+import { type LabHost, openKubeadmLab } from "../../test/real/lab/lab";
+import { laterRound } from "../../test/real/reuse";
+import { alternate, type Bench, measure } from "../measure";
+import { controlPlaneOf, hostOf, up, useLab } from "../real-nodes";
+
+const release = "c042a489";
+
+/** A repair of three nodes changes one of them in each step, and compares the data hashes after a member has joined. */
+const repair = { rounds: 18, roundsPerChange: 3, roundsPerHash: 9 };
+
+/** Returns the release's ssh adapter. Undefined if this clone does not have that commit. */
+async function loadRelease(bench: Bench): Promise<typeof openSshNodes | undefined> {
+  if (spawnSync("git", ["cat-file", "-e", `${release}^{commit}`], { cwd: packageRoot }).status !== 0)
+    return void bench.skipped.push(`comparison with ${release}: this clone does not have that commit`);
+  const archive = join(bench.directory, "release.tar");
+  await measure(["git", "archive", "-o", archive, release, "src", "templates", "package.json"], { cwd: packageRoot });
+  await measure(["tar", "-xf", archive], { cwd: bench.directory });
+  symlinkSync(join(packageRoot, "node_modules"), join(bench.directory, "node_modules"));
+  return require(join(bench.directory, "src/adapters/open-ssh-node")).openSshNodes;
+}
+
+/** Returns the host's CPU time for some work in milliseconds, without what the host uses when idle. */
+async function cpuMsOf(host: LabHost, work: () => Promise<unknown>): Promise<number> {
+  const usedMs = () => Number(readFileSync(`${host.liveDirectory}/sys/fs/cgroup/cpuacct/cpuacct.usage`, "utf8")) / 1e6;
+  const during = async (task: () => Promise<unknown>) => {
+    const [startMs, beforeMs] = [performance.now(), usedMs()];
+    await task();
+    return { cpuMs: usedMs() - beforeMs, elapsedMs: performance.now() - startMs };
+  };
+  const idle = await during(() => sleep(3000));
+  const busy = await during(work);
+  return busy.cpuMs - (idle.cpuMs / idle.elapsedMs) * busy.elapsedMs;
+}
+
+/** Makes a manifest, a container and the data directory look changed, without the CPU time of really restarting anything. */
+function touchNode({ liveDirectory }: LabHost): void {
+  const containers = join(liveDirectory, "var/lib/containerd/io.containerd.grpc.v1.cri/containers");
+  const paths = [
+    join(liveDirectory, "etc/kubernetes/manifests/kube-scheduler.yaml"),
+    join(liveDirectory, "var/lib/etcd/member"),
+    join(containers, readdirSync(containers)[0] ?? "", "status"),
+  ];
+  for (const path of paths) utimesSync(path, new Date(), new Date());
+}
+
+async function measureSide(host: LabHost, open: () => NodeAccess, rounds: number) {
+  const observe = async (nodes: NodeAccess, withHash: boolean) => {
+    const node = await nodes.observe(host.name, { sections: laterRound(withHash) });
+    ok(node.kind === "observed", "the node is unreachable");
+    deepEqual([node.host.kind, node.manifests.kind, node.containers.kind], ["seen", "seen", "seen"]);
+    ok(answered(valueIn(node.etcd)?.status), "etcd did not respond");
+  };
+  const opened = [open(), open(), open()] as const;
+  const [nodes] = opened;
+  const eachRound = async (isRepair: boolean) => {
+    const cpuMs = await cpuMsOf(host, async () => {
+      for (let round = 0; round < rounds; round += 1) {
+        if (isRepair && round % repair.roundsPerChange === 0) {
+          touchNode(host);
+          // A step returns some time after its last change.
+          await sleep(20);
+        }
+        await observe(nodes, isRepair && round % repair.roundsPerHash === 0);
+      }
+    });
+    return cpuMs / rounds;
+  };
+  try {
+    const firstMs = await cpuMsOf(host, async () => {
+      for (const fresh of opened) await observe(fresh, true);
+    });
+    return { first: firstMs / opened.length, unchanged: await eachRound(false), later: await eachRound(true) };
+  } finally {
+    await Promise.all(opened.map((access) => access.close()));
+  }
+}
+
+export async function nodeCpu(bench: Bench): Promise<void> {
+  const openWithRelease = await loadRelease(bench);
+  const lab = openWithRelease && useLab(bench, await openKubeadmLab({ nodes: 1 }));
+  if (openWithRelease === undefined || lab === undefined) return;
+  const host = hostOf(lab, 0);
+  const project = await kubeadmProject(lab);
+  bench.defer(() => project.remove());
+  declareStackedEtcd(project, lab);
+  await up(project);
+  const controlPlane = await controlPlaneOf(project);
+  for (const variant of ["with crictl", "without crictl"]) {
+    if (variant === "without crictl") await host.run("rm /usr/bin/crictl");
+    // The release does the same work in every round, so fewer rounds are enough.
+    const { ours, theirs } = await alternate(bench.runs, {
+      ours: () => measureSide(host, () => openSshNodes(controlPlane), repair.rounds),
+      theirs: () => measureSide(host, () => openWithRelease(controlPlane), repair.roundsPerChange),
+    });
+    const figure = (name: string, key: keyof (typeof ours)[number]) => ({
+      name: `${name}, ${variant}`,
+      unit: "ms",
+      ours: ours.map((run) => run[key]),
+      against: { name: release, theirs: theirs.map((run) => run[key]) },
+    });
+    bench.figures.push(
+      { ...figure("node CPU for a first full observation of a kubeadm node", "first"), atMost: 0.3, isHeadline: true },
+      { ...figure("node CPU for each later round of a repair", "later"), atMost: 0.05, isHeadline: true },
+      figure("node CPU for a later round if nothing has changed", "unchanged"),
+    );
+  }
+}

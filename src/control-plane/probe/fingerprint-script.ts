@@ -1,0 +1,34 @@
+// Renders the scripts that check cheaply whether the sections of a node's probe have changed.
+
+import { scaleLimit } from "../../core/probe-timeout";
+import { renderTemplate } from "../../core/template";
+import { etcdDataDirectories, memberVariables } from "../../etcd/probe/script";
+import type { ControlPlaneDeclaration } from "../declaration";
+import type { SectionScript } from "./session-script";
+
+/** Renders the script that prints the fingerprint, and the one that asks the kubelet for its pods. */
+export function fingerprintScripts(
+  controlPlane: ControlPlaneDeclaration,
+  node: string,
+  timeoutSeconds: number,
+): readonly SectionScript[] {
+  const member = memberVariables(controlPlane, node, timeoutSeconds);
+  const variables = {
+    manifestDirectory: controlPlane.manifestDirectory,
+    archiveDirectory: controlPlane.archiveDirectory,
+    hasCertificates: controlPlane.certificates !== undefined,
+    directories: etcdDataDirectories(controlPlane, node),
+    podManifests: member?.podManifests ?? [],
+    members: [member ?? []].flat().map((own) => ({
+      ...own,
+      definitionFiles: [own.pausedManifest, own.peersFile].filter((path) => path !== ""),
+    })),
+    // If the kubelet is slow, the containers section asks it again with a longer timeout.
+    requestSeconds: scaleLimit(1, timeoutSeconds),
+  };
+  const deadlineSeconds = scaleLimit(5, timeoutSeconds);
+  return [
+    { name: "fingerprint", deadlineSeconds, text: renderTemplate("control-plane/fingerprint", variables) },
+    { name: "kubelet-pods", deadlineSeconds, text: renderTemplate("nodes/probe/kubelet-pods", variables) },
+  ];
+}

@@ -1,0 +1,83 @@
+// Compares an observation that may reuse sections with one that reads everything.
+
+import { isDeepStrictEqual } from "node:util";
+import { expect } from "chai";
+import type { NodeAccess } from "../../src/control-plane/node-access";
+import { type SectionRequests, sectionNames, voteSections } from "../../src/control-plane/sections";
+import type { NodeObservation, ObservedNode } from "../../src/nodes/observation";
+import { waitUntil } from "./lab/wait-until";
+
+/** Returns the request of a round that reuses as much as possible. */
+export function laterRound(withHash = false): SectionRequests {
+  const alwaysRead: readonly string[] = [...voteSections, "etcd-keys", "etcd-hash"];
+  const reusable = sectionNames.filter((name) => !alwaysRead.includes(name));
+  return {
+    ...Object.fromEntries(reusable.map((name) => [name, "if-changed"])),
+    "etcd-hash": withHash ? "read" : "not-requested",
+  };
+}
+
+/** These differ between any two observations. etcd's answers are never reused. */
+const movingKeys = ["readings", "timeSeconds", "freeBytes", "processAgeSeconds", "status", "read", "hash", "keyCount"];
+
+function comparable(node: NodeObservation): unknown {
+  const byText = (a: unknown, b: unknown) => JSON.stringify(a).localeCompare(JSON.stringify(b));
+  return JSON.parse(
+    JSON.stringify(node, (key, value) => {
+      if (movingKeys.includes(key)) return undefined;
+      return key === "containers" && Array.isArray(value) ? value.toSorted(byText) : value;
+    }),
+  );
+}
+
+export function reusedSections({ readings = {} }: ObservedNode): string[] {
+  return Object.keys(readings).filter((name) => readings[name]?.state === "reused");
+}
+
+export class ReuseCheck {
+  constructor(
+    private readonly nodes: NodeAccess,
+    private readonly node: string,
+  ) {}
+
+  async observe(sections: SectionRequests = laterRound()): Promise<ObservedNode> {
+    const observed = await this.nodes.observe(this.node, { sections });
+    return observed.kind === "observed" ? observed : expect.fail(JSON.stringify(observed));
+  }
+
+  /** Observes until these sections are reused. */
+  async untilReused(...sections: readonly string[]): Promise<void> {
+    await waitUntil(
+      "the sections are reused",
+      async () => {
+        expect(reusedSections(await this.observe())).to.include.members(sections);
+        return true;
+      },
+      { deadlineMs: 15_000 },
+    );
+  }
+
+  /**
+   * Checks that an observation with reuse equals a fresh one, and returns it. The node may change by itself, so the observation is taken
+   * between two fresh ones, and is compared only if those two are equal.
+   */
+  async expectFresh(): Promise<ObservedNode> {
+    // An observation without `sections` does not replace the output that is kept for reuse.
+    const readAll = async () => comparable(await this.nodes.observe(this.node));
+    for (let attempt = 0; attempt < 20; attempt += 1) {
+      const [before, observed, after] = [await readAll(), await this.observe(), await readAll()];
+      if (!isDeepStrictEqual(before, after)) continue;
+      expect(comparable(observed), `reused: ${reusedSections(observed).join()}`).to.deep.equal(after);
+      return observed;
+    }
+    return expect.fail("the node keeps changing");
+  }
+
+  /** Makes a change while `section` is being reused. Checks that the change shows, and that the observation equals a fresh one. */
+  async expectNoticed(section: string, change: () => unknown): Promise<void> {
+    await this.untilReused(section);
+    const before = comparable(await this.observe());
+    await change();
+    expect(comparable(await this.expectFresh()), "the change has no effect").not.to.deep.equal(before);
+  }
+}
