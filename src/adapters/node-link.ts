@@ -6,7 +6,7 @@ import { type NodeObserver, openObserver } from "./node-observer";
 import type { NodeShell } from "./node-shell";
 import { applyThrough, collectThrough, deliverThrough, type RunScript } from "./script-run";
 import { withVerboseLog } from "./verbose-nodes";
-import { sectionReadings, watchNode } from "./watch-node";
+import { watchNode } from "./watch-node";
 
 /** The connection to one node. It connects on first use. */
 export interface NodeLink extends NodeShell {
@@ -31,10 +31,7 @@ export function accessByLinks(controlPlane: ControlPlaneDeclaration, linkTo: (no
   };
   return withVerboseLog({
     observe: async (node, wish) => open(node).observer.observe(wish),
-    watch: async (node, request) => {
-      const { link, observer } = open(node);
-      return watchNode({ votes: observer.votes, sections: sectionReadings(controlPlane, node, link) }, request);
-    },
+    watch: async (node, request) => watchNode(open(node).observer, request),
     apply: async (step) => applyThrough(open(step.node).link.run, step).finally(afterStep(step)),
     collect: async (step, into) => collectThrough(open(step.node).link.run, step, into),
     deliver: async (step, from) => deliverThrough(open(step.node).link.run, step, from).finally(afterStep(step)),

@@ -4,8 +4,9 @@ import { type ControlPlaneDeclaration, probeTimeoutOf } from "../control-plane/d
 import type { ObserveOptions } from "../control-plane/node-access";
 import { parseSections } from "../control-plane/probe/probe";
 import { probeSections } from "../control-plane/probe/script";
-import { requestFor, withReadings } from "../control-plane/sections";
-import type { NodeObservation } from "../nodes/observation";
+import { requestFor, type SectionName, withReadings } from "../control-plane/sections";
+import { ParseCache } from "../core/parse-cache";
+import type { NodeObservation, ObservedNode } from "../nodes/observation";
 import { openMemberQueries, withAnswers } from "./etcd-client";
 import type { EtcdVotes } from "./etcd-client/queries";
 import type { NodeShell } from "./node-shell";
@@ -16,6 +17,8 @@ export interface NodeObserver {
   observe(options?: ObserveOptions): Promise<NodeObservation>;
   /** Returns the status and member list of the node's etcd cheaply. Undefined if the node has no member, or must be queried with etcdctl. */
   votes(): Promise<EtcdVotes | undefined>;
+  /** Returns an observation in which only the named sections are known. Undefined if the node is unreachable. */
+  sections(names: readonly SectionName[]): Promise<ObservedNode | undefined>;
   /** Called after every step, on any node. */
   afterStep(step: { readonly kind: string; readonly node: string }): void;
   /** Called before the connection to the node is closed. */
@@ -25,6 +28,7 @@ export interface NodeObserver {
 export function openObserver(controlPlane: ControlPlaneDeclaration, node: string, shell: NodeShell): NodeObserver {
   const member = openMemberQueries(controlPlane.etcd, node, shell);
   const reader = new SectionReader(controlPlane, node, shell);
+  const parsed = new ParseCache();
   const rendered = new Map<string, ReturnType<typeof probeSections>>();
   const scriptsFor = (withClues: boolean, timeoutSeconds: number) => {
     const key = `${withClues} ${timeoutSeconds}`;
@@ -42,10 +46,16 @@ export function openObserver(controlPlane: ControlPlaneDeclaration, node: string
         reader.read(rest, sections, timeoutSeconds),
       );
       if ("kind" in answer) return answer;
-      const observed = withAnswers(parseSections(controlPlane, node, answer.sections), answer.answers);
+      const observed = withAnswers(parseSections(controlPlane, node, answer.sections, parsed), answer.answers);
       return withReadings(observed, sections, startedAtMs, answer.reusedAtMs);
     },
     votes: () => member.votes(probeTimeoutOf(controlPlane)),
+    sections: async (names: readonly string[]) => {
+      const timeoutSeconds = probeTimeoutOf(controlPlane);
+      const scripts = scriptsFor(false, timeoutSeconds).filter(({ name }) => names.includes(name));
+      const answer = await reader.read(scripts, { containers: "if-changed" }, timeoutSeconds);
+      return "kind" in answer ? undefined : parseSections(controlPlane, node, answer.sections, parsed);
+    },
     afterStep: member.afterStep,
     close: member.close,
   };

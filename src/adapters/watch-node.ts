@@ -2,23 +2,16 @@
 // can end a wait are compared. Others, such as etcd's revision, change all the time on a healthy cluster.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { type ControlPlaneDeclaration, probeTimeoutOf } from "../control-plane/declaration";
 import type { WatchRequest } from "../control-plane/node-access";
-import { parseSections } from "../control-plane/probe/probe";
-import { probeSections } from "../control-plane/probe/script";
 import type { SectionName } from "../control-plane/sections";
 import { answered, type EtcdObservation } from "../etcd/observation";
 import { type ObservedNode, valueIn } from "../nodes/observation";
-import type { NodeShell } from "./node-shell";
+import type { NodeObserver } from "./node-observer";
 
 type Votes = Pick<EtcdObservation, "status" | "members">;
 
-/** The cheap readings of one node. Each returns undefined if it has no result, for example because the node is unreachable. */
-export interface NodeReadings {
-  votes(): Promise<Votes | undefined>;
-  /** Returns an observation in which only the named sections are known. */
-  sections(names: readonly SectionName[]): Promise<ObservedNode | undefined>;
-}
+/** The cheap readings of one node. */
+export type NodeReadings = Pick<NodeObserver, "votes" | "sections">;
 
 /** The pause after a poll is at least this many times as long as the poll took, so that watching a busy node adds little to its load. */
 const restFactor = 3;
@@ -34,24 +27,6 @@ const conditions: Partial<Record<SectionName, (observation: ObservedNode) => unk
   services: ({ services }) => valueIn(services)?.map(({ name, state }) => [name, state]),
   registration: ({ registration }) => valueIn(registration),
 };
-
-/** Returns the `sections` reading of a node. */
-export function sectionReadings(
-  controlPlane: ControlPlaneDeclaration,
-  node: string,
-  shell: NodeShell,
-): NodeReadings["sections"] {
-  const timeoutSeconds = probeTimeoutOf(controlPlane);
-  let all: ReturnType<typeof probeSections> | undefined;
-  return async (names: readonly string[]) => {
-    all ??= probeSections(controlPlane, node, false, timeoutSeconds);
-    const answer = await shell.runSections({
-      sections: all.filter(({ name }) => names.includes(name)),
-      timeoutSeconds,
-    });
-    return "kind" in answer ? undefined : parseSections(controlPlane, node, answer.sections);
-  };
-}
 
 /** Returns when the node has changed, when the timeout has passed or when the watch is aborted, even if a poll is still running. */
 export async function watchNode(readings: NodeReadings, request: WatchRequest): Promise<void> {
