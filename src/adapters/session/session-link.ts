@@ -197,10 +197,9 @@ export class SessionLink implements NodeLink {
 
   private start(command: Command) {
     const session = new ShellSession(this.node, startChannel(command, renderSessionStart()), this.silenceSeconds);
-    const checkSeconds = Math.ceil(this.silenceSeconds / 12);
     // sudo alone can take half a minute when DNS is down.
     const reply = session.ask(
-      [`start_watchdog ${checkSeconds}`, "print_directory"],
+      [`start_watchdog ${this.silenceSeconds}`, "print_directory"],
       this.patienceSeconds(3 * this.timeoutSeconds),
     );
     return { session, reply };

@@ -38,9 +38,7 @@ export class ShellSession {
     // The output ends first if ssh keeps running for other channels.
     channel.output.once("close", () => this.end("ended"));
     void channel.ended.then(() => this.end("ended"));
-    this.heartbeat = setInterval(() => {
-      if (this.pending === undefined) channel.input.write(`renew ${silenceSeconds}\n`);
-    }, silenceSeconds * 250).unref();
+    this.heartbeat = setInterval(() => channel.input.write(`renew ${silenceSeconds}\n`), silenceSeconds * 250).unref();
   }
 
   get isOpen(): boolean {

@@ -33,7 +33,7 @@ export function renderSessionStart(): string {
 }
 
 /**
- * Renders a request. `boundary` must be random for every request. The session ends unless another request arrives within
+ * Renders a request. `boundary` must be random for every request. The session ends unless the request finishes within
  * `leaseSeconds`. The braces keep a request that is truncated in transit from running.
  */
 export function renderRequest(commands: readonly string[], boundary: string, leaseSeconds: number): string {

@@ -57,6 +57,12 @@ export class RealSshd {
     await this.startDaemon();
   }
 
+  /** Restarts the daemon with these lines added to its configuration. */
+  async restart(extra: readonly string[]): Promise<void> {
+    await this.stopDaemon();
+    await this.startDaemon(extra);
+  }
+
   /** Writes the operator's ssh configuration. `extra` comes first, so it takes precedence. */
   configure(extra: readonly string[]): void {
     const lines = [
@@ -134,8 +140,9 @@ export class RealSshd {
     execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", join(this.root, name)]);
   }
 
-  private async startDaemon(): Promise<void> {
+  private async startDaemon(extra: readonly string[] = []): Promise<void> {
     const config = [
+      ...extra,
       `Port ${this.port}`,
       "ListenAddress 127.0.0.1",
       `HostKey ${this.root}/host`,

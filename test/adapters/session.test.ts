@@ -1,0 +1,123 @@
+import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect } from "chai";
+import { localTransport } from "../../src/adapters/local-node";
+import type { SectionsRequest } from "../../src/adapters/node-shell";
+import { SessionLink } from "../../src/adapters/session/session-link";
+import { SentTexts } from "../../src/control-plane/probe/session-script";
+
+const section = (name: string, text: string, deadlineSeconds = 30) => ({ name, text, deadlineSeconds });
+
+describe("SentTexts", () => {
+  it("sends a function that two sections share once, and a known section not at all", () => {
+    const shared = "shared() {\n  echo library\n}\n";
+    const sections = [section("a", `${shared}echo first`), section("b", `echo second\n${shared}`)];
+    const texts = new SentTexts();
+    expect(
+      texts
+        .sectionCommands(sections)
+        .join("\n")
+        .match(/library/g),
+    ).to.have.length(1);
+    expect(texts.sectionCommands(sections).join("\n")).not.to.match(/echo/);
+  });
+});
+
+for (const shell of ["dash", "bash"]) {
+  describe(`a session in ${shell}`, () => {
+    let root: string;
+    let link: SessionLink;
+
+    beforeEach(() => {
+      root = mkdtempSync(join(tmpdir(), "quorate-session-test-"));
+      const command = {
+        file: "timeout",
+        args: ["600", shell, "-s"],
+        environment: { PATH: `${root}:${process.env.PATH}` },
+      };
+      link = new SessionLink(
+        "cp-0",
+        { ...localTransport(false), connect: (_shell, _seconds, start) => start(command).reply },
+        { timeoutSeconds: 10 },
+      );
+    });
+
+    afterEach(async () => {
+      await link.close();
+      rmSync(root, { recursive: true });
+    });
+
+    async function ask(request: Omit<SectionsRequest, "timeoutSeconds">) {
+      const answer = await link.runSections({ ...request, timeoutSeconds: 10 });
+      return "kind" in answer ? expect.fail(answer.message) : answer;
+    }
+
+    const run = async (text: string) => (await ask({ sections: [section("a", text)] })).sections.get("a");
+
+    it("returns each request's own output, errors and exit code", async () => {
+      expect(await run("printf 'it'\\''s\t\\377'; echo oops >&2; exit 3")).to.deep.equal({
+        kind: "ended",
+        stdout: "it's\tÿ",
+        stderr: "oops\n",
+        exitCode: 3,
+      });
+      expect(await run("cat")).to.deep.equal({ kind: "ended", stdout: "", stderr: "", exitCode: 0 });
+    });
+
+    it("loses a section with too much output, and keeps the end of long errors", async () => {
+      const { sections } = await ask({
+        sections: [section("a", "head -c 16000001 /dev/zero"), section("b", "seq 10000 >&2")],
+      });
+      expect(sections.get("a")).to.include({ kind: "lost" });
+      expect(sections.get("b"))
+        .to.have.property("stderr")
+        .with.length(4000)
+        .that.matches(/\n10000\n$/);
+    });
+
+    it("does not mix the late output of a killed section into the next request", async () => {
+      const late = `until [ -e ${root}/go ]; do sleep 0.05; done; echo late; touch ${root}/written`;
+      const { sections } = await ask({
+        sections: [section("a", `timeout 30 sh -c '${late}'; :`, 2), section("b", "echo b")],
+      });
+      expect([sections.get("a")?.isTimedOut, sections.get("b")?.kind]).to.deep.equal([true, "ended"]);
+      expect(await run(`touch ${root}/go; until [ -e ${root}/written ]; do sleep 0.05; done`)).to.include({
+        stdout: "",
+      });
+    });
+
+    it("stops using a directory of PATH as soon as another user can write to it", async () => {
+      writeFileSync(join(root, "planted"), "#!/bin/sh\n", { mode: 0o755 });
+      expect(await run("planted")).to.include({ exitCode: 0 });
+      chmodSync(root, 0o777);
+      expect(await run("planted")).to.include({ exitCode: 127 });
+      expect(await link.run("planted", 30)).to.include({ exitCode: 127 });
+      chmodSync(root, 0o700);
+      expect(await link.run("planted", 30)).to.include({ exitCode: 0 });
+    });
+
+    it("skips a section only if its fingerprint is unchanged, sound and from this connection", async () => {
+      const { connection } = await ask({ sections: [] });
+      const sections = ["a", "b"].map((name) => ({ ...section(name, "true"), knownFingerprint: "1 *" }));
+      const outcome = async (text: string, knownConnection = connection) => {
+        const answer = await ask({ sections, fingerprints: { text, deadlineSeconds: 30 }, knownConnection });
+        return [[...answer.unchanged], [...answer.sections.keys()]];
+      };
+      const print = "echo 'a 1 *'; echo 'b 1 2'";
+      expect(await outcome(print)).to.deep.equal([["a"], ["b"]]);
+      for (const seen of [
+        await outcome(print, "other"),
+        await outcome(`${print}; exit 1`),
+        await outcome(`${print}; echo x >&2`),
+      ])
+        expect(seen).to.deep.equal([[], ["a", "b"]]);
+    });
+
+    it("stops a step at its timeout, and stays open", async () => {
+      const { connection } = await ask({ sections: [] });
+      expect(await link.run("echo why >&2; exec sleep 60", 1)).to.include({ exitCode: 124, stderr: "why\n" });
+      expect(await ask({ sections: [] })).to.include({ connection });
+    });
+  });
+}
