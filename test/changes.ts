@@ -15,7 +15,13 @@ export interface ChangeRule {
 
 export const changeRules: readonly ChangeRule[] = [
   {
-    change: ["src/adapters/open-ssh-node", "src/adapters/script-run.ts", "src/adapters/run-process.ts"],
+    change: [
+      "src/adapters/open-ssh-node",
+      "src/adapters/session",
+      "src/adapters/script-run.ts",
+      "templates/control-plane",
+      "src/adapters/run-process.ts",
+    ],
     run: ["real/host/", "real/lab/access", "real/lab/kill"],
   },
   {

@@ -6,6 +6,7 @@ import { localTransport } from "../../src/adapters/local-node";
 import type { SectionsRequest } from "../../src/adapters/node-shell";
 import { SessionLink } from "../../src/adapters/session/session-link";
 import { SentTexts } from "../../src/control-plane/probe/session-script";
+import { renderTemplate } from "../../src/core/template";
 
 const section = (name: string, text: string, deadlineSeconds = 30) => ({ name, text, deadlineSeconds });
 
@@ -95,6 +96,15 @@ for (const shell of ["dash", "bash"]) {
       expect(await link.run("planted", 30)).to.include({ exitCode: 127 });
       chmodSync(root, 0o700);
       expect(await link.run("planted", 30)).to.include({ exitCode: 0 });
+    });
+
+    it("checks a program once, and again as soon as another user can write to it", async () => {
+      writeFileSync(join(root, "planted"), "#!/bin/sh\n", { mode: 0o755 });
+      const library = renderTemplate("core/parts/programs", {});
+      expect(await run(`${library}find_program planted`)).to.include({ exitCode: 0 });
+      expect(await run(`${library}writers_of() { echo asked; }\nfind_program planted`)).to.include({ exitCode: 0 });
+      chmodSync(join(root, "planted"), 0o777);
+      expect(await run(`${library}find_program planted`)).to.include({ exitCode: 1 });
     });
 
     it("skips a section only if its fingerprint is unchanged, sound and from this connection", async () => {
