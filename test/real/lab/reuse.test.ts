@@ -25,7 +25,7 @@ describe("reused sections", function () {
     nodes = openSshNodes(
       controlPlaneSchema.parse({
         nodes: { [host.name]: { access, services } },
-        etcd: { runner, members: { [host.name]: member } },
+        etcd: { runner, snapshotDirectory: "/srv/snapshots", members: { [host.name]: member } },
         ...more,
       }),
     );
@@ -57,9 +57,9 @@ describe("reused sections", function () {
     });
 
     it("keeps the free disk space of a reused section current", async () => {
-      await host.run("mkdir -p /var/lib/quorate; mount -t tmpfs -o size=10m none /var/lib/quorate");
+      await host.run("mount -t tmpfs -o size=10m none /srv");
       await check.untilReused("etcd-snapshots");
-      await host.run("head -c 1048576 /dev/zero >/var/lib/quorate/filler");
+      await host.run("head -c 1048576 /dev/zero >/srv/filler");
       const node = await check.observe();
       expect(reusedSections(node)).to.include("etcd-snapshots");
       expect(answered(valueIn(node.etcd)?.snapshots)?.freeBytes).to.equal(9 * 1048576);
