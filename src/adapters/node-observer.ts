@@ -6,7 +6,8 @@ import { parseSections } from "../control-plane/probe/probe";
 import { probeSections } from "../control-plane/probe/script";
 import { requestFor, type SectionName, withReadings } from "../control-plane/sections";
 import { ParseCache } from "../core/parse-cache";
-import type { NodeObservation, ObservedNode } from "../nodes/observation";
+import { answered } from "../etcd/observation";
+import { type NodeObservation, type ObservedNode, valueIn } from "../nodes/observation";
 import { openMemberQueries, withAnswers } from "./etcd-client";
 import type { EtcdVotes } from "./etcd-client/queries";
 import type { NodeShell } from "./node-shell";
@@ -30,9 +31,10 @@ export function openObserver(controlPlane: ControlPlaneDeclaration, node: string
   const reader = new SectionReader(controlPlane, node, shell);
   const parsed = new ParseCache();
   const rendered = new Map<string, ReturnType<typeof probeSections>>();
+  let isLeaderless = false;
   const scriptsFor = (withClues: boolean, timeoutSeconds: number) => {
-    const key = `${withClues} ${timeoutSeconds}`;
-    const scripts = rendered.get(key) ?? probeSections(controlPlane, node, withClues, timeoutSeconds);
+    const key = `${withClues} ${timeoutSeconds} ${isLeaderless}`;
+    const scripts = rendered.get(key) ?? probeSections(controlPlane, node, withClues, timeoutSeconds, isLeaderless);
     rendered.set(key, scripts);
     return scripts;
   };
@@ -47,6 +49,8 @@ export function openObserver(controlPlane: ControlPlaneDeclaration, node: string
       );
       if ("kind" in answer) return answer;
       const observed = withAnswers(parseSections(controlPlane, node, answer.sections, parsed), answer.answers);
+      const status = answered(valueIn(observed.etcd)?.status);
+      isLeaderless = status !== undefined && status.leaderId === undefined;
       return withReadings(observed, sections, startedAtMs, answer.reusedAtMs);
     },
     votes: () => member.votes(probeTimeoutOf(controlPlane)),

@@ -40,12 +40,16 @@ export function renderProbe(
   return renderSessionStart() + renderRequest(new SentTexts().sectionCommands(sections), boundary, 0);
 }
 
-/** Renders the sections of one declared node. `withClues` adds the diagnostics sections. */
+/**
+ * Renders the sections of one declared node. `withClues` adds the diagnostics sections. `isLeaderless` shortens the request to the kubelet,
+ * which must ask the API server to authorize it. Without an etcd leader, the API server hangs.
+ */
 export function probeSections(
   controlPlane: ControlPlaneDeclaration,
   node: string,
   withClues: boolean,
   timeoutSeconds: number,
+  isLeaderless = false,
 ): readonly SectionScript[] {
   const declared = controlPlane.nodes[node];
   const pods = Object.values(declared?.staticPods ?? {});
@@ -58,7 +62,7 @@ export function probeSections(
     patienceSeconds: scaleLimit(patienceSeconds, timeoutSeconds),
     timeoutMarker,
     connectTimeout: `${scaleLimit(2, timeoutSeconds)}s`,
-    requestSeconds: scaleLimit(5, timeoutSeconds),
+    requestSeconds: scaleLimit(isLeaderless ? 1 : 5, timeoutSeconds),
     moves: [checkedMove(controlPlane, node) ?? []].flat(),
     apiServerImages: containersIn(declared?.staticPods["kube-apiserver"] ?? {})
       .slice(0, 1)
