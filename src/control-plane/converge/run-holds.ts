@@ -116,9 +116,16 @@ function holdFailedManifest(step: Step, { proofs, plan, observations }: RunFacts
   return message === undefined ? undefined : { kind: "manifest-unproven", node: step.node, message };
 }
 
-/** A new member that fails to join is not removed and added again in the same run. */
-function holdRepeatedJoin(step: Step, { joiners, observations }: RunFacts): RunHold | undefined {
-  const repeat = isEtcdStep(step) && !isWait(step) ? joiners.findRepeat(step, observations) : undefined;
+/**
+ * A new member that fails to join is not removed and added again in the same run. The snapshot that would precede the removal is held
+ * too: a member can look broken for one round while it writes its first files, and a large snapshot takes minutes.
+ */
+function holdRepeatedJoin(step: Step, { joiners, observations, plan }: RunFacts): RunHold | undefined {
+  const find = (candidate: Step | undefined) =>
+    candidate !== undefined && isEtcdStep(candidate) && !isWait(candidate)
+      ? joiners.findRepeat(candidate, observations)
+      : undefined;
+  const repeat = find(step) ?? (step.kind === "etcdSaveSnapshot" ? find(plan.etcd?.chain[1]) : undefined);
   return repeat && { kind: "member-not-joined", ...repeat };
 }
 

@@ -80,6 +80,36 @@ describe("up with a new etcd member that does not start", () => {
     expect(result?.failures).to.deep.equal([]);
   });
 
+  it("saves no snapshot because the member was observed just before it wrote its first files", async () => {
+    const scenario = scenarioWith();
+    const steps: string[] = [];
+    const earlier = new Map<string, NodeObservation>();
+    const { result } = await runUp({ ...scenario.subject, converge }, memoryWorld(scenario.world), {
+      onEvent: (event) => {
+        if (event.kind === "step-ended") steps.push(event.step.kind);
+      },
+      watchNodes: (nodes) => ({
+        ...nodes,
+        observe: async (node) => {
+          const seen = await nodes.observe(node);
+          if (steps.at(-1) !== "etcdStartMember") {
+            earlier.set(node, seen);
+            return seen;
+          }
+          const before = earlier.get(node);
+          earlier.delete(node);
+          if (before === undefined || seen.kind !== "observed" || seen.etcd?.kind !== "seen") return seen;
+          if (node === "cp-2") return before;
+          // After a restore, the nodes have no snapshot of the new cluster.
+          const snapshots = { kind: "seen" as const, value: { freeBytes: 1e12, files: [] } };
+          return { ...seen, etcd: { ...seen.etcd, value: { ...seen.etcd.value, snapshots } } };
+        },
+      }),
+    });
+    expect(result?.failures).to.deep.equal([]);
+    expect(steps.slice(-2)).to.deep.equal(["etcdStartMember", "etcdPromoteMember"]);
+  });
+
   it("stops after one add and one start, quotes etcd's error, and retries once in the next up", async () => {
     const scenario = scenarioWith("etcd-start-fails");
     const first = await up(scenario, scenario.world);
