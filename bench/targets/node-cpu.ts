@@ -30,7 +30,7 @@ async function loadRelease(bench: Bench): Promise<typeof openSshNodes | undefine
   if (spawnSync("git", ["cat-file", "-e", `${release}^{commit}`], { cwd: packageRoot }).status !== 0)
     return void bench.skipped.push(`comparison with ${release}: this clone does not have that commit`);
   const archive = join(bench.directory, "release.tar");
-  await measure(["git", "archive", "-o", archive, release, "src", "templates", "package.json"], { cwd: packageRoot });
+  await measure(["git", "archive", "-o", archive, release], { cwd: packageRoot });
   await measure(["tar", "-xf", archive], { cwd: bench.directory });
   symlinkSync(join(packageRoot, "node_modules"), join(bench.directory, "node_modules"));
   return require(join(bench.directory, "src/adapters/open-ssh-node")).openSshNodes;

@@ -20,7 +20,8 @@ describe("reused sections", function () {
   function connect(site: Site, services: object, runner: object, name: string, more: object = {}): void {
     lab = site;
     host = site.hosts[0] ?? expect.fail("the lab has no host");
-    const member = { name, peerUrl: `https://${host.address}:2380`, clientUrl: `https://${host.address}:2379` };
+    const address = host.name.startsWith("master-") ? `${host.name}.etcd.cfcr.internal` : host.address;
+    const member = { name, peerUrl: `https://${address}:2380`, clientUrl: `https://${address}:2379` };
     const access = { kind: "ssh", host: host.name, user: "root", configFile: site.sshConfig };
     nodes = openSshNodes(
       controlPlaneSchema.parse({
@@ -78,6 +79,7 @@ describe("reused sections", function () {
       const spec = { containers: [{ name: "a", image: "a", terminationMessagePolicy: "Wrong" }] };
       const input = JSON.stringify({ apiVersion: "v1", kind: "Pod", metadata: { name: "rejected" }, spec });
       await host.run("systemctl stop kubelet; cat >/etc/kubernetes/manifests/rejected.yaml", { input });
+      expect(JSON.stringify((await check.observe()).manifests)).not.to.contain("not-a-pod");
       await check.expectNoticed("manifests", async () => {
         await host.run("systemctl start kubelet");
         await waitUntil("the kubelet rejects it", async () =>
