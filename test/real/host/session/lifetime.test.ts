@@ -97,7 +97,7 @@ describe("the lifetime of a session on a real sshd", function () {
     await untilNothingIsLeft(operator.sshd.root, [directory]);
   });
 
-  it("ends, with its other channels, when the link goes silent", async () => {
+  async function expectEndAfterSilence(): Promise<void> {
     const { directory } = await startOperator(stay);
     const frozen = sshProcesses();
     expect(frozen).to.have.length(2);
@@ -105,6 +105,25 @@ describe("the lifetime of a session on a real sshd", function () {
     await untilNothingIsLeft(operator.sshd.root, [directory]).finally(() => {
       for (const pid of frozen) process.kill(pid, "SIGKILL");
     });
+  }
+
+  it("ends, with its other channels, when the link goes silent", expectEndAfterSilence);
+
+  it("ends in the same way behind a jump host and sudo", async function () {
+    if (process.getuid?.() !== 0 || !existsSync("/usr/bin/sudo")) {
+      process.stdout.write("skipped: needs root and sudo\n");
+      this.skip();
+    }
+    const { sshd } = operator;
+    sshd.configure(["Host jump", "  HostName 127.0.0.1", `  Port ${sshd.port}`, "Host 127.0.0.1", "  ProxyJump jump"]);
+    // Root may use the real sudo without a rule, but Quorate calls it only for other users.
+    sshd.shim("id", "echo 1000");
+    const link = openLink();
+    const logins = sshd.logins;
+    const run = await link.run('printf %s "$SUDO_USER"', 60);
+    expect(["stdout" in run && String(run.stdout), sshd.logins - logins]).to.deep.equal(["root", 2]);
+    await link.close();
+    await expectEndAfterSilence();
   });
 
   it("stays open while it is idle, and while a step takes, longer than a silent link may", async () => {
