@@ -61,7 +61,7 @@ export async function drift(bench: Bench): Promise<void> {
   });
   // A suspended sshd still accepts connections but never responds. Such a host takes longer to detect than a powered-off host.
   await hostOf(lab, 0).run("kill -STOP $(pgrep -o sshd)");
-  const { dead } = await alternate(bench.runs, { dead: async () => (await check(4)) - median(ours) });
+  const { dead } = await alternate(bench.runs, { dead: async () => (await check(5)) - median(ours) });
   bench.figures.push({
     name: "extra time with 1 of 30 nodes unresponsive",
     unit: "s",

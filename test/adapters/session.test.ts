@@ -124,9 +124,10 @@ for (const shell of ["dash", "bash"]) {
         expect(seen).to.deep.equal([[], ["a", "b"]]);
     });
 
-    it("stops a step at its timeout, and stays open", async () => {
+    it("stays open after a step that timed out or was killed", async () => {
       const { connection } = await ask({ sections: [] });
       expect(await link.run("echo why >&2; exec sleep 60", 1)).to.include({ exitCode: 124, stderr: "why\n" });
+      expect(await link.run("kill -9 0", 600)).to.include({ exitCode: undefined });
       expect(await ask({ sections: [] })).to.include({ connection });
     });
   });

@@ -31,7 +31,6 @@ function fingerprintsOf(sections: ProbeSections): ReadonlyMap<string, string> {
 
 /** Returns the result of a step's script. */
 export function stepRunOf(reply: Reply): ScriptRun {
-  if (!reply.isAnswered) return reply;
   const text = Buffer.from(reply.stdout).toString("latin1");
   const exit = new RegExp(`\\n@${reply.boundary} exit (\\d+)\\r?\\n`).exec(text);
   const bytes = Buffer.from(reply.stdout);

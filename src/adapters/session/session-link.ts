@@ -114,9 +114,13 @@ export class SessionLink implements NodeLink {
       taken.session.isTaken = false;
       return this.runApart(script, secondsMax, streams);
     }
+    const deadlineMs = performance.now() + secondsMax * 1000;
     const reply = await taken.session.ask(stepCommands(script, secondsMax), this.patienceSeconds(secondsMax));
     taken.session.isTaken = false;
-    return reply.isAnswered ? stepRunOf(reply) : ((await this.transport.explainLoss(reply)) ?? reply);
+    if (!reply.isAnswered) return (await this.transport.explainLoss(reply)) ?? reply;
+    const run = stepRunOf(reply);
+    // The shell reports SIGKILL as 137, which is also how a timeout can end.
+    return run.exitCode === 137 && performance.now() < deadlineMs ? { ...run, exitCode: undefined } : run;
   };
 
   async openChannel(script: string, secondsMax: number): Promise<Channel | UnreachableNode> {
