@@ -8,7 +8,7 @@ import { allFailed, type EtcdAnswers, type EtcdVotes, LeaderlessTimer, Queries }
 export const connectionSecondsMax = 60;
 
 /** Opens a connection, or returns why it could not. `timeoutSeconds` is the probe timeout. */
-export type Dial = (timeoutSeconds: number) => Promise<Pipe | FailedAnswer>;
+type Dial = (timeoutSeconds: number) => Promise<Pipe | FailedAnswer>;
 
 /** These failures can be faults of the connection rather than of etcd. */
 const connectionFailures: readonly EtcdCallFailure[] = ["no-connection", "garbage", "not-asked"];

@@ -31,7 +31,7 @@ const failurePatterns: readonly (readonly [EtcdCallFailure, RegExp])[] = [
   ["corrupt", /corrupt cluster/],
   ["learner", /rpc not supported for learner/],
   ["refused", /connection refused/],
-  ["denied", /permission denied|authentication is not enabled|invalid auth token|user name is empty/],
+  ["denied", /permission denied|authentication is not enabled|invalid auth token|user name (is empty|not found)/],
   ["no-leader", /no leader/],
   [
     "no-connection",

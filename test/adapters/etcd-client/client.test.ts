@@ -75,6 +75,14 @@ describe("the etcd client", function () {
     expect([await ask(), etcd.connectionCount]).to.deep.equal([seen, 2]);
   });
 
+  it("replaces a connection that is a minute old", async () => {
+    await ask();
+    const now = performance.now.bind(performance);
+    performance.now = () => now() + 60_000;
+    await ask().finally(() => Reflect.deleteProperty(performance, "now"));
+    expect(etcd.connectionCount).to.equal(2);
+  });
+
   it("lets a query finish when its connection is replaced", async () => {
     const first = ask();
     etcd.client.reconnect();
@@ -118,6 +126,7 @@ describe("the etcd client", function () {
     ["learner", "a learner", (request) => reject(request, 14, "etcdserver: rpc not supported for learner")],
     ["denied", "a missing permission", (request) => reject(request, 7, "etcdserver: permission denied")],
     ["denied", "a missing user", (request) => reject(request, 3, "etcdserver: user name is empty")],
+    ["denied", "an unknown user", (request) => reject(request, 9, "etcdserver: user name not found")],
     ["corrupt", "corrupt data", (request) => reject(request, 15, "etcdserver: corrupt cluster")],
     ["other", "an unknown error", (request) => reject(request, 2, "%zz%0a")],
     ["no-connection", "a reset stream", ({ stream }) => stream.close(2)],

@@ -22,6 +22,16 @@ function outcomes({ answers }: Observed): string {
   return all.map((answer) => (answer.kind === "failed" ? answer.failure : answer.kind)).join(" ");
 }
 
+/** etcdctl 3.4 prints why it could not connect only for `endpoint` commands. The others just time out. The planner reads the status. */
+function withCauseOfStatus(observed: Observed): Observed {
+  const { status } = observed.answers;
+  const answers = Object.entries(observed.answers).map(([name, answer]) => {
+    const hasNoCause = status.kind === "failed" && answer.kind === "failed" && answer.failure === "no-answer";
+    return [name, hasNoCause ? status : answer];
+  });
+  return { ...observed, answers: Object.fromEntries(answers) };
+}
+
 const all = (outcome: string) => Array(6).fill(outcome).join(" ");
 
 for (const minor of ["3.3", "3.4", "3.5", "3.6", "3.7"] as const) {
@@ -48,7 +58,9 @@ for (const minor of ["3.3", "3.4", "3.5", "3.6", "3.7"] as const) {
         lab.client(name, { ...settings, usesEtcdctl: true }).observe(),
       ]);
       expect(outcomes(own), JSON.stringify(own.answers)).to.equal(expected);
-      expect(comparable(own), JSON.stringify(tool.answers)).to.deep.equal(comparable(tool));
+      expect(comparable(own), JSON.stringify(tool.answers)).to.deep.equal(
+        comparable(minor === "3.4" ? withCauseOfStatus(tool) : tool),
+      );
       expect([own.isDirect, tool.isDirect]).to.deep.equal([!expected.includes("denied"), false]);
       return own;
     }
