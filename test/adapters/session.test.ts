@@ -124,6 +124,13 @@ for (const shell of ["dash", "bash"]) {
         expect(seen).to.deep.equal([[], ["a", "b"]]);
     });
 
+    it("does not reconnect for a probe that is running when it is closed", async () => {
+      await ask({ sections: [] });
+      const running = link.runSections({ sections: [section("a", "true")], timeoutSeconds: 10 });
+      await link.close();
+      expect(await running).to.include({ kind: "unreachable" });
+    });
+
     it("stays open after a step that timed out or was killed", async () => {
       const { connection } = await ask({ sections: [] });
       expect(await link.run("echo why >&2; exec sleep 60", 1)).to.include({ exitCode: 124, stderr: "why\n" });

@@ -8,7 +8,7 @@ import { type Command, startChannel } from "../channel";
 import type { NodeLink } from "../node-link";
 import type { Channel, SectionsAnswer, SectionsRequest } from "../node-shell";
 import { runProcess, textOf } from "../run-process";
-import { type DataStreams, type ScriptRun, shellCommand, slowNode } from "../script-run";
+import { type DataStreams, type ScriptRun, shellCommand, slowNode, unreachableNode } from "../script-run";
 import { logProbeSections } from "../verbose-nodes";
 import { failedShell, fingerprintsName, sectionsOf, stepRunOf } from "./replies";
 import { type Reply, ShellSession } from "./shell-session";
@@ -63,6 +63,7 @@ const marginSeconds = 15;
 export class SessionLink implements NodeLink {
   private connection: Connection | undefined;
   private connecting: Promise<Connection | Failure> | undefined;
+  private isClosed = false;
   private timeoutSeconds: number;
   private readonly silenceSeconds: number;
 
@@ -131,8 +132,9 @@ export class SessionLink implements NodeLink {
     return startChannel(this.transport.command(this.shell(secondsMax, Buffer.byteLength(text))), text);
   }
 
-  /** Closes the connection. Safe to call twice. */
+  /** Closes the connection for good. Safe to call twice. */
   async close(): Promise<void> {
+    this.isClosed = true;
     await this.connecting;
     await this.disconnect();
   }
@@ -173,6 +175,9 @@ export class SessionLink implements NodeLink {
   }
 
   private async connect(): Promise<Connection | Failure> {
+    // A probe that close() has cut short must not reconnect.
+    if (this.isClosed)
+      return { failure: unreachableNode(this.node, "connect", `the connection to ${this.node} is closed`) };
     if (this.connection?.sessions[0].isOpen === true) return this.connection;
     this.connecting ??= this.logIn().finally(() => {
       this.connecting = undefined;
