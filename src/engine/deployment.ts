@@ -188,7 +188,12 @@ class Deployment {
     const all = this.operation === "refresh" || (asked ?? this.context.project.refreshAlways);
     this.warnOfInterruption();
     if (!all && asked === false) return this.isUnlocked;
-    const succeeded = await refresh(this.context, all ? "all" : "asking", this.isUnlocked);
+    const succeeded = await refresh(
+      this.context,
+      all ? "all" : "asking",
+      this.isUnlocked,
+      this.operation === "refresh",
+    );
     return succeeded && !this.registrations.stopped.aborted;
   }
 

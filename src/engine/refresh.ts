@@ -22,7 +22,7 @@ function invert(diff: ProviderDiffResult): ProviderDiffResult {
 }
 
 /** Returns the live state of a resource (undefined if it no longer exists) and its diff from the recorded state. */
-async function readLive(context: RunContext, old: ResourceState) {
+async function readLive(context: RunContext, old: ResourceState, isDiffShown: boolean) {
   if (!old.custom || isProviderType(old.type)) return { state: old, diff: noDiff };
   const provider = await context.registry.find(old.provider);
   const declared = declaredOf(old);
@@ -45,18 +45,18 @@ async function readLive(context: RunContext, old: ResourceState) {
     refreshBeforeUpdate: outcome.refreshBeforeUpdate ?? false,
     modified: isChanged ? new Date().toISOString() : old.modified,
   };
-  // The diff of a refresh is only displayed. If nothing changed, skip the diff call to quorate's own plugin.
-  if (!isChanged && provider.isOurs === true) return { state, diff: noDiff };
+  // The diff of a refresh is only displayed. Skip the diff call to quorate's own plugin if there is nothing to display.
+  if (!(isChanged && isDiffShown) && provider.isOurs === true) return { state, diff: noDiff };
   return { state, diff: invert(await diffResource(context, state, old)) };
 }
 
 /** Refreshes one resource. Returns the finished step, or undefined if the read failed. */
-async function refreshOne(context: RunContext, old: ResourceState): Promise<Step | undefined> {
+async function refreshOne(context: RunContext, old: ResourceState, isDiffShown: boolean): Promise<Step | undefined> {
   const startedAt = Date.now();
   const step: Step = { op: "refresh", urn: old.urn, old, new: undefined, diff: noDiff };
   context.emit({ kind: "step-started", step });
   try {
-    const { state, diff } = await readLive(context, old);
+    const { state, diff } = await readLive(context, old, isDiffShown);
     const done: Step = { ...step, new: state, diff };
     context.emit({ kind: "step-done", step: done, durationMs: Date.now() - startedAt });
     return done;
@@ -80,7 +80,7 @@ function repairReferences(states: readonly ResourceState[]): readonly ResourceSt
 
 /**
  * Refreshes all resources, or only the ones with `refreshBeforeUpdate`. Starts their providers immediately, but reads nothing unless
- * `mayRead` resolves to true.
+ * `mayRead` resolves to true. `isDiffShown` is true for the `refresh` command, which counts the resources that have changed.
  *
  * @returns false if a read failed. The base state is then unchanged.
  */
@@ -88,6 +88,7 @@ export async function refresh(
   context: RunContext,
   only: "all" | "asking",
   mayRead: Promise<boolean>,
+  isDiffShown: boolean,
 ): Promise<boolean> {
   const base = context.snapshot.baseResources();
   const chosen = base.filter(
@@ -97,7 +98,7 @@ export async function refresh(
   for (const state of chosen) await context.registry.ensure(state.provider, base);
   if (!(await mayRead)) return false;
   if (chosen.length === 0) return true;
-  const steps = await Promise.all(chosen.map((state) => context.limit(() => refreshOne(context, state))));
+  const steps = await Promise.all(chosen.map((state) => context.limit(() => refreshOne(context, state, isDiffShown))));
   if (steps.includes(undefined)) return false;
   const stepOf = new Map(steps.map((step) => [step?.old, step]));
   const gone = new Map<string, string>();
@@ -134,7 +135,7 @@ export async function rereadWithDeclaredInputs(
   if (op !== "same" || old === undefined || readBy === undefined || valuesEqual(declaredOf(readBy), declared.inputs))
     return false;
   const wanted = { ...old, inputs: declared.inputs, declaredInputs: undefined };
-  const { state } = await readLive(context, wanted);
+  const { state } = await readLive(context, wanted, false);
   if (state === undefined) return false;
   context.readBy = new Map(context.readBy).set(declared.urn, wanted);
   takeAsBase(
