@@ -114,6 +114,8 @@ export function votersWithIntactData(world: EtcdWorld): readonly EtcdWorldNode[]
   return worldNodes(world).filter((node) => {
     const data = memberData(node);
     if (data?.group !== key || data.isCorrupt || node.held !== undefined || twinOf(world, node)) return false;
+    // etcd crashes at every start with a damaged database or write-ahead log, so this member can never vote again.
+    if (data.damage !== undefined) return false;
     return group?.members.some((member) => !member.isLearner && isSameId(member.id, data.memberId)) ?? false;
   });
 }
