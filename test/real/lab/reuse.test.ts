@@ -118,9 +118,14 @@ describe("reused sections", function () {
     });
 
     it("shows that etcd has died, and that containerd has stopped", async () => {
-      await host.run("systemctl stop kubelet; mv /root/crictl /usr/bin");
+      await host.run("systemctl stop kubelet; [ -e /usr/bin/crictl ] || mv /root/crictl /usr/bin");
       await check.expectNoticed("etcd-data", () => host.run("pkill -KILL -x etcd"));
-      await check.expectNoticed("containers", () => host.run("systemctl stop containerd"));
+      await check.untilReused("containers");
+      await host.run("systemctl stop containerd");
+      // crictl's error has a time in it, so no two observations are equal from now on.
+      const node = await check.observe();
+      expect(reusedSections(node)).not.to.include("containers");
+      expect(valueIn(node.containers)?.source).to.equal("containerd");
     });
   });
 
