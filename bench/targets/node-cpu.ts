@@ -36,17 +36,19 @@ async function loadRelease(bench: Bench): Promise<typeof openSshNodes | undefine
   return require(join(bench.directory, "src/adapters/open-ssh-node")).openSshNodes;
 }
 
-/** Returns the host's CPU time for some work in milliseconds, without what the host uses when idle. */
-async function cpuMsOf(host: LabHost, work: () => Promise<unknown>): Promise<number> {
+/** Returns a function that measures the host's CPU time for some work in milliseconds, without what the host uses when idle. */
+async function cpuMeterFor(host: LabHost) {
   const usedMs = () => Number(readFileSync(`${host.liveDirectory}/sys/fs/cgroup/cpuacct/cpuacct.usage`, "utf8")) / 1e6;
   const during = async (task: () => Promise<unknown>) => {
     const [startMs, beforeMs] = [performance.now(), usedMs()];
     await task();
     return { cpuMs: usedMs() - beforeMs, elapsedMs: performance.now() - startMs };
   };
-  const idle = await during(() => sleep(3000));
-  const busy = await during(work);
-  return busy.cpuMs - (idle.cpuMs / idle.elapsedMs) * busy.elapsedMs;
+  const idle = await during(() => sleep(4000));
+  return async (work: () => Promise<unknown>) => {
+    const busy = await during(work);
+    return busy.cpuMs - (idle.cpuMs / idle.elapsedMs) * busy.elapsedMs;
+  };
 }
 
 /** Makes a manifest, a container and the data directory look changed, without the CPU time of really restarting anything. */
@@ -67,10 +69,11 @@ async function measureSide(host: LabHost, open: () => NodeAccess, rounds: number
     deepEqual([node.host.kind, node.manifests.kind, node.containers.kind], ["seen", "seen", "seen"]);
     ok(answered(valueIn(node.etcd)?.status), "etcd did not respond");
   };
+  const cpuMsOf = await cpuMeterFor(host);
   const opened = [open(), open(), open()] as const;
   const [nodes] = opened;
   const eachRound = async (isRepair: boolean) => {
-    const cpuMs = await cpuMsOf(host, async () => {
+    const cpuMs = await cpuMsOf(async () => {
       for (let round = 0; round < rounds; round += 1) {
         if (isRepair && round % repair.roundsPerChange === 0) {
           touchNode(host);
@@ -83,7 +86,7 @@ async function measureSide(host: LabHost, open: () => NodeAccess, rounds: number
     return cpuMs / rounds;
   };
   try {
-    const firstMs = await cpuMsOf(host, async () => {
+    const firstMs = await cpuMsOf(async () => {
       for (const fresh of opened) await observe(fresh, true);
     });
     return { first: firstMs / opened.length, unchanged: await eachRound(false), later: await eachRound(true) };

@@ -170,6 +170,27 @@ describe("renderProbe", function () {
     expect(run().containers).to.have.nested.property("value.containers[0].exitCode", 7);
   });
 
+  it("takes the containers to inspect from crictl's list, and only those of the declared namespaces", () => {
+    const container = (id: string, namespace: string) => ({
+      id,
+      state: "CONTAINER_EXITED",
+      labels: {
+        "io.kubernetes.pod.name": id,
+        "io.kubernetes.container.name": "c",
+        "io.kubernetes.pod.namespace": namespace,
+      },
+    });
+    const list = JSON.stringify({ containers: [container("a1", "kube-system"), container("b2", "shop")] }, null, 2);
+    shim(
+      "crictl",
+      `case "$*" in
+"ps -a -o json") echo '${list}' ;;
+"inspect -o json a1") echo '{"status": {"id": "a1", "state": "CONTAINER_EXITED", "exitCode": 7}}' ;;
+*) exit 1 ;; esac`,
+    );
+    expect(run().containers).to.have.nested.property("value.containers[0].exitCode", 7);
+  });
+
   it("reports a command that times out, and gets its output with a longer probe timeout", () => {
     shim("systemctl", 'sleep 3.5; echo "LoadState=loaded"; echo "ActiveState=active"');
     declared = { ...declared, probeTimeoutSeconds: 5 };
