@@ -17,7 +17,7 @@ export async function previewQuietly(
 ): Promise<{ readonly deployment: DeploymentResult; readonly run: UpRun }> {
   const location = locate(context, options);
   const { name, project } = findStack(location);
-  const log = new RunLog(`${name} of ${project.name}`, false, order);
+  const log = new RunLog(`${name} of ${project.name}`, false, { ...order, isPreviewOnly: true });
   try {
     const env = { ...location.env, ...log.environment };
     const run = { kind: "preview", previewOf: "up", parallel: 16, refresh: undefined, continueOnError: true } as const;

@@ -90,8 +90,10 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
       return withNodes(openNodes, controlPlane, context, async ({ nodes, clock }) => {
         const record = context.openRecord(clock);
         // Read every section. Passing `sections` lets the diagnosis and the repair reuse the ones that have not changed by then.
+        // It costs a fingerprint of every section, which a drift check of healthy nodes would never use.
+        const wish = record?.order.isPreviewOnly === true ? {} : { sections: {} };
         const observe = record?.order.skipsHashes === true ? observeSkippingHashes : observeAll;
-        const observeNow = () => observe(withRetiredNodes(controlPlane), nodes, { sections: {} });
+        const observeNow = () => observe(withRetiredNodes(controlPlane), nodes, wish);
         const observed = (isToBeShown && cache.take(controlPlane, clock)) || (await observeNow());
         const observations = withoutRetired(controlPlane, observed);
         if (!isToBeShown) cache.keep(controlPlane, clock, observed);

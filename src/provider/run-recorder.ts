@@ -32,6 +32,7 @@ const runOrderSchema = z.object({
     .boolean()
     .optional()
     .describe("A preview leaves out etcd's data hashes unless its plan depends on them."),
+  isPreviewOnly: z.boolean().optional().describe("No update follows over the same connections."),
   shown: z.array(z.string()).readonly().optional().describe("The `stepKey` of each step that the preview showed."),
   shownNodes: z.array(z.string()).readonly().default([]).describe("The nodes that the steps in `shown` change."),
   digestKey: z.string().default("").describe("A key unique to this command, shared by its preview and its update."),

@@ -159,6 +159,7 @@ export async function preview(
   const log = new RunLog(`${name} of ${project.name}`, true, {
     nodes: options.node ?? [],
     probeTimeoutSeconds: options.probeTimeout,
+    isPreviewOnly: plugins === undefined,
   });
   try {
     return await runAndPrint(context, options, { kind: "preview", previewOf, signal, plugins }, log);
