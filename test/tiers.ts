@@ -39,7 +39,7 @@ export type TierName = (typeof tiers)[number]["name"];
 
 const testFolder = resolve(__dirname);
 
-/** The long tier, longest first: searches, rehearsals, repeated builds, fleets and the examples in the docs. */
+/** The long tier, longest first: searches, rehearsals, long scenarios, repeated builds, fleets and the examples in the docs. */
 export const longFiles: readonly string[] = [
   "simulator/rehearsal/rehearse.test.ts",
   "pages/simulated-pages.test.ts",
@@ -67,6 +67,8 @@ export const longFiles: readonly string[] = [
   "bin/package-types.test.ts",
   "cli/printed-commands.test.ts",
   "conformance/recorded-plugin.test.ts",
+  "scenarios/recorded-drift.test.ts",
+  "scenarios/outdated-declaration.test.ts",
   "simulator/rehearsal/live-subject.test.ts",
   "etcd/plan/restore.test.ts",
   "control-plane/plan/limit.test.ts",
@@ -85,6 +87,7 @@ export const longest: readonly string[] = [
   "engine/deployment.test.ts",
   "cli/bosh-stacks.test.ts",
   "cli/up-report.test.ts",
+  "cli/capture-update/run.test.ts",
 ];
 
 /** Returns the tier of a test file, given its path relative to test/. */

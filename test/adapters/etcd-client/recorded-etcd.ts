@@ -24,7 +24,8 @@ export function framed(message: Buffer): Buffer {
 }
 
 export function respond({ stream }: Request, body: Buffer): void {
-  stream.respond({ ":status": 200 }, { waitForTrailers: true });
+  // The default date would make the length of the stream depend on the time.
+  stream.respond({ ":status": 200, date: new Date(0).toUTCString() }, { waitForTrailers: true });
   stream.once("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));
   stream.end(body);
 }

@@ -55,7 +55,8 @@ describe("a crash-looping kubelet", () => {
     const [drift] = plans[0]?.drifts ?? [];
     expect(drift).to.include({ kind: "service-not-running", state: "crash-looping" });
     expect(drift?.kind === "service-not-running" && drift.detail).to.contain("could not initialize cpu manager");
-    expect(plans[0]?.steps.map(({ kind }) => kind)).to.deep.equal(["waitForService"]);
+    expect(plans[0]?.steps.map(({ kind }) => kind)).to.deep.equal(["waitForService", "waitForPod"]);
+    expect(plans[0]?.steps[1]).to.include({ isForecast: true });
   });
 
   it("fails up within a minute, with its last error", async () => {
