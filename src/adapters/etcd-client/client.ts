@@ -26,10 +26,12 @@ interface Lease {
 export class EtcdApiClient {
   private current: Lease | undefined;
   private readonly open = new Set<Lease>();
-  private readonly leaderless = new LeaderlessTimer();
   private isClosed = false;
 
-  constructor(private readonly dial: Dial) {}
+  constructor(
+    private readonly dial: Dial,
+    private readonly leaderless = new LeaderlessTimer(),
+  ) {}
 
   answers(withHash: boolean, timeoutSeconds: number): Promise<EtcdAnswers> {
     return this.query(

@@ -5,13 +5,13 @@ import { finishedSection, type ProbeSections } from "../../core/probe-output";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import { pipeTarget } from "../../etcd/probe/tls-pipe";
 import { type EtcdProbeSection, etcdSectionName } from "../../etcd/probe-sections";
-import { resolveMember } from "../../etcd/settings";
+import { type EtcdMemberSettings, resolveMember } from "../../etcd/settings";
 import type { ObservedNode, UnreachableNode } from "../../nodes/observation";
 import type { NodeShell } from "../node-shell";
 import { connectionSecondsMax, EtcdApiClient, hasFailure } from "./client";
 import { loggedMembersReader } from "./logged-members";
 import { NodePipes } from "./node-pipe";
-import type { EtcdAnswers, EtcdVotes } from "./queries";
+import { type EtcdAnswers, type EtcdVotes, LeaderlessTimer } from "./queries";
 
 /** The sections that run etcdctl against the endpoint. */
 const querySections: readonly EtcdProbeSection[] = ["status", "members", "alarms", "read", "keys", "hash"];
@@ -53,11 +53,21 @@ const withEtcdctlOnly: MemberQueries = {
   close: () => Promise.resolve(),
 };
 
+/** One timer per member for the whole process. A refresh and an update use separate clients if the declaration has changed. */
+const leaderlessTimers = new Map<string, LeaderlessTimer>();
+
+function leaderlessTimerOf({ node, clientUrl }: EtcdMemberSettings): LeaderlessTimer {
+  const key = `${node} ${clientUrl}`;
+  const timer = leaderlessTimers.get(key) ?? new LeaderlessTimer();
+  leaderlessTimers.set(key, timer);
+  return timer;
+}
+
 export function openMemberQueries(etcd: EtcdDeclaration | undefined, node: string, shell: NodeShell): MemberQueries {
   const [target, settings] = etcd === undefined ? [] : [pipeTarget(etcd, node), resolveMember(etcd, node)];
   if (target === undefined || settings === undefined) return withEtcdctlOnly;
   const pipes = new NodePipes(shell, target);
-  const client = new EtcdApiClient((timeoutSeconds) => pipes.dial(timeoutSeconds));
+  const client = new EtcdApiClient((timeoutSeconds) => pipes.dial(timeoutSeconds), leaderlessTimerOf(settings));
   const readLoggedMembers = loggedMembersReader(shell, settings.dataDirectory);
   let etcdctlUntilMs = 0;
   const prefersEtcdctl = () => performance.now() < etcdctlUntilMs;

@@ -105,15 +105,17 @@ describe("the etcd client", function () {
   });
 
   it("waits for a leader once, and again only if an election may have succeeded", async () => {
-    const waits = async () => {
+    const waits = async (client = etcd.client) => {
       etcd.methods.length = 0;
-      return etcd.client.answers(false, shortSeconds).then((answers) => {
+      return client.answers(false, shortSeconds).then((answers) => {
         expect(answers.read).to.include({ failure: "no-answer" });
         return etcd.methods.filter((method) => method === "Maintenance/Status").length > 1;
       });
     };
     etcd.handle = leaderless;
     expect([await waits(), await waits()]).to.deep.equal([true, false]);
+    const second = etcd.newClient();
+    expect(await waits(second).finally(() => second.close())).to.equal(false);
     etcd.client.expectElection();
     expect([await waits(), await waits()]).to.deep.equal([true, false]);
     // 28 63 is `raftIndex: 99`: an entry was committed, so there was a leader in between.

@@ -5,6 +5,7 @@ import { createServer, type ServerHttp2Stream } from "node:http2";
 import { Duplex, PassThrough } from "node:stream";
 import { EtcdApiClient } from "../../../src/adapters/etcd-client/client";
 import type { Pipe } from "../../../src/adapters/etcd-client/grpc";
+import { LeaderlessTimer } from "../../../src/adapters/etcd-client/queries";
 import type { FailedAnswer } from "../../../src/etcd/observation";
 import { failed } from "../../../src/etcd/probe/tool-output";
 import recordings from "./recorded-calls.json";
@@ -39,7 +40,8 @@ export function replay(request: Request): void {
 }
 
 export class RecordedEtcd {
-  readonly client = new EtcdApiClient(async () => this.connect());
+  private readonly leaderless = new LeaderlessTimer();
+  readonly client = this.newClient();
   readonly methods: string[] = [];
   connectionCount = 0;
   handle = replay;
@@ -48,6 +50,10 @@ export class RecordedEtcd {
   private readonly events = new EventEmitter();
 
   constructor(private readonly version: keyof typeof recordings) {}
+
+  newClient(): EtcdApiClient {
+    return new EtcdApiClient(async () => this.connect(), this.leaderless);
+  }
 
   /** Ends every open connection, as a restart does. */
   disconnect(): void {
