@@ -31,28 +31,34 @@ export function openObserver(controlPlane: ControlPlaneDeclaration, node: string
   const reader = new SectionReader(controlPlane, node, shell);
   const parsed = new ParseCache();
   const rendered = new Map<string, ReturnType<typeof probeSections>>();
-  let isLeaderless = false;
+  // The kubelet gets a short timeout while etcd has no leader, unless nothing else can list the containers.
+  let isKubeletHurried = false;
   const scriptsFor = (withClues: boolean, timeoutSeconds: number) => {
-    const key = `${withClues} ${timeoutSeconds} ${isLeaderless}`;
-    const scripts = rendered.get(key) ?? probeSections(controlPlane, node, withClues, timeoutSeconds, isLeaderless);
+    const key = `${withClues} ${timeoutSeconds} ${isKubeletHurried}`;
+    const scripts = rendered.get(key) ?? probeSections(controlPlane, node, withClues, timeoutSeconds, isKubeletHurried);
     rendered.set(key, scripts);
     return scripts;
   };
+  const observe = async (options: ObserveOptions = {}): Promise<NodeObservation> => {
+    const { withClues = false, timeoutSeconds = probeTimeoutOf(controlPlane), sections } = options;
+    const startedAtMs = Date.now();
+    const wasKubeletHurried = isKubeletHurried;
+    const scripts = scriptsFor(withClues, timeoutSeconds).filter(
+      ({ name }) => requestFor(sections, name) !== "not-requested",
+    );
+    const answer = await member.observe(scripts, timeoutSeconds, (rest) => reader.read(rest, sections, timeoutSeconds));
+    if ("kind" in answer) return answer;
+    const observed = withAnswers(parseSections(controlPlane, node, answer.sections, parsed), answer.answers);
+    const status = answered(valueIn(observed.etcd)?.status);
+    const source = valueIn(observed.containers)?.source;
+    isKubeletHurried = status !== undefined && status.leaderId === undefined && source !== undefined;
+    // Only the kubelet knows which containers are ready. If it missed a short timeout that no longer applies, ask it again.
+    const isKubeletMissing = source === undefined || source === "containerd";
+    if (wasKubeletHurried && !isKubeletHurried && isKubeletMissing) return observe(options);
+    return withReadings(observed, sections, startedAtMs, answer.reusedAtMs);
+  };
   return {
-    observe: async ({ withClues = false, timeoutSeconds = probeTimeoutOf(controlPlane), sections } = {}) => {
-      const startedAtMs = Date.now();
-      const scripts = scriptsFor(withClues, timeoutSeconds).filter(
-        ({ name }) => requestFor(sections, name) !== "not-requested",
-      );
-      const answer = await member.observe(scripts, timeoutSeconds, (rest) =>
-        reader.read(rest, sections, timeoutSeconds),
-      );
-      if ("kind" in answer) return answer;
-      const observed = withAnswers(parseSections(controlPlane, node, answer.sections, parsed), answer.answers);
-      const status = answered(valueIn(observed.etcd)?.status);
-      isLeaderless = status !== undefined && status.leaderId === undefined;
-      return withReadings(observed, sections, startedAtMs, answer.reusedAtMs);
-    },
+    observe,
     votes: () => member.votes(probeTimeoutOf(controlPlane)),
     sections: async (names: readonly string[]) => {
       const timeoutSeconds = probeTimeoutOf(controlPlane);
