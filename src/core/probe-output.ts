@@ -11,6 +11,8 @@ export type ProbeSection =
       readonly exitCode: number;
       /** Set if a command in the section timed out. */
       readonly isTimedOut?: true;
+      /** Set if journalctl timed out. The output is valid, but may lack log lines. */
+      readonly lacksJournal?: true;
     }
   | { readonly kind: "lost"; readonly reason: string; readonly isTimedOut?: true };
 
@@ -18,6 +20,9 @@ const timedOutSection: ProbeSection = { kind: "lost", reason: "it timed out", is
 
 /** The line that templates/core/parts/timeout.hbs prints to standard error when a command times out. Never shown to the operator. */
 export const timeoutMarker = "@quorate-timeout";
+
+/** The line that the same template prints instead if the command is journalctl. */
+export const journalTimeoutMarker = "@quorate-journal-timeout";
 
 /** timeout(1) stops a section with SIGKILL, which also kills timeout itself: 128 + 9. */
 const killedExitCode = 137;
@@ -49,9 +54,14 @@ function cutBetween(text: string, from: number, middle: Mark | undefined, last: 
   if (Number(code) === killedExitCode) return timedOutSection;
   if (stdout.length !== Number(length))
     return lost(`the probe sent ${length} bytes but ${stdout.length} were received`);
-  const section = { kind: "ended", stdout, stderr, exitCode: Number(code) } as const;
-  if (!stderr.includes(timeoutMarker)) return section;
-  return { ...section, stderr: stderr.replace(new RegExp(`${timeoutMarker}\\n?`, "g"), ""), isTimedOut: true };
+  return {
+    kind: "ended",
+    stdout,
+    stderr: stderr.replace(new RegExp(`(${timeoutMarker}|${journalTimeoutMarker})\\n?`, "g"), ""),
+    exitCode: Number(code),
+    ...(stderr.includes(timeoutMarker) && { isTimedOut: true }),
+    ...(stderr.includes(journalTimeoutMarker) && { lacksJournal: true }),
+  };
 }
 
 /** Checks whether the section, or a command in it, timed out. */

@@ -49,7 +49,9 @@ const rules: Readonly<Partial<Record<SectionName, Rule>>> = {
           facts: [processesOf(node, "containerd"), node.values("task")],
         }
       : undefined,
-  "clues-certificates": (node) => ({ files: filesOf(node, "pki", "programs") }),
+  // The fingerprint lists these files only if certificates are declared. A diagnosis reads the section in any case.
+  "clues-certificates": (node) =>
+    node.files("pki").length === 0 ? undefined : { files: filesOf(node, "pki", "programs") },
   "etcd-tool": (node, output) => ({
     files: filesOf(node, "programs", "images"),
     facts: [
@@ -120,7 +122,7 @@ export interface KeptOutput {
 export function keepOutput(section: string, output: ProbeSection, before: Fingerprint): KeptOutput | undefined {
   if (output.kind === "lost" || output.exitCode !== 0 || output.isTimedOut === true) return undefined;
   const records = recordsOf(output.stdout);
-  if (has(records, "volatile")) return undefined;
+  if (has(records, "volatile") || output.lacksJournal === true) return undefined;
   try {
     const dependencies = rules[section as SectionName]?.(before, records);
     if (dependencies === undefined || dependencies.files.some((file) => mayChangeUnnoticed(file, before)))

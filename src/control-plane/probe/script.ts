@@ -2,7 +2,7 @@
 // parallel, each with its own timeout.
 
 import { limits } from "../../core/limits";
-import { timeoutMarker } from "../../core/probe-output";
+import { journalTimeoutMarker, timeoutMarker } from "../../core/probe-output";
 import { defaultProbeTimeoutSeconds, scaleLimit } from "../../core/probe-timeout";
 import { renderTemplate } from "../../core/template";
 import { etcdDataDirectories, etcdSections } from "../../etcd/probe/script";
@@ -84,7 +84,12 @@ export function probeSections(
       ? []
       : (["certificates"] as const);
   const all = [...sections, ...etcdSections(controlPlane, node, timeoutSeconds), ...clueSections(variables, asked)];
-  const scaling = renderTemplate("core/parts/timeout", { timeoutSeconds, defaultProbeTimeoutSeconds, timeoutMarker });
+  const scaling = renderTemplate("core/parts/timeout", {
+    timeoutSeconds,
+    defaultProbeTimeoutSeconds,
+    timeoutMarker,
+    journalTimeoutMarker,
+  });
   return all.map(({ name, deadlineSeconds, text }) => ({
     name,
     deadlineSeconds: scaleLimit(deadlineSeconds, timeoutSeconds),
