@@ -29,6 +29,8 @@ export interface EtcdVotersCondition {
   readonly clientUrls: readonly string[];
   /** The client URLs of members that are still learners. They cannot serve linearizable reads, so they only need to respond. */
   readonly learnerUrls: readonly string[];
+  /** By client URL. A response from any other member does not count, because a load balancer may send two URLs to one member. */
+  readonly memberIds?: Readonly<Record<string, MemberId>>;
   /**
    * A response counts only if it has this cluster ID and at least this revision. A response alone proves too little, because a member
    * that restarted without its data also responds.

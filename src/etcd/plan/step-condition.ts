@@ -71,6 +71,11 @@ function votersCondition(planning: Planning, quorum: EtcdQuorum, step: EtcdStep)
     at: settingsOf(planning, step.node),
     clientUrls: voting.map(urlOf),
     learnerUrls: voting.filter(isLearner).map(urlOf),
+    memberIds: Object.fromEntries(
+      members.flatMap(({ node, entry }) =>
+        entry !== undefined && left.voting.has(node) ? [[urlOf(node), entry.id]] : [],
+      ),
+    ),
     clusterId: quorum.clusterId,
     revision: quorum.revision,
     needed: majorityOf(left.voters),

@@ -31,8 +31,6 @@ export function withCondition(
     voters: voters?.clientUrls.map((url) => voterQuery(voters, url, timeoutSeconds)) ?? [],
     ownWords: leaderless === undefined ? undefined : etcdctlCommand(leaderless.client, undefined, timeoutSeconds),
     needed: voters?.needed ?? 0,
-    // etcdctl prints IDs in decimal.
-    clusterField: `"cluster_id":${BigInt(`0x${voters?.clusterId ?? "0"}`)},`,
   });
   return `${text.trimEnd()} &&\n${commands}`;
 }
@@ -41,7 +39,11 @@ export function withCondition(
  * Builds the query that checks one member. A learner may have any revision. It is checked with a serializable read, because it rejects
  * linearizable reads, and etcdctl would retry the rejected read for 2.5 s.
  */
-function voterQuery({ at, learnerUrls, revision }: EtcdVotersCondition, url: string, timeoutSeconds?: number) {
+function voterQuery(voters: EtcdVotersCondition, url: string, timeoutSeconds?: number) {
+  const { at, learnerUrls, revision, clusterId, memberIds } = voters;
+  // etcdctl prints IDs in decimal.
+  const field = (name: string, id: string | undefined) => (id === undefined ? "" : `"${name}":${BigInt(`0x${id}`)},`);
+  const ids = field("cluster_id", clusterId) + field("member_id", memberIds?.[url]);
   const isLearner = learnerUrls.includes(url);
   const words = [
     ...etcdctlCommand(at.client, url, timeoutSeconds),
@@ -51,7 +53,7 @@ function voterQuery({ at, learnerUrls, revision }: EtcdVotersCondition, url: str
     "-w",
     "json",
   ];
-  return { url, words: isLearner ? [...words, "--consistency=s"] : words, revision: isLearner ? 0 : revision };
+  return { url, ids, words: isLearner ? [...words, "--consistency=s"] : words, revision: isLearner ? 0 : revision };
 }
 
 /**

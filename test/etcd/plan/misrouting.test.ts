@@ -115,3 +115,11 @@ describe("planEtcd when a node runs on a copy of another member's data", () => {
     expect(added?.kind === "etcdAddMember" && added.peerUrl).to.equal(peerUrl("cp-1"));
   });
 });
+
+describe("the voters that a step checks on the node", () => {
+  it("are identified by member ID, because an address may reach another member by then", () => {
+    const [step] = plan(views, { definitionDrifts: { "cp-2": "a flag differs" } }).steps;
+    const { clientUrls = [], memberIds = {} } = step?.condition?.voters ?? {};
+    expect(clientUrls.map((url) => memberIds[url])).to.deep.equal(cluster.members.slice(0, 2).map(({ id }) => id));
+  });
+});

@@ -153,4 +153,31 @@ case "$*" in
     rmSync(join(root, "kubernetes/manifests/kube-scheduler.yaml"));
     expectDone(voters(["http://cp-1:2379"], ["http://guarded:2379"]));
   });
+
+  it("does not count a voter whose address is answered by another member, as behind a load balancer", () => {
+    const tool = join(root, "etcdctl");
+    const respondAs = (memberId: number) => `echo '{"header":{"cluster_id":99,"member_id":${memberId},"revision":5}}'`;
+    const routeSecondTo = (memberId: number) =>
+      writeFileSync(tool, `#!/bin/sh\ncase "$*" in *cp-2*) ${respondAs(memberId)} ;; *) ${respondAs(300)} ;; esac\n`, {
+        mode: 0o755,
+      });
+    const members = { "cp-0": { name: "cp-0", peerUrl: "http://cp-0:2380", clientUrl: "http://cp-0:2379" } };
+    const declared = { runner: { kind: "systemd" }, members, client: { command: [tool] } };
+    const at = resolveMember(etcdDeclarationSchema.parse(declared), "cp-0") ?? expect.fail("no member");
+    const { memberId, clusterId } = identityOf(walHead);
+    const memberIds = { "http://cp-1:2379": memberId, "http://cp-2:2379": clusterId };
+    const voters = {
+      at,
+      clientUrls: Object.keys(memberIds),
+      learnerUrls: [],
+      memberIds,
+      clusterId,
+      revision: 5,
+      needed: 2,
+    };
+    routeSecondTo(300);
+    expect(run({ voters })).to.nested.include({ "outcome.kind": "changed", isDone: false });
+    routeSecondTo(99);
+    expectDone({ voters });
+  });
 });
