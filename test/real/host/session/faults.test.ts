@@ -17,22 +17,8 @@ import { planControlPlane } from "../../../../src/control-plane/plan/control-pla
 import { captureVerbose, expectNoSecrets } from "../../../adapters/verbose-capture";
 import { ours } from "../../../etcd/plan/ca-samples";
 import { useOperator } from "../open-ssh-node/operator";
+import { type Fault, faults, faultyTransport } from "./faulty-transport";
 import { directoriesIn, untilNothingIsLeft } from "./traces";
-
-/** Shell commands that run before and after the work of a request. With `CUT`, ssh is killed once the request is on its way. */
-type Fault = Readonly<Partial<Record<"BEFORE" | "AFTER" | "CUT", string>>>;
-
-const faults: Readonly<Record<string, Fault>> = {
-  "killed before the work": { BEFORE: "kill -9 $$" },
-  "killed after the work": { AFTER: "kill -9 $$" },
-  "cut off": { AFTER: "sleep 1", CUT: "yes" },
-  stalled: { BEFORE: "kill -STOP $$" },
-  "fed garbage": { BEFORE: "\u0001\u007f ) ;; ÿ" },
-  "answering with garbage": {
-    BEFORE: "exec 5>&1 >/dev/null",
-    AFTER: "exec >&5; head -c 3000 /dev/urandom; printf '\\n@0 result done 0\\n@0 done\\n'",
-  },
-};
 
 const systemctl = `case "$1" in
 start) echo >>"$CASE/starts" ;;
@@ -88,24 +74,11 @@ describe("a faulty session on a real sshd", function () {
     ) {
       const directory = privateDirectory();
       const ssh = new SshConnection("cp-0", access, directory.path, 0);
-      const variables = { BEFORE: "", AFTER: "", CUT: "", ...fault, CASE: root, FIRST: `${first}`, LAST: `${last}` };
-      const link = new SessionLink(
-        "cp-0",
-        {
-          isSudo: false,
-          command: (shell) => ssh.command(shell),
-          explainLoss: (run) => ssh.explainLoss(run),
-          connect: (shell, seconds, start) =>
-            ssh.connect(shell, seconds, ({ file, args, environment }) =>
-              start({
-                file: "bash",
-                args: [join(__dirname, "faulty-ssh.sh"), file, ...args],
-                environment: { ...environment, ...variables },
-              }),
-            ),
-        },
-        { timeoutSeconds: 10, silenceSeconds: 12 },
-      );
+      writeFileSync(join(root, "range"), `${first} ${last}\n`);
+      const link = new SessionLink("cp-0", faultyTransport(ssh, root, fault), {
+        timeoutSeconds: 10,
+        silenceSeconds: 12,
+      });
       const nodes = accessByLinks(controlPlane, () => ({
         // A stalled step would otherwise take four minutes to time out.
         run: (script) => link.run(script, 20),

@@ -1,8 +1,8 @@
 #!/bin/bash
-# Runs the command in its arguments, which is ssh, and injects a fault into the session's requests with the numbers $FIRST to $LAST.
+# Runs the command in its arguments, which is ssh, and injects a fault into the session's requests between the two numbers in $CASE/range.
 # Requests are counted from 1, across sessions. Everything that the node prints is appended to $CASE/received.
 inject() {
-  local LC_ALL=C line count=0 state=clean
+  local LC_ALL=C line first last count=0 state=clean
   # All cases share one sshd, so each has its own lock and its own state.
   echo "export CASE=$CASE QUORATE_LOCK_FOLDER=$CASE/locks"
   while IFS= read -r line; do
@@ -11,7 +11,8 @@ inject() {
         echo >>"$CASE/requests"
         count=$(wc -l <"$CASE/requests")
         state=clean
-        if ((count >= FIRST && count <= LAST)); then
+        read -r first last <"$CASE/range"
+        if ((count >= first && count <= last)); then
           state=armed
           echo "$count" >>"$CASE/injected"
         fi
