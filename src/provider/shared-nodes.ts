@@ -1,5 +1,5 @@
 // Keeps the connections to real nodes open between the plugin's calls, so that the refresh, the preview and the update of a resource
-// share one login per node. Only the connection is shared: every call observes the nodes itself.
+// share one login per node. Every call observes the nodes itself, and reuses an earlier section only if its fingerprint is unchanged.
 
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";
 import { declarationKey } from "./observation-cache";

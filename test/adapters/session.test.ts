@@ -1,11 +1,12 @@
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { spawnSync } from "node:child_process";
+import { chmodSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import { localTransport } from "../../src/adapters/local-node";
 import type { SectionsRequest } from "../../src/adapters/node-shell";
 import { SessionLink } from "../../src/adapters/session/session-link";
-import { SentTexts } from "../../src/control-plane/probe/session-script";
+import { renderSessionStart, SentTexts } from "../../src/control-plane/probe/session-script";
 import { renderTemplate } from "../../src/core/template";
 
 const section = (name: string, text: string, deadlineSeconds = 30) => ({ name, text, deadlineSeconds });
@@ -55,6 +56,13 @@ for (const shell of ["dash", "bash"]) {
     }
 
     const run = async (text: string) => (await ask({ sections: [section("a", text)] })).sections.get("a");
+
+    it("ends at a heartbeat without writing, if something else has taken the place of its directory", () => {
+      const input = `${renderSessionStart()}\nrm -r "$work"\nln -s ${root} "$work"\necho "$work"\nrenew 60\n`;
+      const { status, stdout } = spawnSync(shell, ["-s"], { input, encoding: "utf8" });
+      rmSync(stdout.trim(), { force: true });
+      expect([status, readdirSync(root)]).to.deep.equal([73, []]);
+    });
 
     it("returns each request's own output, errors and exit code", async () => {
       expect(await run("printf 'it'\\''s\t\\377'; echo oops >&2; exit 3")).to.deep.equal({
