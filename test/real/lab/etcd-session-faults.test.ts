@@ -15,7 +15,7 @@ import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../../src/c
 import type { NodeAccess } from "../../../src/control-plane/node-access";
 import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
 import { captureVerbose, expectNoSecrets } from "../../adapters/verbose-capture";
-import { chooseCases } from "../../matrix";
+import { chooseCases, fullRunOnly } from "../../matrix";
 import { type Fault, faults, faultyTransport } from "../host/session/faulty-transport";
 import { type PipeFault, pipeFaults, withPipeFault } from "./faulty-pipe";
 import { labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab, waitUntil } from "./lab";
@@ -44,7 +44,7 @@ const sessionCases = Object.entries(faults).flatMap(([kind, fault]) =>
   ["node1", "node3", ...chain].flatMap((from) =>
     upTo(chain.includes(from) ? 4 : 3).map((request) => ({
       name: `the session is ${kind} at request ${request} of ${from}`,
-      group: fault.BEFORE?.includes("kill") === true || fault.CUT !== undefined ? "silent" : "other",
+      group: kind === "stalled" ? "stalled" : "session",
       from,
       request,
       faulty: { session: fault },
@@ -166,8 +166,14 @@ describe("a faulty session or pipe on real etcd", function () {
       expect(plan.etcd?.assessment.clusterState.kind === "healthy", context).to.equal(fellBack.has("node1"));
     });
 
-  const repairCases = [...sessionCases, ...repairPipeCases];
-  for (const { name, from, request, faulty } of chooseCases("faults of a replacement", repairCases, (one) => one.group))
+  // A stalled session takes up to two minutes to time out and to clean up.
+  const stalled = sessionCases.filter(({ group }) => group === "stalled");
+  const quick = [...sessionCases.filter((one) => !stalled.includes(one)), ...repairPipeCases];
+  const repairCases = [
+    ...chooseCases("faults of a replacement", quick, (one) => one.group),
+    ...fullRunOnly("stalled sessions of a replacement", stalled),
+  ];
+  for (const { name, from, request, faulty } of repairCases)
     it(`replaces a wiped member once, by the next run at the latest, if ${name}`, async () => {
       const memberIds = async () => (await lab.etcdctl("member list", host(0))).match(/^\w+(?=, started, etcd[12],)/gm);
       await lab.lead(host(0));
