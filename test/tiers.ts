@@ -69,6 +69,9 @@ export const longFiles: readonly string[] = [
   "conformance/recorded-plugin.test.ts",
   "scenarios/recorded-drift.test.ts",
   "scenarios/outdated-declaration.test.ts",
+  "cli/watch/run.test.ts",
+  "cli/capture-update/run.test.ts",
+  "cli/screen.test.ts",
   "simulator/rehearsal/live-subject.test.ts",
   "etcd/plan/restore.test.ts",
   "control-plane/plan/limit.test.ts",
@@ -81,13 +84,10 @@ export const longFiles: readonly string[] = [
 export const longest: readonly string[] = [
   "cli/example-stack.test.ts",
   "conformance/replay.test.ts",
-  "cli/screen.test.ts",
-  "cli/watch/run.test.ts",
   "cli/bad-input.test.ts",
   "engine/deployment.test.ts",
   "cli/bosh-stacks.test.ts",
   "cli/up-report.test.ts",
-  "cli/capture-update/run.test.ts",
 ];
 
 /** Returns the tier of a test file, given its path relative to test/. */
