@@ -16,7 +16,7 @@ export const leftOut: Readonly<Record<string, string>> = {
   "quorate doctor --deployment": "as above",
   "quorate inventory -i inventory/prod/hosts.ini --observe": "needs a kubespray tree: test/real/ansible",
   "KUBESPRAY_DIR=": "runs kubespray's playbook: test/real/ansible",
-  "npm run bench": "the benchmarks need a lab and take about 35 minutes",
+  "npm run bench": "the benchmarks need a lab and take about 30 minutes",
   "npm run --silent bench": "as above",
   "npm pack": "run by test/real/lab/own-project.ts",
   "npm install /path/to": "as above",
