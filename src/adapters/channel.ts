@@ -56,7 +56,7 @@ export function startChannel({ file, args, environment }: Command, first: string
   const handles = [child, ...([child.stdin, child.stdout, child.stderr] as Socket[])];
   for (const handle of handles) handle.unref();
   const kill = () => {
-    // Whoever kills the program may wait for its end.
+    // Keep this process alive until the child exits, because the caller may await that.
     child.ref();
     child.kill("SIGKILL");
     dropPipes();

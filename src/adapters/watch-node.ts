@@ -6,9 +6,8 @@ import type { WatchRequest } from "../control-plane/node-access";
 import type { SectionName } from "../control-plane/sections";
 import { answered, type EtcdObservation } from "../etcd/observation";
 import { type ObservedNode, valueIn } from "../nodes/observation";
+import type { EtcdVotes } from "./etcd-client/queries";
 import type { NodeObserver } from "./node-observer";
-
-type Votes = Pick<EtcdObservation, "status" | "members">;
 
 /** The cheap readings of one node. */
 export type NodeReadings = Pick<NodeObserver, "votes" | "sections">;
@@ -67,7 +66,7 @@ async function hasChanged(readings: NodeReadings, { since, sections }: WatchRequ
 }
 
 /** If the member must be queried with etcdctl, each call starts a process, so only its status is read. */
-async function readVotes(readings: NodeReadings, { members }: Votes): Promise<Votes | undefined> {
+async function readVotes(readings: NodeReadings, { members }: EtcdVotes): Promise<EtcdVotes | undefined> {
   const votes = await readings.votes();
   if (votes !== undefined) return votes;
   const status = valueIn((await readings.sections(["etcd-status"]))?.etcd)?.status;
@@ -81,7 +80,7 @@ function isElectionOver({ status, read }: EtcdObservation): boolean {
   return hasLeader && read.kind === "failed" && ["no-leader", "no-answer"].includes(read.failure);
 }
 
-function keyOfVotes({ status, members }: Votes): string {
+function keyOfVotes({ status, members }: EtcdVotes): string {
   const own = answered(status);
   const listed = answered(members)?.map(({ id, name, isLearner }) => [id, name, isLearner].join());
   // A learner is promoted once its log has caught up, so its progress counts as a change.

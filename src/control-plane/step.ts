@@ -47,7 +47,7 @@ export function effectsOf(step: Step): readonly (NodeEffect | EtcdEffectKind)[] 
   return stepKind(step).effects;
 }
 
-/** Returns the sections that must be fresh before a step runs, besides the votes. For a wait, returns those that show its condition. */
+/** Returns the sections, other than the votes, that must be current before a step runs. For a wait, returns the sections to poll. */
 export function sectionsNeededBy(step: Step): readonly SectionName[] {
   if (isEtcdStep(step)) {
     const { needs, needsTools = false } = etcdStepKind(step);

@@ -19,7 +19,7 @@ const overlapCharacters = 64;
 
 export class ShellSession {
   readonly texts = new SentTexts();
-  /** Set by whoever uses the session, from before its first request until after its last. */
+  /** True while a probe or a step is using the session. `SessionLink` sets and clears it. */
   isTaken = true;
   private hasEnded = false;
   private chunks: Buffer[] = [];

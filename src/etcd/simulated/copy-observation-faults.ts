@@ -37,7 +37,7 @@ export function copyTools(etcd: EtcdDeclaration, view: EtcdNodeView | undefined)
   const status = view?.kind === "observed" ? view.etcd.status : undefined;
   if (view?.kind === "unseen") return "hanging";
   const fault = status?.kind === "failed" ? toolsByFailure[status.failure] : undefined;
-  // The real member may respond without etcdctl, but its repair is refused just like that of a simulated one.
+  // A real member can respond without etcdctl. Copy it as having no tools, because the planner refuses the repair in both cases.
   return (
     fault ??
     (view?.kind === "observed" && !isUnseen(view.etcd, "tool") && lacksEtcdctl(etcd, view.node, view.etcd)

@@ -12,11 +12,12 @@ import { keepOutput } from "../../../src/control-plane/probe/reuse-rules";
 import { probeSections } from "../../../src/control-plane/probe/script";
 import { finishedSection, recordsOf, splitSections, valuesOf } from "../../../src/core/probe-output";
 import { renderTemplate } from "../../../src/core/template";
+import { skip } from "../../skip";
 
 describe("a probe section on a faulty node", () => {
   let root: string;
   before(function () {
-    if (process.platform !== "linux") this.skip();
+    if (process.platform !== "linux") skip(this, "needs Linux");
     root = mkdtempSync(join(tmpdir(), "quorate-sections-"));
   });
   after(() => root && rmSync(root, { recursive: true, force: true }));

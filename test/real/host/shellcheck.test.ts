@@ -5,15 +5,14 @@ import { join } from "node:path";
 import { expect } from "chai";
 import { readTemplate } from "../../../src/core/template";
 import { hasShellcheck, shellcheckFindings } from "../../shell/shellcheck";
+import { skip } from "../../skip";
 
 const listed = readFileSync(join(__dirname, "../../shell/checked-templates.txt"), "utf8").split("\n");
 
 describe("shellcheck", function () {
   this.timeout(60_000);
   before(function () {
-    if (hasShellcheck()) return;
-    console.log("    skipped: shellcheck is not on PATH");
-    this.skip();
+    if (!hasShellcheck()) skip(this, "shellcheck is not on PATH");
   });
 
   it("finds a fault in either branch of a template", () => {

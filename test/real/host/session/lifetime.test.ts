@@ -9,6 +9,7 @@ import { expect } from "chai";
 import { SshConnection } from "../../../../src/adapters/open-ssh-node/connection";
 import { SessionLink } from "../../../../src/adapters/session/session-link";
 import { packageRoot } from "../../../../src/core/package-root";
+import { skip } from "../../../skip";
 import { useOperator } from "../open-ssh-node/operator";
 import { processesWithVariable, untilNothingIsLeft } from "./traces";
 
@@ -110,10 +111,7 @@ describe("the lifetime of a session on a real sshd", function () {
   it("ends, with its other channels, when the link goes silent", expectEndAfterSilence);
 
   it("ends in the same way behind a jump host and sudo", async function () {
-    if (process.getuid?.() !== 0 || !existsSync("/usr/bin/sudo")) {
-      process.stdout.write("skipped: needs root and sudo\n");
-      this.skip();
-    }
+    if (process.getuid?.() !== 0 || !existsSync("/usr/bin/sudo")) skip(this, "needs root and sudo");
     const { sshd } = operator;
     sshd.configure(["Host jump", "  HostName 127.0.0.1", `  Port ${sshd.port}`, "Host 127.0.0.1", "  ProxyJump jump"]);
     // Root may use the real sudo without a rule, but Quorate calls it only for other users.
