@@ -1,6 +1,6 @@
 // Compares a drift check of 30 real hosts with Ansible. Each host has its own sshd, systemd and containerd.
 
-import { mkdtempSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { controlPlaneOfNodes } from "../../src/cli/node-option";
@@ -51,13 +51,34 @@ export async function drift(bench: Bench): Promise<void> {
   findProgram(bench, "OpenSSH", ["ssh", "-V"]);
   const check = await checkOf(bench, lab);
   const playbook = await playbookOf(bench, lab);
-  const { ours, theirs } = await alternate(bench.runs, { ours: check, theirs: playbook ?? (async () => 0) });
+  const sides = { ours: check, theirs: playbook ?? (async () => 0) };
+  const input = hostNames.join("\n");
+  const logIn = ["xargs", "-P", "8", "-I{}", "ssh", "-n", "-F", lab.sshConfig, "{}", "true"];
+  const { ours, theirs, logins } = await alternate(bench.runs, {
+    ...sides,
+    logins: () => secondsOfCommand(logIn, { input }),
+  });
+  const against = (seconds: readonly number[]) =>
+    playbook && { against: { name: "ansible-playbook --check", theirs: seconds } };
   bench.figures.push({
     name: "drift check of 30 nodes",
     unit: "s",
     ours,
     isHeadline: true,
-    ...(playbook && { against: { name: "ansible-playbook --check", theirs }, atMost: 0.1 }),
+    ...against(theirs),
+    ...(playbook && { atMost: 0.1 }),
+  });
+  bench.figures.push({ name: "30 ssh logins that run nothing", unit: "s", ours: logins, ...against(theirs) });
+  // OpenSSH 9.0 to 9.8 default to a key exchange that takes a tenth of a second. Older and newer versions have a fast one.
+  const sshConfig = readFileSync(lab.sshConfig, "utf8");
+  writeFileSync(lab.sshConfig, `KexAlgorithms curve25519-sha256\n${sshConfig}`);
+  const fast = await alternate(bench.runs, sides);
+  writeFileSync(lab.sshConfig, sshConfig);
+  bench.figures.push({
+    name: "drift check with curve25519 on both sides",
+    unit: "s",
+    ours: fast.ours,
+    ...against(fast.theirs),
   });
   // A suspended sshd still accepts connections but never responds. Such a host takes longer to detect than a powered-off host.
   await hostOf(lab, 0).run("kill -STOP $(pgrep -o sshd)");

@@ -10,13 +10,13 @@ import { readdirSync, readFileSync, symlinkSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { openSshNodes } from "../../src/adapters/open-ssh-node";
+import { roundSections } from "../../src/control-plane/converge/freshness";
 import type { NodeAccess } from "../../src/control-plane/node-access";
 import { packageRoot } from "../../src/core/package-root";
 import { answered } from "../../src/etcd/observation";
 import { valueIn } from "../../src/nodes/observation";
 import { declareStackedEtcd, kubeadmProject } from "../../test/real/lab/kubeadm-etcd";
 import { type LabHost, openKubeadmLab } from "../../test/real/lab/lab";
-import { laterRound } from "../../test/real/reuse";
 import { alternate, type Bench, measure } from "../measure";
 import { controlPlaneOf, hostOf, up, useLab } from "../real-nodes";
 
@@ -64,7 +64,7 @@ function touchNode({ liveDirectory }: LabHost): void {
 
 async function measureSide(host: LabHost, open: () => NodeAccess, rounds: number) {
   const observe = async (nodes: NodeAccess, withHash: boolean) => {
-    const node = await nodes.observe(host.name, { sections: laterRound(withHash) });
+    const node = await nodes.observe(host.name, { sections: roundSections(withHash) });
     ok(node.kind === "observed", "the node is unreachable");
     deepEqual([node.host.kind, node.manifests.kind, node.containers.kind], ["seen", "seen", "seen"]);
     ok(answered(valueIn(node.etcd)?.status), "etcd did not respond");

@@ -2,6 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { Transform } from "node:stream";
+import { releaseBuffers } from "./release-buffers";
 
 /** The buffer size of file transfers. With the default of 16 kB, every chunk pauses and resumes its source. */
 export const transferBufferBytes = 1024 * 1024;
@@ -36,6 +37,7 @@ export class ChecksumStream extends Transform {
 
   override _transform(chunk: Buffer, _encoding: BufferEncoding, done: (error: null, chunk: Buffer) => void): void {
     this.bytes += chunk.length;
+    releaseBuffers(chunk.length);
     const isShort = chunk.length < trailerBytes;
     if (!isShort) this.hash.update(this.tail);
     const unhashed = isShort ? Buffer.concat([this.tail, chunk]) : chunk;

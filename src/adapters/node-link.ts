@@ -2,6 +2,7 @@
 
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";
 import type { NodeAccess } from "../control-plane/node-access";
+import { StoppedMembers } from "./etcd-client/stopped-members";
 import { type NodeObserver, openObserver } from "./node-observer";
 import type { NodeShell } from "./node-shell";
 import { applyThrough, collectThrough, deliverThrough, type RunScript } from "./script-run";
@@ -18,11 +19,12 @@ export interface NodeLink extends NodeShell {
 /** Calls `linkTo` once for each node that is used. */
 export function accessByLinks(controlPlane: ControlPlaneDeclaration, linkTo: (node: string) => NodeLink): NodeAccess {
   const opened = new Map<string, { readonly link: NodeLink; readonly observer: NodeObserver }>();
+  const stopped = new StoppedMembers();
   const open = (node: string) => {
     const known = opened.get(node);
     if (known !== undefined) return known;
     const link = linkTo(node);
-    const entry = { link, observer: openObserver(controlPlane, node, link) };
+    const entry = { link, observer: openObserver(controlPlane, node, link, stopped) };
     opened.set(node, entry);
     return entry;
   };

@@ -4,12 +4,16 @@ import { type ControlPlaneDeclaration, probeTimeoutOf } from "../control-plane/d
 import type { ObserveOptions } from "../control-plane/node-access";
 import { parseSections } from "../control-plane/probe/probe";
 import { probeSections } from "../control-plane/probe/script";
-import { requestFor, type SectionName, withReadings } from "../control-plane/sections";
+import { requestFor, type SectionName, skipsLog, withReadings } from "../control-plane/sections";
 import { ParseCache } from "../core/parse-cache";
+import type { ProbeSections } from "../core/probe-output";
 import { answered } from "../etcd/observation";
+import { loggedMembersScripts } from "../etcd/probe/script";
+import { etcdSectionName, loggedMembersSection } from "../etcd/probe-sections";
 import { type NodeObservation, type ObservedNode, valueIn } from "../nodes/observation";
 import { openMemberQueries, withAnswers } from "./etcd-client";
 import type { EtcdVotes } from "./etcd-client/queries";
+import type { StoppedMembers } from "./etcd-client/stopped-members";
 import type { NodeShell } from "./node-shell";
 import { SectionReader } from "./section-reader";
 
@@ -26,8 +30,13 @@ export interface NodeObserver {
   close(): Promise<void>;
 }
 
-export function openObserver(controlPlane: ControlPlaneDeclaration, node: string, shell: NodeShell): NodeObserver {
-  const member = openMemberQueries(controlPlane.etcd, node, shell);
+export function openObserver(
+  controlPlane: ControlPlaneDeclaration,
+  node: string,
+  shell: NodeShell,
+  stopped?: StoppedMembers,
+): NodeObserver {
+  const member = openMemberQueries(controlPlane.etcd, node, shell, stopped);
   const reader = new SectionReader(controlPlane, node, shell);
   const parsed = new ParseCache();
   const rendered = new Map<string, ReturnType<typeof probeSections>>();
@@ -46,16 +55,36 @@ export function openObserver(controlPlane: ControlPlaneDeclaration, node: string
     const scripts = scriptsFor(withClues, timeoutSeconds).filter(
       ({ name }) => requestFor(sections, name) !== "not-requested",
     );
-    const answer = await member.observe(scripts, timeoutSeconds, (rest) => reader.read(rest, sections, timeoutSeconds));
-    if ("kind" in answer) return answer;
-    const observed = withAnswers(parseSections(controlPlane, node, answer.sections, parsed), answer.answers);
+    const read = reader.start(sections, timeoutSeconds);
+    const lazyLog = scripts.filter(({ name }) => requestFor(sections, name) === "if-failing");
+    const first = await member.observe(
+      scripts.filter((script) => !lazyLog.includes(script)),
+      timeoutSeconds,
+      read,
+    );
+    if ("kind" in first) return first;
+    const parse = (printed: ProbeSections) =>
+      withAnswers(parseSections(controlPlane, node, printed, parsed), first.answers);
+    let observed = parse(first.sections);
+    let { reusedAtMs } = first;
+    // These sections are needed only if the member does not work.
+    const further = [
+      ...(skipsLog(sections, observed) ? [] : lazyLog),
+      ...(first.answers?.members.kind === "failed" ? loggedMembersScripts(controlPlane, node, timeoutSeconds) : []),
+    ];
+    if (further.length > 0) {
+      const second = await read(further);
+      if ("kind" in second) return second;
+      observed = parse(withLoggedMembers(new Map([...first.sections, ...second.sections])));
+      reusedAtMs = { ...reusedAtMs, ...second.reusedAtMs };
+    }
     const status = answered(valueIn(observed.etcd)?.status);
     const source = valueIn(observed.containers)?.source;
     isKubeletHurried = status !== undefined && status.leaderId === undefined && source !== undefined;
     // Only the kubelet knows which containers are ready. If it missed a short timeout that no longer applies, ask it again.
     const isKubeletMissing = source === undefined || source === "containerd";
     if (wasKubeletHurried && !isKubeletHurried && isKubeletMissing) return observe(options);
-    return withReadings(observed, sections, startedAtMs, answer.reusedAtMs);
+    return withReadings(observed, sections, startedAtMs, reusedAtMs);
   };
   return {
     observe,
@@ -63,10 +92,17 @@ export function openObserver(controlPlane: ControlPlaneDeclaration, node: string
     sections: async (names: readonly string[]) => {
       const timeoutSeconds = probeTimeoutOf(controlPlane);
       const scripts = scriptsFor(false, timeoutSeconds).filter(({ name }) => names.includes(name));
-      const answer = await reader.read(scripts, { containers: "if-changed" }, timeoutSeconds);
+      // Of the sections that a wait polls, only the containers cost more than a fingerprint.
+      const requests = names.includes("containers") ? ({ containers: "if-changed" } as const) : undefined;
+      const answer = await reader.start(requests, timeoutSeconds)(scripts);
       return "kind" in answer ? undefined : parseSections(controlPlane, node, answer.sections, parsed);
     },
     afterStep: member.afterStep,
     close: member.close,
   };
+}
+
+function withLoggedMembers(sections: ProbeSections): ProbeSections {
+  const logged = sections.get(loggedMembersSection);
+  return logged === undefined ? sections : new Map([...sections, [etcdSectionName("members"), logged]]);
 }

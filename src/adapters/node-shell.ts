@@ -1,28 +1,17 @@
 // What an observation needs from the connection to one node, over ssh or in a local shell.
 
 import type { Readable, Writable } from "node:stream";
-import type { RequestedSection, SectionScript } from "../control-plane/probe/session-script";
+import type { SectionsToRun } from "../control-plane/probe/session-script";
 import type { ProbeSections } from "../core/probe-output";
 import type { UnreachableNode } from "../nodes/observation";
 
-export interface SectionsRequest {
-  /** These run in parallel. */
-  readonly sections: readonly RequestedSection[];
-  /** Runs to its end before any section starts. Prints at most one line `SECTION VALUE` for each section. */
-  readonly fingerprints?: Omit<SectionScript, "name"> | undefined;
-  /** The `connection` of the answers that the known fingerprints came from. On any other connection, no section is skipped. */
-  readonly knownConnection?: string | undefined;
+export interface SectionsRequest extends SectionsToRun {
   /** The probe timeout, which limits a login. */
   readonly timeoutSeconds: number;
 }
 
 export interface SectionsAnswer {
-  /** The sections that ran. */
   readonly sections: ProbeSections;
-  /** The names of the sections that were skipped. */
-  readonly unchanged: ReadonlySet<string>;
-  /** By section name. Empty if the fingerprint script failed or timed out. */
-  readonly fingerprints: ReadonlyMap<string, string>;
   /** Identifies the connection. It changes with every reconnect, and so with every reboot. */
   readonly connection: string;
 }

@@ -2,14 +2,14 @@
 // The fingerprint is always taken before a section is read, so a change during the read shows in the next fingerprint.
 
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";
-import { parseFingerprint } from "../control-plane/probe/fingerprint";
+import { type Fingerprint, parseFingerprint } from "../control-plane/probe/fingerprint";
 import { fingerprintScripts } from "../control-plane/probe/fingerprint-script";
-import { canBeReused, type KeptOutput, keepOutput, reuseOutput } from "../control-plane/probe/reuse-rules";
+import { type KeptOutput, keepOutput, reuseOutput } from "../control-plane/probe/reuse-rules";
 import type { SectionScript } from "../control-plane/probe/session-script";
 import { requestFor, type SectionRequests } from "../control-plane/sections";
 import { finishedSection, hasTimedOut, type ProbeSection, type ProbeSections } from "../core/probe-output";
 import type { UnreachableNode } from "../nodes/observation";
-import type { NodeShell } from "./node-shell";
+import type { NodeShell, SectionsAnswer } from "./node-shell";
 
 export interface ReadSections {
   readonly sections: ProbeSections;
@@ -17,12 +17,22 @@ export interface ReadSections {
   readonly reusedAtMs: Readonly<Record<string, number>>;
 }
 
+/** Returns the output of every script. */
+export type ReadScripts = (scripts: readonly SectionScript[]) => Promise<ReadSections | UnreachableNode>;
+
+/** The state of the node at the start of an observation. */
+interface Check {
+  readonly fingerprint: Fingerprint | undefined;
+  readonly kubeletPods: ProbeSection;
+  readonly connection: string;
+}
+
 /** After a fingerprint times out, none is taken for this long. On a node with a hung disk, it would only delay every observation. */
 const pauseMs = 60_000;
 
 export class SectionReader {
   private readonly kept = new Map<string, KeptOutput & { readonly connection: string; readonly readAtMs: number }>();
-  private readonly checksByTimeout = new Map<number, readonly SectionScript[]>();
+  private readonly checksByTimeout = new Map<number, ReturnType<typeof fingerprintScripts>>();
   private pausedUntilMs = 0;
 
   constructor(
@@ -31,63 +41,85 @@ export class SectionReader {
     private readonly shell: Pick<NodeShell, "runSections">,
   ) {}
 
-  /** Returns the output of every script. Only a section requested as "if-changed" may be reused. Without `requests`, nothing is kept. */
-  async read(
-    scripts: readonly SectionScript[],
-    requests: SectionRequests | undefined,
-    timeoutSeconds: number,
-  ): Promise<ReadSections | UnreachableNode> {
-    const run = (sections: readonly SectionScript[]) => this.shell.runSections({ sections, timeoutSeconds });
-    const readAll = async () => {
-      const answer = await run(scripts);
+  /**
+   * Starts an observation. All calls of the returned function share the fingerprint that the first call takes. A section requested
+   * as "read" is never reused. Without `requests`, no fingerprint is taken and nothing is kept.
+   */
+  start(requests: SectionRequests | undefined, timeoutSeconds: number): ReadScripts {
+    const readAll: ReadScripts = async (sections) => {
+      const answer = await this.shell.runSections({ sections, timeoutSeconds });
       return "kind" in answer ? answer : { sections: answer.sections, reusedAtMs: {} };
     };
-    const tracked = requests === undefined ? [] : scripts.filter(({ name }) => canBeReused(name));
-    const reusable = tracked.filter(({ name }) => requestFor(requests, name) === "if-changed");
-    if (tracked.length === 0 || Date.now() < this.pausedUntilMs) return readAll();
-
-    // The sections that are always read go with the fingerprint, so that one request is enough if nothing has changed.
-    const early = this.kept.size === 0 ? [] : scripts.filter((script) => !tracked.includes(script));
-    const checked = await run([...this.checksFor(reusable, timeoutSeconds), ...early]);
-    if ("kind" in checked) return checked;
-    const printed = finishedSection(checked.sections, "fingerprint");
-    if (hasTimedOut(printed)) this.pausedUntilMs = Date.now() + pauseMs;
-    const fingerprint = parseFingerprint(printed);
-    const sections = new Map<string, ProbeSection>(
-      [...checked.sections].filter(([name]) => early.some((script) => script.name === name)),
-    );
-    const reusedAtMs: Record<string, number> = {};
-    for (const { name } of reusable) {
-      const kept = this.kept.get(name);
-      if (fingerprint === undefined || kept?.connection !== checked.connection) continue;
-      const output = reuseOutput(name, kept, fingerprint, finishedSection(checked.sections, "kubelet-pods"));
-      if (output === undefined) continue;
-      sections.set(name, output);
-      reusedAtMs[name] = kept.readAtMs;
-    }
-
-    const rest = scripts.filter((script) => !early.includes(script) && !sections.has(script.name));
-    if (rest.length === 0) return { sections, reusedAtMs };
-    for (const { name } of rest) this.kept.delete(name);
-    const readAtMs = Date.now();
-    const answer = await run(rest);
-    if ("kind" in answer) return answer;
-    // The node may have rebooted between the two requests.
-    if (answer.connection !== checked.connection)
-      return sections.size === 0 ? { sections: answer.sections, reusedAtMs } : readAll();
-    for (const [name, output] of answer.sections) {
-      sections.set(name, output);
-      const kept = fingerprint && keepOutput(name, output, fingerprint);
-      if (kept !== undefined) this.kept.set(name, { ...kept, connection: answer.connection, readAtMs });
-    }
-    return { sections, reusedAtMs };
+    if (requests === undefined || Date.now() < this.pausedUntilMs) return readAll;
+    const keptOf = (name: string) => (requestFor(requests, name) === "read" ? undefined : this.kept.get(name));
+    let check: Check | undefined;
+    return async (scripts) => {
+      const sections = new Map<string, ProbeSection>();
+      let rest = scripts;
+      if (check === undefined) {
+        // The sections that must be read in any case go with the fingerprint, so one request is enough if nothing else has changed.
+        const certain = scripts.filter(({ name }) => keptOf(name) === undefined);
+        const needsKubelet = scripts.some(({ name }) => keptOf(name)?.kubeletPods !== undefined);
+        const checked = await this.takeFingerprint(certain, needsKubelet, timeoutSeconds);
+        if ("kind" in checked) return checked;
+        check = checked.check;
+        for (const [name, output] of checked.sections) sections.set(name, output);
+        rest = scripts.filter((script) => !certain.includes(script));
+      }
+      const { fingerprint, kubeletPods, connection } = check;
+      const reusedAtMs: Record<string, number> = {};
+      for (const { name } of rest) {
+        const kept = keptOf(name);
+        if (fingerprint === undefined || kept?.connection !== connection) continue;
+        const output = reuseOutput(name, kept, fingerprint, kubeletPods);
+        if (output === undefined) continue;
+        sections.set(name, output);
+        reusedAtMs[name] = kept.readAtMs;
+      }
+      const changed = rest.filter(({ name }) => !sections.has(name));
+      if (changed.length === 0) return { sections, reusedAtMs };
+      const readAtMs = Date.now();
+      const answer = await this.shell.runSections({ sections: changed, timeoutSeconds, isFollowUp: true });
+      if ("kind" in answer) return answer;
+      // The node may have rebooted between the two requests.
+      if (answer.connection !== connection) return readAll(scripts);
+      this.keep(changed, answer, fingerprint, readAtMs);
+      return { sections: new Map([...sections, ...answer.sections]), reusedAtMs };
+    };
   }
 
-  private checksFor(reusable: readonly SectionScript[], timeoutSeconds: number): readonly SectionScript[] {
+  /** Takes the fingerprint, and then runs `scripts` in the same request. */
+  private async takeFingerprint(scripts: readonly SectionScript[], needsKubelet: boolean, timeoutSeconds: number) {
     const checks =
       this.checksByTimeout.get(timeoutSeconds) ?? fingerprintScripts(this.controlPlane, this.node, timeoutSeconds);
     this.checksByTimeout.set(timeoutSeconds, checks);
-    const needsKubelet = reusable.some(({ name }) => this.kept.get(name)?.kubeletPods !== undefined);
-    return checks.filter(({ name }) => name !== "kubelet-pods" || needsKubelet);
+    const readAtMs = Date.now();
+    const answer = await this.shell.runSections({
+      first: checks.fingerprint,
+      sections: needsKubelet ? [checks.kubeletPods, ...scripts] : scripts,
+      timeoutSeconds,
+    });
+    if ("kind" in answer) return answer;
+    const printed = finishedSection(answer.sections, checks.fingerprint.name);
+    if (hasTimedOut(printed)) this.pausedUntilMs = Date.now() + pauseMs;
+    const fingerprint = parseFingerprint(printed);
+    this.keep(scripts, answer, fingerprint, readAtMs);
+    const kubeletPods = finishedSection(answer.sections, checks.kubeletPods.name);
+    const check: Check = { fingerprint, kubeletPods, connection: answer.connection };
+    return { check, sections: [...answer.sections].filter(([name]) => scripts.some((script) => script.name === name)) };
+  }
+
+  /** Replaces the kept output of `scripts`. `before` was taken before they ran. */
+  private keep(
+    scripts: readonly SectionScript[],
+    { sections, connection }: SectionsAnswer,
+    before: Fingerprint | undefined,
+    readAtMs: number,
+  ): void {
+    for (const { name } of scripts) {
+      const kept = before && keepOutput(name, finishedSection(sections, name), before);
+      if (kept === undefined) this.kept.delete(name);
+      else this.kept.set(name, { ...kept, connection, readAtMs });
+    }
   }
 }

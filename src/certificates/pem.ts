@@ -40,11 +40,22 @@ export function isTruncated(value: string): boolean {
   return value.endsWith(truncationMark);
 }
 
+/** Parsing takes a millisecond, and every round of a repair reads the same certificates. */
+const parsed = new Map<string, X509Certificate>();
+const parsedCountMax = 200;
+
+function parseCertificate(text: string): X509Certificate {
+  const certificate = parsed.get(text) ?? new X509Certificate(text);
+  if (parsed.size >= parsedCountMax) parsed.clear();
+  parsed.set(text, certificate);
+  return certificate;
+}
+
 /** Returns the certificates in PEM text, skipping any that cannot be parsed. */
 export function readCertificates(pem: string): readonly X509Certificate[] {
   return [...pem.matchAll(pemCertificate)].flatMap(([text]) => {
     try {
-      return [new X509Certificate(text)];
+      return [parseCertificate(text)];
     } catch {
       return [];
     }

@@ -2,16 +2,25 @@
 // The names are the ones that the probe (the script that inspects a node) uses in its output.
 
 import { knownFields } from "../core/known-fields";
-import { type EtcdProbeSection, etcdProbeSections } from "../etcd/probe-sections";
-import type { ObservedNode, SectionReadings } from "../nodes/observation";
+import {
+  type EtcdProbeSection,
+  etcdProbeSections,
+  etcdSectionName,
+  loggedMembersSection,
+} from "../etcd/probe-sections";
+import { type ObservedNode, type SectionReadings, valueIn } from "../nodes/observation";
 import { type NodeSection, nodeSections } from "../nodes/probe-sections";
 
-export type SectionName = NodeSection | `etcd-${EtcdProbeSection}`;
+export type SectionName = NodeSection | `etcd-${EtcdProbeSection}` | typeof loggedMembersSection;
 
 export const sectionNames: readonly SectionName[] = [
   ...nodeSections,
   ...etcdProbeSections.map((section) => `etcd-${section}` as const),
+  loggedMembersSection,
 ];
+
+/** Older output is never reused. This limits the effect of a change that no check covers. */
+export const reuseSecondsMax = 60;
 
 /** The votes: the sections from which quorum is judged. They are never reused. */
 export const voteSections = ["etcd-status", "etcd-members", "etcd-alarms", "etcd-read"] as const;
@@ -22,15 +31,27 @@ export const voteSections = ["etcd-status", "etcd-members", "etcd-alarms", "etcd
  */
 type Freshness = "read" | "if-changed";
 
-/** How to get each section. A section that is not listed is read. Only the hash can be left out, because it reads etcd's whole store. */
+/**
+ * How to get each section. A section that is not listed is read. The hash can be left out, because it reads etcd's whole store.
+ * "if-failing" leaves out the log of a working member, which changes all the time, and is "if-changed" for any other member.
+ */
 export type SectionRequests = {
-  readonly [Name in Exclude<SectionName, "etcd-hash" | (typeof voteSections)[number]>]?: Freshness;
-} & { readonly "etcd-hash"?: "read" | "not-requested" };
+  readonly [Name in Exclude<SectionName, "etcd-hash" | "etcd-log" | (typeof voteSections)[number]>]?: Freshness;
+} & { readonly "etcd-hash"?: "read" | "not-requested"; readonly "etcd-log"?: Freshness | "if-failing" };
+
+type Request = Freshness | "not-requested" | "if-failing";
 
 /** Returns how a section was requested. */
-export function requestFor(requests: SectionRequests | undefined, section: string): Freshness | "not-requested" {
-  const byName: Readonly<Record<string, Freshness | "not-requested" | undefined>> | undefined = requests;
+export function requestFor(requests: SectionRequests | undefined, section: string): Request {
+  const byName: Readonly<Record<string, Request | undefined>> | undefined = requests;
   return byName?.[section] ?? "read";
+}
+
+/** Checks whether an observation goes without etcd's log. No plan uses the log of a member that serves reads from trusted data. */
+export function skipsLog(requests: SectionRequests | undefined, { etcd }: ObservedNode): boolean {
+  const member = valueIn(etcd);
+  const isWorking = member?.status.kind === "seen" && member.read.kind === "seen" && !member.data.isQuarantined;
+  return requests?.["etcd-log"] === "if-failing" && isWorking;
 }
 
 /**
@@ -44,25 +65,33 @@ export function withReadings(
   reusedAtMs: Readonly<Record<string, number>> = {},
 ): ObservedNode {
   if (requests === undefined) return observed;
+  const leftOut: readonly EtcdProbeSection[] = [
+    ...(requests["etcd-hash"] === "not-requested" ? (["hash"] as const) : []),
+    ...(skipsLog(requests, observed) ? (["log"] as const) : []),
+  ];
   const readings: SectionReadings = {};
   for (const section of sectionNames) {
     const readAtMs = reusedAtMs[section];
-    if (requestFor(requests, section) === "not-requested") readings[section] = { state: "not-requested" };
-    else if (readAtMs === undefined) readings[section] = { state: "read", readAtMs: atMs };
+    if (readAtMs === undefined) readings[section] = { state: "read", readAtMs: atMs };
     else readings[section] = { state: "reused", readAtMs, checkedAtMs: atMs };
   }
-  return { ...(requests["etcd-hash"] === "not-requested" ? withoutHash(observed) : observed), readings };
+  for (const section of leftOut) readings[etcdSectionName(section)] = { state: "not-requested" };
+  return { ...without(leftOut, observed), readings };
 }
 
-/** Marks the hash as not requested, so that its missing output does not count as a fault. */
-function withoutHash(observed: ObservedNode): ObservedNode {
-  if (observed.etcd?.kind !== "seen") return observed;
+/** Clears the sections that were not requested, so that their missing output does not count as a fault. */
+function without(leftOut: readonly EtcdProbeSection[], observed: ObservedNode): ObservedNode {
+  if (observed.etcd?.kind !== "seen" || leftOut.length === 0) return observed;
   const { unseen, timedOut, ...etcd } = observed.etcd.value;
   const others = (sections: readonly EtcdProbeSection[] = []) => {
-    const left = sections.filter((section) => section !== "hash");
+    const left = sections.filter((section) => !leftOut.includes(section));
     return left.length === 0 ? undefined : left;
   };
-  const faults = knownFields({ unseen: others(unseen), timedOut: others(timedOut) });
-  const value = { ...etcd, hash: { kind: "not-requested" } as const, ...faults };
+  const value = {
+    ...etcd,
+    ...(leftOut.includes("hash") && { hash: { kind: "not-requested" } as const }),
+    ...(leftOut.includes("log") && { logTail: [] }),
+    ...knownFields({ unseen: others(unseen), timedOut: others(timedOut) }),
+  };
   return { ...observed, etcd: { kind: "seen", value } };
 }

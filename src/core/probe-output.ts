@@ -1,5 +1,5 @@
 // Splits the output of a probe (the script that reads a node's state) into sections, one for each check. A section is valid if it has
-// both its begin and end markers, its length matches the length in the end marker, and its check was not killed. Any other section is
+// both its begin and end markers, its length matches any length in the end marker, and its check was not killed. Any other section is
 // reported as lost, with the reason.
 
 export type ProbeSection =
@@ -47,12 +47,12 @@ export function splitSections(output: string, boundary: string): ProbeSections {
 }
 
 function cutBetween(text: string, from: number, middle: Mark | undefined, last: Mark | undefined): ProbeSection {
-  const [, code, length] = /^end \S+ (\d+) (\d+)$/.exec(last?.label ?? "") ?? [];
+  const [, code, length] = /^end \S+ (\d+) (\d+|any)$/.exec(last?.label ?? "") ?? [];
   if (middle === undefined || last === undefined || length === undefined) return lost("the probe output was truncated");
   const stdout = text.slice(from, Math.max(from, middle.start - 1));
   const stderr = text.slice(middle.end, Math.max(middle.end, last.start - 1));
   if (Number(code) === killedExitCode) return timedOutSection;
-  if (stdout.length !== Number(length))
+  if (length !== "any" && stdout.length !== Number(length))
     return lost(`the probe sent ${length} bytes but ${stdout.length} were received`);
   return {
     kind: "ended",

@@ -79,7 +79,7 @@ export class Registrations {
     );
   }
 
-  /** Registers a resource. Resolves once its step has been applied or previewed, with the result to return to the program. */
+  /** Registers a resource. Returns the result for the program once the step has been applied or previewed, or at once for the stack. */
   async register(goal: Goal) {
     const { custom, type } = goal.state;
     const provider = custom && !isProviderType(type) ? await this.resolveProvider(goal) : "";
@@ -87,7 +87,9 @@ export class Registrations {
     this.running.add(work);
     const forget = () => this.running.delete(work);
     work.then(forget, forget);
-    return work;
+    if (type !== stackType) return work;
+    // The SDK loads the program only after the stack itself is registered. The program's resources are still planned after it.
+    return { urn: this.urnOf(goal), id: "", outputs: {}, succeeded: true };
   }
 
   /** Records the outputs of a component. Stack outputs are deferred until the run finishes. */
@@ -216,9 +218,12 @@ export class Registrations {
     if (isFatal || !this.continueOnError) this.stop(inputError("an operation failed"));
   }
 
+  private urnOf({ state: { parent, type }, name }: Goal): string {
+    return renderUrn(this.context.stack, this.context.project.name, parent, type, name);
+  }
+
   private admit(goal: Goal, provider: string): ResourceState {
-    const { parent: parentUrn, type } = goal.state;
-    const urn = renderUrn(this.context.stack, this.context.project.name, parentUrn, type, goal.name);
+    const urn = this.urnOf(goal);
     if (this.registered.has(urn)) {
       const hint = "rename one of the two resources";
       const duplicate = inputError(`two resources have the same name ${urn}`, { hint });
@@ -226,7 +231,7 @@ export class Registrations {
       this.stop(duplicate);
       throw duplicate;
     }
-    const parent = this.registered.get(parentUrn);
+    const parent = this.registered.get(goal.state.parent);
     const protect = goal.protect ?? parent?.state.protect ?? false;
     const retainOnDelete = goal.retainOnDelete ?? parent?.state.retainOnDelete ?? false;
     const state: ResourceState = { ...goal.state, urn, provider, protect, retainOnDelete };

@@ -36,6 +36,9 @@ export type EtcdProbeSection = keyof typeof etcdSectionTimeouts;
 
 export const etcdProbeSections = Object.keys(etcdSectionTimeouts) as [EtcdProbeSection, ...EtcdProbeSection[]];
 
+/** Searches a member's files for the member list. It stands in for the members section if etcd's API returns no list. */
+export const loggedMembersSection = "etcd-logged-members";
+
 /** Returns the name of an etcd section in the probe's output. */
 export function etcdSectionName(section: EtcdProbeSection): string {
   return `etcd-${section}`;

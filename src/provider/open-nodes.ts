@@ -2,6 +2,7 @@
 // which stores the state of the simulated cluster.
 
 import { localFiles } from "../adapters/local-files";
+import type { SshLinkPool } from "../adapters/open-ssh-node/link-pool";
 import { systemClock } from "../adapters/system-clock";
 import { withVerboseLog } from "../adapters/verbose-nodes";
 import { withRetiredNodes } from "../control-plane/change-members";
@@ -22,14 +23,18 @@ interface OpenedNodes {
 export type OpenNodes = (controlPlane: ControlPlaneDeclaration, notify: (note: string) => void) => Promise<OpenedNodes>;
 
 /** Opens the nodes of a declaration: over ssh, locally, through BOSH, or simulated. */
-export const openNodes: OpenNodes = async (declared, notify) => {
+export async function openNodes(
+  declared: ControlPlaneDeclaration,
+  notify: (note: string) => void,
+  pool?: SshLinkPool,
+): Promise<OpenedNodes> {
   const controlPlane = withRetiredNodes(declared);
   // The schema guarantees that either all nodes are in the same simulated world or none is simulated.
   const access = Object.values(controlPlane.nodes)[0]?.access;
   if (access?.kind !== "simulated") {
     const clock = systemClock();
     const bosh = { sources: operatorSources, records: shellRecords(), clock, tell: notify };
-    return { nodes: openRealNodes(controlPlane, bosh), clock };
+    return { nodes: openRealNodes(controlPlane, bosh, pool), clock };
   }
   // Loaded only for simulated nodes.
   const { openWorldFile, simulatedClock, simulatedNodes } = require("../simulator") as typeof import("../simulator");
@@ -38,7 +43,7 @@ export const openNodes: OpenNodes = async (declared, notify) => {
     nodes: withVerboseLog(simulatedNodes(holder, { controlPlane, files: localFiles })),
     clock: simulatedClock(holder),
   };
-};
+}
 
 /** Opens the nodes of a declaration, calls `use`, and closes the connections afterwards. */
 export async function withNodes<T>(

@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { openLocalNode } from "../adapters/local-node";
 import { openSshNodes } from "../adapters/open-ssh-node";
+import type { SshLinkPool } from "../adapters/open-ssh-node/link-pool";
 import { privateDirectory } from "../adapters/private-directory";
 import { type BoshNodesOptions, openBoshNodes } from "../bosh/director/bosh-nodes";
 import { observeAll } from "../control-plane/converge/round";
@@ -19,12 +20,16 @@ import { type CopyAuthoritiesStep, filesToCopy } from "../nodes/steps/copy-autho
  * Opens access to every declared node of a control plane, and connects to each node on first use. Nodes with BOSH access are rejected
  * unless `bosh` is given. Simulated nodes are always rejected.
  */
-export function openNodes(controlPlane: ControlPlaneDeclaration, bosh?: BoshNodesOptions): NodeAccess {
+export function openNodes(
+  controlPlane: ControlPlaneDeclaration,
+  bosh?: BoshNodesOptions,
+  pool?: SshLinkPool,
+): NodeAccess {
   const opened = new Map<AccessDeclaration["kind"], NodeAccess>();
   const open = (node: string, { kind }: AccessDeclaration): NodeAccess => {
     switch (kind) {
       case "ssh":
-        return openSshNodes(controlPlane);
+        return openSshNodes(controlPlane, { pool });
       case "local":
         return openLocalNode(controlPlane);
       case "bosh":

@@ -1,7 +1,13 @@
 // Models what a repair's observations leave out or reuse. As on a real node, a section is reused only while a check shows that it has not
 // changed. Here that check compares the node's records in the world (the state of the simulated cluster), which are immutable.
 
-import { requestFor, type SectionName, type SectionRequests, withReadings } from "../control-plane/sections";
+import {
+  requestFor,
+  reuseSecondsMax,
+  type SectionName,
+  type SectionRequests,
+  withReadings,
+} from "../control-plane/sections";
 import type { NodeObservation } from "../nodes/observation";
 import type { World } from "./world";
 
@@ -16,8 +22,6 @@ const reusableSections: readonly SectionName[] = [
   "etcd-certificates",
   "etcd-snapshots",
 ];
-
-const reuseMsMax = 60_000;
 
 type Observe = (world: World, full: NodeObservation, requests: SectionRequests | undefined) => NodeObservation;
 
@@ -35,7 +39,7 @@ export function partialObservations(): Observe {
       last === undefined ||
       last.files !== now.files ||
       last.member !== now.member ||
-      now.atMs - last.atMs > reuseMsMax
+      now.atMs - last.atMs > reuseSecondsMax * 1000
     )
       lastRead.set(node, now);
     else

@@ -33,8 +33,6 @@ function openNode(kubeletSeconds: number, { timeoutSeconds = 10, hasContainerd =
   const shell: NodeShell = {
     runSections: async ({ sections }) => ({
       sections: new Map(sections.map(({ name, text }) => [name, ended(print(name, text))])),
-      unchanged: new Set(),
-      fingerprints: new Map(),
       connection: "",
     }),
     openChannel: async () => ({ schemaVersion: 1, kind: "unreachable", node: "cp-0", level: "connect", message: "" }),

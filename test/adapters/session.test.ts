@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { chmodSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
@@ -18,11 +18,11 @@ describe("SentTexts", () => {
     const texts = new SentTexts();
     expect(
       texts
-        .sectionCommands(sections)
+        .sectionCommands({ sections })
         .join("\n")
         .match(/library/g),
     ).to.have.length(1);
-    expect(texts.sectionCommands(sections).join("\n")).not.to.match(/echo/);
+    expect(texts.sectionCommands({ sections }).join("\n")).not.to.match(/echo/);
   });
 });
 
@@ -115,21 +115,22 @@ for (const shell of ["dash", "bash"]) {
       expect(await run(`${library}find_program planted`)).to.include({ exitCode: 1 });
     });
 
-    it("skips a section only if its fingerprint is unchanged, sound and from this connection", async () => {
-      const { connection } = await ask({ sections: [] });
-      const sections = ["a", "b"].map((name) => ({ ...section(name, "true"), knownFingerprint: "1 *" }));
-      const outcome = async (text: string, knownConnection = connection) => {
-        const answer = await ask({ sections, fingerprints: { text, deadlineSeconds: 30 }, knownConnection });
-        return [[...answer.unchanged], [...answer.sections.keys()]];
-      };
-      const print = "echo 'a 1 *'; echo 'b 1 2'";
-      expect(await outcome(print)).to.deep.equal([["a"], ["b"]]);
-      for (const seen of [
-        await outcome(print, "other"),
-        await outcome(`${print}; exit 1`),
-        await outcome(`${print}; echo x >&2`),
-      ])
-        expect(seen).to.deep.equal([[], ["a", "b"]]);
+    it("runs the first script to its end before the others start, and stops it at its deadline", async () => {
+      const first = section("first", `echo ignored >&2; echo done | tee ${root}/mark; exit 3`);
+      const { sections } = await ask({ first, sections: [section("a", `cat ${root}/mark`)] });
+      expect([...sections.values()]).to.deep.equal([
+        { kind: "ended", stdout: "done\n", stderr: "", exitCode: 3 },
+        { kind: "ended", stdout: "done\n", stderr: "", exitCode: 0 },
+      ]);
+      const hung = await ask({ first: section("first", "sleep 60", 1), sections: [section("a", "true")] });
+      expect([...hung.sections.values()].map(({ isTimedOut }) => isTimedOut)).to.deep.equal([true, undefined]);
+    });
+
+    it("drops only the unsafe directories from PATH", () => {
+      for (const name of ["a", "b", "c"]) mkdirSync(join(root, name));
+      chmodSync(join(root, "b"), 0o1777);
+      const input = `PATH=${root}/a:${root}/b:${root}/c:/bin\n${renderTemplate("core/parts/path", {})}echo "$PATH"`;
+      expect(spawnSync(shell, ["-s"], { input, encoding: "utf8" }).stdout).to.contain(`${root}/a:${root}/c:/bin:`);
     });
 
     it("does not reconnect for a probe that is running when it is closed", async () => {

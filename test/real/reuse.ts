@@ -2,19 +2,15 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { expect } from "chai";
+import { roundSections } from "../../src/control-plane/converge/freshness";
 import type { NodeAccess } from "../../src/control-plane/node-access";
-import { type SectionRequests, sectionNames, voteSections } from "../../src/control-plane/sections";
+import type { SectionRequests } from "../../src/control-plane/sections";
 import type { NodeObservation, ObservedNode } from "../../src/nodes/observation";
 import { waitUntil } from "./lab/wait-until";
 
-/** Returns the request of a round that reuses as much as possible. */
+/** Returns the request of a round that reuses as much as possible, and leaves out nothing but the hash. */
 export function laterRound(withHash = false): SectionRequests {
-  const alwaysRead: readonly string[] = [...voteSections, "etcd-keys", "etcd-hash"];
-  const reusable = sectionNames.filter((name) => !alwaysRead.includes(name));
-  return {
-    ...Object.fromEntries(reusable.map((name) => [name, "if-changed"])),
-    "etcd-hash": withHash ? "read" : "not-requested",
-  };
+  return { ...roundSections(withHash), "etcd-log": "if-changed" };
 }
 
 /** These differ between any two observations. etcd's answers are never reused. */

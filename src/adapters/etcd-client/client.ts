@@ -3,6 +3,7 @@
 import type { EtcdAnswer, EtcdCallFailure, FailedAnswer } from "../../etcd/observation";
 import { GrpcConnection, type Pipe } from "./grpc";
 import { allFailed, type EtcdAnswers, type EtcdVotes, LeaderlessTimer, Queries } from "./queries";
+import { StoppedMembers } from "./stopped-members";
 
 /** An open connection hides certificates that have expired or were replaced, and a changed route. So it is not used for longer than this. */
 export const connectionSecondsMax = 60;
@@ -31,6 +32,7 @@ export class EtcdApiClient {
   constructor(
     private readonly dial: Dial,
     private readonly leaderless = new LeaderlessTimer(),
+    private readonly stopped = new StoppedMembers(),
   ) {}
 
   answers(withHash: boolean, timeoutSeconds: number): Promise<EtcdAnswers> {
@@ -59,6 +61,7 @@ export class EtcdApiClient {
   /** Makes the next query wait for a leader again, because an election may now succeed. */
   expectElection(): void {
     this.leaderless.reset();
+    this.stopped.reset();
   }
 
   async close(): Promise<void> {
@@ -79,7 +82,7 @@ export class EtcdApiClient {
     const answers =
       "kind" in connection
         ? onFailure(connection)
-        : await ask(new Queries(connection, this.leaderless, timeoutSeconds));
+        : await ask(new Queries(connection, this.leaderless, this.stopped, timeoutSeconds));
     lease.users -= 1;
     lease.isUsed = true;
     const isBroken = answers.status.kind === "failed" || hasFailure(answers, connectionFailures);

@@ -9,9 +9,9 @@ import { type EtcdMemberSettings, resolveMember } from "../../etcd/settings";
 import type { ObservedNode, UnreachableNode } from "../../nodes/observation";
 import type { NodeShell } from "../node-shell";
 import { connectionSecondsMax, EtcdApiClient, hasFailure } from "./client";
-import { loggedMembersReader } from "./logged-members";
 import { NodePipes } from "./node-pipe";
 import { type EtcdAnswers, type EtcdVotes, LeaderlessTimer } from "./queries";
+import { StoppedMembers } from "./stopped-members";
 
 /** The sections that run etcdctl against the endpoint. */
 const querySections: readonly EtcdProbeSection[] = ["status", "members", "alarms", "read", "keys", "hash"];
@@ -63,12 +63,21 @@ function leaderlessTimerOf({ node, clientUrl }: EtcdMemberSettings): LeaderlessT
   return timer;
 }
 
-export function openMemberQueries(etcd: EtcdDeclaration | undefined, node: string, shell: NodeShell): MemberQueries {
+/** All members of a cluster should share `stopped`. */
+export function openMemberQueries(
+  etcd: EtcdDeclaration | undefined,
+  node: string,
+  shell: NodeShell,
+  stopped = new StoppedMembers(),
+): MemberQueries {
   const [target, settings] = etcd === undefined ? [] : [pipeTarget(etcd, node), resolveMember(etcd, node)];
   if (target === undefined || settings === undefined) return withEtcdctlOnly;
   const pipes = new NodePipes(shell, target);
-  const client = new EtcdApiClient((timeoutSeconds) => pipes.dial(timeoutSeconds), leaderlessTimerOf(settings));
-  const readLoggedMembers = loggedMembersReader(shell, settings.dataDirectory);
+  const client = new EtcdApiClient(
+    (timeoutSeconds) => pipes.dial(timeoutSeconds),
+    leaderlessTimerOf(settings),
+    stopped,
+  );
   let etcdctlUntilMs = 0;
   const prefersEtcdctl = () => performance.now() < etcdctlUntilMs;
   return {
@@ -78,21 +87,22 @@ export function openMemberQueries(etcd: EtcdDeclaration | undefined, node: strin
       const withHash = queries.some(({ name }) => name === etcdSectionName("hash"));
       const [printed, answers] = await Promise.all([
         run(sections.filter((section) => !queries.includes(section))),
-        client.answers(withHash, timeoutSeconds),
+        client.answers(withHash, timeoutSeconds).then((all) => {
+          stopped.note(settings.peerUrl, all.status);
+          return all;
+        }),
       ]);
       if (isUnreachable(printed)) return printed;
-      const plus = ({ sections: more }: Printed) => ({ ...printed, sections: new Map([...printed.sections, ...more]) });
       if (needsEtcdctl(answers)) {
         const fallback = await shell.runSections({ sections: queries, timeoutSeconds });
         if (isUnreachable(fallback)) return fallback;
         const status = finishedSection(fallback.sections, etcdSectionName("status"));
         const hasEtcdctl = status.kind === "lost" || status.exitCode !== notFoundExitCode;
         if (hasEtcdctl) etcdctlUntilMs = performance.now() + connectionSecondsMax * 1000;
-        if (hasEtcdctl || hasFailure(answers, ["not-asked"])) return plus(fallback);
+        if (hasEtcdctl || hasFailure(answers, ["not-asked"]))
+          return { ...printed, sections: new Map([...printed.sections, ...fallback.sections]) };
       }
-      if (answers.members.kind === "seen") return { ...printed, answers };
-      const logged = await readLoggedMembers(timeoutSeconds);
-      return isUnreachable(logged) ? logged : { ...plus(logged), answers };
+      return { ...printed, answers };
     },
     votes: async (timeoutSeconds) => {
       if (prefersEtcdctl()) return undefined;

@@ -13,9 +13,11 @@ import {
 } from "../../etcd/observation";
 import { findSeveralResponders, withEarlierHash } from "../../etcd/probe/answers";
 import * as api from "../../etcd/probe/api-calls";
+import { failed } from "../../etcd/probe/tool-output";
 import { callSeconds, hashSeconds, secondHashWithinSeconds } from "../../etcd/probe-sections";
 import { isAtLeast } from "../../etcd/version";
 import type { GrpcConnection } from "./grpc";
+import type { StoppedMembers } from "./stopped-members";
 
 export type EtcdVotes = Pick<EtcdObservation, "status" | "members">;
 /** `hash` is absent if it was not requested. */
@@ -47,10 +49,13 @@ export class LeaderlessTimer {
 export class Queries {
   private readonly responders = new Set<MemberId>();
   private readonly callMs: number;
+  /** Set once it is known that too many members are stopped for an election. */
+  private isQuorumLost = false;
 
   constructor(
     private readonly connection: GrpcConnection,
     private readonly leaderless: LeaderlessTimer,
+    private readonly stopped: StoppedMembers,
     private readonly timeoutSeconds: number,
   ) {
     this.callMs = this.limitMs(callSeconds);
@@ -82,7 +87,8 @@ export class Queries {
 
   /**
    * An election must not look like a lost quorum. So this waits for a leader as long as etcdctl would wait for a read. The time for
-   * which the member is already known to have had no leader counts toward that wait.
+   * which the member is already known to have had no leader counts toward that wait. There is no wait if most voters
+   * are stopped.
    */
   private async statusAfterElection(): Promise<EtcdAnswer<EtcdStatus>> {
     const endMs = performance.now() + this.callMs;
@@ -90,6 +96,9 @@ export class Queries {
       const status = await this.status();
       if (status.kind === "failed" || status.value.leaderId !== undefined || status.value.isLearner) return status;
       if (this.leaderless.note(status.value) >= this.callMs || performance.now() >= endMs) return status;
+      const listed = this.stopped.hasAny ? answered(await this.ask(api.localMemberListCall)) : undefined;
+      this.isQuorumLost = this.stopped.preventElection(listed ?? []);
+      if (this.isQuorumLost) return status;
       await sleep(retryMs);
     }
   }
@@ -109,6 +118,8 @@ export class Queries {
   }
 
   private async hash(): Promise<EtcdAnswer<EtcdHash>> {
+    if (this.isQuorumLost)
+      return failed("no-leader", "the hash was not read, because there is no quorum to compare it with");
     const startedAtMs = performance.now();
     const newest = await this.ask(api.hashCall(0), this.limitMs(hashSeconds));
     // A slow first hash means that the store is large.

@@ -5,9 +5,7 @@ import { type ControlPlaneDeclaration, probeTimeoutOf } from "../../control-plan
 import type { NodeAccess } from "../../control-plane/node-access";
 import { inputError } from "../../core/errors";
 import { accessByLinks } from "../node-link";
-import { type PrivateDirectory, privateDirectory } from "../private-directory";
-import { SessionLink } from "../session/session-link";
-import { SshConnection } from "./connection";
+import { SshLinkPool } from "./link-pool";
 
 export interface SshNodesOptions {
   /** Maximum number of nodes contacted at once. Default: 32. */
@@ -16,38 +14,28 @@ export interface SshNodesOptions {
   readonly connectTimeoutSeconds?: number;
   /** The session on a node ends when it has not heard from this process for so many seconds. Default: 60. */
   readonly silenceSeconds?: number;
+  /** Shares the connections with other users of the pool. Default: nothing is shared. */
+  readonly pool?: SshLinkPool | undefined;
 }
 
 /** Opens access to the nodes of a control plane that are declared as `ssh`. Connects to each node on first use. */
 export function openSshNodes(controlPlane: ControlPlaneDeclaration, options: SshNodesOptions = {}): NodeAccess {
   const limit = pLimit(options.parallel ?? 32);
-  let count = 0;
-  let directory: PrivateDirectory | undefined;
-  const nodes = accessByLinks(controlPlane, (node) => {
+  const { pool = new SshLinkPool() } = options;
+  return accessByLinks(controlPlane, (node) => {
     const access = controlPlane.nodes[node]?.access;
     if (access?.kind !== "ssh") throw inputError(`node ${node} is not declared with ssh access`);
-    directory ??= privateDirectory();
     const declaredSeconds = probeTimeoutOf(controlPlane);
     const { connectTimeoutSeconds = declaredSeconds, silenceSeconds } = options;
-    const connection = new SshConnection(node, access, directory.path, count++);
-    const link = new SessionLink(node, connection, { timeoutSeconds: connectTimeoutSeconds, silenceSeconds });
+    const link = pool.take(node, access, { timeoutSeconds: connectTimeoutSeconds, silenceSeconds });
     return {
+      ...link,
       run: (script, secondsMax, streams) => limit(() => link.run(script, secondsMax, streams)),
       runSections: (request) => {
         const timeoutSeconds =
           request.timeoutSeconds === declaredSeconds ? connectTimeoutSeconds : request.timeoutSeconds;
         return limit(() => link.runSections({ ...request, timeoutSeconds }));
       },
-      openChannel: (script, secondsMax) => link.openChannel(script, secondsMax),
-      close: () => link.close(),
     };
   });
-  return {
-    ...nodes,
-    close: async () => {
-      await nodes.close();
-      directory?.remove();
-      directory = undefined;
-    },
-  };
 }

@@ -1,32 +1,13 @@
 // Interprets the replies of a session.
 
-import { hasTimedOut, type ProbeSections, splitSections } from "../../core/probe-output";
+import { type ProbeSections, splitSections } from "../../core/probe-output";
 import type { UnreachableNode } from "../../nodes/observation";
-import type { SectionsAnswer, SectionsRequest } from "../node-shell";
 import { textOf } from "../run-process";
 import { isSudoRefused, outputTail, type ScriptRun, sudoMessage, unreachableNode } from "../script-run";
 import type { Reply } from "./shell-session";
 
-/** The name under which the fingerprint script runs. */
-export const fingerprintsName = "fingerprints";
-
-/** Returns the answer to a request for sections. A section counts as unchanged only if the reply itself shows its known fingerprint. */
-export function sectionsOf(reply: Reply, requested: SectionsRequest["sections"]): Omit<SectionsAnswer, "connection"> {
-  const sections = new Map(splitSections(Buffer.from(reply.stdout).toString("latin1"), reply.boundary));
-  const fingerprints = fingerprintsOf(sections);
-  sections.delete(fingerprintsName);
-  const unchanged = requested
-    .filter(({ name }) => !sections.has(name) && fingerprints.has(name))
-    .filter(({ name, knownFingerprint }) => fingerprints.get(name) === knownFingerprint);
-  return { sections, fingerprints, unchanged: new Set(unchanged.map(({ name }) => name)) };
-}
-
-function fingerprintsOf(sections: ProbeSections): ReadonlyMap<string, string> {
-  const section = sections.get(fingerprintsName);
-  if (section?.kind !== "ended" || section.exitCode !== 0 || section.stderr !== "" || hasTimedOut(section))
-    return new Map();
-  const lines = section.stdout.matchAll(/^(\S+) ([ -~]*)$/gm);
-  return new Map([...lines].map(([, name = "", value = ""]) => [name, value]));
+export function sectionsOf(reply: Reply): ProbeSections {
+  return splitSections(Buffer.from(reply.stdout).toString("latin1"), reply.boundary);
 }
 
 /** Returns the result of a step's script. */

@@ -10,7 +10,7 @@ import type { Channel, SectionsAnswer, SectionsRequest } from "../node-shell";
 import { runProcess, textOf } from "../run-process";
 import { type DataStreams, type ScriptRun, shellCommand, slowNode, unreachableNode } from "../script-run";
 import { logProbeSections } from "../verbose-nodes";
-import { failedShell, fingerprintsName, sectionsOf, stepRunOf } from "./replies";
+import { failedShell, sectionsOf, stepRunOf } from "./replies";
 import { type Reply, ShellSession } from "./shell-session";
 
 /** How shell commands reach a node. */
@@ -81,19 +81,15 @@ export class SessionLink implements NodeLink {
     const taken = await this.take();
     if ("failure" in taken) return taken.failure;
     const { session, id } = taken;
-    const sections =
-      id === request.knownConnection
-        ? request.sections
-        : request.sections.map(({ knownFingerprint: _, ...section }) => section);
-    const fingerprints = request.fingerprints && { ...request.fingerprints, name: fingerprintsName };
-    const longest = Math.max(0, ...sections.map(({ deadlineSeconds }) => deadlineSeconds));
-    const secondsMax = (fingerprints?.deadlineSeconds ?? 0) + longest + this.timeoutSeconds;
-    const reply = await session.ask(session.texts.sectionCommands(sections, fingerprints), secondsMax);
+    const longest = Math.max(0, ...request.sections.map(({ deadlineSeconds }) => deadlineSeconds));
+    const secondsMax = (request.first?.deadlineSeconds ?? 0) + longest + this.timeoutSeconds;
+    const isFollowUp = request.isFollowUp === true && session.hasJustAnswered;
+    const reply = await session.ask(session.texts.sectionCommands({ ...request, isFollowUp }), secondsMax);
     session.isTaken = false;
     if (reply.isAnswered) {
-      const answer = sectionsOf(reply, sections);
-      logProbeSections(this.node, answer.sections);
-      return { ...answer, connection: id };
+      const sections = sectionsOf(reply);
+      logProbeSections(this.node, sections);
+      return { sections, connection: id };
     }
     // The node is only slow: if it were dead, ssh's keepalive would have closed the connection before this timeout.
     if (reply.isTimedOut) return slowNode(this.node, `the probe did not finish in ${secondsMax} s`);
@@ -153,7 +149,7 @@ export class SessionLink implements NodeLink {
   /** Like `take`, but first checks that the session still answers. A step cannot be sent again if that turns out later. */
   private async takeAnswering(retries = 1): ReturnType<SessionLink["take"]> {
     const taken = await this.take();
-    if ("failure" in taken) return taken;
+    if ("failure" in taken || taken.session.hasJustAnswered) return taken;
     const reply = await taken.session.ask([], this.patienceSeconds(0));
     if (reply.isAnswered) return taken;
     return retries > 0 ? this.takeAnswering(retries - 1) : this.explain(reply);

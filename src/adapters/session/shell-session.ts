@@ -17,6 +17,9 @@ type Ending = "answered" | "timed-out" | "too-much" | "ended";
 /** Longer than the line that ends an answer. */
 const overlapCharacters = 64;
 
+/** A session that has answered within this time needs no further sign of life. */
+const justNowMs = 100;
+
 export class ShellSession {
   readonly texts = new SentTexts();
   /** True while a probe or a step is using the session. `SessionLink` sets and clears it. */
@@ -25,6 +28,7 @@ export class ShellSession {
   private chunks: Buffer[] = [];
   private receivedBytes = 0;
   private tail = "";
+  private answeredAtMs = Number.NEGATIVE_INFINITY;
   private pending: { readonly lastLine: RegExp; readonly finish: (ending: Ending) => void } | undefined;
   private readonly heartbeat: NodeJS.Timeout;
 
@@ -45,6 +49,10 @@ export class ShellSession {
     return !this.hasEnded;
   }
 
+  get hasJustAnswered(): boolean {
+    return performance.now() - this.answeredAtMs < justNowMs;
+  }
+
   /** Sends a request and waits for its answer. The session is killed if the answer is late or too long. Never throws. */
   async ask(commands: readonly string[], timeoutSeconds: number): Promise<Reply> {
     const boundary = newBoundary();
@@ -61,8 +69,10 @@ export class ShellSession {
     this.chunks = [];
     this.receivedBytes = 0;
     logAnswer(() => `${this.node}: ${ending.replace("-", " ")}, ${sizeText(stdout)}`);
-    if (ending === "answered")
+    if (ending === "answered") {
+      this.answeredAtMs = performance.now();
       return { boundary, isAnswered: true, stdout, stderr: "", exitCode: 0, isTimedOut: false };
+    }
     await this.close();
     const run =
       ending === "too-much"

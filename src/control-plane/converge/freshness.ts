@@ -19,7 +19,11 @@ const alwaysRead: readonly string[] = [...voteSections, "etcd-keys", "etcd-hash"
 export const withHashes: SectionRequests = Object.fromEntries(
   sectionNames.filter((section) => !alwaysRead.includes(section)).map((section) => [section, "if-changed"]),
 );
-const withoutHashes: SectionRequests = { ...withHashes, "etcd-hash": "not-requested" };
+
+/** Returns what a round of the loop requests. */
+export function roundSections(withHash: boolean): SectionRequests {
+  return { ...withHashes, "etcd-log": "if-failing", "etcd-hash": withHash ? "read" : "not-requested" };
+}
 
 type Observations = readonly NodeObservation[];
 
@@ -68,11 +72,11 @@ export class Freshness {
     const isOutdated = this.equal.size > 1 && this.clock.nowMs() - this.hashedAtMs > hashAgeMsMax;
     this.wasHashRequested = this.isHashDue || isOutdated;
     if (!this.wasHashRequested) {
-      const observations = await observeAll(withoutHashes);
+      const observations = await observeAll(roundSections(false));
       if (!lacksHashes(observations) || !this.callsForHashes(observations)) return observations;
       this.wasHashRequested = true;
     }
-    return observeAll(withHashes);
+    return observeAll(roundSections(true));
   }
 
   /** Records what a round's plan says about the hashes. A mismatch or a failure keeps them requested until it is gone. */

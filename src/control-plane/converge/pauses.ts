@@ -51,6 +51,16 @@ export class Pauses {
     if (this.clock.nowMs() - startedAtMs > this.pollMs * 0.9) this.streak.count = 0;
   }
 
+  /**
+   * Pauses after the start of a member until it responds, or for half the poll interval. An earlier round would only show that it is
+   * starting, and would slow the start down.
+   */
+  async afterMemberStart(node: string, observations: Observations): Promise<void> {
+    if (this.nodes.watch === undefined) return;
+    const own = observations.filter((observation) => observation.node === node);
+    await this.pause(own, () => ({ sections: [], intervalMs: interval.shortestMs / 2 }), this.pollMs / 2, 0);
+  }
+
   /** Pauses for a condition that may pass by itself, such as a lock or a member that is just starting. */
   transient(observations: Observations): Promise<void> {
     const timeoutMs = Math.min(this.pollMs, firstRetryMs * 2 ** this.next("transient"));

@@ -101,13 +101,14 @@ export async function converge(options: ConvergeOptions): Promise<ConvergeResult
   );
   let lastOfEtcd: EndedStep | undefined;
   const refused = new Set<string>();
-  const change = async (step: ChangeStep, from: Plan) => {
+  const change = async (step: ChangeStep, from: Plan, seen: readonly NodeObservation[]) => {
     obstacles.reset();
     onEvent({ kind: "step-started", step });
     const outcome = await applyStep(nodes, run.retries.allowTime(step));
     onEvent({ kind: "step-ended", step, outcome });
     run.record(step, outcome);
     freshness.noteStep(step);
+    if (outcome.kind === "done" && step.kind === "etcdStartMember") await pauses.afterMemberStart(step.node, seen);
     if (outcome.kind === "done") await settling.after(step, from);
     if (isEtcdStep(step)) lastOfEtcd = { step, outcome };
     if (outcome.kind !== "locked" && outcome.kind !== "changed") return pauses.reset();
@@ -136,7 +137,7 @@ export async function converge(options: ConvergeOptions): Promise<ConvergeResult
         onEvent(action);
         return pauses.transient(seen);
       }
-      if (!isWait(action)) return change(action, made);
+      if (!isWait(action)) return change(action, made, seen);
       const obstacle = action.kind === "waitForPod" ? await obstacles.check(action) : undefined;
       if (obstacle !== undefined) return run.giveUpWait(action, obstacle);
       run.beginWait(action);

@@ -11,7 +11,7 @@ export function fingerprintScripts(
   controlPlane: ControlPlaneDeclaration,
   node: string,
   timeoutSeconds: number,
-): readonly SectionScript[] {
+): Readonly<Record<"fingerprint" | "kubeletPods", SectionScript>> {
   const member = memberVariables(controlPlane, node, timeoutSeconds);
   const variables = {
     manifestDirectory: controlPlane.manifestDirectory,
@@ -27,8 +27,13 @@ export function fingerprintScripts(
     requestSeconds: scaleLimit(1, timeoutSeconds),
   };
   const deadlineSeconds = scaleLimit(5, timeoutSeconds);
-  return [
-    { name: "fingerprint", deadlineSeconds, text: renderTemplate("control-plane/fingerprint", variables) },
-    { name: "kubelet-pods", deadlineSeconds, text: renderTemplate("nodes/probe/kubelet-pods", variables) },
-  ];
+  const script = (name: string, template: string) => ({
+    name,
+    deadlineSeconds,
+    text: renderTemplate(template, variables),
+  });
+  return {
+    fingerprint: script("fingerprint", "control-plane/fingerprint"),
+    kubeletPods: script("kubelet-pods", "nodes/probe/kubelet-pods"),
+  };
 }

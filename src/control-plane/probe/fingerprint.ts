@@ -12,7 +12,7 @@ export interface FileFact {
 }
 
 export interface Fingerprint {
-  /** The node's clock when the fingerprint was complete. */
+  /** The node's clock when the fingerprint was started. */
   readonly timeSeconds: number;
   readonly uptimeSeconds: number;
   /** Free disk space. Undefined on a node without a declared etcd member. */
@@ -30,9 +30,9 @@ export function parseFingerprint(section: ProbeSection): Fingerprint | undefined
   if (section.kind === "lost" || section.exitCode !== 0 || section.isTimedOut === true) return undefined;
   const records = recordsOf(section.stdout);
   const values = (key: string) => valuesOf(records, key);
-  const timeSeconds = Number.parseFloat(values("time").at(-1)?.[0] ?? "");
   const uptimeSeconds = Number.parseFloat(values("uptime")[0]?.[0] ?? "");
   const groups = groupFiles(section.stdout.split("\n"));
+  const timeSeconds = Number(groups?.get("clock")?.[0]?.changedAt);
   const free = values("free").map((numbers) => numbers.join(" "));
   if (groups === undefined || !(timeSeconds > 0) || !(uptimeSeconds > 0)) return undefined;
   if (![0, 2].includes(free.length) || free.some((numbers) => !/^\d+ \d+$/.test(numbers))) return undefined;
@@ -52,7 +52,7 @@ function groupFiles(lines: readonly string[]): ReadonlyMap<string, readonly File
   const names = lines[start]?.split(" ").slice(1) ?? [];
   const groups = new Map<string, readonly FileFact[]>();
   let files: FileFact[] = [];
-  for (const line of lines.slice(start + 1).filter((text) => !/^(link [\d:]+ [\d.]+|time \S+|)$/.test(text))) {
+  for (const line of lines.slice(start + 1).filter((text) => text !== "")) {
     const [, attributes, bytes, changedAt, path] = fileLine.exec(line) ?? [];
     const name = names[groups.size];
     if (changedAt === undefined || name === undefined) return undefined;

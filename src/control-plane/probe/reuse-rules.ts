@@ -1,14 +1,11 @@
 // Decides whether the output of a probe section may be reused. Each rule lists everything that the section's output depends on, as facts
-// of the node's fingerprint. A section without a rule is always read: only the service manager knows the state of a service, for example.
+// of the node's fingerprint. A section without a rule is always read, such as etcd's status.
 // A section prints "volatile" if it depended on anything else this time.
 
 import { decodeText, type ProbeRecord, type ProbeSection, recordsOf, valuesOf } from "../../core/probe-output";
 import { parseKubeletPods } from "../../nodes/probe/containers/kubelet-api";
-import type { SectionName } from "../sections";
+import { reuseSecondsMax, type SectionName } from "../sections";
 import type { FileFact, Fingerprint } from "./fingerprint";
-
-/** Older output is read again. This limits the effect of a dependency that no rule lists. */
-const ageSecondsMax = 60;
 
 /** The kubelet reads its manifests every 20 seconds. After this time, it has logged every manifest that it rejects. */
 const manifestScanSeconds = 25;
@@ -33,7 +30,7 @@ const rules: Readonly<Partial<Record<SectionName, Rule>>> = {
     ["lock", "distribution"].some((key) => has(output, key) || node.values(key).length > 0)
       ? undefined
       : {
-          files: filesOf(node, "kubelet", "manifests", "programs"),
+          files: filesOf(node, "kubelet", "programs"),
           facts: [node.values("host"), processesOf(node, "kubelet")],
         },
   manifests: (node) => ({
@@ -42,13 +39,15 @@ const rules: Readonly<Partial<Record<SectionName, Rule>>> = {
   }),
   residue: (node) => ({ files: filesOf(node, "residue", "manifests") }),
   equipment: (node, output) => (has(output, "set-up") ? { files: node.files("manifests") } : undefined),
-  containers: (node, output) =>
-    hasStatusFiles(node, output)
-      ? {
-          files: filesOf(node, "containers", "images", "programs"),
-          facts: [processesOf(node, "containerd"), node.values("task")],
-        }
-      : undefined,
+  containers: (node, output) => {
+    if (has(output, "no-runtime")) return { files: filesOf(node, "runtime", "programs") };
+    if (!hasStatusFiles(node, output)) return undefined;
+    return {
+      files: filesOf(node, "containers", "images", "programs"),
+      facts: [processesOf(node, "containerd"), node.values("task")],
+    };
+  },
+  services: servicesDependencies,
   // The fingerprint lists these files only if certificates are declared. A diagnosis reads the section in any case.
   "clues-certificates": (node) =>
     node.files("pki").length === 0 ? undefined : { files: filesOf(node, "pki", "programs") },
@@ -57,20 +56,62 @@ const rules: Readonly<Partial<Record<SectionName, Rule>>> = {
     facts: [
       [...new Set(node.values("image").flat())].sort(),
       processesOf(node, "containerd"),
-      has(output, "from-manifest-image") ? [] : [node.values("etcd"), node.values("holder")],
+      has(output, "from-manifest-image") ? [] : node.values("server"),
     ],
   }),
   "etcd-data": dataDependencies,
-  "etcd-definition": (node) => ({ files: filesOf(node, "definition", "layout") }),
+  "etcd-logged-members": (node) => ({ files: filesOf(node, "layout", "data") }),
+  "etcd-service": memberServiceDependencies,
+  "etcd-definition": (node) => ({ files: node.files("definition") }),
   "etcd-certificates": (node) => ({ files: node.files("certificates") }),
   "etcd-snapshots": (node) => ({ files: node.files("snapshots") }),
   "etcd-log": (node) => {
     if (node.values("logs-to-journal").length === 0) return { files: node.files("log") };
-    // journald updates a file's change time up to 250 ms late. The last words of a member that has exited must not be missed.
-    if (node.values("etcd").length === 0) return undefined;
-    return { files: filesOf(node, "log", "journal"), facts: [node.values("etcd")] };
+    const files = filesOf(node, "log", "journal");
+    if (node.values("etcd").length > 0) return { files, facts: [node.values("etcd")] };
+    // journald updates a file's change time up to 250 ms late, which could hide the last words of a member that has just been restarted.
+    // An idle monit shows that there was no restart.
+    const activity = monitActivity(node);
+    return activity && { files, facts: [activity] };
   },
 };
+
+/** Returns a value that changes whenever monit does any work. Undefined if monit is not running, or if the kernel does not count that. */
+function monitActivity(node: Fingerprint): readonly unknown[] | undefined {
+  const processes = node.values("monit");
+  return processes.length > 0 && processes.every(([, ranNs]) => Number(ranNs) > 0) ? processes : undefined;
+}
+
+function monitDependencies(node: Fingerprint, output: readonly ProbeRecord[]): Dependencies | undefined {
+  const [[exitCode] = []] = valuesOf(output, "monit");
+  if (exitCode === undefined) return { files: [] };
+  const activity = exitCode === "0" ? monitActivity(node) : undefined;
+  return activity && { files: filesOf(node, "monit", "programs"), facts: [activity] };
+}
+
+// A running unit keeps its state for as long as its main process lives and systemd's files stay the same. A stop shows once the process
+// has exited. Nothing shows a change in any other state.
+function servicesDependencies(node: Fingerprint, output: readonly ProbeRecord[]): Dependencies | undefined {
+  const mainProcesses = valuesOf(output, "unit").map(([, , text]) => {
+    const shown = decodeText(text);
+    const isRunning = /^ActiveState=active$/m.test(shown) && /^SubState=running$/m.test(shown);
+    return node.values("process").find(([pid]) => isRunning && pid === /^MainPID=(\d+)$/m.exec(shown)?.[1]);
+  });
+  const monit = monitDependencies(node, output);
+  if (monit === undefined || mainProcesses.includes(undefined)) return undefined;
+  const systemdFiles = mainProcesses.length === 0 ? [] : node.files("systemd");
+  return { files: [...monit.files, ...systemdFiles], facts: [monit.facts, mainProcesses] };
+}
+
+function memberServiceDependencies(node: Fingerprint, output: readonly ProbeRecord[]): Dependencies | undefined {
+  // A member that systemd is stopping can keep running for a long time.
+  if (has(output, "unit") || has(output, "writer")) return undefined;
+  const manager = monitDependencies(node, output);
+  const isSameProcess = valuesOf(output, "pid")[0]?.[0] === node.values("etcd")[0]?.[0];
+  // Whether a process with another database counts as the member depends on more than the fingerprint shows.
+  if (manager === undefined || !isSameProcess || node.values("holder").length > 0) return undefined;
+  return { files: manager.files, facts: [manager.facts, node.values("etcd"), node.values("process")] };
+}
 
 function mayRejectManifest(node: Fingerprint): boolean {
   const kubeletAges = processesOf(node, "kubelet").map(([, ticks]) => node.uptimeSeconds - Number(ticks) / 100);
@@ -104,10 +145,6 @@ function dataDependencies(node: Fingerprint, output: readonly ProbeRecord[]): De
   };
 }
 
-export function canBeReused(section: string): boolean {
-  return Object.hasOwn(rules, section);
-}
-
 /** A section's output, with the state of the node just before it was read. */
 export interface KeptOutput {
   readonly output: Extract<ProbeSection, { kind: "ended" }>;
@@ -120,6 +157,7 @@ export interface KeptOutput {
 
 /** Returns what is needed to reuse an output later, or undefined if it must never be reused. `before` was taken before the output. */
 export function keepOutput(section: string, output: ProbeSection, before: Fingerprint): KeptOutput | undefined {
+  if (!Object.hasOwn(rules, section)) return undefined;
   if (output.kind === "lost" || output.exitCode !== 0 || output.isTimedOut === true) return undefined;
   const records = recordsOf(output.stdout);
   if (has(records, "volatile") || output.lacksJournal === true) return undefined;
@@ -136,14 +174,16 @@ export function keepOutput(section: string, output: ProbeSection, before: Finger
 }
 
 // File times advance in ticks of up to 10 ms, or whole seconds on old file systems. A second write in the same tick leaves no trace.
+// The fingerprint's time is a file time too. A file from the distant future was written before the clock was set back.
 function mayChangeUnnoticed({ changedAt }: FileFact, { timeSeconds }: Fingerprint): boolean {
-  const tickSeconds = Number.isInteger(Number(changedAt)) ? 2 : 0.02;
+  const marginSeconds = Number.isInteger(Number(changedAt)) ? 2 : 0.001;
   const ageSeconds = timeSeconds - Number(changedAt);
-  return ageSeconds < tickSeconds && ageSeconds > -2;
+  return ageSeconds < marginSeconds && ageSeconds > -reuseSecondsMax;
 }
 
 function keyOf(node: Fingerprint, dependencies: Dependencies): string {
-  return JSON.stringify([node.values("boot"), node.values("link"), dependencies]);
+  const path = node.files("path").map(({ identity }) => identity);
+  return JSON.stringify([node.values("boot"), node.values("link"), path, dependencies]);
 }
 
 // The kubelet lists its pods in random order.
@@ -155,7 +195,7 @@ function kubeletPodsIn(records: readonly ProbeRecord[]): string | undefined {
 }
 
 /**
- * Returns a kept output with the current time and free disk space, or undefined if the section must be read again. `kubeletPods` is the
+ * Returns a kept output with the current time, process age and free disk space, or undefined if the section must be read again. `kubeletPods` is the
  * output of the kubelet-pods script, which is needed if the kept output includes the kubelet's view.
  */
 export function reuseOutput(
@@ -165,12 +205,14 @@ export function reuseOutput(
   kubeletPods: ProbeSection,
 ): ProbeSection | undefined {
   const ageSeconds = now.uptimeSeconds - kept.uptimeSeconds;
-  if (ageSeconds < 0 || ageSeconds > ageSecondsMax) return undefined;
+  if (ageSeconds < 0 || ageSeconds > reuseSecondsMax) return undefined;
   const dependencies = rules[section as SectionName]?.(now, kept.records);
   if (dependencies === undefined || keyOf(now, dependencies) !== kept.key) return undefined;
   if (kept.kubeletPods !== undefined && !reportsSamePods(kubeletPods, kept.kubeletPods)) return undefined;
+  const [[, startTicks] = []] = now.values("etcd");
   const current: Readonly<Record<string, readonly [key: string, value: unknown]>> = {
     host: ["time", Math.floor(now.timeSeconds)],
+    "etcd-service": ["age", startTicks && Math.floor(now.uptimeSeconds) - Math.floor(Number(startTicks) / 100)],
     "etcd-data": ["free", now.freeBytes?.data],
     "etcd-snapshots": ["free", now.freeBytes?.snapshots],
   };

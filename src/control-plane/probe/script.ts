@@ -37,7 +37,7 @@ export function renderProbe(
   timeoutSeconds = probeTimeoutOf(controlPlane),
 ): string {
   const sections = probeSections(controlPlane, node, withClues, timeoutSeconds);
-  return renderSessionStart() + renderRequest(new SentTexts().sectionCommands(sections), boundary, 0);
+  return renderSessionStart() + renderRequest(new SentTexts().sectionCommands({ sections }), boundary, 0);
 }
 
 /**

@@ -13,9 +13,13 @@ export interface SectionScript {
   readonly text: string;
 }
 
-export interface RequestedSection extends SectionScript {
-  /** The section is skipped if its fingerprint still has this value. */
-  readonly knownFingerprint?: string | undefined;
+export interface SectionsToRun {
+  /** These run in parallel. */
+  readonly sections: readonly SectionScript[];
+  /** Runs to its end before the others start. Its error output is dropped. */
+  readonly first?: SectionScript | undefined;
+  /** Set if the request continues an observation, whose first request has already checked that PATH is safe. */
+  readonly isFollowUp?: boolean | undefined;
 }
 
 /** Longer section output is truncated. The kubelet's `/pods` response on a full worker is about 2 MB, and a third more in base64. */
@@ -50,22 +54,19 @@ export class SentTexts {
   private readonly variables = new Map<string, string>();
   private count = 0;
 
-  /** Returns the commands that run sections in parallel. `fingerprints` runs to its end first. The caller must send the commands. */
-  sectionCommands(sections: readonly RequestedSection[], fingerprints?: SectionScript): readonly string[] {
-    const commands = ["check_path"];
-    const startSection = ({ name, deadlineSeconds, text, knownFingerprint }: RequestedSection) => {
+  /** Returns the commands that run sections. The caller must send the commands. */
+  sectionCommands({ sections, first, isFollowUp = false }: SectionsToRun): readonly string[] {
+    // A session that has received no text is new, and has not checked PATH.
+    const commands = isFollowUp && this.count > 0 ? [] : ["check_path"];
+    const call = (command: string, { name, deadlineSeconds, text }: SectionScript) => {
       const stored = this.store(text, commands, () => {
         const pieces = text.split(pieceStart).map((piece) => this.store(piece, commands, () => quoteWord(piece)));
         return `"${pieces.join("")}"`;
       });
-      const known = knownFingerprint === undefined ? "" : ` ${quoteWord(knownFingerprint)}`;
-      commands.push(`start_section ${quoteWord(name)} ${deadlineSeconds} "${stored}"${known}`);
+      commands.push(`${command} ${quoteWord(name)} ${deadlineSeconds} "${stored}"`);
     };
-    if (fingerprints !== undefined) {
-      startSection(fingerprints);
-      commands.push(`read_fingerprints ${quoteWord(fingerprints.name)}`);
-    }
-    for (const section of sections) startSection(section);
+    if (first !== undefined) call("run_first", first);
+    for (const section of sections) call("start_section", section);
     return [...commands, "print_sections"];
   }
 

@@ -58,6 +58,9 @@ export const memberListCall = call(
   answers.memberListResponse,
 );
 
+/** Returns the member's own copy of the list, which needs no leader. */
+export const localMemberListCall = { ...memberListCall, request: writeMessage({}) };
+
 /** An empty request lists the alarms of all members. */
 export const alarmListCall = call(
   "Maintenance/Alarm",

@@ -2,13 +2,20 @@
 // and output. member.ts parses the output.
 
 import type { JsonObject } from "../../core/json";
+import { scaleLimit } from "../../core/probe-timeout";
 import { renderTemplate } from "../../core/template";
 import { lacksEncryption } from "../../nodes/encryption";
 import { isEtcdPod } from "../../nodes/etcd-pod";
 import { containersIn } from "../../nodes/pod";
 import type { EtcdDeclaration } from "../declaration";
 import { dataDirectoryOf } from "../declared-pod";
-import { type EtcdProbeSection, etcdProbeSections, etcdSectionName, etcdSectionTimeouts } from "../probe-sections";
+import {
+  type EtcdProbeSection,
+  etcdProbeSections,
+  etcdSectionName,
+  etcdSectionTimeouts,
+  loggedMembersSection,
+} from "../probe-sections";
 import { resolveMember, withPodManifests, writersOf } from "../settings";
 import { etcdClientVariables, etcdRunnerVariables } from "../text/variables";
 
@@ -39,6 +46,15 @@ export function etcdSections(controlPlane: EtcdControlPlane, node: string, timeo
     name: etcdSectionName(section),
     deadlineSeconds: etcdSectionTimeouts[section],
     text: renderTemplate(`etcd/probe/${section}`, variables),
+  }));
+}
+
+/** Renders the search for the member list in a member's files. Returns no script if the node has no declared member. */
+export function loggedMembersScripts({ etcd }: EtcdControlPlane, node: string, timeoutSeconds: number) {
+  return [(etcd && resolveMember(etcd, node)) ?? []].flat().map(({ dataDirectory }) => ({
+    name: loggedMembersSection,
+    deadlineSeconds: scaleLimit(etcdSectionTimeouts.members, timeoutSeconds),
+    text: renderTemplate("etcd/probe/logged-members", { dataDirectory }),
   }));
 }
 

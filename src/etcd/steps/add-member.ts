@@ -1,8 +1,8 @@
-// Adds a member to the cluster. Runs on the node of a member that is still healthy (`survivor`).
+// Adds a member to the cluster. Runs on the node of a member that is still healthy.
 
 import { majorityOf } from "../../core/majority";
 import type { EtcdMember } from "../observation";
-import { type Planning, settingsOf } from "../planning";
+import { keptMembers, type Planning, settingsOf } from "../planning";
 import { hasLearners } from "../version";
 import { type EtcdWorld, isAtLeastMinor, refused } from "../world/etcd-world";
 import { newMemberId } from "../world/new-ids";
@@ -12,13 +12,21 @@ import { verifyMemberList } from "./guidance";
 import { type EtcdStepKind, stepOn } from "./step-kind";
 import { peerUrlVariables } from "./variables";
 
-/** `version` is the cluster's version, which determines whether the member is added as a learner. */
+/**
+ * `version` is the cluster's version, which determines whether the member is added as a learner.
+ *
+ * The request goes to the leader if possible. A member accepts it only after five seconds of connection to every voter. A member that
+ * has just joined counts that time from the end of its snapshot transfer, and the leader from the start.
+ */
 export function addMember(planning: Planning, survivor: string, node: string, version: string) {
   const { name, peerUrl } = settingsOf(planning, node);
+  const leader = keptMembers(planning).find(
+    (member) => member.isLeader && member.state === "voting" && member.node !== node,
+  );
   const base = stepOn(
     "etcdAddMember",
     planning,
-    survivor,
+    leader?.node ?? survivor,
     name,
     `${name} must be added to the member list before it can join`,
   );

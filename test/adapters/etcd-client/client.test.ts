@@ -4,6 +4,7 @@ import { expect } from "chai";
 import type { EtcdVotes } from "../../../src/adapters/etcd-client/queries";
 import { answered, type EtcdAnswer } from "../../../src/etcd/observation";
 import { parseMemberSections } from "../../../src/etcd/probe/member";
+import { failed } from "../../../src/etcd/probe/tool-output";
 import recordings from "./recorded-calls.json";
 import { framed, RecordedEtcd, type Request, reject, replay, respond } from "./recorded-etcd";
 
@@ -122,6 +123,25 @@ describe("the etcd client", function () {
     etcd.handle = (request) =>
       leaderless({ ...request, recorded: Buffer.concat([request.recorded, Buffer.from("2863", "hex")]) });
     expect(await waits()).to.equal(true);
+  });
+
+  it("neither waits for a leader nor hashes if the stopped voters leave no majority", async () => {
+    const peerUrls = (answered((await etcd.client.votes(10)).members) ?? []).flatMap((member) => member.peerUrls);
+    const observeWithStopped = async (urls: readonly string[]) => {
+      etcd.client.expectElection();
+      etcd.methods.length = 0;
+      for (const url of urls) etcd.stopped.note(url, failed("refused", "connection refused"));
+      const { hash } = await etcd.client.answers(true, shortSeconds);
+      return { waits: etcd.methods.filter((method) => method === "Maintenance/Status").length > 1, hash: hash?.kind };
+    };
+    etcd.handle = leaderless;
+    const minority = Math.floor((peerUrls.length - 1) / 2);
+    const stranger = "https://elsewhere.test:2380";
+    expect(await observeWithStopped(peerUrls.slice(0, minority + 1))).to.deep.equal({ waits: false, hash: "failed" });
+    expect(await observeWithStopped([stranger, ...peerUrls.slice(0, minority)])).to.deep.equal({
+      waits: true,
+      hash: "seen",
+    });
   });
 
   const faults: readonly (readonly [string, string, (request: Request) => void])[] = [

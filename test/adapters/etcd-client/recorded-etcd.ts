@@ -6,6 +6,7 @@ import { Duplex, PassThrough } from "node:stream";
 import { EtcdApiClient } from "../../../src/adapters/etcd-client/client";
 import type { Pipe } from "../../../src/adapters/etcd-client/grpc";
 import { LeaderlessTimer } from "../../../src/adapters/etcd-client/queries";
+import { StoppedMembers } from "../../../src/adapters/etcd-client/stopped-members";
 import type { FailedAnswer } from "../../../src/etcd/observation";
 import { failed } from "../../../src/etcd/probe/tool-output";
 import recordings from "./recorded-calls.json";
@@ -41,6 +42,7 @@ export function replay(request: Request): void {
 
 export class RecordedEtcd {
   private readonly leaderless = new LeaderlessTimer();
+  readonly stopped = new StoppedMembers();
   readonly client = this.newClient();
   readonly methods: string[] = [];
   connectionCount = 0;
@@ -52,7 +54,7 @@ export class RecordedEtcd {
   constructor(private readonly version: keyof typeof recordings) {}
 
   newClient(): EtcdApiClient {
-    return new EtcdApiClient(async () => this.connect(), this.leaderless);
+    return new EtcdApiClient(async () => this.connect(), this.leaderless, this.stopped);
   }
 
   /** Ends every open connection, as a restart does. */
@@ -82,7 +84,9 @@ export class RecordedEtcd {
       stream.on("end", () => {
         const method = String(headers[":path"]).replace("/etcdserverpb.", "");
         const request = Buffer.concat(chunks).subarray(5).toString("hex");
-        const call = recordings[this.version].calls.find((one) => one.method === method && one.request === request);
+        // The local member list has the same form as the linearizable one.
+        const isSame = (recorded: string) => recorded === request || method === "Cluster/MemberList";
+        const call = recordings[this.version].calls.find((one) => one.method === method && isSame(one.request));
         if (call === undefined || stream.destroyed) return;
         this.methods.push(method);
         this.handle({

@@ -135,3 +135,13 @@ describe("a hash that was not requested", () => {
     expect(lacksHashes(await clusterWith([{ kind: "etcd-full", node: "cp-0" }]).observe())).to.equal(false);
   });
 });
+
+describe("etcd's log in a repair", () => {
+  it("is read only from a member that does not work", async () => {
+    const { rounds } = await clusterWith(wiped).up();
+    const statesIn = (round: readonly NodeObservation[] = []) =>
+      round.map((one) => one.kind === "observed" && one.readings?.["etcd-log"]?.state);
+    expect(statesIn(rounds[0])).to.deep.equal(["not-requested", "not-requested", "read"]);
+    expect(statesIn(rounds.at(-1))).to.deep.equal(Array(3).fill("not-requested"));
+  });
+});

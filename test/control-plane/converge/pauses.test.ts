@@ -51,7 +51,8 @@ async function startMember({ respondsAtMs = 0, distort, isFlapping = false, refu
       watches.push(request);
       const { timeoutMs, signal } = request;
       if (node !== "cp-2") return new Promise((resolve) => signal.addEventListener("abort", () => resolve()));
-      const untilChangeMs = respondsAtMs > clock.nowMs() ? respondsAtMs - clock.nowMs() : timeoutMs;
+      const isAwaited = respondsAtMs > clock.nowMs() || watches.length === 1;
+      const untilChangeMs = isAwaited ? Math.max(0, respondsAtMs - clock.nowMs()) : timeoutMs;
       if (!isFlapping) await clock.sleep(Math.min(timeoutMs, untilChangeMs));
     },
   };
@@ -74,11 +75,16 @@ function starting(observation: NodeObservation, failure: "refused" | "garbage" =
 const changed = { kind: "changed", message: "the precondition no longer holds" } as const;
 
 describe("the pauses of a repair", () => {
+  it("spare a member that starts quickly a round", async () => {
+    const { ms, plan, count } = await startMember({ respondsAtMs: 300 });
+    expect([ms, isSettled(plan), count("planned")]).to.deep.equal([300, true, 2]);
+  });
+
   it("end as soon as the awaited member responds", async () => {
-    const { ms, plan, count, watches } = await startMember({ respondsAtMs: 300 });
-    expect([ms, isSettled(plan), count("planned")]).to.deep.equal([300, true, 3]);
+    const { ms, plan, count, watches } = await startMember({ respondsAtMs: 1300 });
+    expect([ms, isSettled(plan), count("planned")]).to.deep.equal([1300, true, 3]);
     expect(watches.map(({ since, signal }) => `${since.node} ${signal.aborted}`)).to.deep.equal(
-      ["cp-0", "cp-1", "cp-2"].map((node) => `${node} true`),
+      ["cp-2", "cp-0", "cp-1", "cp-2"].map((node) => `${node} true`),
     );
   });
 
@@ -96,7 +102,8 @@ describe("the pauses of a repair", () => {
     for (const isFlapping of [false, true]) {
       const { ms, watches } = await startMember({ distort, isFlapping });
       expect(ms).to.be.within(30_000, 36_000);
-      expect(watches[0]?.timeoutMs).to.be.at.most(100);
+      // The first watch waits for the member's start.
+      expect(watches[1]?.timeoutMs).to.be.at.most(100);
     }
   });
 

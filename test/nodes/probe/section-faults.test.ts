@@ -25,13 +25,15 @@ describe("a probe section on a faulty node", () => {
   const controlPlane = () =>
     controlPlaneSchema.parse({ nodes: { "cp-0": { access: { kind: "local" } } }, manifestDirectory: root });
   const textOf = (section: string) =>
-    [...probeSections(controlPlane(), "cp-0", true, 10), ...fingerprintScripts(controlPlane(), "cp-0", 10)].find(
-      ({ name }) => name === section,
-    )?.text ?? expect.fail(`no section ${section}`);
+    [
+      ...probeSections(controlPlane(), "cp-0", true, 10),
+      fingerprintScripts(controlPlane(), "cp-0", 10).fingerprint,
+    ].find(({ name }) => name === section)?.text ?? expect.fail(`no section ${section}`);
 
   function run(text: string, { shell = "sh", journalExitCode = 0 } = {}) {
     writeFileSync(join(root, "journalctl"), `#!/bin/sh\nexit ${journalExitCode}\n`, { mode: 0o755 });
-    const env = { PATH: `${root}:/usr/bin:/bin`, LC_ALL: "C", QUORATE_LOCK_FOLDER: root };
+    const env = { PATH: `${root}:/usr/bin:/bin`, LC_ALL: "C", QUORATE_LOCK_FOLDER: root, QUORATE_SESSION: root };
+    writeFileSync(join(root, "lease"), "");
     const { stdout, stderr, status } = spawnSync(shell, ["-c", text], { env, encoding: "latin1" });
     const framed = `@b begin s\n${stdout}\n@b stderr s\n${stderr}\n@b end s ${status} ${stdout.length}\n`;
     return { output: finishedSection(splitSections(framed, "b"), "s"), records: recordsOf(stdout) };

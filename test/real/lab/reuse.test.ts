@@ -50,8 +50,10 @@ describe("reused sections", function () {
     const containersNow = async () => valueIn((await check.expectFresh()).containers) ?? expect.fail("unknown");
 
     it("reuses everything that has a fingerprint while the node is healthy", async () => {
-      const etcd = ["tool", "data", "definition", "certificates", "snapshots", "log"].map((name) => `etcd-${name}`);
-      await check.untilReused("host", "manifests", "containers", "residue", "clues-certificates", ...etcd);
+      const etcd = ["tool", "data", "definition", "certificates", "snapshots", "log", "service"].map(
+        (name) => `etcd-${name}`,
+      );
+      await check.untilReused("host", "manifests", "containers", "residue", "clues-certificates", "services", ...etcd);
       const { tools } = valueIn((await check.expectFresh()).etcd) ?? expect.fail("unknown");
       const [, version] = /version: (\S+)/.exec(await host.run("/opt/lab-tools/etcdutl version")) ?? [];
       expect(tools).to.include({ etcdctl: version, etcdutl: version });
@@ -73,6 +75,15 @@ describe("reused sections", function () {
       const wal = "/var/lib/etcd/member/wal";
       await check.expectNoticed("etcd-data", () => host.run(`mount --bind ${wal} ${wal}`));
       await host.run(`umount -l ${wal}`);
+    });
+
+    it("shows that a running unit was masked, restarted or stopped", async () => {
+      for (const command of ["mask --runtime", "unmask --runtime", "stop"])
+        await check.expectNoticed("services", () => host.run(`systemctl ${command} kubelet`));
+      await host.run("systemctl start kubelet");
+      await check.untilReused("services");
+      await host.run("systemctl restart kubelet");
+      expect(reusedSections(await check.observe())).not.to.include("services");
     });
 
     it("shows a manifest that only the kubelet rejects", async () => {
@@ -138,10 +149,20 @@ describe("reused sections", function () {
     after(close);
 
     it("shows monit's state, a new log line, a dead member and a changed job", async () => {
-      await check.expectNoticed("etcd-data", () => host.run("/var/vcap/bosh/bin/monit unmonitor etcd"));
+      await check.untilReused("containers", "services");
+      await check.expectNoticed("etcd-service", () => host.run("/var/vcap/bosh/bin/monit unmonitor etcd"));
       await check.expectNoticed("etcd-log", () => host.run("echo 'an error' >>/var/vcap/sys/log/etcd/etcd.stderr.log"));
-      await check.expectNoticed("etcd-tool", () => host.run("pkill -KILL -x etcd"));
+      await check.expectNoticed("etcd-service", () => host.run("pkill -KILL -x etcd"));
+      await check.expectNoticed("etcd-logged-members", () => host.run("rm -r /var/vcap/store/etcd/member/wal"));
       await check.expectNoticed("etcd-definition", () => host.run("rm -r /var/vcap/store/etcd/member"));
+    });
+
+    it("shows every command that monit receives in the very next observation", async () => {
+      for (const command of ["monitor", "unmonitor", "start", "stop"]) {
+        await check.untilReused("services");
+        await host.run(`/var/vcap/bosh/bin/monit ${command} etcd`);
+        expect(reusedSections(await check.observe()), command).not.to.include("services");
+      }
     });
 
     it("reuses nothing after a reboot", async () => {

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { expect } from "chai";
 import { SshConnection } from "../../../../src/adapters/open-ssh-node/connection";
+import { SshLinkPool } from "../../../../src/adapters/open-ssh-node/link-pool";
 import { SessionLink } from "../../../../src/adapters/session/session-link";
 import { packageRoot } from "../../../../src/core/package-root";
 import { skip } from "../../../skip";
@@ -38,7 +39,7 @@ describe("the lifetime of a session on a real sshd", function () {
     return link;
   }
 
-  async function where(link: SessionLink) {
+  async function where(link: Pick<SessionLink, "runSections">) {
     const answer = await link.runSections({ sections: [whereSection], timeoutSeconds: 10 });
     const section = "kind" in answer ? undefined : answer.sections.get("where");
     if ("kind" in answer || section?.kind !== "ended") return expect.fail(JSON.stringify(answer));
@@ -140,6 +141,18 @@ describe("the lifetime of a session on a real sshd", function () {
     const run = await link.run(`mkdir ${join(operator.sshd.root, "once")}`, 60);
     expect(run).to.include({ exitCode: 0 });
     expect((await where(link)).connection).not.to.equal(before.connection);
+  });
+
+  it("is shared by the users of a pool until the last one closes it", async () => {
+    const pool = new SshLinkPool();
+    const logins = operator.sshd.logins;
+    const take = () => pool.take("cp-0", access(), { timeoutSeconds: 10 });
+    const [first, second] = [take(), take()];
+    const before = await where(first);
+    await first.close();
+    expect([await where(second), operator.sshd.logins - logins]).to.deep.equal([before, 1]);
+    await second.close();
+    expect([existsSync(before.directory), sshProcesses()]).to.deep.equal([false, []]);
   });
 
   describe("with MaxSessions 1", () => {
