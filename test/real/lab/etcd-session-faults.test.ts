@@ -38,11 +38,12 @@ const pipeCases = pipeFaults.flatMap((fault) =>
 
 /**
  * Waits make the number of requests vary, so requests are counted from the start of the run on one node, or from the start of a step.
- * A step takes two requests, and so does the observation after it.
+ * A step takes one or two requests, and the observation after it up to three. The last observation may need only one.
  */
+const requestsFrom = (from: string) => (from === chain.at(-1) ? 2 : chain.includes(from) ? 4 : 3);
 const sessionCases = Object.entries(faults).flatMap(([kind, fault]) =>
   ["node1", "node3", ...chain].flatMap((from) =>
-    upTo(chain.includes(from) ? 4 : 3).map((request) => ({
+    upTo(requestsFrom(from)).map((request) => ({
       name: `the session is ${kind} at request ${request} of ${from}`,
       group: kind === "stalled" ? "stalled" : "session",
       from,

@@ -17,7 +17,7 @@ inject() {
           echo "$count" >>"$CASE/injected"
         fi
         ;;
-      "armed check_path" | "armed print_directory" | "armed end_request")
+      "armed "*)
         state=started
         echo "$BEFORE"
         ;;
