@@ -82,7 +82,10 @@ export class SectionReader {
       const answer = await this.shell.runSections({ sections: changed, timeoutSeconds, isFollowUp: true });
       if ("kind" in answer) return answer;
       // The node may have rebooted between the two requests.
-      if (answer.connection !== connection) return readAll(scripts);
+      if (answer.connection !== connection) {
+        check = undefined;
+        return readAll(scripts);
+      }
       this.keep(changed, answer, fingerprint, readAtMs);
       return { sections: new Map([...sections, ...answer.sections]), reusedAtMs };
     };

@@ -204,7 +204,10 @@ class Deployment {
     this.context.emit(message("warning", "", `an earlier run was interrupted with these operations pending:${list}`));
   }
 
-  /** Runs the program. It is slow to load, so it starts during the refresh. Its resource registrations wait for the refresh to finish. */
+  /**
+   * Runs the program. It is slow to load, so it starts during the refresh. Its resource registrations wait for the refresh to finish.
+   * If the refresh fails, the program is stopped, but its own code may already have run.
+   */
   private async runProgram(refreshed: Promise<boolean>): Promise<boolean> {
     const { context, registrations } = this;
     registrations.startAfter(refreshed);

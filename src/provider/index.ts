@@ -2,7 +2,6 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { SshLinkPool } from "../adapters/open-ssh-node/link-pool";
 import { redirectVerboseLog } from "../adapters/verbose-log";
 import { localBackupStore } from "../backup/store/local-backup-store";
 import { packageRoot, packageVersion } from "../core/package-root";
@@ -31,8 +30,7 @@ async function main(): Promise<void> {
   const engineAddress = process.argv.at(-1);
   // Only quorate's embedded engine has a Unix socket as its address.
   const isEmbedded = engineAddress?.startsWith(socketScheme) === true;
-  const pool = new SshLinkPool();
-  const nodes = new SharedNodes((controlPlane, notify) => openNodes(controlPlane, notify, pool), isEmbedded);
+  const nodes = new SharedNodes(openNodes, isEmbedded);
   const types = [
     controlPlaneResource(nodes.open),
     staticPodResource(nodes.open),

@@ -20,7 +20,11 @@ interface OpenedNodes {
 }
 
 /** Opens access to the nodes of a declaration. `notify` receives notices for the operator. */
-export type OpenNodes = (controlPlane: ControlPlaneDeclaration, notify: (note: string) => void) => Promise<OpenedNodes>;
+export type OpenNodes = (
+  controlPlane: ControlPlaneDeclaration,
+  notify: (note: string) => void,
+  pool?: SshLinkPool,
+) => Promise<OpenedNodes>;
 
 /** Opens the nodes of a declaration: over ssh, locally, through BOSH, or simulated. */
 export async function openNodes(

@@ -1,7 +1,9 @@
 // Keeps the connections to real nodes open between the plugin's calls, so that the refresh, the preview and the update of a resource
 // share one login per node. Every call observes the nodes itself, and reuses an earlier section only if its fingerprint is unchanged.
 
+import { SshLinkPool } from "../adapters/open-ssh-node/link-pool";
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";
+import { type JsonValue, sortKeys } from "../core/json";
 import { declarationKey } from "./observation-cache";
 import type { OpenNodes } from "./open-nodes";
 
@@ -12,6 +14,9 @@ const idleMsMax = 120_000;
 
 interface Connection {
   readonly key: string;
+  /** Equal for declarations whose nodes are reached in the same way. */
+  readonly accessKey: string;
+  readonly pool: SshLinkPool;
   readonly nodeCount: number;
   readonly opened: Awaited<ReturnType<OpenNodes>>;
   /** Notices go to the call that is using the connection. */
@@ -33,14 +38,30 @@ export class SharedNodes {
     private readonly keepsBosh: boolean,
   ) {}
 
-  /** Takes the idle connection for an identical declaration, or opens a new one. Closing the returned nodes makes it idle. */
+  /**
+   * Takes the idle connection for an identical declaration, or opens a new one. Closing the returned nodes makes it idle.
+   * If only the declaration has changed, the new connection takes over the ssh logins of the idle one. Calls that run at the same time
+   * never share a login, because a timeout in one would cut off the other.
+   */
   readonly open: OpenNodes = async (controlPlane, notify) => {
     if (!this.canKeep(controlPlane)) return this.openNodes(controlPlane, notify);
     const key = declarationKey(controlPlane);
-    const connection = this.take(key) ?? (await this.connect(key, controlPlane, notify));
+    const accessKey = JSON.stringify(
+      Object.entries(controlPlane.nodes)
+        .map(([node, { access }]) => [node, sortKeys(access as JsonValue)])
+        .sort(),
+    );
+    const same = this.take((idle) => idle.key === key);
+    const former = same === undefined ? this.take((idle) => idle.accessKey === accessKey) : undefined;
+    const connection = same ?? (await this.connect({ key, accessKey }, controlPlane, notify, former));
     connection.user.notify = notify;
     let released: Promise<void> | undefined;
-    const close = () => (released ??= this.release(connection));
+    const close = () => {
+      // Closing it earlier would end the logins before the new connection has used them.
+      if (released === undefined && former !== undefined) this.closeIdle(former);
+      released ??= this.release(connection);
+      return released;
+    };
     return { ...connection.opened, nodes: { ...connection.opened.nodes, close } };
   };
 
@@ -58,14 +79,25 @@ export class SharedNodes {
     );
   }
 
-  private async connect(key: string, controlPlane: ControlPlaneDeclaration, notify: (note: string) => void) {
+  private async connect(
+    keys: Pick<Connection, "key" | "accessKey">,
+    controlPlane: ControlPlaneDeclaration,
+    notify: (note: string) => void,
+    former: Connection | undefined,
+  ): Promise<Connection> {
     const user = { notify };
-    const opened = await this.openNodes(controlPlane, (note) => user.notify(note));
-    return { key, nodeCount: Object.keys(controlPlane.nodes).length, opened, user };
+    const pool = former?.pool ?? new SshLinkPool();
+    try {
+      const opened = await this.openNodes(controlPlane, (note) => user.notify(note), pool);
+      return { ...keys, pool, nodeCount: Object.keys(controlPlane.nodes).length, opened, user };
+    } catch (error) {
+      if (former !== undefined) this.closeIdle(former);
+      throw error;
+    }
   }
 
-  private take(key: string): Connection | undefined {
-    const connection = [...this.idle.keys()].find((candidate) => candidate.key === key);
+  private take(matches: (idle: Connection) => boolean): Connection | undefined {
+    const connection = [...this.idle.keys()].find(matches);
     if (connection !== undefined) this.remove(connection);
     return connection;
   }

@@ -10,7 +10,9 @@ const bosh = { kind: "bosh", deployment: "k8s", instance: "master/0c6f2a1e-3b7d-
 function setUp(keepsBosh = true) {
   const world = memoryWorld(kubeadmWorld(1));
   const events: string[] = [];
-  const open: OpenNodes = async ({ nodes }) => {
+  const pools: unknown[] = [];
+  const open: OpenNodes = async ({ nodes }, _notify, pool) => {
+    pools.push(pool);
     const [name] = Object.keys(nodes);
     events.push(`open ${name}`);
     const close = async () => {
@@ -31,7 +33,7 @@ function setUp(keepsBosh = true) {
       { log: async () => undefined },
       use,
     );
-  return { shared, events, call };
+  return { shared, events, pools, call };
 }
 
 describe("the plugin's connections to nodes", () => {
@@ -55,9 +57,21 @@ describe("the plugin's connections to nodes", () => {
     expect(events).to.deep.equal(["open a", "close a"]);
   });
 
+  it("pass their logins on to a changed declaration, and are closed after its call", async () => {
+    const { shared, events, pools, call } = setUp();
+    await call("a");
+    const changed = controlPlaneSchema.parse({ nodes: { a: { access: { kind: "ssh", host: "a" } } }, rehearse: true });
+    await withNodes(shared.open, changed, { log: async () => undefined }, async () => {
+      expect(events).to.deep.equal(["open a", "open a"]);
+    });
+    await shared.close();
+    expect([new Set(pools).size, events.slice(2)]).to.deep.equal([1, ["close a", "close a"]]);
+  });
+
   it("are not shared by concurrent calls", async () => {
-    const { shared, events, call } = setUp();
+    const { shared, events, pools, call } = setUp();
     await call("a", undefined, () => call("a"));
+    expect(new Set(pools).size).to.equal(2);
     await shared.close();
     expect(events).to.deep.equal(["open a", "open a", "close a", "close a"]);
   });

@@ -82,6 +82,7 @@ export function openMemberQueries(
   const prefersEtcdctl = () => performance.now() < etcdctlUntilMs;
   return {
     observe: async (sections, timeoutSeconds, run) => {
+      stopped.forget(settings.peerUrl);
       if (prefersEtcdctl()) return run(sections);
       const queries = sections.filter(({ name }) => querySectionNames.includes(name));
       const withHash = queries.some(({ name }) => name === etcdSectionName("hash"));

@@ -97,7 +97,7 @@ export class Queries {
       if (status.kind === "failed" || status.value.leaderId !== undefined || status.value.isLearner) return status;
       if (this.leaderless.note(status.value) >= this.callMs || performance.now() >= endMs) return status;
       const listed = this.stopped.hasAny ? answered(await this.ask(api.localMemberListCall)) : undefined;
-      this.isQuorumLost = this.stopped.preventElection(listed ?? []);
+      this.isQuorumLost = this.stopped.isElectionImpossible(listed ?? []);
       if (this.isQuorumLost) return status;
       await sleep(retryMs);
     }

@@ -4,16 +4,20 @@
 import { majorityOf } from "../../core/majority";
 import type { EtcdAnswer, EtcdMember } from "../../etcd/observation";
 
-/** All nodes are queried at the same time, so an older refusal is from an earlier observation. */
+/** After this time, the member may have been started. */
 const refusalMsMax = 1000;
 
 export class StoppedMembers {
   /** Peer URL -> when the member's client endpoint refused a connection. */
   private readonly refusedAtMs = new Map<string, number>();
 
+  /** Call this before a member is queried, so that an earlier refusal does not count while its answer is pending. */
+  forget(peerUrl: string): void {
+    this.refusedAtMs.delete(peerUrl);
+  }
+
   note(peerUrl: string, status: EtcdAnswer<unknown>): void {
     if (status.kind === "failed" && status.failure === "refused") this.refusedAtMs.set(peerUrl, performance.now());
-    else this.refusedAtMs.delete(peerUrl);
   }
 
   /** Forgets all refusals, because a member may have been started. */
@@ -26,7 +30,7 @@ export class StoppedMembers {
   }
 
   /** Checks whether the voters that are not known to be stopped are fewer than a majority. */
-  preventElection(members: readonly EtcdMember[]): boolean {
+  isElectionImpossible(members: readonly EtcdMember[]): boolean {
     const voters = members.filter(({ isLearner }) => !isLearner);
     const others = voters.filter(({ peerUrls }) => !peerUrls.some((url) => this.isStopped(url)));
     return voters.length > 0 && others.length < majorityOf(voters.length);

@@ -149,7 +149,7 @@ export class SessionLink implements NodeLink {
   /** Like `take`, but first checks that the session still answers. A step cannot be sent again if that turns out later. */
   private async takeAnswering(retries = 1): ReturnType<SessionLink["take"]> {
     const taken = await this.take();
-    if ("failure" in taken || taken.session.hasJustAnswered) return taken;
+    if ("failure" in taken) return taken;
     const reply = await taken.session.ask([], this.patienceSeconds(0));
     if (reply.isAnswered) return taken;
     return retries > 0 ? this.takeAnswering(retries - 1) : this.explain(reply);

@@ -17,7 +17,6 @@ type Ending = "answered" | "timed-out" | "too-much" | "ended";
 /** Longer than the line that ends an answer. */
 const overlapCharacters = 64;
 
-/** A session that has answered within this time needs no further sign of life. */
 const justNowMs = 100;
 
 export class ShellSession {
@@ -49,6 +48,7 @@ export class ShellSession {
     return !this.hasEnded;
   }
 
+  /** True if the last request has only just ended, so its checks on the node still hold. */
   get hasJustAnswered(): boolean {
     return performance.now() - this.answeredAtMs < justNowMs;
   }

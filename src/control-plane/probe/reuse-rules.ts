@@ -71,7 +71,7 @@ const rules: Readonly<Partial<Record<SectionName, Rule>>> = {
     if (node.values("etcd").length > 0) return { files, facts: [node.values("etcd")] };
     // journald updates a file's change time up to 250 ms late, which could hide the last words of a member that has just been restarted.
     // An idle monit shows that there was no restart.
-    const activity = monitActivity(node);
+    const activity = node.values("runs-under-monit").length > 0 ? monitActivity(node) : undefined;
     return activity && { files, facts: [activity] };
   },
 };
@@ -90,7 +90,7 @@ function monitDependencies(node: Fingerprint, output: readonly ProbeRecord[]): D
 }
 
 // A running unit keeps its state for as long as its main process lives and systemd's files stay the same. A stop shows once the process
-// has exited. Nothing shows a change in any other state.
+// has exited. A unit in any other state is always read.
 function servicesDependencies(node: Fingerprint, output: readonly ProbeRecord[]): Dependencies | undefined {
   const mainProcesses = valuesOf(output, "unit").map(([, , text]) => {
     const shown = decodeText(text);

@@ -15,8 +15,8 @@ import { peerUrlVariables } from "./variables";
 /**
  * `version` is the cluster's version, which determines whether the member is added as a learner.
  *
- * The request goes to the leader if possible. A member accepts it only after five seconds of connection to every voter. A member that
- * has just joined counts that time from the end of its snapshot transfer, and the leader from the start.
+ * The request goes to the leader if possible. etcd rejects it until the asked member has been connected to every voter for five seconds.
+ * A follower that has just joined has not been connected for that long.
  */
 export function addMember(planning: Planning, survivor: string, node: string, version: string) {
   const { name, peerUrl } = settingsOf(planning, node);

@@ -38,9 +38,9 @@ const pipeCases = pipeFaults.flatMap((fault) =>
 
 /**
  * Waits make the number of requests vary, so requests are counted from the start of the run on one node, or from the start of a step.
- * A step takes one or two requests, and the observation after it up to three. The last observation may need only one.
+ * A step takes two requests, and the observation after it up to three. The last observation may need only one.
  */
-const requestsFrom = (from: string) => (from === chain.at(-1) ? 2 : chain.includes(from) ? 4 : 3);
+const requestsFrom = (from: string) => (chain.slice(0, -1).includes(from) ? 4 : 3);
 const sessionCases = Object.entries(faults).flatMap(([kind, fault]) =>
   ["node1", "node3", ...chain].flatMap((from) =>
     upTo(requestsFrom(from)).map((request) => ({

@@ -78,12 +78,13 @@ describe("reused sections", function () {
     });
 
     it("shows that a running unit was masked, restarted or stopped", async () => {
-      for (const command of ["mask --runtime", "unmask --runtime", "stop"])
-        await check.expectNoticed("services", () => host.run(`systemctl ${command} kubelet`));
+      for (const command of ["mask --runtime", "unmask --runtime", "restart"]) {
+        await check.untilReused("services");
+        await host.run(`systemctl ${command} kubelet`);
+        expect(reusedSections(await check.observe()), command).not.to.include("services");
+      }
+      await check.expectNoticed("services", () => host.run("systemctl stop kubelet"));
       await host.run("systemctl start kubelet");
-      await check.untilReused("services");
-      await host.run("systemctl restart kubelet");
-      expect(reusedSections(await check.observe())).not.to.include("services");
     });
 
     it("shows a manifest that only the kubelet rejects", async () => {
