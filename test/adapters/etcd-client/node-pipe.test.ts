@@ -23,8 +23,7 @@ async function observe(onStart: (script: Script) => void, onConnect?: (script: S
   const shell: NodeShell = {
     runSections: async ({ sections }) => ({
       sections: new Map(sections.map(({ name }) => [name, notFound])),
-      unchanged: new Set(),
-      fingerprints: new Map(),
+
       connection: "",
     }),
     openChannel: async (text) => {

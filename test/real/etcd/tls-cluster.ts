@@ -10,7 +10,7 @@ import type { SectionScript } from "../../../src/control-plane/probe/session-scr
 import type { ProbeSection } from "../../../src/core/probe-output";
 import { etcdDeclarationSchema } from "../../../src/etcd/declaration";
 import { parseMemberSections } from "../../../src/etcd/probe/member";
-import { etcdSections } from "../../../src/etcd/probe/script";
+import { etcdSections, loggedMembersScripts } from "../../../src/etcd/probe/script";
 import { freePort } from "../free-port";
 import { Authority, type CertificateRequest } from "../lab/certificates";
 import { type EtcdBinaries, LoopbackCluster } from "./loopback-cluster";
@@ -101,8 +101,13 @@ export class TlsCluster {
         shell.runSections({ sections: rest, timeoutSeconds }),
       );
       if ("kind" in result) throw new Error(result.message);
-      const outputs = [...result.sections].map(([section, output]) => [
-        section.slice(5),
+      // Like the node's observer, search the member's files if its API returned no member list.
+      const search =
+        result.answers?.members.kind === "failed" ? loggedMembersScripts(controlPlane, name, timeoutSeconds) : [];
+      const logged = await shell.runSections({ sections: search, timeoutSeconds });
+      if ("kind" in logged) throw new Error(logged.message);
+      const outputs = [...result.sections, ...logged.sections].map(([section, output]) => [
+        section.replace(/^etcd-(logged-)?/, ""),
         { ...output, timedOut: false },
       ]);
       const { status, members, loggedMembers, alarms, read, keyCount, hash } = {
@@ -133,8 +138,6 @@ export class TlsCluster {
     return {
       runSections: async ({ sections }) => ({
         sections: new Map(await Promise.all(sections.map(run))),
-        unchanged: new Set(),
-        fingerprints: new Map(),
         connection: "",
       }),
       openChannel: async (script) => {

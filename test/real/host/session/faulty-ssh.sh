@@ -17,6 +17,7 @@ inject() {
           echo "$count" >>"$CASE/injected"
         fi
         ;;
+      "armed start_watchdog "*) ;;
       "armed "*)
         state=started
         echo "$BEFORE"
