@@ -9,7 +9,7 @@ import type { NodeObservation, ObservedNode } from "../../src/nodes/observation"
 import { waitUntil } from "./lab/wait-until";
 
 /** Returns the request of a round that reuses as much as possible, and leaves out nothing but the hash. */
-export function laterRound(withHash = false): SectionRequests {
+function laterRound(withHash = false): SectionRequests {
   return { ...roundSections(withHash), "etcd-log": "if-changed" };
 }
 
