@@ -1,5 +1,5 @@
 // Splits the output of a probe (the script that reads a node's state) into sections, one for each check. A section is valid if it has
-// both its begin and end markers, its length matches any length in the end marker, and its check was not killed. Any other section is
+// both its begin and end markers, its length matches the one in the end marker (unless that is "any"), and its check was not killed. Any other section is
 // reported as lost, with the reason.
 
 export type ProbeSection =

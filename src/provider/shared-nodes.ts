@@ -3,7 +3,7 @@
 
 import { SshLinkPool } from "../adapters/open-ssh-node/link-pool";
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";
-import { type JsonValue, sortKeys } from "../core/json";
+import { type JsonValue, mapValues, sortKeys } from "../core/json";
 import { declarationKey } from "./observation-cache";
 import type { OpenNodes } from "./open-nodes";
 
@@ -46,11 +46,7 @@ export class SharedNodes {
   readonly open: OpenNodes = async (controlPlane, notify) => {
     if (!this.canKeep(controlPlane)) return this.openNodes(controlPlane, notify);
     const key = declarationKey(controlPlane);
-    const accessKey = JSON.stringify(
-      Object.entries(controlPlane.nodes)
-        .map(([node, { access }]) => [node, sortKeys(access as JsonValue)])
-        .sort(),
-    );
+    const accessKey = JSON.stringify(sortKeys(mapValues(controlPlane.nodes, ({ access }) => access) as JsonValue));
     const same = this.take((idle) => idle.key === key);
     const former = same === undefined ? this.take((idle) => idle.accessKey === accessKey) : undefined;
     const connection = same ?? (await this.connect({ key, accessKey }, controlPlane, notify, former));

@@ -9,8 +9,8 @@ import type { NodeObservation, ObservedNode } from "../../src/nodes/observation"
 import { waitUntil } from "./lab/wait-until";
 
 /** Returns the request of a round that reuses as much as possible, and leaves out nothing but the hash. */
-function laterRound(withHash = false): SectionRequests {
-  return { ...roundSections(withHash), "etcd-log": "if-changed" };
+function laterRound(): SectionRequests {
+  return { ...roundSections(false), "etcd-log": "if-changed" };
 }
 
 /** These differ between any two observations. etcd's answers are never reused. */

@@ -87,8 +87,8 @@ export class Queries {
 
   /**
    * An election must not look like a lost quorum. So this waits for a leader as long as etcdctl would wait for a read. The time for
-   * which the member is already known to have had no leader counts toward that wait. There is no wait if most voters
-   * are stopped.
+   * which the member is already known to have had no leader counts toward that wait. There is no wait if the stopped
+   * voters leave no majority.
    */
   private async statusAfterElection(): Promise<EtcdAnswer<EtcdStatus>> {
     const endMs = performance.now() + this.callMs;
@@ -97,7 +97,7 @@ export class Queries {
       if (status.kind === "failed" || status.value.leaderId !== undefined || status.value.isLearner) return status;
       if (this.leaderless.note(status.value) >= this.callMs || performance.now() >= endMs) return status;
       const listed = this.stopped.hasAny ? answered(await this.ask(api.localMemberListCall)) : undefined;
-      this.isQuorumLost = this.stopped.isElectionImpossible(listed ?? []);
+      this.isQuorumLost = listed !== undefined && this.stopped.isElectionImpossible(listed);
       if (this.isQuorumLost) return status;
       await sleep(retryMs);
     }

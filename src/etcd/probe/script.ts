@@ -51,11 +51,11 @@ export function etcdSections(controlPlane: EtcdControlPlane, node: string, timeo
 
 /** Renders the search for the member list in a member's files. Returns no script if the node has no declared member. */
 export function loggedMembersScripts({ etcd }: EtcdControlPlane, node: string, timeoutSeconds: number) {
-  return [(etcd && resolveMember(etcd, node)) ?? []].flat().map(({ dataDirectory }) => ({
-    name: loggedMembersSection,
-    deadlineSeconds: scaleLimit(etcdSectionTimeouts.members, timeoutSeconds),
-    text: renderTemplate("etcd/probe/logged-members", { dataDirectory }),
-  }));
+  const member = etcd && resolveMember(etcd, node);
+  if (member === undefined) return [];
+  const deadlineSeconds = scaleLimit(etcdSectionTimeouts.members, timeoutSeconds);
+  const text = renderTemplate("etcd/probe/logged-members", { dataDirectory: member.dataDirectory });
+  return [{ name: loggedMembersSection, deadlineSeconds, text }];
 }
 
 /** Returns the template variables for a node's declared member, or undefined if it has none. */

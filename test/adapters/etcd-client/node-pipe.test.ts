@@ -23,7 +23,6 @@ async function observe(onStart: (script: Script) => void, onConnect?: (script: S
   const shell: NodeShell = {
     runSections: async ({ sections }) => ({
       sections: new Map(sections.map(({ name }) => [name, notFound])),
-
       connection: "",
     }),
     openChannel: async (text) => {

@@ -85,7 +85,8 @@ export class RecordedEtcd {
         const method = String(headers[":path"]).replace("/etcdserverpb.", "");
         const request = Buffer.concat(chunks).subarray(5).toString("hex");
         // The local member list has the same form as the linearizable one.
-        const isSame = (recorded: string) => recorded === request || method === "Cluster/MemberList";
+        const isSame = (recorded: string) =>
+          recorded === request || (method === "Cluster/MemberList" && request === "");
         const call = recordings[this.version].calls.find((one) => one.method === method && isSame(one.request));
         if (call === undefined || stream.destroyed) return;
         this.methods.push(method);

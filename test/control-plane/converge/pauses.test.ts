@@ -75,7 +75,7 @@ function starting(observation: NodeObservation, failure: "refused" | "garbage" =
 const changed = { kind: "changed", message: "the precondition no longer holds" } as const;
 
 describe("the pauses of a repair", () => {
-  it("spare a member that starts quickly a round", async () => {
+  it("skip a round if the started member responds within a second", async () => {
     const { ms, plan, count } = await startMember({ respondsAtMs: 300 });
     expect([ms, isSettled(plan), count("planned")]).to.deep.equal([300, true, 2]);
   });

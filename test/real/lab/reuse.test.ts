@@ -150,9 +150,10 @@ describe("reused sections", function () {
     after(close);
 
     it("shows monit's state, a new log line, a dead member and a changed job", async () => {
-      await check.untilReused("containers", "services");
+      await check.untilReused("containers", "services", "etcd-data");
       await check.expectNoticed("etcd-service", () => host.run("/var/vcap/bosh/bin/monit unmonitor etcd"));
       await check.expectNoticed("etcd-log", () => host.run("echo 'an error' >>/var/vcap/sys/log/etcd/etcd.stderr.log"));
+      await check.untilReused("etcd-tool");
       await check.expectNoticed("etcd-service", () => host.run("pkill -KILL -x etcd"));
       await check.expectNoticed("etcd-logged-members", () => host.run("rm -r /var/vcap/store/etcd/member/wal"));
       await check.expectNoticed("etcd-definition", () => host.run("rm -r /var/vcap/store/etcd/member"));
