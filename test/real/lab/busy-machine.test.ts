@@ -3,7 +3,6 @@
 import { spawn } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { expect } from "chai";
-import { describeEtcd } from "./describe-one";
 import { systemdProject } from "./etcd-project";
 import { labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab, waitUntil } from "./lab";
 import { expectExit, type Project } from "./project";
@@ -29,7 +28,7 @@ async function besideBusyLoops<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
-describeEtcd("etcd on a busy machine", function () {
+describe("etcd on a busy machine", function () {
   this.timeout(15 * 60_000);
   let lab: SystemdEtcdLab;
   let project: Project;
