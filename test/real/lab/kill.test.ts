@@ -166,5 +166,7 @@ function pluginProcesses(root: number): readonly number[] {
   const all = processes();
   const family = new Set([root]);
   for (const { pid, parent } of all) if (family.has(parent)) family.add(pid);
-  return all.filter(({ pid, command }) => family.has(pid) && command.includes("run-plugin")).map(({ pid }) => pid);
+  return all
+    .filter(({ pid, command }) => family.has(pid) && command.includes("pulumi-resource-quorate"))
+    .map(({ pid }) => pid);
 }
