@@ -15,6 +15,8 @@ import { leaderOf } from "./real-fault";
 import { useEtcd } from "./use-etcd";
 
 const untilMs = 60_000;
+/** The repair loop gives a step this long to take effect before it repeats the step. A stopped etcd closes its database before it exits. */
+const settleMs = 2000;
 
 describe("the contract of etcd's steps", function () {
   this.timeout(300_000);
@@ -47,13 +49,18 @@ describe("the contract of etcd's steps", function () {
         }
       };
       await until("after the fault", simulated.first);
+      let applied = "";
       for (const { step: words, facts } of simulated.taken) {
         const endMs = Date.now() + untilMs;
+        const settledMs = Date.now() + settleMs;
         let step = (await replan()).steps[0];
+        while (step !== undefined && labelOf(step) === applied && applied !== words && Date.now() < settledMs)
+          step = (await replan()).steps[0];
         while ((step === undefined || !isChange(step)) && Date.now() < endMs) step = (await replan()).steps[0];
         if (step === undefined || !isChange(step)) return expect.fail(`${words} is not planned on real etcd`);
         expect(labelOf(step)).to.equal(words);
         lab.apply(step);
+        applied = words;
         await until(`after ${words}`, facts);
       }
       expect((await replan()).steps.map(labelOf), "the remaining steps").to.deep.equal([]);
