@@ -4,15 +4,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
 import { chooseCases } from "../../matrix";
-import {
-  chosenRelease,
-  type KubeadmLab,
-  type LabHost,
-  labOrSkip,
-  openKubeadmLab,
-  openTimeoutMs,
-  waitUntil,
-} from "./lab";
+import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
 import { Project } from "./project";
 import { runProcess } from "./run-process";
 
@@ -25,7 +17,7 @@ describe("access to a real node", function () {
 
   before(async function () {
     this.timeout(openTimeoutMs);
-    lab = labOrSkip(this, await openKubeadmLab({ nodes: 1, release: chosenRelease("1.33") }));
+    lab = labOrSkip(this, await openKubeadmLab({ nodes: 1 }));
     const [first] = lab.hosts;
     if (first === undefined) throw new Error("the lab has no host");
     host = first;

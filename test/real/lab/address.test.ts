@@ -5,15 +5,7 @@ import { nodeSteps } from "../../../src/nodes/steps";
 import { chooseCases, fullRunOnly } from "../../matrix";
 import { repairThrough } from "./killed-ups";
 import { memberIds, projectWithCertificates } from "./kubeadm-etcd";
-import {
-  chosenRelease,
-  type KubeadmLab,
-  type LabHost,
-  labOrSkip,
-  openKubeadmLab,
-  openTimeoutMs,
-  waitUntil,
-} from "./lab";
+import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
 import { expectExit, type Project } from "./project";
 
 interface Incident {
@@ -66,7 +58,7 @@ for (const nodes of [3, 1] as const) {
 
     before(async function () {
       this.timeout(openTimeoutMs);
-      lab = labOrSkip(this, await openKubeadmLab({ nodes, release: chosenRelease("1.33") }));
+      lab = labOrSkip(this, await openKubeadmLab({ nodes }));
     });
     after(() => lab?.close());
     afterEach(async () => {

@@ -10,7 +10,6 @@ import { chooseCases } from "../../matrix";
 import type { EtcdLab } from "./etcd-lab";
 import { loseData } from "./kubeadm-etcd";
 import {
-  chosenRelease,
   type KubeadmLab,
   labOrSkip,
   openKubeadmLab,
@@ -92,7 +91,7 @@ describe("an undeclared control plane: three kubeadm nodes", function () {
 
   before(async function () {
     this.timeout(openTimeoutMs);
-    lab = labOrSkip(this, await openKubeadmLab({ nodes: 3, release: chosenRelease("1.33") }));
+    lab = labOrSkip(this, await openKubeadmLab({ nodes: 3 }));
     project = new OwnProject();
   });
   after(async () => {

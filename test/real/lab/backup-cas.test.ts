@@ -6,7 +6,7 @@ import { expect } from "chai";
 import { parse, stringify } from "yaml";
 import { declare } from "./etcd-project";
 import { projectWithCertificates, regenerateCas } from "./kubeadm-etcd";
-import { chosenRelease, type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs } from "./lab";
+import { type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs } from "./lab";
 import { expectExit, type Project } from "./project";
 
 describe("a single control-plane node with regenerated CAs", function () {
@@ -16,7 +16,7 @@ describe("a single control-plane node with regenerated CAs", function () {
 
   before(async function () {
     this.timeout(openTimeoutMs);
-    lab = labOrSkip(this, await openKubeadmLab({ nodes: 1, release: chosenRelease("1.33") }));
+    lab = labOrSkip(this, await openKubeadmLab({ nodes: 1 }));
   });
   after(async () => {
     project?.remove();

@@ -9,7 +9,6 @@ import { expect } from "chai";
 import { stringify } from "yaml";
 import { findLeader } from "./etcd-lab";
 import {
-  chosenRelease,
   type KubeadmLab,
   type LabHost,
   labOrSkip,
@@ -253,7 +252,7 @@ describe("backups of a kubeadm control plane", function () {
 
   before(async function () {
     this.timeout(openTimeoutMs);
-    lab = labOrSkip(this, await openKubeadmLab({ nodes: 1, release: chosenRelease("1.33") }));
+    lab = labOrSkip(this, await openKubeadmLab({ nodes: 1 }));
     const [host] = lab.hosts;
     if (host === undefined) throw new Error("the lab has no host");
     project = new Project("lab");

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { expect } from "chai";
 import { keysDigestOf, writeKeysThrough } from "./etcd-lab";
 import { declareStackedEtcd, fetchSnapshot, projectWithCertificates } from "./kubeadm-etcd";
-import { chosenRelease, type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
+import { type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
 import { expectExit, type Project } from "./project";
 
 const certificate = "/etc/kubernetes/pki/front-proxy-client.crt";
@@ -18,7 +18,7 @@ describe("the boot guard on a real kubeadm node", function () {
 
   before(async function () {
     this.timeout(openTimeoutMs);
-    lab = labOrSkip(this, await openKubeadmLab({ nodes: 1, release: chosenRelease("1.33") }));
+    lab = labOrSkip(this, await openKubeadmLab({ nodes: 1 }));
     project = await projectWithCertificates(lab);
   });
   after(async () => {

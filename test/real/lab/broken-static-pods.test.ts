@@ -5,15 +5,7 @@ import { expect } from "chai";
 import type { RunResult } from "../../../src/reports/run-result";
 import { chooseCases } from "../../matrix";
 import { tools } from "./causes/faults";
-import {
-  chosenRelease,
-  type KubeadmLab,
-  type LabHost,
-  labOrSkip,
-  openKubeadmLab,
-  openTimeoutMs,
-  waitUntil,
-} from "./lab";
+import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
 import { type CommandEnd, expectExit, Project } from "./project";
 
 const manifests = "/etc/kubernetes/manifests";
@@ -115,7 +107,7 @@ describe("broken static pods on a real kubeadm control plane", function () {
 
   before(async function () {
     this.timeout(openTimeoutMs);
-    lab = labOrSkip(this, await openKubeadmLab({ nodes: 1, release: chosenRelease("1.33") }));
+    lab = labOrSkip(this, await openKubeadmLab({ nodes: 1 }));
     const [first] = lab.hosts;
     if (first === undefined) throw new Error("the lab has no host");
     host = first;

@@ -7,7 +7,7 @@ import { describeEtcd } from "./describe-one";
 import { keysDigestOf, leadThrough, writeKeysThrough } from "./etcd-lab";
 import { EtcdSampler } from "./etcd-sampler";
 import { breakManifest, declareStackedEtcd, fetchSnapshot, kubeadmProject, type Loss, loseData } from "./kubeadm-etcd";
-import { chosenRelease, type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
+import { type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
 import { expectExit, type Project } from "./project";
 
 interface Proof {
@@ -44,7 +44,7 @@ describeEtcd("stacked etcd of three real kubeadm nodes", function () {
 
   before(async function () {
     this.timeout(openTimeoutMs);
-    lab = labOrSkip(this, await openKubeadmLab({ nodes: 3, release: chosenRelease("1.33") }));
+    lab = labOrSkip(this, await openKubeadmLab({ nodes: 3 }));
     project = await kubeadmProject(lab);
   });
   // Reset the lab if the previous case restored the cluster or failed.

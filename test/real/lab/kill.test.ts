@@ -2,15 +2,7 @@
 
 import { expect } from "chai";
 import { chooseCases } from "../../matrix";
-import {
-  chosenRelease,
-  type KubeadmLab,
-  type LabHost,
-  labOrSkip,
-  openKubeadmLab,
-  openTimeoutMs,
-  waitUntil,
-} from "./lab";
+import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
 import { killNow, processes, sshProcesses } from "./processes";
 import { Project, type RunningCommand } from "./project";
 
@@ -39,7 +31,7 @@ describe("an up on a real node that is interrupted", function () {
 
   before(async function () {
     this.timeout(openTimeoutMs);
-    lab = labOrSkip(this, await openKubeadmLab({ nodes: 1, release: chosenRelease("1.33") }));
+    lab = labOrSkip(this, await openKubeadmLab({ nodes: 1 }));
     const [first] = lab.hosts;
     if (first === undefined) throw new Error("the lab has no host");
     host = first;

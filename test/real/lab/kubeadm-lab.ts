@@ -47,7 +47,7 @@ export async function openKubeadmLab(options: {
 }): Promise<KubeadmLab | LabSkipped> {
   const unfit = await prepareMachine();
   if (unfit !== undefined) return unfit;
-  const release = options.release ?? chosenRelease("1.37");
+  const release = options.release ?? chosenRelease();
   const built = await buildRelease(release);
   if (built.kind === "skipped") return built;
   // The kubeadm packages install crictl. The old three-node lab covers sites without it.

@@ -32,9 +32,9 @@ export const releases: Readonly<Record<KubernetesRelease, Release>> = {
   "1.33": { version: "1.33.4", containerdTree: "containerd-1", etcd: "etcd-3.5", crictl: "crictl" },
 };
 
-/** Returns the release that QUORATE_TEST_KUBERNETES names, or `fallback` if it is not set. */
-export function chosenRelease(fallback: KubernetesRelease): KubernetesRelease {
-  const wanted = process.env.QUORATE_TEST_KUBERNETES ?? fallback;
+/** Returns the release that QUORATE_TEST_KUBERNETES names, or the current release. */
+export function chosenRelease(): KubernetesRelease {
+  const wanted = process.env.QUORATE_TEST_KUBERNETES ?? "1.37";
   if (wanted === "1.37" || wanted === "1.33") return wanted;
   throw new Error(`invalid QUORATE_TEST_KUBERNETES '${wanted}': must be one of ${Object.keys(releases).join(", ")}`);
 }

@@ -7,7 +7,6 @@ export { Authority, type Certificate, type CertificateRequest } from "./certific
 export type { EtcdLab, EtcdVersion } from "./etcd-lab";
 export type { LabHost, SshOptions } from "./host";
 export { type KubeadmLab, openKubeadmLab } from "./kubeadm-lab";
-export { chosenRelease } from "./kubeadm-releases";
 export { openPksLab, type PksLab } from "./pks-lab";
 export type { LabSkipped } from "./requirements";
 export type { ProcessResult } from "./run-process";

@@ -6,15 +6,7 @@ import { expect } from "chai";
 import { chooseCases } from "../../matrix";
 import { CountingWriter } from "./counting-writer";
 import { kubeadmProject } from "./kubeadm-etcd";
-import {
-  chosenRelease,
-  type KubeadmLab,
-  type LabHost,
-  labOrSkip,
-  openKubeadmLab,
-  openTimeoutMs,
-  waitUntil,
-} from "./lab";
+import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
 import { expectExit, type Project } from "./project";
 
 describe("changing the members of three real kubeadm nodes", function () {
@@ -26,7 +18,7 @@ describe("changing the members of three real kubeadm nodes", function () {
 
   before(async function () {
     this.timeout(openTimeoutMs);
-    lab = labOrSkip(this, await openKubeadmLab({ nodes: 3, spares: 2, release: chosenRelease("1.33") }));
+    lab = labOrSkip(this, await openKubeadmLab({ nodes: 3, spares: 2 }));
   });
   beforeEach(async () => {
     if (isUsed) await lab.reset();

@@ -8,16 +8,7 @@ import { systemClock } from "../../../src/adapters/system-clock";
 import { connectDirector } from "../../../src/bosh/director/connect-director";
 import { BoshProject, expectExit, expectFailure } from "./bosh-project";
 import { buildRelease } from "./kubeadm-releases";
-import {
-  chosenRelease,
-  type KubeadmLab,
-  labOrSkip,
-  openKubeadmLab,
-  openPksLab,
-  openTimeoutMs,
-  type PksLab,
-  waitUntil,
-} from "./lab";
+import { type KubeadmLab, labOrSkip, openKubeadmLab, openPksLab, openTimeoutMs, type PksLab, waitUntil } from "./lab";
 import { installFluentd, type LabDirector, labDeployment, labSecret, serveLabDirector } from "./pks-director";
 
 describe("a real PKS master that lost a job directory", function () {
@@ -33,7 +24,7 @@ describe("a real PKS master that lost a job directory", function () {
 
   before(async function () {
     this.timeout(openTimeoutMs);
-    cluster = labOrSkip(this, await openKubeadmLab({ nodes: 1, release: chosenRelease("1.33") }));
+    cluster = labOrSkip(this, await openKubeadmLab({ nodes: 1 }));
     masters = labOrSkip(this, await openPksLab({ etcdVersion: "3.4" }));
     await installFluentd(masters);
     front = await serveLabDirector(masters, { isResurrectorDeployed: true });

@@ -5,15 +5,7 @@ import { nodeSteps } from "../../../src/nodes/steps";
 import { chooseCases } from "../../matrix";
 import { HeldUps, victims } from "./held-up";
 import { projectWithCertificates, signCertificates } from "./kubeadm-etcd";
-import {
-  chosenRelease,
-  type KubeadmLab,
-  type LabHost,
-  labOrSkip,
-  openKubeadmLab,
-  openTimeoutMs,
-  waitUntil,
-} from "./lab";
+import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
 import { expectExit, type Project } from "./project";
 
 /** The renewal step runs twice: for etcd's certificates, and for all others. */
@@ -38,7 +30,7 @@ describe("an interrupted certificate renewal on a real node", function () {
 
   before(async function () {
     this.timeout(openTimeoutMs);
-    lab = labOrSkip(this, await openKubeadmLab({ nodes: 1, release: chosenRelease("1.33") }));
+    lab = labOrSkip(this, await openKubeadmLab({ nodes: 1 }));
     host = lab.hosts[0] ?? expect.fail("the lab has no host");
     held = new HeldUps(lab);
     project = await projectWithCertificates(lab);

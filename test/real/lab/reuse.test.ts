@@ -8,16 +8,7 @@ import type { NodeAccess } from "../../../src/control-plane/node-access";
 import { answered } from "../../../src/etcd/observation";
 import { containersOf, valueIn } from "../../../src/nodes/observation";
 import { ReuseCheck, reusedSections } from "../reuse";
-import {
-  chosenRelease,
-  type LabHost,
-  labOrSkip,
-  openKubeadmLab,
-  openPksLab,
-  openTimeoutMs,
-  type Site,
-  waitUntil,
-} from "./lab";
+import { type LabHost, labOrSkip, openKubeadmLab, openPksLab, openTimeoutMs, type Site, waitUntil } from "./lab";
 
 describe("reused sections", function () {
   this.timeout(3 * 60_000);
@@ -51,7 +42,7 @@ describe("reused sections", function () {
   describe("on a kubeadm node", () => {
     before(async function () {
       this.timeout(openTimeoutMs);
-      const site = labOrSkip(this, await openKubeadmLab({ nodes: 1, release: chosenRelease("1.33") }));
+      const site = labOrSkip(this, await openKubeadmLab({ nodes: 1 }));
       connect(site, { kubelet: {} }, { kind: "static-pod" }, "cp-0", { certificates: {} });
     });
     after(close);

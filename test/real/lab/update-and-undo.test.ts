@@ -5,15 +5,7 @@ import * as path from "node:path";
 import { expect } from "chai";
 import { keysDigestOf, writeKeysThrough } from "./etcd-lab";
 import { declareStackedEtcd, kubeadmProject } from "./kubeadm-etcd";
-import {
-  chosenRelease,
-  type KubeadmLab,
-  type LabHost,
-  labOrSkip,
-  openKubeadmLab,
-  openTimeoutMs,
-  waitUntil,
-} from "./lab";
+import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
 import { expectExit, type Project } from "./project";
 
 const manifests = "/etc/kubernetes/manifests";
@@ -26,7 +18,7 @@ describe("capture --update and undo on a real kubeadm node", function () {
 
   before(async function () {
     this.timeout(openTimeoutMs);
-    lab = labOrSkip(this, await openKubeadmLab({ nodes: 1, release: chosenRelease("1.33") }));
+    lab = labOrSkip(this, await openKubeadmLab({ nodes: 1 }));
     host = lab.hosts[0] ?? expect.fail("the lab has no host");
     project = await kubeadmProject(lab);
     declareStackedEtcd(project, lab);

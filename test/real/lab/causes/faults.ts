@@ -1,9 +1,12 @@
 // Faults of one kubeadm node, each with the cause that `doctor` must report first. `make` is a shell script that runs as root on the
-// node. `restore.sh` reverts all of them.
+// node.
+
+import type { KubernetesRelease } from "../kubeadm-releases";
 
 export interface CauseFault {
   readonly name: string;
-  readonly group: "pods" | "certificates" | "kubelet" | "runtime" | "host" | "etcd";
+  /** Set if the change is no fault on the other release. */
+  readonly onlyOn?: KubernetesRelease;
   readonly make: string;
   /** The expected code and text of the first finding. */
   readonly code?: string;
@@ -57,56 +60,48 @@ export const singles: readonly CauseFault[] = [
   // pods
   {
     name: "a misspelled command",
-    group: "pods",
     make: edit("kube-scheduler", "s/- kube-scheduler$/- kube-schedulerrrr/"),
     code: "executable-missing",
     says: /"kube-schedulerrrr"/,
   },
   {
     name: "a misspelled flag",
-    group: "pods",
     make: edit("kube-scheduler", "s/--leader-elect=/--leader-elec=/"),
     code: "flag-unknown",
     says: /--leader-elec \(did you mean --leader-elect\?\)/,
   },
   {
     name: "an obsolete flag",
-    group: "pods",
     make: edit("kube-apiserver", "s/--secure-port=6443/&\\n    - --insecure-port=0/"),
     code: "flag-unknown",
     says: /kube-apiserver .* --insecure-port/,
   },
   {
     name: "an invalid boolean",
-    group: "pods",
     make: edit("kube-controller-manager", "s/--leader-elect=true/--leader-elect=treu/"),
     code: "setting-invalid",
     says: /treu/,
   },
   {
     name: "an invalid CIDR",
-    group: "pods",
     make: edit("kube-apiserver", "s#10.96.0.0/12#10.96.0.0/42#"),
     code: "setting-invalid",
     says: /kube-apiserver.*(10\.96\.0\.0\/42|service-cluster-ip-range)/,
   },
   {
     name: "an unknown admission plugin",
-    group: "pods",
     make: edit("kube-apiserver", "s/NodeRestriction/NodeRestrictio/"),
     code: "setting-invalid",
     says: /NodeRestrictio/,
   },
   {
     name: "an unknown feature gate",
-    group: "pods",
     make: edit("kube-scheduler", "s/--leader-elect=true/&\\n    - --feature-gates=NoSuchGate=true/"),
     code: "setting-invalid",
     says: /NoSuchGate/,
   },
   {
     name: "a wrong kubeconfig path",
-    group: "pods",
     make: edit(
       "kube-controller-manager",
       "s#--kubeconfig=/etc/kubernetes/controller-manager.conf#--kubeconfig=/etc/kubernetes/controller-manager-X.conf#",
@@ -116,154 +111,132 @@ export const singles: readonly CauseFault[] = [
   },
   {
     name: "certificates that are mounted from the wrong directory",
-    group: "pods",
     make: edit("kube-controller-manager", "s#path: /etc/kubernetes/pki$#path: /etc/kubernetes/WRONG#"),
     code: "file-missing",
     says: /\/etc\/kubernetes\/WRONG/,
   },
   {
     name: "a wrong certificate path",
-    group: "pods",
     make: edit("kube-apiserver", "s#pki/apiserver.crt#pki/apiservr.crt#"),
     code: "file-missing",
     says: /pki\/apiservr\.crt/,
   },
   {
     name: "a kubeconfig that was deleted",
-    group: "pods",
     make: `rm /etc/kubernetes/scheduler.conf; ${restart("kube-scheduler")}`,
     code: "file-missing",
     says: /\/etc\/kubernetes\/scheduler\.conf/,
   },
   {
     name: "a key that was deleted",
-    group: "pods",
     make: `rm ${pki}/sa.key; ${restart("kube-controller-manager")}`,
     code: "file-missing",
     says: /sa\.key/,
   },
   {
     name: "a missing image",
-    group: "pods",
     make: edit("kube-scheduler", "s/kube-scheduler:v/kube-scheduler:w/"),
     code: "image-missing",
     says: /kube-scheduler:w/,
   },
   {
     name: "a port that is already in use",
-    group: "pods",
     make: `mv ${manifests}/kube-scheduler.yaml /root/; for i in $(seq 30); do ss -Hltn 'sport = :10259' | grep -q . || break; sleep 1; done; hold 10259; sleep 1; mv /root/kube-scheduler.yaml ${manifests}/`,
     code: "port-taken",
     says: /port 10259\b.* perl \(process \d+\)/,
   },
   {
     name: "an address of another node",
-    group: "pods",
     make: edit("kube-apiserver", "s/--secure-port=6443/&\\n    - --bind-address=10.9.8.7/"),
     code: "address-missing",
     says: /10\.9\.8\.7/,
   },
   {
     name: "etcd with an outdated address",
-    group: "pods",
     make: edit("etcd", "s#listen-peer-urls=https://[0-9.]*#listen-peer-urls=https://10.9.8.7#"),
     code: "address-missing",
     says: /etcd .*10\.9\.8\.7/,
   },
   {
     name: "a wrong port in --etcd-servers",
-    group: "pods",
     make: edit("kube-apiserver", "s/127.0.0.1:2379/127.0.0.1:2378/"),
     code: "etcd-elsewhere",
     says: /127\.0\.0\.1:2378/,
   },
   {
     name: "a probe on the wrong port",
-    group: "pods",
     make: edit("kube-scheduler", "s/ port: \\(10259\\|probe-port\\)$/ port: 10258/"),
     code: "probe-elsewhere",
     says: /port 10258/,
   },
   {
     name: "a probe on the wrong path",
-    group: "pods",
     make: edit("kube-controller-manager", "s#path: /healthz#path: /helthz#"),
     code: "probe-elsewhere",
     says: /helthz/,
   },
   {
     name: "a probe over plain HTTP",
-    group: "pods",
     make: edit("kube-scheduler", "s/scheme: HTTPS/scheme: HTTP/"),
     code: "probe-elsewhere",
     says: /HTTP/,
   },
   {
     name: "a port that the probes do not know",
-    group: "pods",
     make: edit("kube-controller-manager", "s/--leader-elect=true/&\\n    - --secure-port=10357/"),
     code: "probe-elsewhere",
     says: /port 10257, .* listens on 10357/,
   },
   {
     name: "a missing flag",
-    group: "pods",
     make: edit("kube-controller-manager", "/- --kubeconfig=/d"),
     code: "unlike-kubeadm",
     says: /kube-controller-manager .*--kubeconfig is not set/,
   },
   {
     name: "more CPUs than the node has",
-    group: "pods",
     make: edit("kube-scheduler", "s/cpu: 100m/cpu: 500/"),
     code: "pod-refused",
     says: /kube-scheduler/,
   },
   {
     name: "too little memory",
-    group: "pods",
     make: edit("kube-scheduler", "s/^    resources:/    resources:\\n      limits:\\n        memory: 8Mi/"),
     code: "out-of-memory",
     says: /kube-scheduler .*out of memory/,
   },
   {
     name: "a manifest that is not valid YAML",
-    group: "pods",
     make: `printf '\\tbroken: [\\n' >> ${manifests}/kube-scheduler.yaml`,
     code: "manifest-refused",
     says: /kube-scheduler\.yaml/,
   },
   {
     name: "a manifest with a field of a wrong type",
-    group: "pods",
     make: edit("kube-scheduler", "s/hostNetwork: true/hostNetwork: yes please/"),
     code: "manifest-refused",
     says: /kube-scheduler\.yaml/,
   },
   {
     name: "a manifest that was moved away",
-    group: "pods",
     make: `mv ${manifests}/kube-scheduler.yaml /root/`,
     code: "manifest-missing",
     says: /kube-scheduler/,
   },
   {
     name: "a duplicate manifest",
-    group: "pods",
     make: `sed 's/--leader-elect=true/--leader-elect=false/' ${manifests}/kube-scheduler.yaml > ${manifests}/kube-scheduler.bak`,
     code: "manifest-twice",
     says: /kube-scheduler\.bak/,
   },
   {
     name: "a kubeconfig with the wrong server",
-    group: "pods",
     make: `sed -i 's/:6443/:6444/' /etc/kubernetes/scheduler.conf; ${restart("kube-scheduler")}`,
     code: "kubeconfig-elsewhere",
     says: /:6444/,
   },
   {
     name: "a user that cannot read the certificates",
-    group: "pods",
     make: edit("kube-controller-manager", "s/^  securityContext:/  securityContext:\\n    runAsUser: 1000/"),
     code: "file-missing",
     says: /is not readable/,
@@ -272,122 +245,105 @@ export const singles: readonly CauseFault[] = [
   // certificates
   {
     name: "an expired certificate of the API server",
-    group: "certificates",
     make: `${sign("apiserver", `${pki}/ca`, "/CN=kube-apiserver", server, -1)}; ${restart("kube-apiserver")}`,
     code: "certificate-expired",
     says: /apiserver\.crt.* expired on 2021-01-01/,
   },
   {
     name: "an expired etcd server certificate",
-    group: "certificates",
     make: `${sign("etcd/server", `${pki}/etcd/ca`, "/CN=cp-0", server, -1)}; ${restart("etcd")}`,
     code: "certificate-expired",
     says: /etcd\/server\.crt.* expired on/,
   },
   {
     name: "an expired etcd client certificate",
-    group: "certificates",
     make: `${sign("apiserver-etcd-client", `${pki}/etcd/ca`, "/CN=kube-apiserver-etcd-client", client, -1)}; ${restart("kube-apiserver")}`,
     code: "certificate-expired",
     says: /apiserver-etcd-client\.crt.* expired on/,
   },
   {
     name: "an etcd client certificate signed by another CA",
-    group: "certificates",
     make: `stranger etcd-ca /root/other; ${sign("apiserver-etcd-client", "/root/other", "/CN=kube-apiserver-etcd-client", client)}; ${restart("kube-apiserver")}`,
     code: "authority-other",
     says: /apiserver-etcd-client\.crt is not signed by .*etcd\/ca\.crt/,
   },
   {
     name: "an etcd server certificate signed by another CA",
-    group: "certificates",
     make: `stranger etcd-ca /root/other; ${sign("etcd/server", "/root/other", "/CN=cp-0", server)}; ${restart("etcd")}`,
     code: "authority-other",
     says: /etcd\/server\.crt is not signed by/,
   },
   {
     name: "a key that does not match its certificate",
-    group: "certificates",
     make: `openssl genrsa -out ${pki}/apiserver.key 2048 2>/dev/null; ${restart("kube-apiserver")}`,
     code: "key-other",
     says: /apiserver\.key does not match the certificate .*apiserver\.crt/,
   },
   {
     name: "an invalid etcd key",
-    group: "certificates",
     make: `echo rubbish > ${pki}/etcd/server.key; ${restart("etcd")}`,
     code: "key-other",
     says: /etcd\/server\.key/,
   },
   {
     name: "a certificate without the node's address",
-    group: "certificates",
     make: `${sign("apiserver", `${pki}/ca`, "/CN=kube-apiserver", `${server}\nsubjectAltName=DNS:kubernetes,IP:10.96.0.1`)}; ${restart("kube-apiserver")}`,
     code: "certificate-name-missing",
     says: /apiserver\.crt is not valid for/,
   },
   {
     name: "an expired certificate of the front proxy",
-    group: "certificates",
     make: `${sign("front-proxy-client", `${pki}/front-proxy-ca`, "/CN=front-proxy-client", client, -1)}`,
     code: "certificate-expired",
     says: /front-proxy-client\.crt.* expired on/,
   },
 
   // kubelet
-  { name: "a kubelet that was stopped", group: "kubelet", make: "systemctl stop kubelet", says: /kubelet is stopped/ },
+  { name: "a kubelet that was stopped", make: "systemctl stop kubelet", says: /kubelet is stopped/ },
   {
     name: "a kubelet whose configuration is not valid YAML",
-    group: "kubelet",
     make: `printf '\\t- [\\n' >> ${config}; ${restartKubelet}`,
     code: "kubelet-configuration-broken",
     says: /kubelet cannot load its configuration/,
   },
   {
     name: "a kubelet with a wrong value in its configuration",
-    group: "kubelet",
     make: `sed -i 's/^failSwapOn: .*/failSwapOn: maybe/' ${config}; ${restartKubelet}`,
     code: "kubelet-configuration-broken",
     says: /kubelet cannot load its configuration/,
   },
   {
     name: "a kubelet with an obsolete flag",
-    group: "kubelet",
     make: `sed -i 's/ARGS="/&--container-runtime=remote /' /var/lib/kubelet/kubeadm-flags.env; ${restartKubelet}`,
     code: "kubelet-flag-unknown",
     says: / --container-runtime/,
   },
   {
     name: "a kubelet that reads no manifests",
-    group: "kubelet",
     make: `sed -i '/^staticPodPath/d' ${config}; ${restartKubelet}`,
     code: "static-pod-path",
     says: /staticPodPath is not set/,
   },
   {
     name: "a kubelet that reads another directory",
-    group: "kubelet",
     make: `sed -i 's#^staticPodPath: .*#staticPodPath: /etc/kubernetes/manifest#' ${config}; ${restartKubelet}`,
     code: "static-pod-path",
     says: /\/etc\/kubernetes\/manifest,/,
   },
   {
     name: "a stale CPU manager state",
-    group: "kubelet",
     make: `for i in $(seq 60); do [ -s /var/lib/kubelet/cpu_manager_state ] && break; sleep 1; done; printf 'cpuManagerPolicy: static\\nsystemReserved: {cpu: 500m}\\n' >> ${config}; ${restartKubelet}`,
     code: "cpu-manager-state",
     says: /cpu_manager_state/,
   },
   {
     name: "a kubelet without credentials",
-    group: "kubelet",
     make: `rm /etc/kubernetes/kubelet.conf; ${restartKubelet}`,
     code: "kubelet-credentials-missing",
     says: /no usable certificate/,
   },
   {
     name: "a wrong runtime endpoint",
-    group: "kubelet",
     // kubeadm puts the endpoint in the flags up to 1.33, and in the configuration file since 1.34.
     make: `sed -i 's#/run/containerd/containerd.sock#/run/crio/crio.sock#' /var/lib/kubelet/kubeadm-flags.env ${config}; ${restartKubelet}`,
     code: "runtime-elsewhere",
@@ -397,27 +353,25 @@ export const singles: readonly CauseFault[] = [
   // runtime
   {
     name: "a runtime that was stopped",
-    group: "runtime",
     make: "systemctl stop containerd",
     says: /containerd is stopped/,
   },
   {
     name: "a runtime whose configuration is broken",
-    group: "runtime",
     make: "echo 'broken = [' >> /etc/containerd/config.toml; systemctl restart containerd; true",
     code: "runtime-configuration-broken",
     says: /containerd cannot load its configuration/,
   },
   {
     name: "a runtime with CRI disabled",
-    group: "runtime",
     make: `sed -i 's/^disabled_plugins = \\[/&"io.containerd.grpc.v1.cri",/' /etc/containerd/config.toml; systemctl restart containerd kubelet`,
     code: "cri-disabled",
     says: /CRI plugin is disabled/,
   },
   {
     name: "a cgroup driver mismatch",
-    group: "runtime",
+    // With containerd 2, the kubelet takes the driver from the runtime.
+    onlyOn: "1.33",
     make: `sed -i 's/SystemdCgroup = false/SystemdCgroup = true/' /etc/containerd/config.toml; systemctl restart containerd; ${restart("kube-scheduler")}`,
     code: "cgroup-driver",
     says: /kubelet uses cgroupfs, but containerd uses systemd/,
@@ -426,35 +380,30 @@ export const singles: readonly CauseFault[] = [
   // host
   {
     name: "a full disk",
-    group: "host",
     make: `${ownDiskForLogs("size=100M")}; head -c 200M /dev/zero > "$logs/rubbish"; true`,
     code: "disk-full",
     says: /\/var\/log\/pods is full/,
   },
   {
     name: "a disk without free inodes",
-    group: "host",
     make: `${ownDiskForLogs("size=200M,nr_inodes=300")}; for i in $(seq 400); do : > "$logs/$i"; done 2>/dev/null; true`,
     code: "disk-full",
     says: /no inodes left/,
   },
   {
     name: "a read-only file system",
-    group: "host",
     make: "mount --bind /var/log/pods /var/log/pods && mount -o remount,bind,ro /var/log/pods",
     code: "read-only-file-system",
     says: /\/var\/log\/pods is read-only/,
   },
   {
     name: "a firewall that blocks the API server",
-    group: "host",
     make: "iptables -I INPUT -p tcp --dport 6443 -j DROP",
     code: "port-dropped",
     says: /port 6443/,
   },
   {
     name: "a host name that does not resolve",
-    group: "host",
     make: `sed -i 's#https://[0-9.]*:6443#https://api.nowhere.invalid:6443#' /etc/kubernetes/kubelet.conf; ${restartKubelet}`,
     code: "name-unknown",
     says: /api\.nowhere\.invalid/,
@@ -463,21 +412,18 @@ export const singles: readonly CauseFault[] = [
   // etcd
   {
     name: "an etcd whose log is damaged",
-    group: "etcd",
     make: `mv ${manifests}/etcd.yaml /root/; for i in $(seq 40); do pidof etcd >/dev/null || break; sleep 1; done; for wal in /var/lib/etcd/member/wal/*.wal; do printf 'rubbish rubbish rubbish' | dd of=$wal bs=1 seek=64 conv=notrunc 2>/dev/null; done; mv /root/etcd.yaml ${manifests}/`,
     code: "etcd-data-damaged",
     says: /damaged/,
   },
   {
     name: "a second member that was added and never started",
-    group: "etcd",
     make: `crictl exec "$(crictl ps -q --name '^etcd$' | head -n 1)" etcdctl --endpoints=https://127.0.0.1:2379 --cacert=${pki}/etcd/ca.crt --cert=${pki}/etcd/server.crt --key=${pki}/etcd/server.key member add ghost --peer-urls=https://10.9.8.7:2380`,
     code: "etcd-member-absent",
     says: /10\.9\.8\.7/,
   },
   {
     name: "an etcd whose data is gone",
-    group: "etcd",
     make: `mv ${manifests}/etcd.yaml /root/; for i in $(seq 40); do pidof etcd >/dev/null || break; sleep 1; done; rm -rf /var/lib/etcd/member; mv /root/etcd.yaml ${manifests}/`,
     says: /etcd/,
   },
