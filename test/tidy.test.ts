@@ -22,7 +22,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
   ],
   etcd: ["core", "certificates", "nodes"],
   "control-plane": ["core", "certificates", "nodes", "etcd", "causes"],
-  causes: ["core", "certificates", "nodes"],
+  causes: ["core", "certificates", "nodes", "etcd"],
   adapters: ["core", "nodes", "etcd", "control-plane"],
   bosh: ["core", "nodes", "etcd", "control-plane", "adapters"],
   backup: ["core", "certificates", "nodes", "etcd", "control-plane", "adapters"],

@@ -28,7 +28,7 @@ export function distanceTo(part: string, needed: string): number | undefined {
   return distances.length === 0 ? undefined : 1 + Math.min(...distances);
 }
 
-/** Returns a component's depth in the dependency chain: more than that of every component that it needs. The host has depth 0. */
+/** Returns the length of a component's longest chain of dependencies. The host has depth 0. */
 export function depthOf(part: string): number {
   return Math.max(0, ...needsOf(part).map((next) => 1 + depthOf(next)));
 }

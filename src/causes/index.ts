@@ -79,10 +79,7 @@ function isRedundant({ finding }: FoundCause, earlier: readonly FoundCause[], no
     );
   if (finding.code === requestFails.code && earlier.some((other) => isOneOf(requestCauses, other.finding))) return true;
   if (!isOneOf(possibleEffects, finding)) return false;
-  const isServerDown = ["runtime", "kubelet", "etcd", "kube-apiserver"].some(
-    (server) => server !== own && isNeeded(server) && !node.isWell(server),
-  );
-  return isServerDown || earlier.some(({ components }) => components.some(isNeeded));
+  return node.hasFaultyDependency(own) || earlier.some(({ components }) => components.some(isNeeded));
 }
 
 /** Keeps the first node's finding of each fault that every node sees. */

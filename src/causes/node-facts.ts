@@ -12,6 +12,7 @@ import {
   valueIn,
 } from "../nodes/observation";
 import { commandLineOf, containersIn, flagOf, hostPathOf, podIdentity, podName } from "../nodes/pod";
+import { distanceTo } from "./dependencies";
 import { isRuntimeError } from "./runtime/error-patterns";
 
 /** A control-plane server and its configuration. It is usually a static pod. */
@@ -56,6 +57,8 @@ export interface NodeFacts {
   server(name: string): ServerFacts | undefined;
   /** Checks that no fault was observed in a component. */
   isWell(part: string): boolean;
+  /** Checks whether a server that a component needs has a fault. The component's own errors are then probably a consequence. */
+  hasFaultyDependency(component: string): boolean;
   /** True if no fault was observed in any component. */
   readonly isHealthy: boolean;
   /** The kubeconfigs that the node's components and administrators use for this cluster. Excludes webhooks and other clusters. */
@@ -139,6 +142,10 @@ export function nodeFacts(seen: ObservedNode, faulty: ReadonlySet<string>, manif
     servers,
     server: (name) => servers.find((server) => server.name === name),
     isWell,
+    hasFaultyDependency: (component) =>
+      ["runtime", "kubelet", "etcd", "kube-apiserver"].some(
+        (server) => (distanceTo(component, server) ?? 0) > 0 && !isWell(server),
+      ),
     isHealthy: faulty.size === 0,
     kubeconfigs: kubeconfigsOf(clues, servers),
     usesContainerd: isConfiguredForContainerd(clues),

@@ -1,4 +1,17 @@
-// Computes the disk space and time that a step needs to read or write a full etcd database.
+// The sizes of an etcd database: its quota, and the disk space and time that a step needs to read or write all of it.
+
+import { answered, type EtcdObservation } from "./observation";
+
+/** The default of --quota-backend-bytes. Source: etcd server/storage/quota.go, DefaultQuotaBytes. */
+export const defaultQuotaBytes = 2 * 1024 ** 3;
+
+/** Above this share of the quota, writes are not enabled again: the database would be full again within an hour. */
+export const usedShareMax = 0.9;
+
+/** Returns a member's quota. A setting of 0 means the default. */
+export function quotaOf(member: EtcdObservation | undefined): number {
+  return answered(member?.status)?.dbQuotaBytes || member?.service.quotaBytes || defaultQuotaBytes;
+}
 
 /**
  * Bytes that must stay free after a database is copied to a disk. The etcd member on that node keeps writing, so it needs space for two
@@ -34,4 +47,9 @@ export function stepTimeoutSeconds(step: object): number {
 /** Formats a size in megabytes for a message. */
 export function formatMegabytes(bytes: number): string {
   return `${Math.round(bytes / 1_000_000)} MB`;
+}
+
+/** Formats a size in the unit in which etcd's quota is usually set. */
+export function formatMebibytes(bytes: number): string {
+  return `${Number((bytes / 1024 ** 2).toFixed(1))} MiB`;
 }

@@ -1,5 +1,6 @@
 // Judges the results of a node's API checks. A check passes, fails or times out; a timeout is neither healthy nor broken.
 
+import { memoized } from "../core/memoized";
 import {
   type ApiCheckName,
   type ApiResponse,
@@ -64,13 +65,13 @@ export function apiResultsOf({ api }: ObservedNode): ApiResults | undefined {
 }
 
 /** Returns the failed checks of a node, in the order of `apiCheckNames`. */
-export function findApiFailures(node: ObservedNode): readonly ApiFailure[] {
+export const findApiFailures = memoized((node: ObservedNode): readonly ApiFailure[] => {
   const results = apiResultsOf(node);
   if (results === undefined) return [];
   return apiCheckNames
     .flatMap((name) => results.responses.filter(({ check }) => check === name && !isSlowCheck(results, check)))
     .flatMap((response) => judge(node, results, response) ?? []);
-}
+});
 
 /** Returns the checks that timed out. */
 export function slowApiChecks(node: ObservedNode): readonly ApiCheckName[] {
@@ -86,7 +87,7 @@ export function recentErrors(node: ObservedNode, pod: string): ApiResults["error
 }
 
 /** Returns the components that are rejected although the credentials in their kubeconfig, which is newer than they are, work. */
-export function findOutdatedClients(node: ObservedNode): readonly OutdatedClient[] {
+export const findOutdatedClients = memoized((node: ObservedNode): readonly OutdatedClient[] => {
   const failures = findApiFailures(node);
   const doRequestsWork = failures.every(({ kind }) => kind !== "request");
   return ([...leaderElectedPods, "kubelet"] as const).flatMap((component) => {
@@ -105,12 +106,17 @@ export function findOutdatedClients(node: ObservedNode): readonly OutdatedClient
     const evidence = rejection?.text ?? expired?.evidence;
     return evidence === undefined ? [] : [{ component, kubeconfig: response.kubeconfig, evidence }];
   });
-}
+});
 
-/** Returns the failed checks, except those that a restart of an outdated client will fix. */
+/** Returns the failed checks. Leaves out a check if the restart of an outdated client will fix it. */
 export function findLastingApiFailures(node: ObservedNode): readonly ApiFailure[] {
   const outdated = findOutdatedClients(node).map(({ kubeconfig }) => kubeconfig);
   return findApiFailures(node).filter(({ response }) => !outdated.includes(response.kubeconfig));
+}
+
+/** Returns the component whose credentials a check uses. Undefined for the administrator's. */
+export function ownerOf({ check }: ApiResponse): string | undefined {
+  return check === "node" ? "kubelet" : /^(.*)-lease$/.exec(check)?.[1];
 }
 
 function isSlowCheck({ responses }: ApiResults, name: ApiCheckName): boolean {
@@ -120,7 +126,7 @@ function isSlowCheck({ responses }: ApiResults, name: ApiCheckName): boolean {
 
 function judge(node: ObservedNode, results: ApiResults, response: ApiResponse): ApiFailure | undefined {
   const { check, status = 0, message, ready } = response;
-  const owner = check === "node" ? "kubelet" : /^(.*)-lease$/.exec(check)?.[1];
+  const owner = ownerOf(response);
   const about = check === "readyz" ? "kube-apiserver" : apiComponent;
   const unreadable = check === "secrets" && message === undefined ? secretsError(node) : undefined;
   if (unreadable !== undefined)
@@ -177,7 +183,7 @@ function judgeLease(node: ObservedNode, owner: string, response: ApiResponse): A
 }
 
 /** Checks whether a component or its API server has only just started. */
-function isTakingOver(node: ObservedNode, component: string, nowSeconds: number): boolean {
+export function isTakingOver(node: ObservedNode, component: string, nowSeconds: number): boolean {
   const starts = [component, "kube-apiserver"].flatMap((name) => startOf(node, name) ?? []);
   return starts.some((startedAt) => startedAt <= nowSeconds && nowSeconds - startedAt < takeoverSeconds);
 }

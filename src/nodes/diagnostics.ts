@@ -90,7 +90,7 @@ const networkSchema = z.object({
   defaultRules: z
     .array(z.string())
     .optional()
-    .describe("iptables rules for all ports: those that accept, and a default that drops."),
+    .describe("iptables rules that apply to all ports: ACCEPT rules, and a default that drops."),
   names: z.array(z.object({ name: z.string(), addresses: z.array(z.string()) })),
 });
 

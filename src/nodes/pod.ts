@@ -64,3 +64,6 @@ export const controlPlaneComponents: readonly string[] = [
   "kube-controller-manager",
   "kube-scheduler",
 ];
+
+/** The fields of a container that hold a health probe. */
+export const probeKinds = ["startupProbe", "livenessProbe", "readinessProbe"] as const;

@@ -56,7 +56,7 @@ function findInServers(node: NodeFacts): readonly CauseFinding[] {
   const isDamaged = (path: string) => {
     if (node.file(path)?.kind !== "file") return false;
     if (path.endsWith(".crt")) return (certificatesOf(node).get(path) ?? []).length === 0;
-    if (path.endsWith("/sa.pub")) return certificates.publicKeys?.some((file) => file.path === path) !== true;
+    if (path.endsWith("/sa.pub")) return certificates.publicKeys?.some((file) => file.path === path) === false;
     // The key of a certificate has its own cause.
     const isUsable = certificates.keys.some((key) => key.path === path && key.publicKey !== "");
     return /\/(sa|ca)\.key$/.test(path) && certificates.hasKeys && !isUsable;

@@ -1,14 +1,11 @@
 // Detects etcd's two alarms: NOSPACE and CORRUPT. Either one makes every member reject writes until it is disarmed.
 
+import { formatMebibytes, quotaOf, usedShareMax } from "../../etcd/database-size";
+import { answered } from "../../etcd/observation";
 import type { Cause } from "../cause";
 import type { NodeFacts } from "../node-facts";
 import { etcdctlLine } from "./etcdctl";
-import { answerIn, clusterIdOf, listedMembers, memberIdOf, memberOf, settingsFileOf } from "./member";
-
-/** Source: etcd server/storage/quota.go, DefaultQuotaBytes. */
-const defaultQuotaBytes = 2 * 1024 ** 3;
-/** Above this share of the quota, the alarm would soon return. */
-const usedShareMax = 0.9;
+import { clusterIdOf, listedMembers, memberIdOf, memberOf, settingsFileOf } from "./member";
 
 export const etcdQuotaExceeded: Cause = {
   code: "etcd-quota-exceeded",
@@ -24,14 +21,16 @@ export const etcdQuotaExceeded: Cause = {
     const isAlarmed = (facts: NodeFacts): boolean => alarmedMembers(facts, "NOSPACE").length > 0;
     if (!isAlarmed(node)) return [];
     const sizes = [node, ...peers.filter(isAlarmed)].map(sizesOf);
-    const [fullest = sizesOf(node)] = sizes.sort((a, b) => b.bytes / b.quotaBytes - a.bytes / a.quotaBytes);
+    const shareOf = ({ bytes = 0, quotaBytes }: Sizes): number => bytes / quotaBytes;
+    const [fullest = sizesOf(node)] = sizes.sort((a, b) => shareOf(b) - shareOf(a));
     const { bytes, inUseBytes, quotaBytes } = fullest;
-    const inUse = inUseBytes === undefined ? "" : `, ${mebibytes(inUseBytes)} in use`;
+    const inUse = inUseBytes === undefined ? "" : `, ${formatMebibytes(inUseBytes)} in use`;
+    const size = bytes === undefined ? "an unknown size" : formatMebibytes(bytes);
     return [
       {
         about: "etcd",
         cause: "etcd rejects all writes, because its database reached the quota: alarm NOSPACE is active",
-        evidence: `the database on ${fullest.node} has ${mebibytes(bytes)}${inUse}; the quota is ${mebibytes(quotaBytes)}`,
+        evidence: `the database on ${fullest.node} has ${size}${inUse}; the quota is ${formatMebibytes(quotaBytes)}`,
         nextStep: adviseOnQuota(node, fullest),
       },
     ];
@@ -69,36 +68,36 @@ export const etcdCorruptAlarm: Cause = {
 /** Returns the IDs that an alarm names. The status repeats the alarms in decimal, and works even if the alarm list does not. */
 function alarmedMembers(node: NodeFacts, name: "NOSPACE" | "CORRUPT"): readonly string[] {
   const member = memberOf(node);
-  const listed = answerIn(member?.alarms);
+  const listed = answered(member?.alarms);
   if (listed !== undefined) return listed.filter(({ alarm }) => alarm === name).map(({ memberId }) => memberId);
-  return (answerIn(member?.status)?.errors ?? [])
+  return (answered(member?.status)?.errors ?? [])
     .filter((error) => error.includes(name))
     .map((error) => BigInt(/memberID: ?(\d+)/.exec(error)?.[1] ?? 0).toString(16));
 }
 
 interface Sizes {
   readonly node: string;
-  readonly bytes: number;
+  readonly bytes: number | undefined;
   readonly inUseBytes: number | undefined;
   readonly quotaBytes: number;
 }
 
 function sizesOf(node: NodeFacts): Sizes {
   const member = memberOf(node);
-  const status = answerIn(member?.status);
+  const status = answered(member?.status);
   const values = node.clues.metrics?.values;
   return {
     node: node.node,
-    bytes: status?.dbSizeBytes ?? values?.databaseBytes ?? 0,
+    bytes: status?.dbSizeBytes ?? values?.databaseBytes,
     inUseBytes: status?.dbSizeInUseBytes ?? values?.databaseInUseBytes,
-    quotaBytes: values?.quotaBytes || status?.dbQuotaBytes || member?.service.quotaBytes || defaultQuotaBytes,
+    quotaBytes: values?.quotaBytes || quotaOf(member),
   };
 }
 
-function adviseOnQuota(node: NodeFacts, { bytes, inUseBytes = 0, quotaBytes }: Sizes): string {
+function adviseOnQuota(node: NodeFacts, { bytes = 0, inUseBytes = 0, quotaBytes }: Sizes): string {
   const member = memberOf(node);
-  const revision = answerIn(member?.status)?.revision;
-  const isCompacted = revision !== undefined && (answerIn(member?.hash)?.compactRevision ?? 0) >= revision;
+  const revision = answered(member?.status)?.revision;
+  const isCompacted = revision !== undefined && (answered(member?.hash)?.compactRevision ?? 0) >= revision;
   const raise = `raise quota-backend-bytes to ${2 * Math.max(quotaBytes, bytes)} in ${settingsFileOf(node)}, on one member at a time`;
   if (isCompacted && inUseBytes > quotaBytes * usedShareMax)
     return `live data fills the database: ${raise}, then run \`${etcdctlLine(node, ["alarm disarm"])}\` on ${node.node} and delete the objects that you do not need`;
@@ -110,13 +109,9 @@ function adviseOnQuota(node: NodeFacts, { bytes, inUseBytes = 0, quotaBytes }: S
 
 /** Checks that every listed member was hashed at the same revision, with the same result. One member has nothing to compare with. */
 function haveEqualData(members: readonly NodeFacts[], listed: number | undefined): boolean {
-  const hashes = members.flatMap((facts) => answerIn(memberOf(facts)?.hash) ?? []);
+  const hashes = members.flatMap((facts) => answered(memberOf(facts)?.hash) ?? []);
   const distinct = new Set(
     hashes.map(({ hash, revision, compactRevision }) => `${hash} ${revision} ${compactRevision}`),
   );
   return hashes.length > 1 && hashes.length === listed && distinct.size === 1;
-}
-
-function mebibytes(bytes: number): string {
-  return `${Math.round(bytes / 1024 ** 2)} MiB`;
 }

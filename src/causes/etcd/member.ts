@@ -1,24 +1,17 @@
 // Queries about a node's etcd member, shared by the etcd causes.
 
 import { jsonLogMessage } from "../../core/shorten-message";
+import { answered, clusterHeldBy, type EtcdObservation } from "../../etcd/observation";
 import type { EtcdLogEvent } from "../../nodes/etcd-metrics";
 import { isEtcdPod } from "../../nodes/etcd-pod";
-import { type ObservedNode, valueIn } from "../../nodes/observation";
+import { valueIn } from "../../nodes/observation";
 import type { NodeFacts, ServerFacts } from "../node-facts";
-
-type Member = Extract<NonNullable<ObservedNode["etcd"]>, { kind: "seen" }>["value"];
-type Answer<T> = { readonly kind: "seen"; readonly value: T } | { readonly kind: "failed" | "not-requested" };
 
 /** A process that has run for this long is not in a crash loop, and has had time to connect to its peers. */
 export const settledSeconds = 20;
 
-export function memberOf({ seen }: NodeFacts): Member | undefined {
+export function memberOf({ seen }: NodeFacts): EtcdObservation | undefined {
   return valueIn(seen.etcd);
-}
-
-/** Returns the value of a call to etcd that succeeded. */
-export function answerIn<T>(answer: Answer<T> | undefined): T | undefined {
-  return answer?.kind === "seen" ? answer.value : undefined;
 }
 
 /** Returns the static pod, unit or job that runs etcd. */
@@ -43,12 +36,12 @@ export function dataDirectoryOf(node: NodeFacts): string {
 
 export function memberIdOf(node: NodeFacts): string | undefined {
   const member = memberOf(node);
-  return answerIn(member?.status)?.memberId ?? node.clues.metrics?.values?.memberId ?? member?.data.identity?.memberId;
+  return answered(member?.status)?.memberId ?? node.clues.metrics?.values?.memberId ?? member?.data.identity?.memberId;
 }
 
 export function clusterIdOf(node: NodeFacts): string | undefined {
   const member = memberOf(node);
-  return answerIn(member?.status)?.clusterId ?? member?.data.identity?.clusterId;
+  return member && clusterHeldBy(member);
 }
 
 /** Returns the cluster's members as this member lists them, or else as its write-ahead log does. */
@@ -56,7 +49,7 @@ export function listedMembers(
   node: NodeFacts,
 ): readonly { readonly id: string; readonly peerUrls: readonly string[] }[] | undefined {
   const member = memberOf(node);
-  return answerIn(member?.members) ?? member?.loggedMembers;
+  return answered(member?.members) ?? member?.loggedMembers;
 }
 
 /** Returns the events of one kind from etcd's recent log, newest first. */
@@ -104,7 +97,7 @@ export function matchExitError(node: NodeFacts, pattern: RegExp): ExitError | un
 }
 
 /** The log of a member that was stopped on purpose, or that has run for a while, may still have the error of a fault that was fixed. */
-function keepsExiting({ status, service }: Member): boolean {
+function keepsExiting({ status, service }: EtcdObservation): boolean {
   const isStopped = service.state === "stopped" || service.state === "not-monitored";
   return status.kind !== "seen" && !isStopped && (service.processAgeSeconds ?? 0) < settledSeconds;
 }

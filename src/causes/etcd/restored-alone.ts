@@ -1,9 +1,10 @@
 // Detects a snapshot that was restored on one member, while the other members run on with their own data.
 
 import { majorityOf } from "../../core/majority";
+import { answered } from "../../etcd/observation";
 import type { Cause } from "../cause";
 import type { NodeFacts } from "../node-facts";
-import { answerIn, clusterIdOf, matchExitError, memberIdOf, memberOf } from "./member";
+import { clusterIdOf, matchExitError, memberIdOf, memberOf } from "./member";
 
 /** A restore with the original names and token keeps the IDs. The member then exits when the leader expects its old log. */
 const shortLog = /tocommit\(\d+\) is out of range/;
@@ -52,6 +53,6 @@ function wasRestored({ clues }: NodeFacts): boolean {
 function isInOtherCluster(node: NodeFacts, peer: NodeFacts): boolean {
   const own = clusterIdOf(node);
   if (own === undefined) return false;
-  const isAlone = answerIn(memberOf(node)?.members)?.length === 1;
+  const isAlone = answered(memberOf(node)?.members)?.length === 1;
   return own !== clusterIdOf(peer) || (isAlone && memberIdOf(node) === memberIdOf(peer));
 }

@@ -1,9 +1,10 @@
 // Detects an etcd version that cannot work with its data or with the other members.
 
 import { minorsAhead, minorText, parseVersion, type Version } from "../../core/version";
+import { answered } from "../../etcd/observation";
 import type { Cause, CauseFinding } from "../cause";
 import type { NodeFacts } from "../node-facts";
-import { answerIn, clusterIdOf, matchExitError, memberOf, settingsFileOf } from "./member";
+import { clusterIdOf, matchExitError, memberOf, settingsFileOf } from "./member";
 
 // Source: etcd server/etcdserver/version/downgrade.go, server/etcdserver/bootstrap.go, server/storage/schema and server/storage/util.go.
 const tooOld =
@@ -84,7 +85,7 @@ function runningApart(node: NodeFacts, peers: readonly NodeFacts[]): Mismatch | 
 }
 
 function serverVersionOf(node: NodeFacts): Version | undefined {
-  return parseVersion(answerIn(memberOf(node)?.status)?.version ?? node.clues.metrics?.values?.serverVersion ?? "");
+  return parseVersion(answered(memberOf(node)?.status)?.version ?? node.clues.metrics?.values?.serverVersion ?? "");
 }
 
 /** Returns the first known cluster version, as major.minor. */

@@ -5,11 +5,10 @@ import { quoteWord } from "../../core/quote";
 import { shortenMessage } from "../../core/shorten-message";
 import type { ContainerObservation } from "../../nodes/observation";
 import type { Cause } from "../cause";
-import { distanceTo } from "../dependencies";
 import { hasDiskFault } from "../host/disk-faults";
 import { kernelLimit } from "../host/kernel-limit";
 import { isAboutOthers } from "../log-search";
-import type { NodeFacts, PodFacts } from "../node-facts";
+import type { NodeFacts } from "../node-facts";
 import { executableMissing } from "./executable-missing";
 import { imageMissing } from "./image-missing";
 
@@ -25,7 +24,7 @@ export const podFails: Cause = {
   },
   find: (node) =>
     node.pods.flatMap((pod) => {
-      if (pod.ownErrors.length === 0 || hasFaultyDependency(node, pod) || hasSharedCause(node)) return [];
+      if (pod.ownErrors.length === 0 || node.hasFaultyDependency(pod.name) || hasSharedCause(node)) return [];
       const failed = pod.currentContainers.find(hasOwnError);
       if (failed?.message === undefined || hasDiskFault(node, failed.message)) return [];
       const error = shortenMessage(failed.message);
@@ -54,11 +53,4 @@ function hasOwnError({ state, reason, exitCode, message }: ContainerObservation)
   const isBeingCreated = state === "waiting" && reason !== "CrashLoopBackOff";
   if (!isBeingCreated && exitCode !== undefined && stoppedCodes.includes(exitCode)) return false;
   return !isRoutineLine(message) && !isAboutOthers(message);
-}
-
-/** Checks whether a component that the pod needs has a fault. The pod's error is then probably a consequence. */
-function hasFaultyDependency(node: NodeFacts, { name }: PodFacts): boolean {
-  return ["runtime", "kubelet", "etcd", "kube-apiserver"].some(
-    (component) => (distanceTo(name, component) ?? 0) > 0 && !node.isWell(component),
-  );
 }

@@ -1,11 +1,10 @@
 // Detects a health probe that targets the wrong endpoint, which makes the kubelet keep restarting a working container.
 
 import { integerAt, objectsAt, textAt } from "../../core/json";
-import { containersIn } from "../../nodes/pod";
+import { containersIn, probeKinds } from "../../nodes/pod";
 import type { Cause } from "../cause";
 import type { PodFacts } from "../node-facts";
 
-const probes = ["startupProbe", "livenessProbe", "readinessProbe"] as const;
 /** The default port of each server. Source: kubernetes pkg/cluster/ports, cmd/kube-apiserver. */
 const usualPorts: Readonly<Record<string, number>> = {
   "kube-apiserver": 6443,
@@ -68,7 +67,7 @@ function probesOf({ name, pod }: PodFacts) {
   const all = containersIn(pod);
   const own = all.find((container) => container.name === name) ?? all[0];
   return (own === undefined ? [] : [own]).flatMap((container) =>
-    probes.flatMap((kind) => {
+    probeKinds.flatMap((kind) => {
       const get = objectsAt({ list: [container[kind] ?? null] }, "list").find((probe) => probe.httpGet !== undefined);
       if (get === undefined) return [];
       const named = textAt(get, "httpGet", "port");

@@ -1,10 +1,8 @@
 // Detects an API server that rejects the kubelet's probes, which carry no credentials.
 
 import { objectsAt, valueAt } from "../../core/json";
-import { containersIn } from "../../nodes/pod";
+import { containersIn, probeKinds } from "../../nodes/pod";
 import type { Cause } from "../cause";
-
-const probes = ["startupProbe", "livenessProbe", "readinessProbe"] as const;
 
 export const probeUnauthorized: Cause = {
   code: "probe-unauthorized",
@@ -19,7 +17,7 @@ export const probeUnauthorized: Cause = {
     if (pod === undefined || !/^(false|f|0)$/i.test(pod.flag("anonymous-auth") ?? "")) return [];
     const container = containersIn(pod.pod).find(({ name }) => name === pod.name);
     // The pod counts as healthy between two restarts, so the manifest decides. A probe may have a token or go to a sidecar.
-    const rejected = probes.filter((kind) => {
+    const rejected = probeKinds.filter((kind) => {
       const get = valueAt(container, kind, "httpGet");
       const port = valueAt(get, "port");
       const isOwnPort = typeof port === "string" || port === Number(pod.flag("secure-port") ?? 6443);

@@ -3,7 +3,14 @@
 import { memoized } from "../../core/memoized";
 import { shortenMessage } from "../../core/shorten-message";
 import { type ApiResponse, type ApiResults, leaderElectedPods, recentErrorSeconds } from "../../nodes/api-checks";
-import { apiResultsOf, findApiFailures, findOutdatedClients, recentErrors, startOf } from "../../nodes/api-failures";
+import {
+  apiResultsOf,
+  findApiFailures,
+  findOutdatedClients,
+  ownerOf,
+  recentErrors,
+  startOf,
+} from "../../nodes/api-failures";
 import type { NodeFacts } from "../node-facts";
 
 /** "network" covers the virtual address, the load balancer and the firewall. */
@@ -81,14 +88,14 @@ export const rejectionsOf = memoized((node: NodeFacts): readonly Rejection[] => 
     .filter(({ kind }) => kind === "request")
     .map(({ response, evidence = "" }) => ({
       hop: hopOfResponse(response, evidence),
-      client: clientOf(response),
+      client: ownerOf(response) ?? "kubectl",
       text: evidence,
       response,
     }));
   const outdated = findOutdatedClients(node.seen).map(({ component }) => component);
   const failingClients = leaderElectedPods.filter((pod) => !node.isWell(pod) && !outdated.includes(pod));
   const isKubeletFailing =
-    failures.some(({ response }) => clientOf(response) === "kubelet") && !outdated.includes("kubelet");
+    failures.some(({ response }) => ownerOf(response) === "kubelet") && !outdated.includes("kubelet");
   return [
     ...checks,
     ...serverErrors(node, checks.some(isServerError)),
@@ -122,10 +129,6 @@ function isServerError({ hop, response }: Rejection): boolean {
   return (status >= 500 || status === 429) && !["network", "throttling", "webhook"].includes(hop);
 }
 
-function clientOf({ check }: ApiResponse): string {
-  return check === "node" ? "kubelet" : (/^(.*)-lease$/.exec(check)?.[1] ?? "kubectl");
-}
-
 function hopOfResponse({ check, outcome, status = 0 }: ApiResponse, text: string): Hop {
   const isProxyError = check === "endpoint" && status >= 502;
   return hopsOfOutcomes[outcome] ?? (isProxyError ? "network" : hopOfText(text));
@@ -141,10 +144,12 @@ function logged(client: string, lines: readonly { readonly text: string }[]): re
 
 /** Keeps the lines whose hop fails again and again. A client that starts before the API server is ready is rejected briefly. */
 function recurring(lines: ApiResults["errors"]): ApiResults["errors"] {
-  return lines.filter(({ text }) => {
-    const times = lines.filter((other) => hopOfText(other.text) === hopOfText(text)).map(({ atSeconds }) => atSeconds);
+  const hops = lines.map(({ text }) => hopOfText(text));
+  const recurringHops = [...new Set(hops)].filter((hop) => {
+    const times = lines.filter((_line, index) => hops[index] === hop).map(({ atSeconds }) => atSeconds);
     return Math.max(...times) - Math.min(...times) >= recurringSeconds;
   });
+  return lines.filter((_line, index) => recurringHops.some((hop) => hop === hops[index]));
 }
 
 /** The API server also logs the errors of unrelated clients, so most of its lines count only if it has failed a check. */

@@ -1,11 +1,8 @@
 // Reports a failed API check for which no rule found a cause. It quotes the error, and gives no advice about it.
 
-import { findLastingApiFailures, startOf } from "../../nodes/api-failures";
+import { findLastingApiFailures, isTakingOver, ownerOf } from "../../nodes/api-failures";
 import type { Cause } from "../cause";
 import { rejectionsOf } from "./rejections";
-
-/** An API server is not ready during its first seconds, and a client then waits for its lease. */
-const startupSeconds = 60;
 
 export const requestFails: Cause = {
   code: "request-fails",
@@ -16,10 +13,9 @@ export const requestFails: Cause = {
   },
   find: (node) => {
     const [failure] = findLastingApiFailures(node.seen);
-    const isStarting = (node.timeSeconds ?? 0) - (startOf(node.seen, "kube-apiserver") ?? 0) < startupSeconds;
-    if (failure === undefined || isStarting) return [];
+    if (failure === undefined || isTakingOver(node.seen, "kube-apiserver", node.timeSeconds ?? 0)) return [];
     const { about, kind, problem, response } = failure;
-    const component = kind === "request" ? "kube-apiserver" : response.check.replace(/-lease$/, "");
+    const component = kind === "request" ? "kube-apiserver" : (ownerOf(response) ?? "kubelet");
     const logLine =
       kind === "request" ? undefined : rejectionsOf(node).find(({ client }) => client === component)?.text;
     const error = logLine ?? failure.evidence ?? "";

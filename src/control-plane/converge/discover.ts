@@ -53,12 +53,12 @@ function withClues(
   first: readonly NodeObservation[],
 ): readonly NodeObservation[] {
   return observations.map((observation) => {
-    const { clues, api, timedOut = [] } = observedNode(first, observation.node) ?? {};
+    const { clues, api: firstApi, timedOut = [] } = observedNode(first, observation.node) ?? {};
     if (observation.kind !== "observed" || clues === undefined) return observation;
-    const lateSections = [...diagnosticNames.map(diagnosticSectionName), "api"].filter((section) =>
-      timedOut.includes(section),
-    );
-    const diagnosed = { ...observation, clues, ...knownFields({ api: isLeaderless(observation) ? undefined : api }) };
+    const api = isLeaderless(observation) ? undefined : firstApi;
+    const copied = [...diagnosticNames.map(diagnosticSectionName), ...(api === undefined ? [] : ["api"])];
+    const lateSections = copied.filter((section) => timedOut.includes(section));
+    const diagnosed = { ...observation, clues, ...knownFields({ api }) };
     if (lateSections.length === 0) return diagnosed;
     return { ...diagnosed, timedOut: [...new Set([...(observation.timedOut ?? []), ...lateSections])] };
   });

@@ -4,6 +4,7 @@
 import { type Finding, fault } from "../../core/finding";
 import type { StepOutcome } from "../../core/step";
 import { isEtcdStep } from "../../etcd/steps";
+import { leaderElectedPods } from "../../nodes/api-checks";
 import type { NodeObservation } from "../../nodes/observation";
 import { restartedWithinSeconds } from "../../nodes/plan/pod-health";
 import { podWait } from "../../nodes/steps/wait-for-pod";
@@ -174,7 +175,7 @@ export class Run {
     // The controller manager and the scheduler also crash while the API server of their node is down.
     const repairedAtMs = (problem: Finding) => {
       const { where: node, about = "" } = problem;
-      const isClient = isRetried(problem) && ["kube-controller-manager", "kube-scheduler"].includes(about);
+      const isClient = isRetried(problem) && leaderElectedPods.some((pod) => pod === about);
       return Math.max(this.etcdChangedAtMs, (isClient ? this.clientsDisturbedAtMs.get(node) : undefined) ?? -Infinity);
     };
     const secondsFor = (problem: Finding) => (isRetried(problem) ? Math.max(usual, restartedWithinSeconds) : usual);

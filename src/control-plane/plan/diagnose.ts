@@ -57,7 +57,7 @@ const driftsOfCauses: Readonly<Record<string, Drift["kind"]>> = {
 export function causesOutsidePlan(
   controlPlane: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
-  { drifts }: Plan,
+  { drifts, steps }: Plan,
 ): readonly Finding[] {
   if (!observations.some(({ node }) => observedNode(observations, node)?.clues !== undefined)) return [];
   const isRewritten = ({ where, about }: Finding): boolean =>
@@ -67,7 +67,9 @@ export function causesOutsidePlan(
     );
   const isRenewed = ({ where, path }: Finding): boolean =>
     drifts.some((drift) => drift.kind === "certificate" && drift.node === where && drift.path === path);
+  // A drift alone is no repair: its steps may be held back.
   const isPlanned = ({ where, code = "" }: Finding): boolean =>
+    steps.length > 0 &&
     drifts.some(
       (drift) => drift.kind === driftsOfCauses[code] && (drift.node === where || drift.kind === "etcd-alarm"),
     );

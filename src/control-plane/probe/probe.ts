@@ -106,9 +106,7 @@ export function parseSections(
         ? seen(residue.value.filter(({ kind }) => kind !== "staged-file"))
         : residue,
   };
-  // Some kinds of diagnostics are collected only on request.
-  const isCollected = (name: DiagnosticName) =>
-    sections.has(diagnosticSectionName(name)) || !cluesShape[name].safeParse(undefined).success;
+  const isCollected = (name: DiagnosticName) => sections.has(diagnosticSectionName(name)) || !isOnRequest(name);
   const parts = diagnosticNames.filter(isCollected).map((name) => {
     const parse = (stdout: string) => diagnosticParsers[name](stdout);
     return [name, section<unknown>(diagnosticSectionName(name), cluesShape[name], parse)] as const;
@@ -154,4 +152,9 @@ export function readPart<T>(name: string, schema: z.ZodType<T>, parse: () => unk
   } catch (error) {
     return unknown(`probe section ${name}: ${error instanceof Error ? error.message : String(error)}`);
   }
+}
+
+/** Checks for a kind of diagnostics that is collected only on request. */
+function isOnRequest(name: DiagnosticName): boolean {
+  return cluesShape[name].def.type === "optional";
 }

@@ -1,6 +1,7 @@
 // Recovers a database that has reached its quota: compact, defragment each member (leader last), then disarm the alarm. No data is lost,
 // so no restore is needed. Progress is read from the members, so the plan can resume after a crash.
 
+import { quotaOf, usedShareMax } from "../database-size";
 import type { EtcdBlocker } from "../etcd-plan";
 import { answered } from "../observation";
 import { databaseBytesOn, etcdOf, healthyVoters, type Planning, type QuorumPlanning } from "../planning";
@@ -12,10 +13,6 @@ import { databaseSpaceBlocker } from "./disk-space";
 import { blocker, nothing, type PlanPart, refuse } from "./plan-part";
 import { withSnapshotFirst } from "./preserve";
 
-/** etcd's default quota. Source: etcd server storage DefaultQuotaBytes, 2 GiB. */
-const defaultQuotaBytes = 2 * 1024 ** 3;
-/** Above this fraction of the quota, writes are not re-enabled: the database would be full again within an hour. */
-const usedShareMax = 0.9;
 /** Below this fraction of free pages, defragmenting is not worth blocking a member's writes. */
 const freeShareMax = 0.2;
 /** If a file at its quota has more than this fraction of free pages, it has not been defragmented since the last compaction. */
@@ -70,8 +67,7 @@ function sizesOf(planning: Planning, node: string) {
   const etcd = etcdOf(planning, node);
   const status = answered(etcd?.status);
   if (status === undefined) return undefined;
-  const quota = status.dbQuotaBytes ?? etcd?.service.quotaBytes ?? defaultQuotaBytes;
-  return { size: status.dbSizeBytes, inUse: status.dbSizeInUseBytes, quota, version: status.version };
+  return { size: status.dbSizeBytes, inUse: status.dbSizeInUseBytes, quota: quotaOf(etcd), version: status.version };
 }
 
 function isFragmented(planning: Planning, node: string): boolean {

@@ -62,6 +62,7 @@ export function noteNode(observed: ObservedNode, declared: NodeDeclaration): rea
     ...noteLeftovers("staged-file", "is left over from an interrupted step; the kubelet ignores it", "rm"),
     ...noteRegistration(observed),
     ...noteApi(observed),
+    ...noteUnknownBootState(observed, declared),
     ...others.map(({ fileName }) =>
       note("manifest-undeclared", node, `manifest ${fileName} is not declared and will not be changed`, {
         path: fileName,
@@ -162,4 +163,19 @@ function bootDrift(node: ObservedNode, declared: NodeDeclaration): readonly Node
   return (valueIn(node.services) ?? [])
     .filter(({ name, atBoot }) => Object.hasOwn(declared.services, name) && atBoot === "disabled")
     .map(({ name }) => ({ kind: "service-not-enabled", node: node.node, service: name }));
+}
+
+function noteUnknownBootState(node: ObservedNode, declared: NodeDeclaration): readonly Finding[] {
+  return (valueIn(node.services) ?? [])
+    .filter(({ name, atBoot }) => Object.hasOwn(declared.services, name) && atBoot === "unknown")
+    .map(({ name }) =>
+      note(
+        "boot-not-checked",
+        node.node,
+        `${name} is not enabled: could not check whether another unit starts it at boot`,
+        {
+          nextStep: `run \`systemctl enable ${quoteWord(name)}\``,
+        },
+      ),
+    );
 }

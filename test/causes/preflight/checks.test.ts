@@ -256,7 +256,7 @@ const cases: readonly (readonly [string, Edit, readonly string[], RegExp?])[] = 
       preflightOf(peer).resources.push({ name: "secrets", objects: 70, bytes: 2 ** 26 }),
     ],
     ["fault etcd-near-quota"],
-    /90%.*70 secrets \(64\.0 MiB\).*delete objects/s,
+    /90%.*70 secrets \(64 MiB\).*delete objects/s,
   ],
   ...Object.entries<Edit>({
     "the section": (node) => set(node.clues, { preflight: { kind: "unknown", reason: "timed out" } }),

@@ -1,12 +1,14 @@
 // A declared service that would not start at boot is drift, and `up` enables it unless that could boot an etcd member without data.
 
 import { expect } from "chai";
+import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
 import { diagnoseNodes } from "../../../src/control-plane/plan/diagnose";
 import { findFaults } from "../../../src/control-plane/plan/findings";
 import { advance, type Fault, injectFault, memoryWorld } from "../../../src/simulator";
 import { withDiagnostics } from "../../../src/simulator/diagnostics";
 import { observeNode } from "../../../src/simulator/observe-node";
 import { planOf, runUp } from "../../../src/simulator/rehearsal/subject";
+import { controlPlane, observed, seen, service } from "../../builders";
 import { etcdDeclaration, kubeadmDeclaration, kubeadmWorld } from "../../simulator/worlds";
 
 const node = "cp-0";
@@ -30,6 +32,13 @@ describe("a kubelet that is not enabled", () => {
     expect(kindsOf(plan.steps)).to.deep.equal(["enableService"]);
     await runUp(withEtcd, holder);
     expect(planOf(withEtcd, holder.read()).drifts).to.deep.equal([]);
+  });
+
+  it("gets a note, and no step, if the node cannot say whether another unit starts it", () => {
+    const services = seen([service("containerd"), service("kubelet", { atBoot: "unknown" })]);
+    const plan = planControlPlane(controlPlane([node], []), [observed(node, [], { services })]);
+    expect(kindsOf(plan.notes)).to.include("boot-not-checked");
+    expect(plan.steps).to.deep.equal([]);
   });
 
   it("is no fault for doctor while it runs", () => {

@@ -2,6 +2,7 @@
 
 import type { JsonObject } from "../../../core/json";
 import { hostOfUrl } from "../../../core/url";
+import { defaultQuotaBytes } from "../../../etcd/database-size";
 import { answered } from "../../../etcd/observation";
 import { encryptionFlag } from "../../../nodes/encryption";
 import { isEtcdPod } from "../../../nodes/etcd-pod";
@@ -134,8 +135,6 @@ function isOtherEtcd(live: readonly string[], declared: readonly string[], { con
   const isOwn = (url: string): boolean => ownHosts.includes(hostOfUrl(url));
   return !live.some((url) => declared.includes(url)) && !(live.some(isOwn) && declared.some(isOwn));
 }
-
-const defaultQuotaBytes = 2 * 1024 ** 3;
 
 function exceedsQuota(live: readonly string[], declared: readonly string[], { observations }: Cluster): boolean {
   const quotaOf = (values: readonly string[]): number => Number(values.at(-1)) || defaultQuotaBytes;

@@ -11,7 +11,7 @@ export function parseCertificates(stdout: string): NonNullable<NodeDiagnostics["
     .filter(([, blocks = ""]) => !isTruncated(blocks))
     .map(([path = "", blocks = ""]) => ({ path, pem: pemOfBlocks(blocks, "PUBLIC KEY") }));
   return {
-    ...(publicKeys.length > 0 && { publicKeys }),
+    publicKeys,
     certificates: valuesOf(records, "certificate").map(([path = "", blocks = ""]) => ({
       path,
       pem: pemOfBlocks(blocks),
