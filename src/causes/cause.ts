@@ -25,3 +25,14 @@ export interface Cause {
   /** Returns the findings for `node`. `peers` are the other observed nodes. */
   find(node: NodeFacts, peers: readonly NodeFacts[]): readonly CauseFinding[];
 }
+
+/** The error line that says why a program does not work, among all that it logged. */
+export interface DecidingError {
+  /** The component that fails. */
+  readonly about: string;
+  /** The unit or static pod that has the error. */
+  readonly program: string;
+  /** The consequence as a clause, such as "kubelet cannot start". */
+  readonly effect: string;
+  readonly error: string;
+}

@@ -3,6 +3,7 @@
 import { type Finding, fault, note } from "../core/finding";
 import type { JsonValue } from "../core/json";
 import { withoutPasswords } from "../core/password";
+import { clusterNoteKinds } from "../nodes/api-checks";
 import { type NodeObservation, type ObservedNode, observedNode } from "../nodes/observation";
 import type { Cause } from "./cause";
 import { distanceTo } from "./dependencies";
@@ -86,6 +87,7 @@ function isRedundant({ finding }: FoundCause, earlier: readonly FoundCause[], no
 function mergeClusterWide(findings: readonly Finding[]): readonly Finding[] {
   const clusterWide = causes.filter(({ isClusterWide }) => isClusterWide);
   const isRepeat = (finding: Finding, index: number) =>
-    isOneOf(clusterWide, finding) && findings.slice(0, index).some(({ cause }) => cause === finding.cause);
+    (isOneOf(clusterWide, finding) || clusterNoteKinds.includes(finding.kind)) &&
+    findings.slice(0, index).some(({ cause }) => cause === finding.cause);
   return findings.filter((finding, index) => !isRepeat(finding, index));
 }

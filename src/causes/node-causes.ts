@@ -4,15 +4,19 @@ import type { Cause } from "./cause";
 import { authorityOther } from "./certificates/authority-other";
 import { certificateDamaged } from "./certificates/damaged";
 import { certificateExpired } from "./certificates/expired";
+import { certificateFlagWrong } from "./certificates/flag-wrong";
 import { keyOther } from "./certificates/key-other";
 import { certificateNameMissing } from "./certificates/name-missing";
 import { serviceAccountKeyMismatch } from "./certificates/service-account-key";
+import { pathUnusable } from "./errors/path-unusable";
+import { settingRejected } from "./errors/setting-rejected";
 import { oncePerPath } from "./fold-alike";
 import { cgroupV1 } from "./host/cgroup-v1";
 import { clockOff } from "./host/clock-off";
 import { diskFull } from "./host/disk-full";
 import { kernelLimit } from "./host/kernel-limit";
 import { kernelSetting } from "./host/kernel-setting";
+import { loopbackDown } from "./host/loopback-down";
 import { readOnlyFileSystem } from "./host/read-only";
 import { kubeletConfigurationBroken } from "./kubelet/configuration-broken";
 import { cpuManagerState } from "./kubelet/cpu-manager-state";
@@ -28,9 +32,11 @@ import { unitDisabled } from "./kubelet/unit-disabled";
 import { unitFails } from "./kubelet/unit-fails";
 import { unitMasked } from "./kubelet/unit-masked";
 import { unitProgramMissing } from "./kubelet/unit-program-missing";
+import { unitSetupFails } from "./kubelet/unit-setup-fails";
 import { kubeletVersionSkew } from "./kubelet/version-skew";
 import { addressMissing } from "./pods/address-missing";
 import { configurationFileInvalid } from "./pods/configuration-file";
+import { etcdClientSettings } from "./pods/etcd-client-settings";
 import { etcdElsewhere } from "./pods/etcd-elsewhere";
 import { executableMissing } from "./pods/executable-missing";
 import { fileMissing } from "./pods/file-missing";
@@ -64,7 +70,9 @@ export const nodeCauses: readonly Cause[] = [
   clockOff,
   kernelLimit,
   kernelSetting,
+  loopbackDown,
   unitProgramMissing,
+  unitSetupFails,
   runtimeDataDamaged,
   runtimeConfigurationBroken,
   criDisabled,
@@ -88,6 +96,7 @@ export const nodeCauses: readonly Cause[] = [
   manifestMissing,
   manifestTwice,
   certificateExpired,
+  certificateFlagWrong,
   authorityOther,
   keyOther,
   oncePerPath(certificateDamaged),
@@ -99,6 +108,7 @@ export const nodeCauses: readonly Cause[] = [
   portTaken,
   addressMissing,
   etcdElsewhere,
+  etcdClientSettings,
   configurationFileInvalid,
   oncePerPath(fileMissing),
   podCidrMismatch,
@@ -110,5 +120,13 @@ export const nodeCauses: readonly Cause[] = [
   probeUnauthorized,
 ];
 
-/** The causes that name no specific fault. They are dropped if the same component has a more specific cause. */
-export const vagueCauses: readonly Cause[] = [sandboxFails, unlikePeers, unlikeKubeadm, unitFails, podFails];
+/** The causes that rest on one error line or on a comparison. They are dropped if the same component has a more specific cause. */
+export const vagueCauses: readonly Cause[] = [
+  pathUnusable,
+  settingRejected,
+  sandboxFails,
+  unlikePeers,
+  unlikeKubeadm,
+  unitFails,
+  podFails,
+];

@@ -14,9 +14,18 @@ export const apiCheckNames = [
   "node",
   "kube-controller-manager-lease",
   "kube-scheduler-lease",
+  "kube-controller-manager-list",
+  "kube-scheduler-list",
+  "kubelet-api",
 ] as const;
 
 export type ApiCheckName = (typeof apiCheckNames)[number];
+
+/** The checks of things outside the control plane. Their results can only become notes. */
+const advisoryCheckNames = ["aggregated", "kubeconfig-copy"] as const;
+
+/** The notes from the API checks that are the same on every node. */
+export const clusterNoteKinds: readonly string[] = ["pod-creation-refused", "api-service-unavailable"];
 
 /** The static pods that are clients of the API server, and elect a leader through a lease. */
 export const leaderElectedPods = ["kube-controller-manager", "kube-scheduler"] as const;
@@ -27,7 +36,7 @@ export type LeaderElectedPod = (typeof leaderElectedPods)[number];
 export const recentErrorSeconds = 35;
 
 const responseSchema = z.object({
-  check: z.enum(apiCheckNames),
+  check: z.enum([...apiCheckNames, ...advisoryCheckNames]),
   kubeconfig: z.string().describe("The file whose credentials were used."),
   kubeconfigChangedAtSeconds: seconds,
   sentAtSeconds: seconds,
@@ -39,6 +48,18 @@ const responseSchema = z.object({
   message: z.string().optional().describe("The error from the server or from curl. Absent for a success."),
   lease: z.object({ holder: z.string(), renewedAtSeconds: seconds, durationSeconds: z.number() }).optional(),
   ready: z.object({ status: z.string(), message: z.string() }).optional().describe("The Node's Ready condition."),
+  pressures: z
+    .array(z.string())
+    .optional()
+    .describe("The Node's pressure conditions that are true, such as DiskPressure."),
+  taints: z
+    .array(z.string())
+    .optional()
+    .describe("The Node's taints that mean cordoned, or waiting for a cloud provider."),
+  unavailable: z
+    .array(z.object({ name: z.string(), service: z.string(), reason: z.string() }))
+    .optional()
+    .describe("The APIServices that are not available."),
 });
 
 export const apiChecksSchema = z.union([
@@ -62,6 +83,11 @@ export interface ApiCheckRequest {
   readonly nodeName: string;
   /** The address and port of the node's own API server. */
   readonly localServer: string;
-  /** The pods whose lease is read, each with its own kubeconfig. `lease` is NAMESPACE/leases/NAME. */
-  readonly clients: readonly { readonly check: ApiCheckName; readonly kubeconfig: string; readonly lease: string }[];
+  /** The pods whose kubeconfig is used to read their lease and to list Nodes. `lease` is NAMESPACE/leases/NAME. */
+  readonly clients: readonly {
+    readonly check: ApiCheckName;
+    readonly listCheck: ApiCheckName;
+    readonly kubeconfig: string;
+    readonly lease: string;
+  }[];
 }

@@ -25,7 +25,7 @@ export interface ApiFailure {
   /** The component that does not work. */
   readonly about: string;
   /** "request": the request failed. The others are about the object that a request returned. */
-  readonly kind: "request" | "lease-expired" | "node-absent" | "node-not-ready";
+  readonly kind: "request" | "lease-expired" | "node-absent" | "node-not-ready" | "node-under-pressure";
   readonly problem: string;
   readonly evidence: string | undefined;
 }
@@ -56,6 +56,9 @@ const subjects: Readonly<Record<ApiCheckName, string>> = {
   node: "the kubelet cannot read its Node",
   "kube-controller-manager-lease": "kube-controller-manager cannot read its lease",
   "kube-scheduler-lease": "kube-scheduler cannot read its lease",
+  "kube-controller-manager-list": "kube-controller-manager cannot list Nodes",
+  "kube-scheduler-list": "kube-scheduler cannot list Nodes",
+  "kubelet-api": "the API server cannot reach the kubelet, so `kubectl logs` and `kubectl exec` fail",
 };
 
 /** Returns the results, or undefined if the checks did not run. */
@@ -68,9 +71,15 @@ export function apiResultsOf({ api }: ObservedNode): ApiResults | undefined {
 export const findApiFailures = memoized((node: ObservedNode): readonly ApiFailure[] => {
   const results = apiResultsOf(node);
   if (results === undefined) return [];
-  return apiCheckNames
-    .flatMap((name) => results.responses.filter(({ check }) => check === name && !isSlowCheck(results, check)))
-    .flatMap((response) => judge(node, results, response) ?? []);
+  const failures = apiCheckNames.flatMap((check) => {
+    const response = results.responses.find((candidate) => candidate.check === check);
+    if (response === undefined || isSlowCheck(results, check)) return [];
+    return (
+      (check === "kubelet-api" ? judgeKubeletApi(node, results, response) : judge(node, results, response, check)) ?? []
+    );
+  });
+  // A request to the kubelet takes the path of the other requests first, so any other failure explains it.
+  return failures.filter(({ response }, index) => response.check !== "kubelet-api" || index === 0);
 });
 
 /** Returns the checks that timed out. */
@@ -116,7 +125,7 @@ export function findLastingApiFailures(node: ObservedNode): readonly ApiFailure[
 
 /** Returns the component whose credentials a check uses. Undefined for the administrator's. */
 export function ownerOf({ check }: ApiResponse): string | undefined {
-  return check === "node" ? "kubelet" : /^(.*)-lease$/.exec(check)?.[1];
+  return check === "node" ? "kubelet" : /^(.*)-(?:lease|list)$/.exec(check)?.[1];
 }
 
 function isSlowCheck({ responses }: ApiResults, name: ApiCheckName): boolean {
@@ -124,8 +133,13 @@ function isSlowCheck({ responses }: ApiResults, name: ApiCheckName): boolean {
   return outcome === "timed-out" || (status === 504 && !message.includes("webhook"));
 }
 
-function judge(node: ObservedNode, results: ApiResults, response: ApiResponse): ApiFailure | undefined {
-  const { check, status = 0, message, ready } = response;
+function judge(
+  node: ObservedNode,
+  results: ApiResults,
+  response: ApiResponse,
+  check: ApiCheckName,
+): ApiFailure | undefined {
+  const { status = 0, message, ready, pressures } = response;
   const owner = ownerOf(response);
   const about = check === "readyz" ? "kube-apiserver" : apiComponent;
   const unreadable = check === "secrets" && message === undefined ? secretsError(node) : undefined;
@@ -134,7 +148,7 @@ function judge(node: ObservedNode, results: ApiResults, response: ApiResponse): 
   const isMissing = status === 404 && owner !== undefined && /"[^"]+" not found/.test(message ?? "");
   if (message !== undefined && !isMissing) {
     if (isPolicyDecision(response)) return undefined;
-    const evidence = status === 0 ? message : `HTTP ${status}: ${message}`;
+    const evidence = errorOf(response);
     const isAboutClient = status === 401 || status === 403;
     return {
       response,
@@ -145,11 +159,38 @@ function judge(node: ObservedNode, results: ApiResults, response: ApiResponse): 
     };
   }
   if (owner === undefined || isTakingOver(node, owner, results.timeSeconds)) return undefined;
-  if (check !== "node") return judgeLease(node, owner, response);
+  if (check !== "node") return check.endsWith("-lease") ? judgeLease(node, owner, response) : undefined;
   if (isMissing)
     return { response, about, kind: "node-absent", problem: "the Node object does not exist", evidence: message };
-  if (ready?.status === "True") return undefined;
-  return { response, about, kind: "node-not-ready", problem: "the Node is not ready", evidence: ready?.message };
+  if (ready?.status !== "True")
+    return { response, about, kind: "node-not-ready", problem: "the Node is not ready", evidence: ready?.message };
+  if (pressures === undefined) return undefined;
+  const problem = `the Node has ${pressures.join(" and ")}`;
+  return {
+    response,
+    about,
+    kind: "node-under-pressure",
+    problem,
+    evidence: "the kubelet evicts pods and admits no new ones",
+  };
+}
+
+/** The status and the message come from the kubelet, unless the API server does not let the administrator use the proxy. */
+function judgeKubeletApi(node: ObservedNode, results: ApiResults, response: ApiResponse): ApiFailure | undefined {
+  const { message } = response;
+  if (message === undefined || /is forbidden: User|"[^"]+" not found/.test(message)) return undefined;
+  if (isTakingOver(node, "kubelet", results.timeSeconds)) return undefined;
+  return {
+    response,
+    about: apiComponent,
+    kind: "request",
+    problem: subjects["kubelet-api"],
+    evidence: errorOf(response),
+  };
+}
+
+function errorOf({ status, message }: ApiResponse): string | undefined {
+  return status === undefined ? message : `HTTP ${status}: ${message}`;
 }
 
 /** The check reads only the first Secrets. The API server's cache reads all of them, and logs an error every second until it can. */
@@ -162,7 +203,7 @@ function secretsError(node: ObservedNode): string | undefined {
 }
 
 /** Checks whether admission refused a dry run on purpose. The request then took its whole path, so the path works. */
-function isPolicyDecision({ check, status = 0, message = "" }: ApiResponse): boolean {
+export function isPolicyDecision({ check, status = 0, message = "" }: ApiResponse): boolean {
   const isWrite = check === "write" || check === "admission";
   const isRefusedUser = status === 401 || status === 429 || /cannot create resource/.test(message);
   return isWrite && status >= 400 && (status < 500 || message.includes("denied the request")) && !isRefusedUser;

@@ -31,7 +31,7 @@ function clientOf(node: ObservedNode, name: LeaderElectedPod): ApiCheckRequest["
   if (pod === undefined || kubeconfig === undefined) return undefined;
   const namespace = podFlag(pod, "leader-elect-resource-namespace") ?? "kube-system";
   const lease = `${namespace}/leases/${podFlag(pod, "leader-elect-resource-name") ?? name}`;
-  return { check: `${name}-lease`, kubeconfig, lease };
+  return { check: `${name}-lease`, listCheck: `${name}-list`, kubeconfig, lease };
 }
 
 function localAddress(bound = "0.0.0.0"): string {

@@ -86,6 +86,7 @@ const networkSchema = z.object({
     .optional()
     .describe("Absent if ss is not installed."),
   addresses: z.array(z.string()),
+  isLoopbackDown: z.boolean().optional(),
   rules: z.array(z.string()).describe("Firewall rules for specific ports, in order, excluding kube-proxy's rules."),
   defaultRules: z
     .array(z.string())

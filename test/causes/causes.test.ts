@@ -322,6 +322,7 @@ const cases: CauseCases = {
 const byCertificates = [
   "certificate-expired",
   "authority-other",
+  "certificate-flag-wrong",
   "key-other",
   "certificate-name-missing",
   "service-account-key-mismatch",
@@ -416,6 +417,24 @@ describe("certificate causes", () => {
     expectOnly(shown(good.certificate, foreign.publicKey, time), "key-other", [`${pki}/c.key`]);
     const nameless = own.sign("etcd", "IP:10.0.0.99");
     expectOnly(shown(nameless.certificate, nameless.publicKey, time), "certificate-name-missing", ["10.0.0.10"]);
+  });
+
+  it("blame the flag, not the certificate, if kubeadm's CA for that flag has signed it", () => {
+    const { certificate, publicKey } = other.sign("etcd", "IP:10.0.0.10");
+    const certificates = [
+      { path: `${pki}/ca.crt`, pem: own.certificate },
+      { path: `${pki}/etcd/ca.crt`, pem: other.certificate },
+      { path: `${pki}/c.crt`, pem: certificate },
+    ];
+    const found = find({
+      pods,
+      change: {
+        host: seen({ hostName: "cp-0", kubeletNodeName: "cp-0", timeSeconds: Math.floor(Date.now() / 1000) + 60 }),
+      },
+      clues: { certificates: { ...healthy.certificates, certificates, keys: [{ path: `${pki}/c.key`, publicKey }] } },
+    });
+    expect(found.map(({ code }) => code)).to.deep.equal(["certificate-flag-wrong"]);
+    expect(found[0]?.nextStep).to.contain(`--etcd-cafile=${pki}/etcd/ca.crt`);
   });
 
   it("report a certificate that has expired according to the node's clock", () => {

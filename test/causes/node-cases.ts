@@ -24,6 +24,25 @@ const cgroupV1 =
   "failed to validate kubelet configuration, error: kubelet is configured to not run on a host using cgroup v1. cgroup v1 support is unsupported and will be removed in a future release, path: &TypeMeta{Kind:,APIVersion:,}";
 
 export const nodeCases: CauseCases = {
+  "loopback-down": { clues: { network: { ...healthy.network, isLoopbackDown: true } } },
+  "unit-setup-fails": {
+    change: down("kubelet"),
+    clues: unit("kubelet", "kubelet.service: Failed to load environment files: No such file or directory"),
+    mentions: /EnvironmentFile/,
+  },
+  "path-unusable": {
+    ...kubeletExits("failed to run Kubelet: mkdir /var/lib/kubelet/pods: not a directory"),
+    mentions: /\/var\/lib\/kubelet\/pods has the wrong type/,
+  },
+  "setting-rejected": {
+    ...kubeletExits("failed to run Kubelet: unsupported eviction signal disk.free"),
+    mentions: /evictionHard/,
+  },
+  "etcd-client-settings": {
+    pods: [...apiServerWith("--etcd-servers=https://127.0.0.1:2379"), pod("etcd")],
+    containers: [exitedContainer("kube-apiserver", "error creating storage factory: context deadline exceeded")],
+    mentions: /without --etcd-cafile/,
+  },
   "cgroup-v1": { ...kubeletExits(cgroupV1), mentions: /cgroup v1/ },
   "kubelet-drop-in-missing": {
     change: down("kubelet"),

@@ -287,6 +287,39 @@ describe("an error of the node", () => {
       /remove the nodeSelector/,
     ],
     [
+      "an error that quotes the value of a flag",
+      serverExits("kube-controller-manager", "--controllers=*,nosuch", '"nosuch" was never heard of'),
+      "setting-rejected",
+      /correct --controllers in kube-controller-manager\.yaml/,
+    ],
+    [
+      "an error that names two flags",
+      serverExits("kube-apiserver", "--peer-ca-file=a", "--peer-ca-file requires --proxy-client-cert-file"),
+      "setting-rejected",
+      /--peer-ca-file and --proxy-client-cert-file/,
+    ],
+    [
+      "an error that quotes a URL, whose path is not a file",
+      exits("kubelet", 'Error: Get "http://localhost/a/b": permission denied'),
+      "unit-fails",
+      /no advice/,
+    ],
+    [
+      "a directory in the place of containerd's socket",
+      exits(
+        "containerd",
+        "containerd: failed to get listener for main endpoint: remove /run/containerd/containerd.sock: is a directory",
+      ),
+      "path-unusable",
+      /namei -l \/run\/containerd\/containerd\.sock/,
+    ],
+    [
+      "a failing ExecStartPre",
+      exits("containerd", "containerd.service: Control process exited, code=exited, status=1/FAILURE"),
+      "unit-setup-fails",
+      /ExecStartPre/,
+    ],
+    [
       "a kubelet at its memory limit",
       exits("kubelet", "kubelet.service: Failed with result 'oom-kill'."),
       "out-of-memory",
@@ -361,10 +394,9 @@ describe("an unrecognised error", () => {
   });
 
   it("is systemd's reason if the program did not run", () => {
-    const [first] = find(
-      exits("kubelet", "kubelet.service: Failed to load environment files: No such file or directory"),
-    );
-    expect(first?.cause).to.contain("Failed to load environment files");
+    const [first] = find(exits("kubelet", "kubelet.service: Failed to fork: Cannot allocate memory"));
+    expect(first?.code).to.equal("unit-fails");
+    expect(first?.cause).to.contain("Failed to fork");
   });
 
   it("is not reported for a kubelet that waits for a failing runtime", () => {

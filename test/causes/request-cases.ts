@@ -98,5 +98,33 @@ export const requestCases: CauseCases = {
       ready: { status: "False", message: "PLEG is not healthy: pleg was last seen active 3m5s ago; threshold is 3m0s" },
     },
   }),
+  "node-under-pressure": shown({ node: { pressures: ["DiskPressure"] } }, [], /DiskPressure/),
+  "kubelet-unreachable": shown(
+    { "kubelet-api": failed(503, "error trying to reach service: remote error: tls: internal error") },
+    [],
+    /no serving certificate/,
+  ),
+  "outside-service-unavailable": shown(
+    {},
+    [25, 2].map((age) =>
+      logLine(
+        "kube-apiserver",
+        'oidc authenticator: initializing plugin: Get "https://sso.test/": connection refused',
+        age,
+      ),
+    ),
+    /OIDC provider/,
+  ),
+  "conversion-webhook-unavailable": shown(
+    {},
+    [25, 2].map((age) =>
+      logLine(
+        "kube-apiserver",
+        "cacher (gadgets.example.test): unexpected ListAndWatch error: conversion webhook for example.test/v1, Kind=Gadget failed: connection refused",
+        age,
+      ),
+    ),
+    /Kind=Gadget/,
+  ),
   "request-fails": shown({ secrets: failed(500, "an error of a future version") }, [], /an error of a future version/),
 };

@@ -28,6 +28,18 @@ const justStarted = (name: string) =>
 describe("the API checks", () => {
   const harmless: Readonly<Record<string, Parameters<typeof codes>>> = {
     "every check passes": [{}],
+    "the administrator may not use the proxy to the kubelet": [
+      {
+        "kubelet-api": failed(
+          403,
+          'nodes "cp-0" is forbidden: User "kubernetes-admin" cannot get resource "nodes/proxy"',
+        ),
+      },
+    ],
+    "a webhook that may fail is down": [
+      {},
+      [25, 2].map((age) => logLine("kube-apiserver", `Failed calling webhook, failing open: ${webhookError}`, age)),
+    ],
     "the kubelet has a long lease": [{ "kubelet-lease": { lease: { ...leaseOfAge(60).lease, durationSeconds: 240 } } }],
     "a touched kubeconfig meets a webhook's certificate error": [
       { "kube-controller-manager-lease": { kubeconfigChangedAtSeconds: nowSeconds - 20 } },
@@ -37,16 +49,6 @@ describe("the API checks", () => {
           'sync "shop/web" failed with failed calling webhook "a.test": x509: certificate has expired',
         ),
       ],
-    ],
-    "a conversion webhook makes intact objects look corrupt": [
-      {},
-      [25, 2].map((age) =>
-        logLine(
-          "kube-apiserver",
-          "cacher (things): StorageError: corrupt object, object not decodable: conversion webhook for a.test/v1 failed",
-          age,
-        ),
-      ),
     ],
     "a policy denies the dry run": [
       { admission: failed(400, 'admission webhook "labels.test" denied the request: no owner') },
@@ -111,6 +113,33 @@ describe("the API checks", () => {
         node: { ready: { status: "Unknown", message: "Kubelet stopped posting node status." } },
       }),
     ).to.deep.equal(["webhook-unavailable"]);
+  });
+
+  it("name a webhook that fails the requests of other clients, but none of the checks", () => {
+    const lines = [25, 2].map((age) => logLine("kube-apiserver", `failing closed: ${webhookError}`, age));
+    expect(codes({}, lines)).to.deep.equal(["webhook-unavailable"]);
+  });
+
+  it("name a scheduler that has lost its permissions but keeps its lease", () => {
+    const denied = failed(403, 'nodes is forbidden: User "system:kube-scheduler" cannot list resource "nodes"');
+    expect(codes({ "kube-scheduler-list": denied })).to.deep.equal(["permission-denied"]);
+  });
+
+  it("do not take the kubelet's 401 for a rejected administrator, or the reverse", () => {
+    const rejected = failed(401, "Unauthorized");
+    expect(codes({ "kubelet-api": rejected })).to.deep.equal(["kubelet-unreachable"]);
+    expect(codes({ "kubelet-api": rejected, secrets: rejected })).to.deep.equal(["credentials-rejected"]);
+  });
+
+  it("name the conversion webhook that makes intact objects look corrupt", () => {
+    const text =
+      "cacher (things): StorageError: corrupt object, object not decodable: conversion webhook for a.test/v1 failed";
+    expect(
+      codes(
+        {},
+        [25, 2].map((age) => logLine("kube-apiserver", text, age)),
+      ),
+    ).to.deep.equal(["conversion-webhook-unavailable"]);
   });
 
   it("report a fault of the whole cluster once", () => {

@@ -10,6 +10,8 @@ const kubeconfigs: Partial<Record<ApiCheckName, string>> = {
   node: "kubelet",
   "kube-scheduler-lease": "scheduler",
   "kube-controller-manager-lease": "controller-manager",
+  "kube-scheduler-list": "scheduler",
+  "kube-controller-manager-list": "controller-manager",
 };
 
 /** Returns the `api` section of cp-0. Every check passes, apart from `changes`. `errors` are recent log lines by pod. */

@@ -1,11 +1,11 @@
 // Detects certificates that are not signed by the CA that is used to verify them.
 
 import { describeFault } from "../../certificates/fault-text";
-import { isTrusted } from "../../certificates/rules";
 import type { Cause } from "../cause";
 import type { NodeFacts } from "../node-facts";
 import { renewalAdvice } from "./expired";
-import { certificatesOf, certificateUses } from "./uses";
+import { findWrongFlags } from "./flag-wrong";
+import { certificatesOf, certificateUses, isRejected } from "./uses";
 
 export const authorityOther: Cause = {
   code: "authority-other",
@@ -25,20 +25,15 @@ export const authorityOther: Cause = {
       nextStep: `copy ${path} and its key from ${others[0]}, then renew this node's certificates with that CA`,
     }));
     const reported = new Set(foreignCas.map(({ path }) => path));
-    const certificateFindings = certificateUses(node).flatMap(
-      ({ about, path, certificate, intermediates, authority }) => {
-        if (
-          authority === undefined ||
-          authority.isTruncated === true ||
-          reported.has(authority.path) ||
-          isTrusted([certificate, ...intermediates], authority.certificates)
-        )
-          return [];
-        const cause = `${path} ${describeFault({ kind: "wrong-issuer", caPath: authority.path })}, which is used to verify it`;
-        const evidence = `issuer: ${certificate.issuer.replaceAll("\n", ", ")}`;
-        return [{ about, path, cause, evidence, nextStep: renewalAdvice(path) }];
-      },
-    );
+    const wrongFlags = findWrongFlags(node);
+    const certificateFindings = certificateUses(node).flatMap((use) => {
+      const { about, path, certificate, authority } = use;
+      if (authority === undefined || !isRejected(use) || reported.has(authority.path)) return [];
+      if (wrongFlags.some(({ rejected }) => rejected.includes(use))) return [];
+      const cause = `${path} ${describeFault({ kind: "wrong-issuer", caPath: authority.path })}, which is used to verify it`;
+      const evidence = `issuer: ${certificate.issuer.replaceAll("\n", ", ")}`;
+      return [{ about, path, cause, evidence, nextStep: renewalAdvice(path) }];
+    });
     return [...caFindings, ...certificateFindings];
   },
 };

@@ -2,6 +2,7 @@
 
 import type { X509Certificate } from "node:crypto";
 import { readCertificates } from "../../certificates/pem";
+import { isTrusted } from "../../certificates/rules";
 import { memoized } from "../../core/memoized";
 import type { NodeFacts, ServerFacts } from "../node-facts";
 
@@ -135,6 +136,12 @@ export const certificateUses = memoized((node: NodeFacts): readonly CertificateU
   });
   return [...served, ...clients];
 });
+
+/** Checks whether the CA that verifies a certificate is known, and has not signed it. */
+export function isRejected({ certificate, intermediates, authority }: CertificateUse): boolean {
+  if (authority === undefined || authority.isTruncated === true) return false;
+  return !isTrusted([certificate, ...intermediates], authority.certificates);
+}
 
 /** Returns the hosts that this node's API server uses to reach the local etcd member. */
 function etcdHosts(node: NodeFacts): readonly string[] {

@@ -5,7 +5,7 @@ import { shortenMessage } from "../../core/shorten-message";
 import { componentOfService } from "../../nodes/declaration";
 import type { UnitLine } from "../../nodes/diagnostics";
 import { valueIn } from "../../nodes/observation";
-import type { Cause } from "../cause";
+import type { Cause, DecidingError } from "../cause";
 import { hasDiskFault } from "../host/disk-faults";
 import { isAboutOthers } from "../log-search";
 import type { NodeFacts } from "../node-facts";
@@ -23,29 +23,32 @@ export const unitFails: Cause = {
     act: "Read the error and the lines before it with `journalctl -u NAME`.",
   },
   find: (node) =>
-    (node.clues.units ?? []).flatMap(({ name, state, restarts, lines }) => {
-      const about = componentOfService(name);
-      // A unit in a crash loop is active for a moment after each start.
-      const isLooping = /^active/.test(state) && restarts > 0 && !node.isWell(about) && lines.some(isExitNotice);
-      const isDown = !/^active|^logged/.test(state) && (restarts > 0 || /^(activating|failed)/.test(state));
-      // etcd reports to systemd that it is ready only once it has a leader.
-      const isWaiting = name === "etcd" && restarts === 0 && valueIn(node.seen.etcd)?.service.hasProcess === true;
-      if (isWaiting || !(isDown || (isLooping && name !== "etcd"))) return [];
-      const errors = new Set(node.unitErrors(name));
-      const line = decidingLine(lines.filter(({ text }) => errors.has(text)));
-      if (line === undefined || hasDiskFault(node, line) || isWaitingForRuntime(node, line)) return [];
-      return [
-        {
-          about,
-          cause: `${name} keeps failing with an unrecognised error: ${shortenMessage(line)
-            .replace(/^time="[^"]*" /, "")
-            .slice(0, 300)}`,
-          evidence: `journalctl -u ${name}: ${line.slice(0, 600)}`,
-          nextStep: `Quorate has no advice for this error; read the full log with \`journalctl -u ${name} -n 200\``,
-        },
-      ];
-    }),
+    findUnitErrors(node).map(({ about, program, error }) => ({
+      about,
+      cause: `${program} keeps failing with an unrecognised error: ${shortenMessage(error)
+        .replace(/^time="[^"]*" /, "")
+        .slice(0, 300)}`,
+      evidence: `journalctl -u ${program}: ${error.slice(0, 600)}`,
+      nextStep: `Quorate has no advice for this error; read the full log with \`journalctl -u ${program} -n 200\``,
+    })),
 };
+
+/** Returns the deciding error of each unit that keeps failing. */
+export function findUnitErrors(node: NodeFacts): readonly DecidingError[] {
+  return (node.clues.units ?? []).flatMap(({ name, state, restarts, lines }) => {
+    const about = componentOfService(name);
+    // A unit in a crash loop is active for a moment after each start.
+    const isLooping = /^active/.test(state) && restarts > 0 && !node.isWell(about) && lines.some(isExitNotice);
+    const isDown = !/^active|^logged/.test(state) && (restarts > 0 || /^(activating|failed)/.test(state));
+    // etcd reports to systemd that it is ready only once it has a leader.
+    const isWaiting = name === "etcd" && restarts === 0 && valueIn(node.seen.etcd)?.service.hasProcess === true;
+    if (isWaiting || !(isDown || (isLooping && name !== "etcd"))) return [];
+    const errors = new Set(node.unitErrors(name));
+    const error = decidingLine(lines.filter(({ text }) => errors.has(text)));
+    if (error === undefined || hasDiskFault(node, error) || isWaitingForRuntime(node, error)) return [];
+    return [{ about, program: name, effect: `${name} cannot start`, error }];
+  });
+}
 
 function isExitNotice({ text, isFromSystemd }: UnitLine): boolean {
   return isFromSystemd === true && exitNotice.test(text);

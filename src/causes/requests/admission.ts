@@ -46,6 +46,29 @@ export const webhookUnavailable: Cause = {
     }),
 };
 
+export const conversionWebhookUnavailable: Cause = {
+  code: "conversion-webhook-unavailable",
+  explanation: {
+    meaning:
+      "A custom resource cannot be read or written, because the API server cannot call the webhook that converts between its versions.",
+    cause: "The operator that serves the webhook is down or was uninstalled, or its certificate has expired.",
+    act: "Start the operator, or fix `spec.conversion` in the CustomResourceDefinition.",
+    avoid: "Do not delete the CustomResourceDefinition: that deletes all of its objects.",
+  },
+  isClusterWide: true,
+  find: (node) =>
+    rejectionAt(node, "conversion").map(({ text }) => {
+      const resource = /cacher \(([\w.-]+)\)/.exec(text)?.[1];
+      const kind = /conversion webhook for (\S+, Kind=\w+)/.exec(text)?.[1];
+      return {
+        about: apiComponent,
+        cause: `${kind ?? "a custom resource"} cannot be read, because its conversion webhook cannot be called`,
+        evidence: text,
+        nextStep: `start the server that \`${kubectl} get crd ${resource === undefined ? "NAME" : quoteWord(resource)} -o jsonpath='{.spec.conversion.webhook.clientConfig}'\` names, or fix its address or CA there; if the versions have the same schema, you can set spec.conversion to \`{strategy: None}\``,
+      };
+    }),
+};
+
 export const admissionDenied: Cause = {
   code: "admission-denied",
   explanation: {

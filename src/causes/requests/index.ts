@@ -4,10 +4,12 @@ import type { Cause } from "../cause";
 import { kubeconfigElsewhere } from "../certificates/kubeconfig-elsewhere";
 import { nameUnknown } from "../host/name-unknown";
 import { portDropped } from "../host/port-dropped";
-import { admissionDenied, requestsThrottled, webhookUnavailable } from "./admission";
+import { admissionDenied, conversionWebhookUnavailable, requestsThrottled, webhookUnavailable } from "./admission";
 import { credentialsNotLoaded, credentialsRejected, kubeconfigCaWrong, permissionDenied } from "./credentials";
 import { endpointCertificate, endpointUnreachable } from "./endpoint";
-import { nodeDeleted, nodeUnready } from "./node-object";
+import { kubeletUnreachable } from "./kubelet-api";
+import { nodeDeleted, nodeUnderPressure, nodeUnready } from "./node-object";
+import { outsideServiceUnavailable } from "./outside-service";
 import { proxyInTheWay } from "./proxy";
 import { encryptionKeyMissing, etcdRequestsFail, kmsUnavailable, objectUnreadable } from "./storage";
 import { requestFails } from "./unrecognised";
@@ -22,17 +24,21 @@ export const requestCauses: readonly Cause[] = [
   endpointCertificate,
   kubeconfigCaWrong,
   credentialsNotLoaded,
+  outsideServiceUnavailable,
   credentialsRejected,
   requestsThrottled,
   permissionDenied,
   webhookUnavailable,
   admissionDenied,
+  conversionWebhookUnavailable,
   kmsUnavailable,
   encryptionKeyMissing,
   objectUnreadable,
   etcdRequestsFail,
   nodeDeleted,
   nodeUnready,
+  nodeUnderPressure,
+  kubeletUnreachable,
   requestFails,
 ];
 
@@ -45,5 +51,7 @@ export const possibleEffects: readonly Cause[] = [
   etcdRequestsFail,
   nodeDeleted,
   nodeUnready,
+  nodeUnderPressure,
+  kubeletUnreachable,
   requestFails,
 ];

@@ -50,3 +50,36 @@ export const nodeUnready: Cause = {
           : "read the kubelet's log: `journalctl -u kubelet -n 100`",
       })),
 };
+
+/** The eviction signal and the way to free the resource, by condition. Source: kubernetes pkg/kubelet/eviction/helpers.go. */
+const pressures: Readonly<Record<string, readonly [signals: string, relief: string]>> = {
+  DiskPressure: [
+    "nodefs and imagefs",
+    "free space or inodes (`df -h /var/lib/kubelet /var/lib/containerd`, and `df -i`)",
+  ],
+  MemoryPressure: ["memory.available", "stop what uses the memory (`ps aux --sort=-rss | head`)"],
+  PIDPressure: ["pid.available", "stop what creates the processes (`ps -eo nlwp,pid,args --sort=-nlwp | head`)"],
+};
+
+export const nodeUnderPressure: Cause = {
+  code: "node-under-pressure",
+  explanation: {
+    meaning:
+      "The kubelet evicts pods and admits no new ones, because disk space, memory or process IDs are below an eviction threshold.",
+    cause:
+      "The resource is nearly used up, or `evictionHard` or `evictionSoft` asks for more than the node can keep free.",
+    act: "Free the resource, or lower the threshold in the kubelet's configuration. The condition ends five minutes later, or when the kubelet restarts.",
+    avoid: "Do not wait if the node has no registry: under DiskPressure, the kubelet deletes unused images.",
+  },
+  find: ({ seen, clues }) =>
+    findApiFailures(seen)
+      .filter(({ kind }) => kind === "node-under-pressure")
+      .map(({ problem, evidence, response }) => {
+        const [signals, relief] = pressures[response.pressures?.[0] ?? ""] ?? ["its signal", "free that resource"];
+        return {
+          about: apiComponent,
+          cause: `${problem}: the node is below an eviction threshold, so ${evidence}`,
+          nextStep: `${relief}; if enough is free, lower the evictionHard or evictionSoft threshold for ${signals} in ${clues.kubelet?.configPath || "the kubelet configuration"}; then run \`systemctl restart kubelet\``,
+        };
+      }),
+};

@@ -12,6 +12,7 @@ import {
   startOf,
 } from "../../nodes/api-failures";
 import type { NodeFacts } from "../node-facts";
+import { outsideServiceErrors } from "./outside-services";
 
 /** "network" covers the virtual address, the load balancer and the firewall. */
 export type Hop =
@@ -28,6 +29,9 @@ export type Hop =
   | "encryption"
   | "decoding"
   | "etcd"
+  | "kubelet"
+  | "conversion"
+  | "outside"
   | "unknown";
 
 /** One failed request: an API check's, or one that a component logged. */
@@ -46,7 +50,8 @@ export interface Rejection {
  */
 const patterns: readonly (readonly [Hop, RegExp])[] = [
   // The API server reports these objects as corrupt, but they are intact.
-  ["unknown", /conversion webhook/],
+  ["conversion", /conversion webhook/],
+  ["outside", outsideServiceErrors],
   ["webhook", /failed calling webhook/],
   ["policy", /(admission webhook|ValidatingAdmissionPolicy) .*denied (the )?request/],
   [
@@ -76,7 +81,7 @@ const hopsOfOutcomes: Readonly<Partial<Record<ApiResponse["outcome"], Hop>>> = {
 };
 
 /** The API server retries every second while it cannot load a kind of object, whether or not a client asks for it. */
-const storageHops: readonly Hop[] = ["encryption", "decoding"];
+const storageHops: readonly Hop[] = ["encryption", "decoding", "conversion"];
 
 /** An error must recur for this long to count, unless it explains a failed request. */
 const recurringSeconds = 10;
@@ -126,10 +131,11 @@ export function isLocalServerUp({ seen }: NodeFacts): boolean {
 
 function isServerError({ hop, response }: Rejection): boolean {
   const { status = 0 } = response ?? {};
-  return (status >= 500 || status === 429) && !["network", "throttling", "webhook"].includes(hop);
+  return (status >= 500 || status === 429) && !["network", "throttling", "webhook", "kubelet"].includes(hop);
 }
 
 function hopOfResponse({ check, outcome, status = 0 }: ApiResponse, text: string): Hop {
+  if (check === "kubelet-api") return "kubelet";
   const isProxyError = check === "endpoint" && status >= 502;
   return hopsOfOutcomes[outcome] ?? (isProxyError ? "network" : hopOfText(text));
 }
@@ -155,10 +161,16 @@ function recurring(lines: ApiResults["errors"]): ApiResults["errors"] {
 /** The API server also logs the errors of unrelated clients, so most of its lines count only if it has failed a check. */
 function serverErrors({ seen }: NodeFacts, hasFailedCheck: boolean): readonly Rejection[] {
   const lines = recentErrors(seen, "kube-apiserver");
-  const ofStorage = lines.filter(({ text }) => /cacher/.test(text) && storageHops.includes(hopOfText(text)));
-  if (!hasFailedCheck) return logged("kube-apiserver", recurring(ofStorage));
-  const explaining: readonly Hop[] = [...storageHops, "kms", "etcd"];
+  if (!hasFailedCheck) return logged("kube-apiserver", recurring(lines.filter(({ text }) => isOwnFault(text))));
+  const explaining: readonly Hop[] = [...storageHops, "kms", "etcd", "outside"];
   return logged("kube-apiserver", lines).filter(({ hop }) => explaining.includes(hop));
+}
+
+/** Checks for an error that no client can be blamed for. The checks may not send the kind of request that fails. */
+function isOwnFault(text: string): boolean {
+  const hop = hopOfText(text);
+  if (hop === "webhook") return text.includes("failing closed");
+  return hop === "outside" || (/cacher/.test(text) && storageHops.includes(hop));
 }
 
 function kubeletErrors({ clues, seen, timeSeconds = 0 }: NodeFacts): readonly { readonly text: string }[] {

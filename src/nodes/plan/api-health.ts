@@ -1,12 +1,12 @@
 // Turns the results of a node's API checks into drift, and plans the restart of clients that have not loaded their new credentials.
 
-import { type Finding, note } from "../../core/finding";
 import { shortenMessage } from "../../core/shorten-message";
 import { findLastingApiFailures, findOutdatedClients, slowApiChecks } from "../api-failures";
 import { isKubelet, type NodeDeclaration } from "../declaration";
 import type { NodeDrift } from "../drift";
-import { type ObservedNode, valueIn } from "../observation";
+import type { ObservedNode } from "../observation";
 import type { NodeStep } from "../steps";
+import { noteApi } from "./api-notes";
 
 /** Checks whether the API checks add anything to a plan. */
 export function hasApiResultsToReport(node: ObservedNode): boolean {
@@ -32,18 +32,6 @@ export function diffApi(observed: ObservedNode): readonly NodeDrift[] {
       return { kind: "api-check-failed", node, check: response.check, about, problem, detail: evidence };
     }),
   ];
-}
-
-/** Reports a node that cannot run all of the checks. */
-export function noteApi({ node, api }: ObservedNode): readonly Finding[] {
-  const checks = valueIn(api);
-  if (checks === undefined) return [];
-  const nextStep =
-    "check the cluster by hand: `kubectl get --raw '/readyz?verbose'`, `kubectl get nodes` and `kubectl get secrets -A`";
-  const notChecked = (cause: string) => [note("api-not-checked", node, cause, { nextStep })];
-  if ("skipped" in checks) return notChecked(`did not check that API requests work: ${checks.skipped}`);
-  const hasAdministrator = checks.responses.some(({ kubeconfig }) => kubeconfig.endsWith("admin.conf"));
-  return hasAdministrator ? [] : notChecked("did not check Secrets and writes: the node has no usable admin.conf");
 }
 
 /** Plans a restart for each declared component that has not loaded its credentials. */

@@ -17,7 +17,8 @@ import {
   valueIn,
 } from "../observation";
 import { podName } from "../pod";
-import { diffApi, noteApi } from "./api-health";
+import { diffApi } from "./api-health";
+import { noteApi } from "./api-notes";
 import { alignPod, canonicalPod } from "./canonical-pod";
 import { describeCrashLoop } from "./crash-loop";
 import { diffPods } from "./pod-diff";

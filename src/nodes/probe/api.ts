@@ -3,13 +3,7 @@
 import { isJsonObject, parsedJson, textAt } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
 import { decodeText, recordsOf, valuesOf } from "../../core/probe-output";
-import {
-  type ApiCheckName,
-  type ApiChecks,
-  type ApiResponse,
-  type ApiResults,
-  recentErrorSeconds,
-} from "../api-checks";
+import { type ApiChecks, type ApiResponse, type ApiResults, recentErrorSeconds } from "../api-checks";
 
 const skipReasons: Readonly<Record<string, string>> = {
   curl: "the node has no curl 7.49 or later with OpenSSL or GnuTLS",
@@ -52,7 +46,7 @@ function parseResponse(values: readonly string[]): ApiResponse {
   const isUnconnected = exitCode === "28" && Number(connectSeconds) === 0 && !/SSL|Resolving/.test(text);
   const outcome = isUnconnected ? "not-connected" : (outcomes[exitCode] ?? "cut-off");
   const request = {
-    check: check as ApiCheckName,
+    check: check as ApiResponse["check"],
     kubeconfig: decodeText(kubeconfig),
     kubeconfigChangedAtSeconds: Number(changedAt),
     sentAtSeconds: Number(sentAt),
@@ -62,7 +56,21 @@ function parseResponse(values: readonly string[]): ApiResponse {
   if (outcome !== "answered") return { ...request, message: text.replace(/^curl: \(\d+\) /, "") };
   const answered = { ...request, status: Number(status) };
   if (answered.status >= 300) return { ...answered, message: errorMessage(text) };
-  return { ...answered, ...knownFields({ lease: parseLease(text), ready: parseReady(text) }) };
+  return { ...answered, ...knownFields({ lease: parseLease(text), ready: parseReady(text), ...parseLists(text) }) };
+}
+
+function parseLists(text: string): Pick<ApiResponse, "pressures" | "taints" | "unavailable"> {
+  const matches = (pattern: RegExp) => {
+    const all = [...text.matchAll(pattern)];
+    return all.length === 0 ? undefined : all;
+  };
+  return knownFields({
+    pressures: matches(/^"type":"(\w+Pressure)"/gm)?.map(([, type = ""]) => type),
+    taints: matches(/^"key":"([^"]+)"/gm)?.map(([, key = ""]) => key),
+    unavailable: matches(/^"cells":\["([^"]*)","([^"]*)","False ?\(?(\w*)/gm)?.map(
+      ([, name = "", service = "", reason = ""]) => ({ name, service, reason }),
+    ),
+  });
 }
 
 /** Returns the message of a Status object, which may be truncated, or else the text on one line. */
@@ -82,7 +90,7 @@ function parseLease(text: string): ApiResponse["lease"] {
 }
 
 function parseReady(text: string): ApiResponse["ready"] {
-  const condition = parsedJson(text);
+  const condition = parsedJson(/^\{"type":"Ready".*/m.exec(text)?.[0] ?? "");
   if (!isJsonObject(condition)) return undefined;
   return { status: textAt(condition, "status") ?? "Unknown", message: textAt(condition, "message") ?? "" };
 }

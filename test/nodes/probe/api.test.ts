@@ -17,6 +17,16 @@ import { skip } from "../../skip";
 const secret = "the-content-of-a-secret";
 const ready = '{"type":"Ready","status":"False","reason":"KubeletNotReady","message":"[a \\"quoted\\" {reason}]"}';
 
+const nodeObject =
+  '{"spec":{"taints":[{"key":"node-role.kubernetes.io/control-plane"},{"key":"node.kubernetes.io/unschedulable"}]},' +
+  `"status":{"conditions":[{"type":"PIDPressure","status":"False"},{"type":"DiskPressure","status":"True"},${ready}]}}`;
+const apiServices = JSON.stringify({
+  rows: [
+    { cells: ["v1.apps", "Local", "True", "1h"] },
+    { cells: ["v1beta1.metrics.k8s.io", "kube-system/metrics-server", "False (ServiceNotFound)", "1h"] },
+  ],
+});
+
 describe("the script of the API checks", () => {
   let directory: string;
   let server: Server;
@@ -37,7 +47,8 @@ describe("the script of the API checks", () => {
       requests.push(`${method} ${url}`);
       if (url.includes("/secrets") && isSecretCutOff) response.write(secret, () => response.destroy());
       else if (url.includes("/secrets")) response.end(secret);
-      else if (url.includes("/nodes/")) response.end(`{"status":{"conditions":[{"type":"PIDPressure"},${ready}]}}`);
+      else if (url.includes("/apiservices")) response.end(apiServices);
+      else if (url.includes("/nodes/cp-0?")) response.end(nodeObject);
       else if (method === "GET" && url.includes("/leases/"))
         response.end(
           '{"spec":{"holderIdentity":"cp-0_1","leaseDurationSeconds":15,"renewTime":"2026-01-01T00:00:00.123456Z"}}',
@@ -70,11 +81,19 @@ describe("the script of the API checks", () => {
 
   async function check() {
     const clients = [
-      { check: "kube-scheduler-lease", kubeconfig: "/etc/kubernetes/scheduler.conf", lease: "kube-system/leases/s" },
+      {
+        check: "kube-scheduler-lease",
+        listCheck: "kube-scheduler-list",
+        kubeconfig: "/etc/kubernetes/scheduler.conf",
+        lease: "kube-system/leases/s",
+      },
     ] as const;
     const { text } = apiSection({ nodeName: "cp-0", localServer: `127.0.0.1:${port}`, clients }, 10);
     const script = text.replaceAll("/etc/kubernetes", directory).replaceAll("/var/log/pods", directory);
-    const { stdout } = await promisify(execFile)("sh", ["-c", script]);
+    const { stdout } = await promisify(execFile)("sh", [
+      "-c",
+      `getent() { echo root:x:0:0::${directory}:; }\n${script}`,
+    ]);
     const checks = apiChecksSchema.parse(parseApiChecks(stdout));
     const responses = "responses" in checks ? checks.responses : [];
     return { checks, byName: Object.fromEntries(responses.map((response) => [response.check, response])) };
@@ -82,13 +101,17 @@ describe("the script of the API checks", () => {
 
   it("reads leases, the Ready condition and errors, and writes only as a dry run", async () => {
     const { byName } = await check();
-    expect(Object.keys(byName)).to.have.length(8);
+    expect(Object.keys(byName)).to.have.length(11);
     expect(byName["kube-scheduler-lease"].lease).to.deep.equal({
       holder: "cp-0_1",
       renewedAtSeconds: 1_767_225_600,
       durationSeconds: 15,
     });
     expect(byName.node.ready).to.deep.equal({ status: "False", message: '[a "quoted" {reason}]' });
+    expect(byName.node).to.deep.include({ pressures: ["DiskPressure"], taints: ["node.kubernetes.io/unschedulable"] });
+    expect(byName.aggregated.unavailable).to.deep.equal([
+      { name: "v1beta1.metrics.k8s.io", service: "kube-system/metrics-server", reason: "ServiceNotFound" },
+    ]);
     expect(byName.admission).to.include({ status: 500, message: 'webhook "a.test"' });
     const writes = requests.filter((request) => !request.startsWith("GET "));
     expect(writes).to.have.length(2);
@@ -112,6 +135,20 @@ describe("the script of the API checks", () => {
     const { byName } = await check();
     expect(byName.endpoint.outcome).to.equal("not-connected");
     expect([byName.readyz.status, byName.secrets.status]).to.deep.equal([200, 200]);
+  });
+
+  it("tries kubectl's default kubeconfig only if it is another file for the same server", async () => {
+    const copy = path.join(directory, ".kube/config");
+    fs.mkdirSync(path.dirname(copy));
+    try {
+      const text = read("admin.conf").toString().replace(": certificate", ": ../certificate");
+      fs.writeFileSync(copy, text);
+      expect((await check()).byName["kubeconfig-copy"]).to.include({ kubeconfig: copy, status: 200 });
+      fs.writeFileSync(copy, text.replace(`:${port}`, `:${port}/other`));
+      expect((await check()).byName).not.to.have.property("kubeconfig-copy");
+    } finally {
+      fs.rmSync(path.dirname(copy), { recursive: true });
+    }
   });
 
   it("sends nothing with a kubeconfig that has a second cluster", async () => {

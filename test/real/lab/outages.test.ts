@@ -10,12 +10,17 @@ import { etcdOutages } from "./causes/etcd-outages";
 import { nodeOutages } from "./causes/node-outages";
 import type { Outage } from "./causes/outage";
 import { requestOutages } from "./causes/request-outages";
+import { settingOutages } from "./causes/setting-outages";
 import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
 import { expectExit, logCommand, Project } from "./project";
 import { installPrograms } from "./requirements";
 
 const tools = fs.readFileSync(path.join(__dirname, "causes/outage-tools.sh"), "utf8");
-const outages = chooseCases("outages of a kubeadm node", [...requestOutages, ...nodeOutages, ...etcdOutages], () => "");
+const outages = chooseCases(
+  "outages of a kubeadm node",
+  [...requestOutages, ...nodeOutages, ...settingOutages, ...etcdOutages],
+  () => "",
+);
 
 describe("outages of a kubeadm node", function () {
   this.timeout(12 * 60_000);

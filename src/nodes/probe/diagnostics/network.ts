@@ -15,6 +15,7 @@ export function parseNetwork(stdout: string): Network {
   return {
     ...(valuesOf(records, "listeners").length === 0 ? {} : { listeners: linesOf("listeners").flatMap(parseListener) }),
     addresses: [...new Set(linesOf("addresses"))],
+    ...(valuesOf(records, "loopback-down").length > 0 && { isLoopbackDown: true }),
     rules: linesOf("rules"),
     defaultRules: linesOf("defaults"),
     names: valuesOf(records, "name").map(([name = "", addresses]) => ({

@@ -1,26 +1,13 @@
 // Outages whose cause is in the host, the runtime, the kubelet or a manifest.
 
-import { expect } from "chai";
-import { asPrinted, type Outage } from "./outage";
+import { asPrinted, dropIns, following, type Outage, setKubelet } from "./outage";
 
-const dropIns = "/etc/systemd/system/kubelet.service.d";
 const database = "/var/lib/containerd/io.containerd.metadata.v1.bolt/meta.db";
 
-const setKubelet = (key: string, value: string) =>
-  `sed -i '/^${key}:/d' $kubelet_config; echo '${key}: ${value}' >> $kubelet_config`;
 /** Removes a pod's sandbox, so that the kubelet must create a new one. */
 const removeSandbox = (pod: string) => `crictl rmp -f $(crictl pods -q --name ${pod})`;
 const exportImages = (file: string, pattern: string) =>
   `ctr -n k8s.io images export ${file} $(ctr -n k8s.io images ls -q | grep -v sha256: | grep '${pattern}')`;
-
-/** Returns a fix that makes a change which the next step describes in words, then runs the command that contains `command`. */
-const following =
-  (words: RegExp, change: string, command?: string): Outage["fix"] =>
-  (commands, nextStep) => {
-    expect(nextStep).to.match(words);
-    if (command === undefined) return change;
-    return `${change}\n${commands.find((text) => text.includes(command)) ?? expect.fail(`no ${command} in: ${nextStep}`)}`;
-  };
 
 export const nodeOutages: readonly Outage[] = [
   {

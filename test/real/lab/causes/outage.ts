@@ -1,5 +1,6 @@
 // An outage of a kubeadm node: how to make it, what doctor must say, and how an operator follows that advice.
 
+import { expect } from "chai";
 import type { Program } from "../requirements";
 import type { ExpectedCause } from "./doctor";
 
@@ -20,3 +21,19 @@ export interface Outage extends ExpectedCause {
 
 /** Runs every command of the next step as printed. */
 export const asPrinted = (commands: readonly string[]): string => commands.join("\n");
+
+/** Returns a fix that makes a change which the next step describes in words, then runs the command that contains `command`. */
+export const following =
+  (words: RegExp, change: string, command?: string): Outage["fix"] =>
+  (commands, nextStep) => {
+    expect(nextStep).to.match(words);
+    if (command === undefined) return change;
+    return `${change}\n${commands.find((text) => text.includes(command)) ?? expect.fail(`no ${command} in: ${nextStep}`)}`;
+  };
+
+export const dropIns = "/etc/systemd/system/kubelet.service.d";
+
+export const setKubelet = (key: string, value: string) =>
+  `sed -i '/^${key}:/d' $kubelet_config; echo '${key}: ${value}' >> $kubelet_config`;
+
+export const apply = (objects: string) => `kubectl apply -f - <<END\n${objects.trim()}\nEND`;

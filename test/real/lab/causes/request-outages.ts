@@ -1,6 +1,6 @@
 // Outages whose cause is on the path of an API request: the processes run, and the cluster does not work.
 
-import { asPrinted, type Outage } from "./outage";
+import { apply, asPrinted, type Outage } from "./outage";
 
 const encryptSecrets = `
 mkdir -p /etc/kubernetes/keys
@@ -55,8 +55,6 @@ wait_for 120 is_rejected kube-scheduler
 wait_for 120 is_rejected kube-controller-manager
 kubeadm certs renew scheduler.conf
 kubeadm certs renew controller-manager.conf`;
-
-const apply = (objects: string) => `kubectl apply -f - <<END\n${objects.trim()}\nEND`;
 
 export const requestOutages: readonly Outage[] = [
   {
@@ -134,7 +132,7 @@ webhooks:
   },
   {
     name: "a scheduler without permissions",
-    make: "kubectl delete clusterrolebinding system:kube-scheduler\nkill_programs kube-scheduler",
+    make: "kubectl delete clusterrolebinding system:kube-scheduler",
     code: "permission-denied",
     says: /kube-scheduler/,
     fix: asPrinted,
