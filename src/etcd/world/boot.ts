@@ -184,7 +184,7 @@ function reclaimWipedMembers(world: EtcdWorld): EtcdWorld {
     const group = key === undefined ? undefined : next.groups[key];
     if (key === undefined || group === undefined) return next;
     if (group.heard.includes(data.memberId)) return changeNode(next, name, endProcess(outOfRange));
-    return changeNode(next, name, withMemberData(node, { group: key, revision: 0, term: 0, listed: group.members }));
+    return changeNode(next, name, withMemberData(node, { group: key, revision: 0, term: 1, listed: group.members }));
   }, world);
 }
 

@@ -96,10 +96,18 @@ function leaderOf(world: EtcdWorld, group: RaftGroup, running: readonly EtcdWorl
   );
   if (current !== undefined) return current;
   // A member never votes for a candidate whose log is older than its own.
-  const electable = voters.filter(
-    (node) => peersOf(node).filter((peer) => revisionOf(peer) <= revisionOf(node)).length >= votesNeeded(group),
-  );
+  const votesFor = (node: EtcdWorldNode) => peersOf(node).filter((peer) => revisionOf(peer) <= revisionOf(node)).length;
+  const electable = voters.filter((node) => canCampaign(node) && votesFor(node) >= votesNeeded(group));
   return [...electable].sort((a, b) => revisionOf(a) - revisionOf(b) || (a.name < b.name ? -1 : 1))[0];
+}
+
+/**
+ * Checks whether a member can start an election. A member that joined without data is at term 0 until a leader sends it the log. It grants
+ * votes, but it never campaigns, because raft reads the list of voters from the log. A member that bootstrapped has that list.
+ * Source: etcd server/etcdserver/raft.go (startNode without peers), raft/raft.go (promotable).
+ */
+function canCampaign(node: EtcdWorldNode): boolean {
+  return (memberData(node)?.term ?? 0) > 0;
 }
 
 export function hasQuorum(world: EtcdWorld, key: string): boolean {

@@ -14,9 +14,9 @@ import {
   type DeclaredCluster,
   downNodes,
   entryOfNode,
-  hasNewerElsewhere,
   healthyVoterNames,
   isFoundCorrupt,
+  isGivenUp,
   isQuorate,
   trueCluster,
   trueGroup,
@@ -146,14 +146,6 @@ export const effectCheckers: Readonly<Record<string, (act: CheckedEffect) => str
     return `${step.kind} on ${step.node} may wait ${timeoutSeconds} s, but its script times out after ${stepSecondsMax} s`;
   },
 };
-
-/**
- * Checks whether a declared restore replaces a cluster that is still running. This is the case if the quorum consists of members whose
- * data was wiped, so the cluster has lost acknowledged writes.
- */
-function isGivenUp({ etcd }: DeclaredCluster, world: EtcdWorld): boolean {
-  return etcd.restore !== undefined && hasNewerElsewhere(world);
-}
 
 function findDisorder(act: CheckedEffect): string | undefined {
   const { before, step, effect } = act;

@@ -9,7 +9,7 @@ import { changeNode, type EtcdWorld, votersOf, worldNodes } from "../../etcd/wor
 import type { Fault } from "../faults";
 import type { Violation } from "../violation";
 import { isFullyModelled, type World } from "../world";
-import { healthyVoterNames, isQuorate, trueCluster } from "./truth";
+import { type DeclaredCluster, healthyVoterNames, isGivenUp, isQuorate, trueCluster } from "./truth";
 
 /** The state of a case in which a fault was injected during the plan. */
 export interface FaultedRun {
@@ -24,14 +24,16 @@ export interface FaultedRun {
 
 /** Checks that the repair caused no quorum loss or other damage beyond what the faults alone would cause. */
 export function checkFaultAlone(
-  etcd: EtcdDeclaration | undefined,
+  cluster: DeclaredCluster | undefined,
   start: World,
   { struck, end, fault, isBlind }: FaultedRun,
 ): readonly Violation[] {
   if (start.etcd === undefined || struck.etcd === undefined || end.etcd === undefined) return [];
   const { keepsQuorum, harm: known } = faultAlone(start.etcd, etcdFaultOf(fault));
   const found: Violation[] = [];
-  if (keepsQuorum && !isShrunkBelowThree(etcd) && !isQuorate(end.etcd))
+  // A restore gives up the old quorum on purpose. The restored cluster starts with one member, which tolerates no failure.
+  const isReplaced = cluster !== undefined && isGivenUp(cluster, start.etcd);
+  if (keepsQuorum && !isReplaced && !isShrunkBelowThree(cluster?.etcd) && !isQuorate(end.etcd))
     found.push({
       checker: "quorum-kept",
       text: "quorum was lost, but without the repair the same fault would not have lost it",

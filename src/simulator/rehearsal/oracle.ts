@@ -13,8 +13,10 @@ import {
   type DeclaredCluster,
   downNodes,
   hasNewerElsewhere,
+  hasRevisionGoneBack,
   healthyVoterNames,
   isCutOff,
+  isGivenUp,
   isObservationUnreliable,
   isOutOfReach,
   isQuorate,
@@ -62,6 +64,8 @@ export function justifiedRefusals(subject: DeclaredCluster, world: EtcdWorld): r
   const isSource = (name: string) => !cramped.some((node) => node.name === name);
   const sound = healthyVoterNames(world);
   if (cramped.some(({ name }) => !sound.includes(name))) add(reasons, "etcd-disk-full", "etcd-voter-silent");
+  // A restore over a serving cluster writes a copy of the database to the disks of healthy voters too.
+  if (cramped.length > 0 && isGivenUp(subject, world)) reasons.add("etcd-disk-full");
   // Before the last retired member is removed, a snapshot must be stored on a member that stays.
   const kept = sound.filter((name) => !isRetired(subject.etcd, name));
   if (cramped.length > 0 && !kept.some(isSource)) reasons.add("etcd-no-snapshot");
@@ -80,8 +84,10 @@ export function justifiedRefusals(subject: DeclaredCluster, world: EtcdWorld): r
   // If part of an observation timed out, quorate cannot identify the data of a declared member that is missing from the member list.
   if (distorted.length > 0 && !listsMajority(subject, world)) reasons.add("etcd-forked");
   // If the cluster keeps running after a fault lost writes, only the operator may accept that loss.
-  if ((trueCluster(world)?.revision ?? 0) < (subject.lastRevision ?? 0))
+  if (hasRevisionGoneBack(subject, world)) {
     add(reasons, "etcd-forked", "etcd-unknown", "etcd-revision-went-back");
+    if (isSourceUnfit(subject, world)) add(reasons, "etcd-restore-source");
+  }
   // If a declared restore cannot run yet, the refusal reports what the restore needs.
   if (isHindered && subject.etcd.restore !== undefined)
     add(reasons, "etcd-restore-source", "etcd-restore-node", "etcd-restore-tool", "etcd-quorum-lost");
@@ -111,6 +117,14 @@ export function justifiedRefusals(subject: DeclaredCluster, world: EtcdWorld): r
     }
   }
   return [...reasons].sort();
+}
+
+/** Checks whether the declared restore cannot improve on a serving cluster: its source is one of the members, or an older snapshot. */
+function isSourceUnfit({ etcd }: DeclaredCluster, world: EtcdWorld): boolean {
+  const source = etcd.restore?.source;
+  const cluster = trueCluster(world);
+  if (source === undefined || cluster?.origin !== "adopted" || !isQuorate(world)) return false;
+  return source.kind === "survivor" || source.revision < cluster.revision;
 }
 
 /** Checks whether corrupt members make up at least half of the voting members. */

@@ -103,7 +103,7 @@ export class Cases {
         const end = await up(struck);
         const isBlind = under !== undefined && !isAsked;
         violations.push(
-          ...checkFaultAlone(this.subject.controlPlane.etcd, this.start, {
+          ...checkFaultAlone(clusterOf(this.subject), this.start, {
             struck,
             end: end.world,
             fault: extra.fault,

@@ -54,6 +54,26 @@ export function hasNewerElsewhere(world: EtcdWorld): boolean {
   });
 }
 
+/** Checks whether the true cluster is behind the recorded revision. The lost writes may be on no member any more. */
+export function hasRevisionGoneBack({ lastRevision = 0 }: DeclaredCluster, world: EtcdWorld): boolean {
+  return (trueCluster(world)?.revision ?? 0) < lastRevision;
+}
+
+/**
+ * Checks whether a declared restore replaces a cluster that is still running. This is the case if the cluster has lost acknowledged
+ * writes, because wiped members elected a leader with an old log. Either another member still has those writes, or the cluster has
+ * nothing that the declared snapshot lacks.
+ */
+export function isGivenUp(subject: DeclaredCluster, world: EtcdWorld): boolean {
+  const source = subject.etcd.restore?.source;
+  if (source === undefined) return false;
+  if (hasNewerElsewhere(world)) return true;
+  const cluster = trueCluster(world);
+  // A restored cluster is behind the recorded revision too, if its etcd version cannot bump the revision.
+  if (source.kind !== "snapshot" || cluster === undefined || cluster.origin === "restored") return false;
+  return hasRevisionGoneBack(subject, world) && cluster.revision <= source.revision;
+}
+
 /** Returns the nodes whose member votes in the true cluster. */
 export function trueVoters(world: EtcdWorld): readonly EtcdWorldNode[] {
   const names = new Set(votingNodes(world, trueGroup(world)));

@@ -1,6 +1,6 @@
 version: 1
 name: emptied-quorum
-title: Two empty voters outvote the only member that still has the data, and a restore is requested.
+title: An empty voter is cut off from the leader, the third member may lose its disk too, and a restore is requested.
 source: random exploration
 topology: {kind: etcd, runner: static-pod, members: 3, version: 3.3.27}
 declaration: {restore: {name: explored, source: {kind: backup}}, backupAge: 1m}

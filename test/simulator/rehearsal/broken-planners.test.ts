@@ -58,6 +58,27 @@ const restoring = {
   ...lost,
   declaration: { restore: { name: "night-one", source: { kind: "survivor", node: "cp-0" } } },
 };
+const fromBackup = (backupAge: string) => ({ restore: { name: "night-one", source: { kind: "backup" } }, backupAge });
+/** An empty member elects one that is 100 revisions behind. Then the last member with the newer writes loses its disk. */
+const wentBack = [
+  { at: "0s", fault: { kind: "links-cut", node: "cp-2", peers: ["cp-0"] } },
+  { at: "0s", fault: { kind: "etcd-data-stale", node: "cp-2", revisions: 100 } },
+  fault("disk-lost", "cp-1"),
+  fault("disk-lost", "cp-0"),
+  fault("links-mended", "cp-2"),
+];
+
+/** Plans as if the recorded state and the declared snapshot were both far ahead of the cluster. */
+const overratesSnapshot: EtcdPlanner = (input) => {
+  const { restore } = input.etcd;
+  if (restore?.source.kind !== "snapshot") return planEtcd(input);
+  const revision = 5000;
+  return planEtcd({
+    ...input,
+    etcd: { ...input.etcd, restore: { ...restore, source: { ...restore.source, revision } } },
+    history: { ...input.history, lastRevision: revision },
+  });
+};
 
 const broken: readonly BrokenPlanner[] = [
   {
@@ -212,6 +233,20 @@ const broken: readonly BrokenPlanner[] = [
         ...input,
         etcd: { ...input.etcd, restore: { name: "nobody-asked", source: { kind: "survivor", node: "cp-0" } } },
       }),
+  },
+  {
+    rule: "restore on request",
+    title: "stops a cluster that has lost no writes, to restore an equally recent snapshot",
+    checker: "sound-voter-kept",
+    scenario: { topology: etcd, declaration: fromBackup("0s"), faults: [] },
+    planner: overratesSnapshot,
+  },
+  {
+    rule: "restore on request",
+    title: "stops a cluster that has lost writes, to restore an even older snapshot",
+    checker: "quorum-kept",
+    scenario: { topology: { ...etcd, runner: "systemd" }, declaration: fromBackup("5m"), faults: wentBack },
+    planner: overratesSnapshot,
   },
   {
     rule: "restore on request",
