@@ -36,6 +36,7 @@ import { unitSetupFails } from "./kubelet/unit-setup-fails";
 import { kubeletVersionSkew } from "./kubelet/version-skew";
 import { addressMissing } from "./pods/address-missing";
 import { configurationFileInvalid } from "./pods/configuration-file";
+import { controllersDisabled } from "./pods/controllers-disabled";
 import { etcdClientSettings } from "./pods/etcd-client-settings";
 import { etcdElsewhere } from "./pods/etcd-elsewhere";
 import { executableMissing } from "./pods/executable-missing";
@@ -118,6 +119,7 @@ export const nodeCauses: readonly Cause[] = [
   outOfMemory,
   probeElsewhere,
   probeUnauthorized,
+  controllersDisabled,
 ];
 
 /** The causes that rest on one error line or on a comparison. They are dropped if the same component has a more specific cause. */

@@ -40,6 +40,9 @@ export interface OutdatedClient {
 /** Three lease durations of the scheduler and the controller manager. The kubelet renews its lease every 10 s. */
 const leaseAgeSecondsMax = 45;
 
+/** A live holder renews its lease much sooner than this, whatever duration the lease claims. */
+const leaseDurationSecondsMax = 300;
+
 /** A lease has its holder's time, and another node's clock may differ by this much before it is reported as wrong. */
 const clockSkewSecondsMax = 60;
 
@@ -218,7 +221,9 @@ function judgeLease(node: ObservedNode, owner: string, response: ApiResponse): A
   if (lease === undefined) return { ...failure, problem, evidence: "the lease was never acquired" };
   // The holder of a leader lease is HOSTNAME_UUID.
   const isOwn = pod === undefined || lease.holder.startsWith(`${valueIn(node.host)?.hostName}_`);
-  const ageSecondsMax = Math.max(leaseAgeSecondsMax, lease.durationSeconds) + (isOwn ? 0 : clockSkewSecondsMax);
+  const ageSecondsMax =
+    Math.max(leaseAgeSecondsMax, Math.min(lease.durationSeconds, leaseDurationSecondsMax)) +
+    (isOwn ? 0 : clockSkewSecondsMax);
   if (response.sentAtSeconds - lease.renewedAtSeconds <= ageSecondsMax) return undefined;
   return { ...failure, problem, evidence: `last renewed at ${new Date(lease.renewedAtSeconds * 1000).toISOString()}` };
 }

@@ -24,6 +24,14 @@ const cgroupV1 =
   "failed to validate kubelet configuration, error: kubelet is configured to not run on a host using cgroup v1. cgroup v1 support is unsupported and will be removed in a future release, path: &TypeMeta{Kind:,APIVersion:,}";
 
 export const nodeCases: CauseCases = {
+  "controllers-disabled": {
+    pods: [
+      servers[0],
+      mountedPod("kube-controller-manager", ["--controllers=*,-replicaset-controller,tokencleaner"]),
+      servers[2],
+    ],
+    mentions: /turns off replicaset, so/,
+  },
   "loopback-down": { clues: { network: { ...healthy.network, isLoopbackDown: true } } },
   "unit-setup-fails": {
     change: down("kubelet"),

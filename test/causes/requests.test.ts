@@ -25,9 +25,18 @@ const justStarted = (name: string) =>
     createdAtSeconds: nowSeconds - 10,
   });
 
+const deniedTo = (user: string) =>
+  [25, 2].map((age) =>
+    logLine("kube-controller-manager", `pods is forbidden: User \\"${user}\\" cannot create resource`, age),
+  );
+
 describe("the API checks", () => {
   const harmless: Readonly<Record<string, Parameters<typeof codes>>> = {
     "every check passes": [{}],
+    "the autoscaler may not read a custom metric": [
+      {},
+      deniedTo("system:serviceaccount:kube-system:horizontal-pod-autoscaler"),
+    ],
     "the administrator may not use the proxy to the kubelet": [
       {
         "kubelet-api": failed(
@@ -140,6 +149,17 @@ describe("the API checks", () => {
         [25, 2].map((age) => logLine("kube-apiserver", text, age)),
       ),
     ).to.deep.equal(["conversion-webhook-unavailable"]);
+  });
+
+  it("name controllers whose work is denied while their manager holds its lease", () => {
+    const nextStepFor = (user: string) => find({ change: { api: api({}, deniedTo(user)) } })[0]?.nextStep;
+    expect(nextStepFor("system:kube-controller-manager")).to.contain("--use-service-account-credentials=true");
+    expect(nextStepFor("system:serviceaccount:kube-system:replicaset-controller")).to.contain("restart one API server");
+  });
+
+  it("do not trust a leader lease that claims to last for a day", () => {
+    const lease = { ...leaseOfAge(600).lease, durationSeconds: 86_400 };
+    expect(codes({ "kube-scheduler-lease": { lease } })).to.deep.equal(["request-fails"]);
   });
 
   it("report a fault of the whole cluster once", () => {

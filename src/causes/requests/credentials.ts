@@ -130,11 +130,14 @@ function permissionAdvice(node: NodeFacts, { client, text }: Rejection): string 
   const modes = server?.flag("authorization-mode")?.split(",");
   const needed = client === "kubelet" ? "Node" : "RBAC";
   if (modes?.includes(needed) === false) return `set --authorization-mode=Node,RBAC in ${server?.fileName}`;
-  const user = /User \\?"([^"\\]+)/.exec(text)?.[1];
+  const user = /User \\*"([^"\\]+)/.exec(text)?.[1];
   if (client === "kubectl")
     return `on the node where \`kubeadm init\` ran, run \`${superAdminKubectl} get namespaces\`: if they are all new, etcd has lost its data and needs a restore; otherwise bind the administrators again: \`${superAdminKubectl} create clusterrolebinding kubeadm:cluster-admins --clusterrole=cluster-admin --group=kubeadm:cluster-admins\``;
-  if (client !== "kubelet" && user === `system:${client}`)
-    return `restart one API server, which recreates the built-in roles and bindings: \`${restartCommand("kube-apiserver")}\``;
+  const own = node.server(client);
+  if (user === "system:kube-controller-manager" && own?.flag("use-service-account-credentials") !== "true")
+    return `set --use-service-account-credentials=true in ${own?.fileName}: the built-in roles are bound to the controllers' service accounts`;
+  if (client !== "kubelet" && (user === `system:${client}` || user?.startsWith("system:serviceaccount:kube-system:")))
+    return `restart one API server, which recreates the built-in roles and bindings unless they are annotated with autoupdate=false: \`${restartCommand("kube-apiserver")}\``;
   const asUser =
     user === undefined ? "" : `; list its rights with \`${kubectl} auth can-i --list --as ${quoteWord(user)}\``;
   return `check that the kubeconfig of ${client} has that component's own user${asUser}`;

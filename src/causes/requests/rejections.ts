@@ -7,6 +7,7 @@ import {
   apiResultsOf,
   findApiFailures,
   findOutdatedClients,
+  isTakingOver,
   ownerOf,
   recentErrors,
   startOf,
@@ -105,6 +106,7 @@ export const rejectionsOf = memoized((node: NodeFacts): readonly Rejection[] => 
     ...checks,
     ...serverErrors(node, checks.some(isServerError)),
     ...failingClients.flatMap((pod) => logged(pod, recurring(recentErrors(node.seen, pod)))),
+    ...leaderElectedPods.filter((pod) => node.isWell(pod)).flatMap((pod) => deniedWork(node, pod)),
     ...(isKubeletFailing ? logged("kubelet", kubeletErrors(node)) : []),
   ];
 });
@@ -171,6 +173,15 @@ function isOwnFault(text: string): boolean {
   const hop = hopOfText(text);
   if (hop === "webhook") return text.includes("failing closed");
   return hop === "outside" || (/cacher/.test(text) && storageHops.includes(hop));
+}
+
+/** A component can hold its lease while its real work is denied. The autoscaler also asks for resources that users must grant it. */
+function deniedWork({ seen, timeSeconds = 0 }: NodeFacts, pod: string): readonly Rejection[] {
+  if (isTakingOver(seen, pod, timeSeconds)) return [];
+  const denied = recentErrors(seen, pod).filter(({ text }) =>
+    /is forbidden: User \\*"system:(kube-|serviceaccount:kube-system:(?!horizontal-pod-autoscaler))/.test(text),
+  );
+  return logged(pod, recurring(denied));
 }
 
 function kubeletErrors({ clues, seen, timeSeconds = 0 }: NodeFacts): readonly { readonly text: string }[] {

@@ -79,6 +79,15 @@ kubectl get --request-timeout=3s --raw /apis/example.test/v2/gadgets || true`,
     fix: following(/correct --controllers/, "put_back $manifests/kube-controller-manager.yaml"),
   },
   {
+    name: "controllers without their service accounts",
+    make: `keep $manifests/kube-controller-manager.yaml
+      restarting kube-controller-manager sed -i /--use-service-account-credentials/d $manifests/kube-controller-manager.yaml
+      kubectl create deployment app --image=registry.local/app:1`,
+    code: "permission-denied",
+    says: /kube-controller-manager/,
+    fix: following(/--use-service-account-credentials=true/, "put_back $manifests/kube-controller-manager.yaml"),
+  },
+  {
     name: "a loopback interface that is down",
     make: "ip link set lo down",
     code: "loopback-down",
