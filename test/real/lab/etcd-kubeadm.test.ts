@@ -118,8 +118,7 @@ describeEtcd("stacked etcd of three real kubeadm nodes", function () {
         .rehearsals;
       expect(rehearsal?.kind).to.equal("proved");
       const repaired = await expectRepair(before);
-      const isStep =
-        / control-plane: cp-[012]: (keep etcd|(move|write) etcd\.yaml|start|save|remove|add|promote|create) /;
+      const isStep = /^ +cp-[012]: (keep etcd|(move|write) etcd\.yaml|start|save|remove|add|promote|create) /;
       const done = repaired.split("\n").filter((line) => isStep.test(line));
       expect(done, repaired).to.have.length(rehearsal?.steps.length ?? 0);
       for (const [index, { reason }] of (rehearsal?.steps ?? []).entries())
