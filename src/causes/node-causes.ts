@@ -35,6 +35,7 @@ import { unitProgramMissing } from "./kubelet/unit-program-missing";
 import { unitSetupFails } from "./kubelet/unit-setup-fails";
 import { kubeletVersionSkew } from "./kubelet/version-skew";
 import { addressMissing } from "./pods/address-missing";
+import { apiDisabled } from "./pods/api-disabled";
 import { configurationFileInvalid } from "./pods/configuration-file";
 import { controllersDisabled } from "./pods/controllers-disabled";
 import { etcdClientSettings } from "./pods/etcd-client-settings";
@@ -119,6 +120,7 @@ export const nodeCauses: readonly Cause[] = [
   outOfMemory,
   probeElsewhere,
   probeUnauthorized,
+  apiDisabled,
   controllersDisabled,
 ];
 

@@ -24,6 +24,16 @@ const cgroupV1 =
   "failed to validate kubelet configuration, error: kubelet is configured to not run on a host using cgroup v1. cgroup v1 support is unsupported and will be removed in a future release, path: &TypeMeta{Kind:,APIVersion:,}";
 
 export const nodeCases: CauseCases = {
+  "api-disabled": {
+    pods: apiServerWith("--runtime-config=batch/v1alpha1=false,scheduling.k8s.io/v1=false"),
+    containers: [
+      exitedContainer(
+        "kube-apiserver",
+        "failed to list *v1.PriorityClass: the server could not find the requested resource (get priorityclasses.scheduling.k8s.io)",
+      ),
+    ],
+    mentions: /priorityclasses/,
+  },
   "controllers-disabled": {
     pods: [
       servers[0],

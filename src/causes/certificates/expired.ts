@@ -7,6 +7,7 @@ import { commonNameOf, factsOf } from "../../certificates/pem";
 import { checkValidity } from "../../certificates/rules";
 import type { Cause, CauseFinding } from "../cause";
 import { depthOf } from "../dependencies";
+import { kubeletCredentialsMissing, rotatedCertificate } from "../kubelet/credentials-missing";
 import { certificatesOf, certificateUses } from "./uses";
 
 export const certificateExpired: Cause = {
@@ -25,6 +26,7 @@ export const certificateExpired: Cause = {
     const used = certificateUses(node).flatMap(({ about, path, certificate }): readonly CauseFinding[] => {
       const fault = checkValidity(factsOf(certificate), timeSeconds);
       if (fault === undefined) return [];
+      if (path === rotatedCertificate && kubeletCredentialsMissing.find(node, []).length > 0) return [];
       const cause = `${path}: the certificate of ${subjectOf(certificate)} ${describeFault(fault, toMinute)}`;
       return [{ ...kindOf(fault), about, path, cause, nextStep: renewalAdvice(path) }];
     });

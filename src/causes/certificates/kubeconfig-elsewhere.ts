@@ -2,6 +2,7 @@
 
 import { apiComponent, apiResultsOf } from "../../nodes/api-failures";
 import type { Cause } from "../cause";
+import { isUnresolved } from "../host/name-unknown";
 import type { NodeFacts } from "../node-facts";
 import { isOwnHost } from "../requests/endpoint";
 import { userOf } from "./uses";
@@ -26,6 +27,7 @@ export const kubeconfigElsewhere: Cause = {
       const user = userOf(node, path);
       const isAnswered = responses.some(({ kubeconfig, outcome }) => kubeconfig === path && outcome === "answered");
       if (user === undefined || isAnswered || server === endpoint || isOwnServer(node, server)) return [];
+      if (isUnresolved(node, server)) return [];
       const hasFailed = responses.some(({ kubeconfig, outcome }) => kubeconfig === path && outcome !== "timed-out");
       const found = {
         about: user,

@@ -30,7 +30,7 @@ const kubeletSubjects: Subjects = [
   [/eviction (signal|threshold)|eviction percentage|grace period must/i, "evictionHard and evictionSoft"],
   [/reserved-cpus|reservedSystemCPUs|static policy requires/i, "reservedSystemCPUs, systemReserved and kubeReserved"],
   [
-    /cannot reserve|resource quantity|parse quantity|reserved memory|memory reservation/i,
+    /cannot reserve|has a reservation of|resource quantity|parse quantity|reserved memory|memory reservation/i,
     "systemReserved, kubeReserved and reservedMemory",
   ],
   [
@@ -85,6 +85,11 @@ export const settingRejected: Cause = {
     }),
 };
 
+/** Returns the kubelet settings that an error is about, if it has a known subject. */
+export function kubeletSettingsIn(text: string): string | undefined {
+  return kubeletSubjects.find(([error]) => error.test(text))?.[1];
+}
+
 function findSetting(node: NodeFacts, program: string, text: string) {
   const within = (file: string, settings: string | undefined) =>
     settings === undefined ? undefined : { file, settings };
@@ -95,7 +100,7 @@ function findSetting(node: NodeFacts, program: string, text: string) {
     return within("/etc/containerd/config.toml or a file that it imports", subjectIn(containerdSubjects));
   if (program !== "kubelet") return undefined;
   const file = `${node.clues.kubelet?.configPath || "the kubelet configuration"} or the kubelet's flags`;
-  return within(file, subjectIn(kubeletSubjects) ?? (flagsIn(text).join(" and ") || undefined));
+  return within(file, kubeletSettingsIn(text) ?? (flagsIn(text).join(" and ") || undefined));
 }
 
 function flagsIn(text: string): readonly string[] {

@@ -6,7 +6,7 @@ import type { NodeFacts } from "../node-facts";
 import { dataDirectoryOf, isBoshJob, matchExitError, settingsFileOf } from "./member";
 
 /** Source: etcd server/etcdserver/bootstrap.go and server/etcdmain/etcd.go. */
-const denied =
+export const dataDenied =
   /(?:cannot access (?:data|member) directory|(?:list|listing) data dir|member\/(?:wal|snap)).*permission denied/;
 
 export const etcdDataInaccessible: Cause = {
@@ -19,7 +19,7 @@ export const etcdDataInaccessible: Cause = {
     avoid: "Do not replace the member: its data is intact.",
   },
   find: (node) => {
-    const error = matchExitError(node, denied);
+    const error = matchExitError(node, dataDenied);
     if (error === undefined) return [];
     return [
       {

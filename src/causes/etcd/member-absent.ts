@@ -25,6 +25,7 @@ export const etcdMemberAbsent: Cause = {
     return [
       {
         about: "etcd",
+        alsoAbout: ["quorum"],
         cause: `etcd has no leader: the member at ${where} is not participating, and is not running on any of the checked nodes`,
         nextStep:
           "start that member; if it never ran, rebuild etcd from the remaining member (run `quorate preview` to see how)",

@@ -1,6 +1,7 @@
 // Detects a missing or invalid kubelet configuration.
 
 import type { Cause } from "../cause";
+import { kubeletSettingsIn } from "../errors/setting-rejected";
 import { cgroupV1Refusal } from "../host/cgroup-v1";
 import { errorText, matchUnitErrors } from "../log-search";
 
@@ -39,7 +40,8 @@ export const kubeletConfigurationBroken: Cause = {
     if (value === undefined || cgroupV1Refusal.test(value.line) || /kubeconfig|client config/.test(value.line))
       return [];
     const path = node.clues.kubelet?.configPath || "the kubelet configuration";
-    return [finding("", value.match[1] ?? "", value.line, `fix that setting in ${path} or in the kubelet's flags`)];
+    const settings = kubeletSettingsIn(value.line) ?? "that setting";
+    return [finding("", value.match[1] ?? "", value.line, `fix ${settings} in ${path} or in the kubelet's flags`)];
   },
 };
 

@@ -5,7 +5,7 @@ import { valueIn } from "../../nodes/observation";
 import type { Cause } from "../cause";
 import { matchUnitErrors } from "../log-search";
 
-const rotated = "/var/lib/kubelet/pki/kubelet-client-current.pem";
+export const rotatedCertificate = "/var/lib/kubelet/pki/kubelet-client-current.pem";
 
 /** Newer kubelets include the file name in this message. Source: kubernetes pkg/kubelet/certificate/bootstrap/bootstrap.go. */
 const expiredCertificate = /part of the existing bootstrap client certificate\b.*? is expired: (\d{4}-\d\d-\d\d)/i;
@@ -31,12 +31,13 @@ export const kubeletCredentialsMissing: Cause = {
     const line = found?.line ?? expired?.line;
     if (line === undefined) return [];
     const expiry = expired?.match[1];
-    const isDamaged = matchUnitErrors(node, ["kubelet"], damagedFile).length > 0 || node.file(rotated)?.bytes === 0;
+    const isDamaged =
+      matchUnitErrors(node, ["kubelet"], damagedFile).length > 0 || node.file(rotatedCertificate)?.bytes === 0;
     let problem = "the kubelet has no usable certificate";
-    if (isDamaged) problem += ` (${rotated} is empty or damaged)`;
+    if (isDamaged) problem += ` (${rotatedCertificate} is empty or damaged)`;
     else if (expiry !== undefined) problem = `the kubelet's certificate expired on ${expiry}`;
     // The kubelet loads the rotated certificate even if its kubeconfig embeds another.
-    const moveAside = isDamaged ? `mv ${rotated} "$(mktemp -d)" && ` : "";
+    const moveAside = isDamaged ? `mv ${rotatedCertificate} "$(mktemp -d)" && ` : "";
     return [
       {
         about: "kubelet",

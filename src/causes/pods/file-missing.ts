@@ -2,6 +2,7 @@
 
 import type { Cause, CauseFinding } from "../cause";
 import { restoreAdvice } from "../certificates/damaged";
+import { dataDenied } from "../etcd/data-inaccessible";
 import { matchServerErrors, matchUnitErrors } from "../log-search";
 import type { NodeFacts, ServerFacts } from "../node-facts";
 
@@ -38,6 +39,7 @@ function describe(
   line: string,
 ): readonly CauseFinding[] {
   const place = line.includes("hostPath type check failed") ? path : server.onHost(path);
+  if (server.name === "etcd" && dataDenied.test(line)) return [];
   const file = place === undefined ? undefined : node.file(place);
   const isEmpty = file?.kind === "file" && file.bytes === 0;
   const hasContent = file?.kind === "file" && !isEmpty;
@@ -77,11 +79,14 @@ function findKubeletFile(node: NodeFacts): readonly CauseFinding[] {
   }));
 }
 
-/** Finds unhealthy servers that logged no error but have a flag that points to a missing file. */
+/** A flag that names a file to read. Other paths, such as logs and data directories, are created by the server. */
+const inputFlag = /^--(?!log-)[\w-]*(?:file|certificate|key|config)=(\/[\w./+-]+)$/;
+
+/** Finds unhealthy servers that have a flag that points to a missing file, and that fail before they can log it. */
 function findUnloggedMissingFiles(node: NodeFacts, reported: ReadonlySet<string>): readonly CauseFinding[] {
   return node.servers.flatMap((server) => {
-    if (server.isWell || reported.has(server.name) || server.errors.length > 0) return [];
-    const paths = server.args.flatMap((word) => /^--[\w-]+=(\/[\w./+-]+)$/.exec(word)?.[1] ?? []);
+    if (server.isWell || reported.has(server.name)) return [];
+    const paths = server.args.flatMap((word) => inputFlag.exec(word)?.[1] ?? []);
     const missing = paths.flatMap((path) => {
       const place = server.onHost(path);
       const kind = place === undefined ? undefined : node.file(place)?.kind;

@@ -27,7 +27,7 @@ export const outOfMemory: Cause = {
         {
           about: pod.name,
           cause: `${pod.name} was killed: out of memory`,
-          evidence: line?.text ?? oomKilled?.message ?? atStart?.slice(0, 600),
+          evidence: line?.text ?? atStart?.slice(0, 600) ?? "its container ended with the reason OOMKilled",
           nextStep: `raise \`resources.limits.memory\` in ${pod.fileName}, or check what else uses the memory: \`ps aux --sort=-rss | head\``,
         },
       ];

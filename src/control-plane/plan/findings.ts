@@ -5,6 +5,7 @@ import { type Finding, fault, note, shellDeniedCode } from "../../core/finding";
 import { type JsonObject, mapValues } from "../../core/json";
 import { isTimeoutCode } from "../../core/probe-timeout";
 import type { EtcdHistory } from "../../etcd/assessment";
+import { unrecordedRevisionKind } from "../../etcd/etcd-plan";
 import { timeFaults } from "../../etcd/plan/certificates";
 import { isKubelet } from "../../nodes/declaration";
 import { describeUnreadable, podUnprobedKind } from "../../nodes/drift";
@@ -38,6 +39,8 @@ export function findFaults(
   const observed = observations.filter((observation) => observation.kind === "observed");
   const notes = plan.notes
     .filter(({ nextStep }) => nextStep !== undefined)
+    // Without a stack, there is no revision to record.
+    .filter(({ kind }) => history !== undefined || kind !== unrecordedRevisionKind)
     .map((finding) => ({ ...finding, about: "host" }));
   const findings = [
     ...plan.blockers.map(blockerFinding),

@@ -88,6 +88,14 @@ kubectl get --request-timeout=3s --raw /apis/example.test/v2/gadgets || true`,
     fix: following(/--use-service-account-credentials=true/, "put_back $manifests/kube-controller-manager.yaml"),
   },
   {
+    name: "an API that the API server needs and does not serve",
+    make: `keep $manifests/kube-apiserver.yaml
+      sed -i 's#- --secure-port=.*#&\\n    - --runtime-config=scheduling.k8s.io/v1=false#' $manifests/kube-apiserver.yaml`,
+    code: "api-disabled",
+    says: /priorityclasses/,
+    fix: following(/remove scheduling.k8s.io\/v1=false/, "put_back $manifests/kube-apiserver.yaml"),
+  },
+  {
     name: "a loopback interface that is down",
     make: "ip link set lo down",
     code: "loopback-down",
