@@ -91,10 +91,14 @@ export function slowApiChecks(node: ObservedNode): readonly ApiCheckName[] {
   return results === undefined ? [] : apiCheckNames.filter((name) => isSlowCheck(results, name));
 }
 
-/** Returns a pod's errors of the last half minute, newest first. Only those of a running container count. */
-export function recentErrors(node: ObservedNode, pod: string): ApiResults["errors"] {
+/** Returns a pod's latest errors, newest first. Only those of a running container count. */
+export function recentErrors(
+  node: ObservedNode,
+  pod: string,
+  ageSecondsMax = recentErrorSeconds,
+): ApiResults["errors"] {
   const { errors = [], timeSeconds = 0 } = apiResultsOf(node) ?? {};
-  const since = Math.max(timeSeconds - recentErrorSeconds, startOf(node, pod) ?? Number.POSITIVE_INFINITY);
+  const since = Math.max(timeSeconds - ageSecondsMax, startOf(node, pod) ?? Number.POSITIVE_INFINITY);
   return errors.filter((error) => error.pod === pod && error.atSeconds >= since).reverse();
 }
 

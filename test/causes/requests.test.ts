@@ -157,6 +157,14 @@ describe("the API checks", () => {
     expect(nextStepFor("system:serviceaccount:kube-system:replicaset-controller")).to.contain("restart one API server");
   });
 
+  it("name controllers without service accounts also between their retries", () => {
+    const lines = deniedTo("system:kube-controller-manager").map((line) => ({
+      ...line,
+      atSeconds: line.atSeconds - 300,
+    }));
+    expect(codes({}, lines)).to.deep.equal(["permission-denied"]);
+  });
+
   it("do not trust a leader lease that claims to last for a day", () => {
     const lease = { ...leaseOfAge(600).lease, durationSeconds: 86_400 };
     expect(codes({ "kube-scheduler-lease": { lease } })).to.deep.equal(["request-fails"]);

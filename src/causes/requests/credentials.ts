@@ -8,7 +8,7 @@ import { renewalAdvice } from "../certificates/expired";
 import type { NodeFacts } from "../node-facts";
 import { kubectl, restartCommand, superAdminKubectl } from "./commands";
 import { isOwnHost } from "./endpoint";
-import { isLocalServerUp, type Rejection, rejectedClients } from "./rejections";
+import { isLocalServerUp, type Rejection, rejectedClients, usesServiceAccounts } from "./rejections";
 
 export const credentialsNotLoaded: Cause = {
   code: "credentials-not-loaded",
@@ -134,7 +134,7 @@ function permissionAdvice(node: NodeFacts, { client, text }: Rejection): string 
   if (client === "kubectl")
     return `on the node where \`kubeadm init\` ran, run \`${superAdminKubectl} get namespaces\`: if they are all new, etcd has lost its data and needs a restore; otherwise bind the administrators again: \`${superAdminKubectl} create clusterrolebinding kubeadm:cluster-admins --clusterrole=cluster-admin --group=kubeadm:cluster-admins\``;
   const own = node.server(client);
-  if (user === "system:kube-controller-manager" && own?.flag("use-service-account-credentials") !== "true")
+  if (user === "system:kube-controller-manager" && !usesServiceAccounts(node))
     return `set --use-service-account-credentials=true in ${own?.fileName}: the built-in roles are bound to the controllers' service accounts`;
   if (client !== "kubelet" && (user === `system:${client}` || user?.startsWith("system:serviceaccount:kube-system:")))
     return `restart one API server, which recreates the built-in roles and bindings unless they are annotated with autoupdate=false: \`${restartCommand("kube-apiserver")}\``;

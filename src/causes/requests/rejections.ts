@@ -86,6 +86,8 @@ const storageHops: readonly Hop[] = ["encryption", "decoding", "conversion"];
 
 /** An error must recur for this long to count, unless it explains a failed request. */
 const recurringSeconds = 10;
+/** The longest pause before a controller retries. Source: client-go util/workqueue/default_rate_limiters.go. */
+const retrySecondsMax = 1000;
 
 /** Returns the failed checks first, then the log lines, newest first. */
 export const rejectionsOf = memoized((node: NodeFacts): readonly Rejection[] => {
@@ -176,12 +178,21 @@ function isOwnFault(text: string): boolean {
 }
 
 /** A component can hold its lease while its real work is denied. The autoscaler also asks for resources that users must grant it. */
-function deniedWork({ seen, timeSeconds = 0 }: NodeFacts, pod: string): readonly Rejection[] {
+function deniedWork(node: NodeFacts, pod: string): readonly Rejection[] {
+  const { seen, timeSeconds = 0 } = node;
   if (isTakingOver(seen, pod, timeSeconds)) return [];
-  const denied = recentErrors(seen, pod).filter(({ text }) =>
+  // Without this flag the denial lasts as long as the container, although the controllers retry less and less often.
+  const isLasting = pod === "kube-controller-manager" && !usesServiceAccounts(node);
+  const denied = recentErrors(seen, pod, isLasting ? retrySecondsMax : recentErrorSeconds).filter(({ text }) =>
     /is forbidden: User \\*"system:(kube-|serviceaccount:kube-system:(?!horizontal-pod-autoscaler))/.test(text),
   );
   return logged(pod, recurring(denied));
+}
+
+/** Checks whether each controller sends its requests as its own service account. */
+export function usesServiceAccounts(node: NodeFacts): boolean {
+  const args = node.server("kube-controller-manager")?.args ?? [];
+  return args.some((word) => /^--use-service-account-credentials(=true)?$/.test(word));
 }
 
 function kubeletErrors({ clues, seen, timeSeconds = 0 }: NodeFacts): readonly { readonly text: string }[] {
