@@ -62,8 +62,9 @@ export function doctorResult(
   const isIncomplete = slow.length > 0 || unchecked > 0 || unobserved.length > 0 || observedCount === 0;
   const count = countText(observedCount, others.length > 0 ? "instance" : "node");
   const found = `${faults === 0 ? "no problems" : countText(faults, "problem")} found on ${count}`;
+  const isInconclusive = faults === 0 && slow.length > 0;
   const clauses = [
-    observedCount === 0 ? "no instance was checked" : found,
+    observedCount === 0 ? "no instance was checked" : isInconclusive ? "the check is incomplete" : found,
     ...(unreachable.length === 0 ? [] : [`could not reach ${unreachable.join(", ")}`]),
     ...(slow.length === 0 ? [] : [`${slow.join(", ")} timed out`]),
     ...(unobserved.length === 0 ? [] : [`not observed: ${unobserved.join(" and ")}`]),

@@ -36,7 +36,7 @@ export function timeoutAdvice(
   if (timeoutSeconds >= probeTimeoutSecondsMax) return { nextStep: find, nextActions: [fix] };
   const value = Math.min(timeoutSeconds * retryFactorMax, probeTimeoutSecondsMax);
   return {
-    nextStep: `increase the timeout with \`--probe-timeout ${value}\` or \`quorate:probeTimeoutSeconds: ${value}\`, or ${find}`,
+    nextStep: `allow ${Math.round((value / timeoutSeconds) * 10) / 10} times as long with \`--probe-timeout ${value}\` or \`quorate:probeTimeoutSeconds: ${value}\`, or ${find}`,
     nextActions: [{ kind: "edit-declaration", edits: [{ path: ["probeTimeoutSeconds"], value }] }, fix],
   };
 }

@@ -25,7 +25,7 @@ describe("a node that needs a probe timeout of 60 s", function () {
       const output = expectExit(await run(...command), 5);
       expect(output)
         .to.contain("cp-1 timed out")
-        .and.not.to.match(/cannot be reached|could not reach|drifted/);
+        .and.not.to.match(/cannot be reached|could not reach|drifted|No problems found/);
       expectExit(await run(...command, "--probe-timeout", "60"), 0);
     });
 
