@@ -10,6 +10,9 @@ const runcEnd = /(executable file not found in \$PATH|no such file or directory|
 /** The klog header: level, date, time, process and source line. */
 const klogHead = /\b[IWEF]\d{4} \d\d:\d\d:\d\d\.\d+ +\d+ [\w.-]+:\d+\] /g;
 
+/** A Go struct that a controller prints in full, up to the error that follows it. */
+const goStruct = /&\w+\.\w+\{.*\}(?=: )/g;
+
 /** A flat JSON log object. A truncated object extends to the end of its line. */
 const logged = /\{(?=")(?:[^{}"\n]|"(?:[^"\\\n]|\\.)*")*(?:\}|"?[^{}\n]*$)/gm;
 
@@ -19,6 +22,7 @@ export function shortenMessage(text: string): string {
     .replace(logged, (line) => jsonLogMessage(line) ?? line)
     .replace(wrappers, "")
     .replace(runcEnd, "$1")
+    .replace(goStruct, "...")
     .replace(klogHead, "")
     .trim();
 }

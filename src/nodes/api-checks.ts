@@ -35,6 +35,9 @@ export type LeaderElectedPod = (typeof leaderElectedPods)[number];
 /** A failing component retries, and logs its error again, within this time. */
 export const recentErrorSeconds = 35;
 
+/** The longest pause before a controller retries. Source: client-go util/workqueue/default_rate_limiters.go. */
+export const retrySecondsMax = 1000;
+
 const responseSchema = z.object({
   check: z.enum([...apiCheckNames, ...advisoryCheckNames]),
   kubeconfig: z.string().describe("The file whose credentials were used."),
@@ -69,7 +72,7 @@ export const apiChecksSchema = z.union([
     responses: z.array(responseSchema),
     errors: z
       .array(z.object({ pod: z.string(), atSeconds: seconds, text: z.string() }))
-      .describe("The errors of the last half minute in the newest log of each control-plane pod, oldest first."),
+      .describe("The latest errors in the newest log of each control-plane pod, oldest first."),
   }),
 ]);
 

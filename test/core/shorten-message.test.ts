@@ -19,6 +19,12 @@ describe("shortenMessage", () => {
       );
   });
 
+  it("leaves out a printed Go struct", () => {
+    const line =
+      "error syncing item &garbagecollector.node{owners:[]v1.OwnerReference{v1.OwnerReference{}}}: forbidden";
+    expect(shortenMessage(line)).to.equal("error syncing item ...: forbidden");
+  });
+
   it("drops the klog header, and changes nothing else", () => {
     const line =
       'E0102 03:04:05.678901       1 run.go:74] "command failed" err="open /etc/x: no such file or directory"';

@@ -2,7 +2,13 @@
 
 import { memoized } from "../../core/memoized";
 import { shortenMessage } from "../../core/shorten-message";
-import { type ApiResponse, type ApiResults, leaderElectedPods, recentErrorSeconds } from "../../nodes/api-checks";
+import {
+  type ApiResponse,
+  type ApiResults,
+  leaderElectedPods,
+  recentErrorSeconds,
+  retrySecondsMax,
+} from "../../nodes/api-checks";
 import {
   apiResultsOf,
   findApiFailures,
@@ -86,8 +92,6 @@ const storageHops: readonly Hop[] = ["encryption", "decoding", "conversion"];
 
 /** An error must recur for this long to count, unless it explains a failed request. */
 const recurringSeconds = 10;
-/** The longest pause before a controller retries. Source: client-go util/workqueue/default_rate_limiters.go. */
-const retrySecondsMax = 1000;
 
 /** Returns the failed checks first, then the log lines, newest first. */
 export const rejectionsOf = memoized((node: NodeFacts): readonly Rejection[] => {

@@ -3,7 +3,7 @@
 import { isJsonObject, parsedJson, textAt } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
 import { decodeText, recordsOf, valuesOf } from "../../core/probe-output";
-import { type ApiChecks, type ApiResponse, type ApiResults, recentErrorSeconds } from "../api-checks";
+import { type ApiChecks, type ApiResponse, type ApiResults, recentErrorSeconds, retrySecondsMax } from "../api-checks";
 
 const skipReasons: Readonly<Record<string, string>> = {
   curl: "the node has no curl 7.49 or later with OpenSSL or GnuTLS",
@@ -35,7 +35,10 @@ export function parseApiChecks(stdout: string): ApiChecks | undefined {
     responses: valuesOf(records, "response").map(parseResponse),
     errors: valuesOf(records, "log")
       .flatMap(([pod = "", log]) => parseErrors(pod, decodeText(log)))
-      .filter(({ atSeconds }) => atSeconds >= timeSeconds - recentErrorSeconds),
+      .filter(
+        ({ pod, atSeconds }) =>
+          timeSeconds - atSeconds <= (pod === "kube-controller-manager" ? retrySecondsMax : recentErrorSeconds),
+      ),
   };
 }
 

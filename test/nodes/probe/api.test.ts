@@ -118,6 +118,18 @@ describe("the script of the API checks", () => {
     for (const write of writes) expect(write).to.contain("dryRun=All");
   });
 
+  it("keeps the cause at the end of a long log line, until the controller's next retry", async () => {
+    const logs = path.join(directory, "kube-system_kube-controller-manager-cp-0_1", "kube-controller-manager");
+    const loggedAt = new Date(Date.now() - 300_000).toISOString();
+    fs.mkdirSync(logs, { recursive: true });
+    const line = `${loggedAt} stderr F E0101 00:00:00.000000 1 garbagecollector.go:365] ${"x".repeat(2000)}: is forbidden`;
+    fs.writeFileSync(path.join(logs, "0.log"), `${line}\n`);
+    const { checks } = await check().finally(() => fs.rmSync(logs, { recursive: true }));
+    const [error] = "errors" in checks ? checks.errors : [];
+    expect(error?.text).to.match(/^E0101 .*x \.\.\. x+: is forbidden$/);
+    expect(error?.text.length).to.be.below(900);
+  });
+
   it("keeps the content of Secrets on the node, also if the response breaks off", async () => {
     for (const outcome of ["answered", "cut-off"]) {
       isSecretCutOff = outcome === "cut-off";
