@@ -127,6 +127,7 @@ describe("the API checks", () => {
   it("name a webhook that fails the requests of other clients, but none of the checks", () => {
     const lines = [25, 2].map((age) => logLine("kube-apiserver", `failing closed: ${webhookError}`, age));
     expect(codes({}, lines)).to.deep.equal(["webhook-unavailable"]);
+    expect(find({ change: { api: api({}, lines) } })[0]?.nextStep).to.match(/^if you have just fixed the webhook/);
   });
 
   it("name a scheduler that has lost its permissions but keeps its lease", () => {

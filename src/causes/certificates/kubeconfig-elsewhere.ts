@@ -4,6 +4,7 @@ import { apiComponent, apiResultsOf } from "../../nodes/api-failures";
 import type { Cause } from "../cause";
 import { isUnresolved } from "../host/name-unknown";
 import type { NodeFacts } from "../node-facts";
+import { restartCommand } from "../requests/commands";
 import { isOwnHost } from "../requests/endpoint";
 import { userOf } from "./uses";
 
@@ -29,15 +30,16 @@ export const kubeconfigElsewhere: Cause = {
       if (user === undefined || isAnswered || server === endpoint || isOwnServer(node, server)) return [];
       if (isUnresolved(node, server)) return [];
       const hasFailed = responses.some(({ kubeconfig, outcome }) => kubeconfig === path && outcome !== "timed-out");
+      const right = endpoint ?? usual;
+      const setServer = right === undefined ? `fix \`server\` in ${path}` : `set \`server: ${right}\` in ${path}`;
       const found = {
         about: user,
         alsoAbout: hasFailed ? [apiComponent] : [],
         evidence: `${path}: server: ${server}`,
-        nextStep: `fix \`server\` in ${path}, then restart ${user}`,
+        nextStep: `${setServer}, then restart ${user}: \`${restartCommand(user)}\``,
       };
       if (addressesDiffer && hasNoListener(node, server))
         return [{ ...found, cause: `${user} connects to the API server at ${server}, but nothing is listening there` }];
-      const right = endpoint ?? usual;
       if (right === undefined || server === right || (node.isWell(user) && !hasFailed)) return [];
       return [
         {

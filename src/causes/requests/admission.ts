@@ -1,6 +1,7 @@
 // Detects requests that the API server refuses after it has authorized them: request limits, webhooks and admission policies.
 
 import { quoteWord } from "../../core/quote";
+import { recentErrorSeconds } from "../../nodes/api-checks";
 import { apiComponent } from "../../nodes/api-failures";
 import type { Cause } from "../cause";
 import { kubectl, superAdminKubectl } from "./commands";
@@ -35,13 +36,22 @@ export const webhookUnavailable: Cause = {
   },
   isClusterWide: true,
   find: (node) =>
-    rejectionAt(node, "webhook").map(({ text }) => {
+    rejectionAt(node, "webhook").map(({ text, response }) => {
       const name = webhookName(text);
+      const nextStep = `start the webhook's server, or ${removeWebhook(name)}`;
+      // The log still has the error for a while after the fix.
+      if (response === undefined)
+        return {
+          about: apiComponent,
+          cause: `some writes failed in the last ${recentErrorSeconds} seconds, because the admission webhook ${name} could not be called`,
+          evidence: text,
+          nextStep: `if you have just fixed the webhook, check again in a minute; otherwise ${nextStep}`,
+        };
       return {
         about: apiComponent,
         cause: `writes fail, because the admission webhook ${name} cannot be called`,
         evidence: text,
-        nextStep: `start the webhook's server, or ${removeWebhook(name)}`,
+        nextStep,
       };
     }),
 };
