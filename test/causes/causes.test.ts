@@ -340,6 +340,21 @@ describe("findCauses", () => {
       expectWording([first?.cause, `next: ${first?.nextStep}`]);
     });
 
+  it("does not advise the address that a failing kubeconfig already has", () => {
+    const kubeconfigs = Object.entries({ kubelet: 6443, "controller-manager": 6444, scheduler: 6444 }).map(
+      ([name, port]) => ({
+        path: `/etc/kubernetes/${name}.conf`,
+        server: `https://10.0.0.10:${port}`,
+        certificatePath: "",
+        authority: "",
+        certificate: "",
+      }),
+    );
+    const clues = { certificates: { ...healthy.certificates, kubeconfigs } };
+    const [first] = find({ ...cases["kubeconfig-elsewhere"], clues });
+    expect(first?.nextStep).to.match(/^fix `server` in \/etc\/kubernetes\/scheduler\.conf/);
+  });
+
   it("has a test case for every cause", () => {
     expect([...Object.keys(cases), ...byCertificates].sort()).to.deep.equal(causes.map(({ code }) => code).sort());
   });

@@ -30,7 +30,7 @@ export const kubeconfigElsewhere: Cause = {
       if (user === undefined || isAnswered || server === endpoint || isOwnServer(node, server)) return [];
       if (isUnresolved(node, server)) return [];
       const hasFailed = responses.some(({ kubeconfig, outcome }) => kubeconfig === path && outcome !== "timed-out");
-      const right = endpoint ?? usual;
+      const right = endpoint ?? (usual === server ? undefined : usual);
       const setServer = right === undefined ? `fix \`server\` in ${path}` : `set \`server: ${right}\` in ${path}`;
       const found = {
         about: user,
@@ -40,7 +40,7 @@ export const kubeconfigElsewhere: Cause = {
       };
       if (addressesDiffer && hasNoListener(node, server))
         return [{ ...found, cause: `${user} connects to the API server at ${server}, but nothing is listening there` }];
-      if (right === undefined || server === right || (node.isWell(user) && !hasFailed)) return [];
+      if (right === undefined || (node.isWell(user) && !hasFailed)) return [];
       return [
         {
           ...found,
