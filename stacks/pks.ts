@@ -71,6 +71,7 @@ export function declarePks(): void {
     etcd,
     archiveDirectory,
     backups,
+    backupPolicy,
     probeTimeoutSeconds,
     repairSeveral,
     rehearse,
@@ -85,7 +86,15 @@ export function declarePks(): void {
       : new ControlPlane(
           "masters",
           {
-            ...withoutUndefined({ etcd, archiveDirectory, backups, probeTimeoutSeconds, repairSeveral, rehearse }),
+            ...withoutUndefined({
+              etcd,
+              archiveDirectory,
+              backups,
+              backupPolicy,
+              probeTimeoutSeconds,
+              repairSeveral,
+              rehearse,
+            }),
             nodes: Object.fromEntries(Object.entries(nodes).map(([name, node]) => [name, nodeArgs(node, config)])),
             services: Object.fromEntries(processes.map((name) => [name, { manager: "monit" as const }])),
           },

@@ -5,7 +5,7 @@ import { z } from "zod";
 import type { JsonObject, JsonValue } from "../src/core/json";
 import { plainMessages } from "../src/core/mistake";
 import { probeTimeoutSchema } from "../src/core/probe-timeout";
-import type { AccessArgs, CertificatesArgs, EtcdArgs } from "../src/resources";
+import type { AccessArgs, BackupPolicyArgs, CertificatesArgs, EtcdArgs } from "../src/resources";
 
 const prefix = "quorate:";
 
@@ -76,6 +76,10 @@ export const controlPlaneConfig = {
     .describe(
       "The `quorate:directory` of the stack that backs up these nodes. `preview`, `doctor` and `watch` then report the age of the newest backup.",
     ),
+  backupPolicy: z
+    .custom<BackupPolicyArgs>((value) => typeof value === "object" && value !== null, "must be an object")
+    .describe("Where `quorate backup` stores backups, who can read them, and how long they are kept. Default: none.")
+    .optional(),
   probeTimeoutSeconds: probeTimeoutSchema.optional(),
   repairSeveral: z
     .boolean()

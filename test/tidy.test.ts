@@ -25,7 +25,9 @@ const features: Readonly<Record<string, readonly string[]>> = {
   causes: ["core", "certificates", "nodes", "etcd"],
   adapters: ["core", "nodes", "etcd", "control-plane"],
   bosh: ["core", "nodes", "etcd", "control-plane", "adapters"],
-  backup: ["core", "certificates", "nodes", "etcd", "control-plane", "adapters"],
+  "etcd-data": ["core"],
+  objects: ["core", "etcd-data", "nodes/api-client"],
+  backup: ["core", "certificates", "nodes", "etcd", "etcd-data", "objects", "control-plane", "adapters"],
   kubespray: ["core", "nodes", "etcd", "control-plane"],
   reports: ["core", "etcd"],
   fleet: ["core", "reports"],
@@ -64,7 +66,11 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   // The causes that doctor detects: pure functions, one file per cause.
   causes: ["model"],
   director: ["model", "steps", "probe", "text", "adapters", "client"],
-  store: ["model", "steps", "text", "adapters"],
+  store: ["model", "steps", "plan", "probe", "text", "adapters", "etcd-data", "objects"],
+  // Reads and writes etcd's own files.
+  "etcd-data": ["model"],
+  // Kubernetes objects as etcd stores them.
+  objects: ["model", "etcd-data"],
 };
 
 /** Top-level files that refer to steps, such as plan types and the interfaces that apply steps. They belong to the "steps" layer. */

@@ -17,6 +17,7 @@ const groups: readonly CommandGroup[] = [
     commands: ["preview", "up", "refresh", "destroy", "stack", "cancel", "config", "history", "show"],
     load: () => (require("./engine") as typeof import("./engine")).register,
   },
+  { commands: ["backup"], load: () => (require("./backup") as typeof import("./backup")).register },
   { commands: ["capture"], load: () => (require("./capture") as typeof import("./capture")).register },
   {
     commands: ["completion", "__complete"],
@@ -33,9 +34,12 @@ const groups: readonly CommandGroup[] = [
   { commands: ["retire", "add-node"], load: () => (require("./members") as typeof import("./members")).register },
   { commands: ["readdress"], load: () => (require("./readdress") as typeof import("./readdress")).register },
   { commands: ["rehearse"], load: () => (require("./rehearse") as typeof import("./rehearse")).register },
+  { commands: ["restore"], load: () => (require("./restore") as typeof import("./restore")).register },
   { commands: ["restore-pki"], load: () => (require("./restore-pki") as typeof import("./restore-pki")).register },
   { commands: ["runbook"], load: () => (require("./runbook") as typeof import("./runbook")).register },
+  { commands: ["salvage"], load: () => (require("./salvage") as typeof import("./salvage")).register },
   { commands: ["trust"], load: () => (require("./trust") as typeof import("./trust")).register },
+  { commands: ["undelete"], load: () => (require("./undelete") as typeof import("./undelete")).register },
   { commands: ["undo"], load: () => (require("./undo") as typeof import("./undo")).register },
   { commands: ["watch"], load: () => (require("./watch") as typeof import("./watch")).register },
 ];

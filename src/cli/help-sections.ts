@@ -6,6 +6,7 @@ export const helpSections: Readonly<Record<string, readonly string[]>> = {
   "Getting started": ["demo", "init", "capture", "trust"],
   Diagnosis: ["preview", "doctor", "watch", "explain"],
   Repair: ["up", "undo", "cancel"],
+  Backups: ["backup", "restore", "undelete", "salvage"],
   "Multiple clusters": ["fleet"],
   "Manual and Ansible recovery": ["runbook", "inventory", "restore-pki"],
   History: ["history", "show"],

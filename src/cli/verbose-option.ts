@@ -5,6 +5,9 @@ import { verboseVariable } from "../core/verbose";
 import type { CommandContext } from "./context";
 
 const verboseCommands = new Set([
+  "backup create",
+  "backup diff",
+  "backup stream",
   "capture",
   "destroy",
   "doctor",
@@ -16,9 +19,11 @@ const verboseCommands = new Set([
   "preview",
   "refresh",
   "rehearse",
+  "restore",
   "restore-pki",
   "runbook",
   "trust",
+  "undelete",
   "undo",
   "up",
   "watch",

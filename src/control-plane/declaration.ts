@@ -7,6 +7,7 @@ import { defaultProbeTimeoutSeconds, probeTimeoutSchema } from "../core/probe-ti
 import { etcdDeclarationSchema } from "../etcd/declaration";
 import { type AccessDeclaration, absolutePath, nodeSchema, objectName } from "../nodes/declaration";
 import { allowRollbackSchema } from "../nodes/live-change";
+import { backupPolicySchema } from "./backup-policy";
 
 /** Where the kubelet of a kubeadm node looks for static pods. Source: kubeadm cmd/kubeadm/app/constants (ManifestsSubDirName). */
 export const defaultManifestDirectory = "/etc/kubernetes/manifests";
@@ -56,6 +57,9 @@ export const controlPlaneSchema = z
       .describe(
         "The directory of this control plane's ControlPlaneBackup, on the machine that runs Quorate. Previews show the age of the latest backup and report any node whose CA differs from the CA in that backup. Default: none.",
       ),
+    backupPolicy: backupPolicySchema
+      .optional()
+      .describe("Where `quorate backup` stores this control plane's backups, and for how long. Default: none."),
     etcd: etcdDeclarationSchema
       .optional()
       .describe(

@@ -17,6 +17,7 @@ export class ControlPlane extends resourceClass<ControlPlaneArgs, ControlPlaneOu
   "rehearse",
   "certificates",
   "backups",
+  "backupPolicy",
   "etcd",
   "status",
   "lastApplied",
@@ -51,6 +52,8 @@ export interface ControlPlaneArgs {
   readonly certificates?: pulumi.Input<CertificatesArgs>;
   /** The directory of this control plane's ControlPlaneBackup, on the machine that runs Quorate. Previews show the age of the latest backup and report any node whose CA differs from the CA in that backup. Default: none. */
   readonly backups?: pulumi.Input<string>;
+  /** Where `quorate backup` stores this control plane's backups, and for how long. Default: none. */
+  readonly backupPolicy?: pulumi.Input<BackupPolicyArgs>;
   /** The etcd cluster on these nodes. Default: none. Quorate then only prevents etcd from starting on a node that has lost its data. */
   readonly etcd?: pulumi.Input<EtcdArgs>;
 }
@@ -77,6 +80,8 @@ export interface ControlPlaneOutputs {
   readonly certificates: pulumi.Output<pulumi.Unwrap<CertificatesArgs> | undefined>;
   /** The directory of this control plane's ControlPlaneBackup, on the machine that runs Quorate. Previews show the age of the latest backup and report any node whose CA differs from the CA in that backup. Default: none. */
   readonly backups: pulumi.Output<string | undefined>;
+  /** Where `quorate backup` stores this control plane's backups, and for how long. Default: none. */
+  readonly backupPolicy: pulumi.Output<pulumi.Unwrap<BackupPolicyArgs> | undefined>;
   /** The etcd cluster on these nodes. Default: none. Quorate then only prevents etcd from starting on a node that has lost its data. */
   readonly etcd: pulumi.Output<pulumi.Unwrap<EtcdArgs> | undefined>;
   /** The current state of each node, by name. */
@@ -621,6 +626,64 @@ export interface CertificatesArgs {
   readonly names?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** Extra names and IP addresses (SANs) by node name. The node's API server and etcd certificates must include them. */
   readonly nodeNames?: pulumi.Input<Readonly<Record<string, pulumi.Input<readonly pulumi.Input<string>[]>>>>;
+}
+
+/** The settings of `quorate backup`, `restore`, `undelete` and `salvage`. */
+export interface BackupPolicyArgs {
+  /** Where backups are stored. */
+  readonly store: pulumi.Input<DirectoryStoreArgs | S3StoreArgs>;
+  /** The age public keys that backups are encrypted to. An empty list stores them unencrypted. */
+  readonly recipients: pulumi.Input<readonly pulumi.Input<string>[]>;
+  /** Default: hourly for 24 hours, daily for 7 days and weekly for 4 weeks. */
+  readonly keep?: pulumi.Input<BackupRetentionArgs>;
+  /** Paths to archive from each node, besides those that its manifests, units and kubelet refer to. */
+  readonly extraPaths?: pulumi.Input<readonly pulumi.Input<string>[]>;
+}
+
+/** Backups in a directory. */
+export interface DirectoryStoreArgs {
+  readonly kind: "directory";
+  /** A directory on the machine that runs Quorate. Use one for each control plane. */
+  readonly path: pulumi.Input<string>;
+}
+
+/** Backups in S3 or a compatible store. */
+export interface S3StoreArgs {
+  readonly kind: "s3";
+  /** The bucket. It must exist. */
+  readonly bucket: pulumi.Input<string>;
+  /** The path in the bucket. Use one for each control plane. Default: none. */
+  readonly prefix?: pulumi.Input<string>;
+  /** The URL of an S3-compatible server. Default: AWS S3. */
+  readonly endpoint?: pulumi.Input<string>;
+  /** The bucket's region. Default: us-east-1. */
+  readonly region?: pulumi.Input<string>;
+  /** The CA certificate of the endpoint. Default: the CAs of Node.js. */
+  readonly caFile?: pulumi.Input<string>;
+  /** Default: AWS_ACCESS_KEY_ID. */
+  readonly accessKeyId?: pulumi.Input<string>;
+  /** Default: AWS_SECRET_ACCESS_KEY. */
+  readonly secretAccessKey?: pulumi.Input<string>;
+  /** Protects backups from deletion. Default: the bucket's own setting. */
+  readonly objectLock?: pulumi.Input<ObjectLockArgs>;
+}
+
+/** S3 object lock. The bucket must have it enabled. */
+export interface ObjectLockArgs {
+  /** S3's retention mode. */
+  readonly mode: pulumi.Input<"GOVERNANCE" | "COMPLIANCE">;
+  /** How long each backup is protected from deletion, in days. */
+  readonly days: pulumi.Input<number>;
+}
+
+/** How long backups are kept. */
+export interface BackupRetentionArgs {
+  /** For how many hours to keep one backup per hour. Default: 24. */
+  readonly hours?: pulumi.Input<number>;
+  /** For how many days to keep one backup per day. Default: 7. */
+  readonly days?: pulumi.Input<number>;
+  /** For how many weeks to keep one backup per week. Default: 4. */
+  readonly weeks?: pulumi.Input<number>;
 }
 
 /** The etcd cluster of a control plane. Defaults for omitted fields depend on `runner`. */

@@ -1,0 +1,30 @@
+// The interface to the place where a policy's backups and journal are stored: a directory, or an S3 bucket.
+
+import type { Readable } from "node:stream";
+
+export interface StoredObject {
+  /** A path with slashes, relative to the store's directory or prefix. */
+  readonly key: string;
+  readonly bytes: number;
+}
+
+/** Methods retry temporary failures, and then throw a RecoveryError that names the store and a next step. */
+export interface ObjectStore {
+  /** The directory or s3:// URL, for messages. */
+  readonly location: string;
+  /**
+   * Stores an object durably. It is either complete or absent, also if `data` fails or the process is killed.
+   * With `onlyIfAbsent`, only one of several writers succeeds, and the others get "exists".
+   */
+  put(
+    key: string,
+    data: Readable | Buffer,
+    options?: { readonly onlyIfAbsent?: boolean },
+  ): Promise<"stored" | "exists">;
+  /** Returns undefined if there is no such object. */
+  get(key: string): Promise<Readable | undefined>;
+  /** Lists the objects under a prefix, sorted by key. Includes locked objects that someone has hidden behind a delete marker. */
+  list(prefix: string): Promise<readonly StoredObject[]>;
+  /** Removes all versions of an object. Changes nothing and returns "locked" while object lock protects it. */
+  remove(key: string): Promise<"removed" | "locked">;
+}

@@ -1,0 +1,42 @@
+// Finds the control plane and the backup policy that a stack's program declares, for the commands that work with backups.
+
+import type { Command } from "commander";
+import type { BackupPolicy } from "../../control-plane/backup-policy";
+import { inputError } from "../../core/errors";
+import { type CommandContext, type LocationOptions, locate, withLocation } from "../context";
+import type { DeclaredControlPlane } from "../declared-control-planes";
+
+export interface SiteOptions extends LocationOptions {
+  readonly controlPlane?: string;
+}
+
+export function withSite(command: Command): Command {
+  return withLocation(command).option("--control-plane <name>", "the ControlPlane resource, if the stack has several");
+}
+
+/** Runs the stack's program without contacting a node. The stack needs no state. */
+export async function findSite(context: CommandContext, options: SiteOptions): Promise<DeclaredControlPlane> {
+  const { declaredControlPlanes } =
+    require("../declared-control-planes") as typeof import("../declared-control-planes");
+  const type = "ControlPlane ";
+  const all = (await declaredControlPlanes(locate(context, options))).filter(({ resource }) =>
+    resource.startsWith(type),
+  );
+  const names = all.map(({ resource }) => resource.slice(type.length));
+  if (all.length === 0)
+    throw inputError("this stack declares no control plane", { hint: "select the control plane's stack with --stack" });
+  const site = all[options.controlPlane === undefined ? 0 : names.indexOf(options.controlPlane)];
+  const hint = `pass --control-plane with one of these names: ${names.join(", ")}`;
+  if (site === undefined) throw inputError(`this stack has no control plane named ${options.controlPlane}`, { hint });
+  if (options.controlPlane === undefined && all.length > 1)
+    throw inputError("this stack declares several control planes", { hint });
+  return site;
+}
+
+/** @throws RecoveryError if the control plane has no backup policy. */
+export function policyOf({ controlPlane, resource }: DeclaredControlPlane): BackupPolicy {
+  if (controlPlane.backupPolicy !== undefined) return controlPlane.backupPolicy;
+  throw inputError(`${resource} has no backup policy`, {
+    hint: "set quorate:backupPolicy in the stack's config file; docs/how-to/backups.md has an example",
+  });
+}
