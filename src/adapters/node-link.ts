@@ -1,6 +1,6 @@
 // Builds a `NodeAccess` from the connections to single nodes.
 
-import type { ControlPlaneDeclaration } from "../control-plane/declaration";
+import { type ControlPlaneDeclaration, probeTimeoutOf } from "../control-plane/declaration";
 import type { NodeAccess } from "../control-plane/node-access";
 import { StoppedMembers } from "./etcd-client/stopped-members";
 import { type NodeObserver, openObserver } from "./node-observer";
@@ -35,6 +35,10 @@ export function accessByLinks(controlPlane: ControlPlaneDeclaration, linkTo: (no
     observe: async (node, wish) => open(node).observer.observe(wish),
     watch: async (node, request) => watchNode(open(node).observer, request),
     checkApi: async (node, request, timeoutSeconds) => open(node).observer.checkApi(request, timeoutSeconds),
+    openEtcd: async (node) => {
+      const { openEtcdConnection } = require("./etcd-client/connection") as typeof import("./etcd-client/connection");
+      return openEtcdConnection(controlPlane.etcd, node, open(node).link, probeTimeoutOf(controlPlane));
+    },
     apply: async (step) => applyThrough(open(step.node).link.run, step).finally(afterStep(step)),
     collect: async (step, into) => collectThrough(open(step.node).link.run, step, into),
     deliver: async (step, from) => deliverThrough(open(step.node).link.run, step, from).finally(afterStep(step)),

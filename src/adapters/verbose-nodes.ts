@@ -21,7 +21,7 @@ export function withVerboseLog(nodes: NodeAccess): NodeAccess {
         () => nodes.observe(node, wish),
         describeObservation,
       ),
-    ...knownFields({ watch: nodes.watch, checkApi: nodes.checkApi }),
+    ...knownFields({ watch: nodes.watch, checkApi: nodes.checkApi, openEtcd: nodes.openEtcd }),
     apply: (step) =>
       logged(
         step.node,

@@ -2,6 +2,8 @@
 // parsing their output. The simulator implements it without scripts.
 
 import type { LocalFile, StepOutcome, TransferOutcome } from "../core/step";
+import type { EtcdConnection } from "../etcd/connection";
+import type { FailedAnswer } from "../etcd/observation";
 import type { ApiCheckRequest } from "../nodes/api-checks";
 import type { NodeObservation, ObservedNode } from "../nodes/observation";
 import type { CheckedApi, ExtraSections, SectionName, SectionRequests } from "./sections";
@@ -40,6 +42,12 @@ export interface NodeAccess {
   watch?(node: string, request: WatchRequest): Promise<void>;
   /** Sends requests to the API server from one node. Returns undefined if there is nothing to check. Never throws for a faulty node. */
   checkApi?(node: string, request: ApiCheckRequest, timeoutSeconds?: number): Promise<CheckedApi | undefined>;
+  /**
+   * Connects to the node's etcd member, for a snapshot or a watch. The caller closes the connection. Never throws for a faulty node.
+   * The failure "not-asked" says nothing about etcd: the node is unreachable, or only etcdctl can reach the member.
+   * Simulated nodes do not have this method.
+   */
+  openEtcd?(node: string): Promise<EtcdConnection | FailedAnswer>;
   /** Applies one step and returns its outcome. Never throws for a faulty node. */
   apply(step: AppliedStep): Promise<StepOutcome>;
   /**

@@ -8,7 +8,8 @@ export function readFields(bytes: Buffer): ReadonlyMap<number, bigint | Buffer> 
   return fields && new Map(fields);
 }
 
-function listFields(bytes: Buffer): readonly Field[] | undefined {
+/** Like `readFields`, but keeps every occurrence of a repeated field. */
+export function listFields(bytes: Buffer): readonly Field[] | undefined {
   const fields: Field[] = [];
   let offset = 0;
   const readVarint = (): bigint | undefined => {

@@ -12,6 +12,7 @@ import type { ControlPlaneDeclaration } from "../control-plane/declaration";
 import type { NodeAccess } from "../control-plane/node-access";
 import { inputError, unreachable } from "../core/errors";
 import type { StepOutcome } from "../core/step";
+import { failed } from "../etcd/probe/tool-output";
 import type { AccessDeclaration } from "../nodes/declaration";
 import type { NodeObservation } from "../nodes/observation";
 import { type CopyAuthoritiesStep, filesToCopy } from "../nodes/steps/copy-authorities";
@@ -52,6 +53,8 @@ export function openNodes(
     observe: async (node, wish) => accessTo(node).observe(node, wish),
     watch: async (node, request) => accessTo(node).watch?.(node, request),
     checkApi: async (node, request, timeoutSeconds) => accessTo(node).checkApi?.(node, request, timeoutSeconds),
+    openEtcd: async (node) =>
+      (await accessTo(node).openEtcd?.(node)) ?? failed("not-asked", `${node} has no connection to etcd`),
     apply: async (step) => {
       if (step.kind !== "copyAuthorities") return accessTo(step.node).apply(step);
       return copyCas(accessTo(step.from), accessTo(step.node), step);

@@ -1,12 +1,19 @@
-// Makes unary gRPC calls to etcd over a pair of byte streams. Every call is limited in time and size, and every failure is returned.
+// Makes gRPC calls to etcd over a pair of byte streams. Every unary call is limited in time and size, and every failure is returned.
 
-import { type ClientHttp2Session, connect, constants, type IncomingHttpHeaders } from "node:http2";
+import {
+  type ClientHttp2Session,
+  type ClientHttp2Stream,
+  connect,
+  constants,
+  type IncomingHttpHeaders,
+} from "node:http2";
 import { unescape as percentDecode } from "node:querystring";
 import { Duplex, type Readable, type Writable } from "node:stream";
 import { oneLine } from "../../core/printable";
 import type { FailedAnswer } from "../../etcd/observation";
 import { explainStatus } from "../../etcd/probe/api-calls";
 import { failed } from "../../etcd/probe/tool-output";
+import { framed, MessageSplitter, prefixBytes } from "./grpc-messages";
 
 /** A connection to etcd's client port, after TLS. */
 export interface Pipe {
@@ -21,8 +28,15 @@ export interface Pipe {
 const responseBytesMax = 256 * 1024;
 /** Ends a flood of frames that belong to no call. */
 const connectionBytesMax = 16 * 1024 * 1024;
-/** A gRPC message starts with a compression flag and its length in four bytes. */
-const prefixBytes = 5;
+/** How far etcd may be ahead of a stream's reader. HTTP/2's default of 64 KiB would allow only that much for each round trip. */
+const windowBytes = 4 * 1024 * 1024;
+
+interface StreamOptions {
+  /** The call fails if the reader has waited this long for data. Default: no limit. */
+  readonly silenceMs?: number;
+  /** Keeps the request open, as a watch needs. The member ends such a call when it loses its leader. */
+  readonly staysOpen?: boolean;
+}
 
 export class GrpcConnection {
   /** Why the connection can take no more calls. Undefined while it is open. */
@@ -64,14 +78,7 @@ export class GrpcConnection {
     if (this.failure !== undefined) return Promise.resolve(this.failure);
     if (this.session.closed || this.session.destroyed) return Promise.resolve(this.explain());
     return new Promise((resolve) => {
-      const stream = this.session.request({
-        ":method": "POST",
-        ":path": `/etcdserverpb.${method}`,
-        "content-type": "application/grpc",
-        te: "trailers",
-        // Source: etcd api/v3rpc/rpctypes/md.go.
-        ...(requiresLeader && { hasleader: "true" }),
-      });
+      const stream = this.request(method, requiresLeader);
       const finish = (result: Buffer | FailedAnswer) => {
         clearTimeout(timer);
         this.pending.delete(finish);
@@ -98,18 +105,70 @@ export class GrpcConnection {
       stream.on("error", (error) => finish(this.explain(error)));
       stream.on("close", () => {
         const isCutOff = headers["grpc-status"] === undefined && stream.rstCode !== constants.NGHTTP2_NO_ERROR;
+        // An idle watch receives only the responses to such calls, which are no flood.
+        if (!isCutOff) this.receivedBytes = 0;
         finish(isCutOff ? this.explain() : readResult(method, headers, Buffer.concat(chunks)));
       });
-      const prefix = Buffer.alloc(prefixBytes);
-      prefix.writeUInt32BE(request.length, 1);
-      stream.end(Buffer.concat([prefix, request]));
+      stream.end(framed(request));
     });
+  }
+
+  /** Yields the response messages, and then a failure if the call did not succeed. A slow reader slows etcd down. */
+  async *stream(method: string, request: Buffer, options: StreamOptions): AsyncGenerator<Buffer | FailedAnswer> {
+    if (this.failure !== undefined || this.session.closed || this.session.destroyed)
+      return yield this.failure ?? this.explain();
+    this.session.settings({ initialWindowSize: windowBytes });
+    this.session.setLocalWindowSize(2 * windowBytes);
+    const stream = this.request(method, options.staysOpen === true);
+    const headers: IncomingHttpHeaders = {};
+    stream.on("response", (received) => Object.assign(headers, received));
+    stream.on("trailers", (received) => Object.assign(headers, received));
+    if (options.staysOpen === true) stream.write(framed(request));
+    else stream.end(framed(request));
+    let isWaiting = true;
+    // The pipe does not keep this process alive, so the timer also runs if there is no limit.
+    const timer = setInterval(() => {
+      if (isWaiting && options.silenceMs !== undefined)
+        this.fail(failed("no-answer", `etcd stopped responding to ${method}`));
+    }, options.silenceMs ?? 60_000);
+    const splitter = new MessageSplitter();
+    try {
+      for await (const chunk of stream) {
+        isWaiting = false;
+        this.receivedBytes = 0;
+        const messages = splitter.push(chunk);
+        if (messages === undefined) return yield failed("garbage", `the response to ${method} is invalid`);
+        yield* messages;
+        isWaiting = true;
+        timer.refresh();
+      }
+      const failure = headers["grpc-status"] === undefined ? this.explain() : statusFailure(method, headers);
+      if (failure !== undefined) yield this.failure ?? failure;
+      else if (splitter.hasPartialMessage) yield failed("garbage", `the response to ${method} is incomplete`);
+    } catch (error) {
+      const reported = headers["grpc-status"] === undefined ? undefined : statusFailure(method, headers);
+      yield reported ?? this.failure ?? this.explain(error as NodeJS.ErrnoException);
+    } finally {
+      clearInterval(timer);
+      stream.destroy();
+    }
   }
 
   /** Safe to call twice. */
   close(): Promise<void> {
     this.fail(failed("not-asked", "the connection to etcd was closed before it responded"));
     return this.pipe.close();
+  }
+
+  private request(method: string, requiresLeader: boolean): ClientHttp2Stream {
+    return this.session.request({
+      ":method": "POST",
+      ":path": `/etcdserverpb.${method}`,
+      "content-type": "application/grpc",
+      te: "trailers",
+      // Source: etcd api/v3rpc/rpctypes/md.go.
+      ...(requiresLeader && { hasleader: "true" }),
+    });
   }
 
   private fail(failure: FailedAnswer): void {
@@ -132,11 +191,16 @@ export class GrpcConnection {
   }
 }
 
-function readResult(method: string, headers: IncomingHttpHeaders, body: Buffer): Buffer | FailedAnswer {
+function statusFailure(method: string, headers: IncomingHttpHeaders): FailedAnswer | undefined {
   const status = String(headers["grpc-status"]);
   if (!/^[0-9]{1,2}$/.test(status)) return failed("garbage", `the response to ${method} has no gRPC status`);
   const message = percentDecode(String(headers["grpc-message"] ?? ""));
-  if (status !== "0") return explainStatus(Number(status), oneLine(message, "; "));
+  return status === "0" ? undefined : explainStatus(Number(status), oneLine(message, "; "));
+}
+
+function readResult(method: string, headers: IncomingHttpHeaders, body: Buffer): Buffer | FailedAnswer {
+  const failure = statusFailure(method, headers);
+  if (failure !== undefined) return failure;
   const isOneMessage =
     body.length >= prefixBytes && body[0] === 0 && body.readUInt32BE(1) === body.length - prefixBytes;
   return isOneMessage ? body.subarray(prefixBytes) : failed("garbage", `the response to ${method} is incomplete`);

@@ -31,6 +31,8 @@ export class NodePipes {
   constructor(
     private readonly shell: Pick<NodeShell, "openChannel">,
     private readonly target: PipeTarget,
+    /** The lifetime of a pipe. Default: long enough for the observations that share one connection. */
+    private readonly secondsMax?: number,
   ) {}
 
   /** While a member stays down, this starts no ssh and no openssl: the waiting script only reports that nothing new is listening. */
@@ -73,7 +75,8 @@ export class NodePipes {
 
   private async start(timeoutSeconds: number): Promise<Waiting | FailedAnswer> {
     const marker = `@${randomBytes(16).toString("hex")}`;
-    const secondsMax = refusalSecondsMax + connectionSecondsMax + scaleLimit(observationSecondsMax, timeoutSeconds);
+    const secondsMax =
+      this.secondsMax ?? refusalSecondsMax + connectionSecondsMax + scaleLimit(observationSecondsMax, timeoutSeconds);
     const channel = await this.shell.openChannel(renderPipeScript(this.target, marker, secondsMax), secondsMax);
     return "kind" in channel ? failed("not-asked", channel.message) : { channel, marker };
   }

@@ -7,6 +7,7 @@ import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
 import type { Clock } from "../../core/clock";
 import { inputError, invariantError, isRecoveryError } from "../../core/errors";
+import { failed } from "../../etcd/probe/tool-output";
 import type { AccessDeclaration } from "../../nodes/declaration";
 import type { UnreachableNode } from "../../nodes/observation";
 import { isScopeRefusal } from "../client/director-failures";
@@ -82,6 +83,15 @@ export function openNodesByShells(
       return observation;
     },
     watch: async (node, request) => void (await withConnection(node, async (nodes) => nodes.watch?.(node, request))),
+    openEtcd: async (node) => {
+      const connection = await connect(node);
+      if ("kind" in connection) return failed("not-asked", connection.message);
+      const etcd = (await connection.openEtcd?.(node)) ?? failed("not-asked", `${node} has no connection to etcd`);
+      // As in `observe`: the VM may have been recreated.
+      if ("kind" in etcd && etcd.failure === "not-asked" && (await connection.observe(node)).kind === "unreachable")
+        await disconnect(node);
+      return etcd;
+    },
     apply: (step) => withConnection(step.node, (nodes) => nodes.apply(step)),
     collect: (step, into) => withConnection(step.node, (nodes) => nodes.collect(step, into)),
     deliver: (step, from) => withConnection(step.node, (nodes) => nodes.deliver(step, from)),
