@@ -4,6 +4,13 @@ import { z } from "zod";
 
 export const policyRecordVersion = 2;
 
+const backupIdPattern = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z(?:-[0-9a-z]+)?$/;
+
+/** Returns the time in a backup's ID, or NaN if the text is not such an ID. */
+export function timeOfBackupId(id: string): number {
+  return backupIdPattern.test(id) ? Date.parse(id.replace(backupIdPattern, "$1-$2-$3T$4:$5:$6Z")) : Number.NaN;
+}
+
 const digest = z.string().regex(/^[0-9a-f]{64}$/);
 
 const fileSchema = z.object({
@@ -29,7 +36,7 @@ const encryptionUseSchema = z.object({
 
 export const policyRecordSchema = z.object({
   version: z.literal(policyRecordVersion),
-  id: z.string().regex(/^[0-9]{8}T[0-9]{6}Z(-[0-9a-z]+)?$/),
+  id: z.string().regex(backupIdPattern),
   takenAt: z.iso.datetime().describe("When etcd started to send the snapshot, on the clock of the operator's machine."),
   clusterId: z.string().describe("The etcd cluster ID, in hex. It changes after a restore."),
   revision: z.number().int().min(0).describe("The revision, read from the finished snapshot."),

@@ -1,0 +1,79 @@
+// Removes the backups that the retention policy no longer needs, and the leftovers of killed runs.
+
+import type { Retention } from "../../control-plane/backup-policy";
+import type { ObjectStore } from "../object-store";
+import { expiredBackups } from "../plan/retention";
+import { isComplete, timeOfBackupId } from "../policy-record";
+import {
+  backupKey,
+  filesNotListed,
+  findStoredDamage,
+  listPolicyBackups,
+  type PolicyBackups,
+  recordedIds,
+  recordName,
+} from "./repository";
+
+/** An unfinished backup may belong to a run that is still going, so it is kept this long. */
+const unfinishedGraceMs = 24 * 3_600_000;
+
+export interface PruneResult {
+  /** The IDs of the removed backups. */
+  readonly removed: readonly string[];
+  /** The IDs of expired backups that object lock still protects. */
+  readonly locked: readonly string[];
+  /** Why nothing was removed, if the newest complete backup did not pass its check. */
+  readonly skipped?: string;
+}
+
+/** Returns the IDs of old directories without a record. Directories that are not named like a backup are left alone. */
+function abandonedIds({ objects }: PolicyBackups, beforeMs: number): readonly string[] {
+  const recorded = new Set(recordedIds(objects));
+  const ids = new Set(objects.map(({ key }) => key.split("/")[1] ?? ""));
+  return [...ids].filter((id) => !recorded.has(id) && timeOfBackupId(id) < beforeMs);
+}
+
+/**
+ * Removes nothing unless the newest complete backup has just been read back from the store and is intact. Never removes a backup whose
+ * record is unreadable, or one that `keepIds` names.
+ */
+export async function pruneBackups(
+  store: ObjectStore,
+  retention: Retention,
+  nowMs: number,
+  keepIds: readonly string[] = [],
+): Promise<PruneResult> {
+  const backups = await listPolicyBackups(store);
+  const { records, objects } = backups;
+  await store.removeUnfinished?.(nowMs - unfinishedGraceMs);
+  const newest = records.find(isComplete);
+  if (newest === undefined) return { removed: [], locked: [], skipped: "the store has no complete backup" };
+
+  // A backup that has lost a file must not displace an intact one, so it expires only if it would expire among all backups too.
+  const intact = records.filter((record) => filesNotListed(record, objects).length === 0);
+  const expired = [
+    ...expiredBackups(intact, newest, retention, nowMs),
+    ...expiredBackups(records, newest, retention, nowMs).filter((record) => !intact.includes(record)),
+  ].filter(({ id }) => !keepIds.includes(id));
+  const abandoned = abandonedIds(backups, Math.min(nowMs - unfinishedGraceMs, Date.parse(newest.takenAt)));
+  if (expired.length + abandoned.length === 0) return { removed: [], locked: [] };
+
+  const [damage] = await findStoredDamage(store, newest);
+  if (damage !== undefined) return { removed: [], locked: [], skipped: `in backup ${newest.id}, ${damage}` };
+
+  const removeFiles = async (id: string) => {
+    for (const { key } of objects) if (key.startsWith(backupKey(id, ""))) await store.remove(key);
+  };
+  const removed: string[] = [];
+  const locked: string[] = [];
+  for (const { id } of expired) {
+    // The record goes first, so that a listed backup always has its files. It was written last, so its lock also expires last.
+    if ((await store.remove(backupKey(id, recordName))) === "locked") locked.push(id);
+    else {
+      await removeFiles(id);
+      removed.push(id);
+    }
+  }
+  for (const id of abandoned) await removeFiles(id);
+  return { removed, locked };
+}

@@ -1,0 +1,73 @@
+// Classifies the failures of S3 requests, and turns them into errors with a next step.
+
+import { hostUnreachableError, inputError, type RecoveryError } from "../../../core/errors";
+import { oneLine } from "../../../core/printable";
+
+/** An error response. `s3Code` is empty if the body is not S3's XML. */
+export class S3Refusal extends Error {
+  readonly status: number;
+  readonly s3Code: string;
+
+  constructor(status: number, body: string) {
+    const element = (name: string) => oneLine(new RegExp(`<${name}>([^<]{0,300})`).exec(body)?.[1] ?? "");
+    super([`HTTP ${status}`, element("Code"), element("Message")].filter((part) => part !== "").join(": "));
+    this.status = status;
+    this.s3Code = element("Code");
+  }
+}
+
+export function hasStatus(error: unknown, ...statuses: readonly number[]): error is S3Refusal {
+  return error instanceof S3Refusal && statuses.includes(error.status);
+}
+
+const systemCodeOf = (error: unknown) => String((error as NodeJS.ErrnoException).code ?? "");
+const isNetworkFailure = (error: unknown) =>
+  /^E(CONN|PIPE|TIMEDOUT|HOST|NET|AI_AGAIN|NOTFOUND|ADDRNOTAVAIL)/.test(systemCodeOf(error));
+const isFull = (error: S3Refusal) => error.status === 507 || /Quota|StorageFull/.test(error.s3Code);
+
+/** Checks whether the same request may succeed later. */
+export function isTemporary(error: unknown): boolean {
+  if (!(error instanceof S3Refusal)) return isNetworkFailure(error);
+  if (isFull(error) || error.status === 501) return false;
+  const codes = ["RequestTimeout", "BadDigest", "ConditionalRequestConflict", "OperationAborted"];
+  return error.status >= 500 || [408, 429].includes(error.status) || codes.includes(error.s3Code);
+}
+
+function hintFor({ status, s3Code, message }: S3Refusal): string {
+  if (s3Code === "NoSuchBucket") return "create the bucket, or correct `bucket` in the backup policy";
+  if (s3Code === "RequestTimeTooSkewed") return "correct the clock of this machine";
+  if (/InvalidAccessKeyId|SignatureDoesNotMatch|Token/.test(s3Code))
+    return "correct the access key and the secret key, in the backup policy or in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
+  if (status < 400 || s3Code === "AuthorizationHeaderMalformed")
+    return "correct `region` and `endpoint` in the backup policy";
+  if (status === 403) return "grant the access key the permissions that docs/how-to/backup-stores.md lists";
+  if (/object ?lock/i.test(message))
+    return "enable object lock on the bucket, or remove `objectLock` from the backup policy";
+  if (status >= 500) return "check the server's log and free space, then run the command again";
+  return "check that `endpoint` in the backup policy is the URL of an S3 API";
+}
+
+/** `action` is a verb phrase that the store's location can follow, such as "write backup.json to". */
+export function s3Error(location: string, action: string, cause: unknown): RecoveryError {
+  const code = systemCodeOf(cause);
+  const reason = oneLine((cause as Error).message) || code;
+  const message = `could not ${action} the backup store ${location}: ${reason}`;
+  if (cause instanceof S3Refusal) {
+    if (isFull(cause))
+      return inputError(`the backup store ${location} is full: ${reason}`, {
+        cause,
+        hint: "free space or raise the bucket's quota, then run the command again; existing backups are unchanged",
+      });
+    const options = { cause, hint: hintFor(cause) };
+    return isTemporary(cause) ? hostUnreachableError("connect", message, options) : inputError(message, options);
+  }
+  if (isNetworkFailure(cause))
+    return hostUnreachableError(code === "ETIMEDOUT" ? "timeout" : "connect", message, {
+      cause,
+      hint: "check that the server is running, and that `endpoint` in the backup policy is correct",
+    });
+  const hint = /CERT|UNABLE_TO_/.test(code)
+    ? "set `caFile` in the backup policy to the server's CA certificate, and use a host name that its certificate lists"
+    : "check that `endpoint` in the backup policy is the URL of an S3 API, with the right scheme";
+  return inputError(message, { cause, hint });
+}

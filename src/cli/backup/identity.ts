@@ -1,0 +1,49 @@
+// The --identity option: the file with the age private keys that open encrypted backups.
+
+import { resolve } from "node:path";
+import type { Command } from "commander";
+import { inputError } from "../../core/errors";
+import { readUserText } from "../../core/user-file";
+import type { CommandContext } from "../context";
+
+export interface IdentityOptions {
+  readonly identity?: string | undefined;
+  readonly cwd?: string | undefined;
+}
+
+export function withIdentity(command: Command): Command {
+  return command.option(
+    "--identity <file>",
+    "file with the age private key of encrypted backups; defaults to QUORATE_AGE_IDENTITY_FILE",
+  );
+}
+
+/** Returns the private keys in the file, or none if no file is given. Errors never quote the file, because it is secret. */
+export function readIdentities(
+  context: Pick<CommandContext, "cwd" | "env">,
+  options: IdentityOptions,
+): readonly string[] {
+  const given = options.identity ?? context.env.QUORATE_AGE_IDENTITY_FILE;
+  if (given === undefined || given === "") return [];
+  if (/AGE-SECRET-KEY-/i.test(given))
+    throw inputError("--identity and QUORATE_AGE_IDENTITY_FILE take a file name, not the key itself", {
+      hint: "save the key to a file that only you can read, and pass that file",
+    });
+  const path = resolve(context.cwd, options.cwd ?? ".", given);
+  const lines = readUserText(path)
+    .split("\n")
+    .map((line) => line.trim());
+  const identities = lines.filter((line) => /^AGE-SECRET-KEY-(PQ-)?1[0-9A-Z]+$/.test(line));
+  if (identities.length > 0) return identities;
+  throw inputError(`${path} contains no age private key`, { hint: hintFor(lines) });
+}
+
+function hintFor(lines: readonly string[]): string {
+  const has = (pattern: RegExp) => lines.some((line) => pattern.test(line));
+  if (has(/^(age-encryption\.org|-----BEGIN AGE)/))
+    return "the file is encrypted; decrypt it with `age --decrypt` first";
+  if (has(/^(AGE-PLUGIN-|-----BEGIN)/))
+    return "SSH keys and age plugins are not supported; pass a key from `age-keygen`";
+  if (has(/^age1/)) return "the file contains a public key; pass the file that `age-keygen` wrote";
+  return "pass the file that `age-keygen` wrote; it has a line that starts with AGE-SECRET-KEY-";
+}
