@@ -132,16 +132,22 @@
     - name: Remove the member
       shell: |
         set -eu
-        found=$("$BIN/etcdctl" member list | awk -F', *' -v id="$MEMBER_ID" -v name="$MEMBER_NAME" \
+        members=$("$BIN/etcdctl" member list)
+        found=$(echo "$members" | awk -F', ' -v id="$MEMBER_ID" -v name="$MEMBER_NAME" \
           '(id != "" && $1 == id) || (id == "" && $3 == name) { print $1 "=" $5 }')
+        # etcdctl exits with an error if a flag repeats an environment variable, so set the variable.
+        is_healthy() { ETCDCTL_ENDPOINTS=$1 "$BIN/etcdctl" endpoint health; }
+        # A failed check counts only if the same check passes for the local member.
+        [ -z "$found" ] || is_healthy "$ETCDCTL_ENDPOINTS"
         for entry in $found; do
           id=${entry%%=*}
-          url=${entry#*=}
           # Never remove a healthy member, even if its name matches.
-          if [ -n "$url" ] && "$BIN/etcdctl" --endpoints="$url" endpoint health >/dev/null 2>&1; then
-            echo "refusing to remove member $id ($MEMBER_NAME): it is healthy at $url" >&2
-            exit 1
-          fi
+          for url in $(echo "${entry#*=}" | tr , ' '); do
+            if is_healthy "$url" >/dev/null 2>&1; then
+              echo "refusing to remove member $id ($MEMBER_NAME): it is healthy at $url" >&2
+              exit 1
+            fi
+          done
           "$BIN/etcdctl" member remove "$id"
         done
       environment: "{{ quorate_etcdctl | combine(quorate_member) }}"
