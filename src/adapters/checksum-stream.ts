@@ -35,6 +35,11 @@ export class ChecksumStream extends Transform {
     return hasTrailer && !this.hash.copy().digest().equals(this.tail);
   }
 
+  /** True if the data is a complete snapshot. */
+  get hasValidTrailer(): boolean {
+    return this.bytes > sectorBytes && this.hash.copy().digest().equals(this.tail);
+  }
+
   override _transform(chunk: Buffer, _encoding: BufferEncoding, done: (error: null, chunk: Buffer) => void): void {
     this.bytes += chunk.length;
     releaseBuffers(chunk.length);

@@ -94,7 +94,7 @@ export function controlPlaneBackupResource(openNodes: OpenNodes, openStore: Open
           await rotate(newest?.record.clusterId ?? "");
           return { inputs, outputs: outputsOf(inputs, newest), reasons: [] };
         }
-        const plan = planBackup(declared, observed.planning);
+        const plan = planBackup(declared, observed.planning, observed.observations);
         if (plan.kind === "blocked") throw blockedError(plan.message, [`${plan.message}; ${plan.nextStep}`]);
         const { isCancelled } = context;
         const onProgress = (text: string) => void context.log("info", text);
@@ -144,7 +144,10 @@ async function logDue({ declared, planning }: Observed, overdue: Overdue, contex
     `a backup is due: ${overdue.because} (newest verified backup: ${overdue.newest})`,
     `  1. take a ${plan.source}; save it as ${plan.snapshot.path} and verify it on the node`,
     `  2. download it to ${declared.directory}${declared.passphrase === undefined ? "" : " (encrypted)"} and compare its SHA-256`,
-    ...plan.pki.map(({ node, paths }, index) => `  ${index + 3}. ${node}: archive ${paths.join(" ")}`),
+    ...plan.pki.map(
+      ({ node, paths, references }, index) =>
+        `  ${index + 3}. ${node}: archive ${paths.join(" ")}${references === undefined ? "" : ", and the files that its manifests and units refer to"}`,
+    ),
     `  ${plan.pki.length + 3}. remove old backups, keeping the newest ${declared.keep} verified`,
   ];
   await context.log("info", lines.join("\n"));

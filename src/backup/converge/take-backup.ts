@@ -1,16 +1,15 @@
 // Takes one backup: a snapshot from a healthy member, and the certificates and keys of every node. The backup counts only after
 // it is verified and stored on the operator's machine. The only change on a node is one snapshot file.
 
-import { type NodeAccess, skippingHash } from "../../control-plane/node-access";
+import type { NodeAccess } from "../../control-plane/node-access";
 import type { Clock } from "../../core/clock";
 import { type Finding, note } from "../../core/finding";
 import { knownFields } from "../../core/known-fields";
 import type { LocalFile, TransferOutcome } from "../../core/step";
-import { answered } from "../../etcd/observation";
-import { valueIn } from "../../nodes/observation";
 import { type BackupDeclaration, type BackupFile, type BackupRecord, backupRecordVersion } from "../backup";
 import type { BackupDraft, BackupStore } from "../backup-store";
-import { type BackupPlan, chooseExpired, collectSnapshotOf, type VerifiedBackup } from "../plan/backup";
+import { type BackupPlan, chooseExpired, type VerifiedBackup } from "../plan/backup";
+import { saveOnNode } from "./node-snapshot";
 
 export interface BackupRun {
   readonly declared: BackupDeclaration;
@@ -87,18 +86,13 @@ type DownloadOutcome =
 
 async function fetchSnapshot(run: BackupRun, draft: BackupDraft) {
   const { nodes, plan } = run;
-  const { node, at, path } = plan.snapshot;
+  const { node } = plan.snapshot;
   const failed = (message: string) => ({ kind: "failed", message: `node ${node}: ${message}` }) as const;
   run.onProgress(`${node}: save a snapshot and verify it`);
-  const outcome = await nodes.apply(plan.snapshot);
-  if (outcome.kind !== "done") return failed(outcome.message);
-  const observation = await nodes.observe(node, skippingHash);
-  const etcd = observation.kind === "observed" ? valueIn(observation.etcd) : undefined;
-  const saved = etcd && answered(etcd.snapshots)?.files.find((snapshot) => snapshot.path === path);
-  if (saved === undefined) return failed(`snapshot ${path} not found after it was saved`);
-  if (!saved.isVerified) return failed(`snapshot ${path} failed verification on the node`);
+  const outcome = await saveOnNode(nodes, plan.snapshot);
+  if (outcome.kind === "failed") return failed(outcome.message);
+  const { saved, step } = outcome;
   run.onProgress(`${node}: download the snapshot`);
-  const step = collectSnapshotOf(plan.snapshot, at, saved.sha256);
   const downloaded = await download(run, draft, "snapshot.db", (into) => nodes.collect(step, into));
   return downloaded.kind === "failed" ? failed(downloaded.message) : { ...downloaded, saved };
 }

@@ -1,7 +1,8 @@
 // Plans the backups of a control plane. These are pure functions of the stored backups and the status of the etcd members.
 
 import type { CollectPkiStep } from "../../certificates/steps/collect-pki";
-import type { EtcdNodeView } from "../../etcd/assessment";
+import { defaultManifestDirectory } from "../../control-plane/declaration";
+import type { AssessedMember, EtcdNodeView, EtcdQuorum } from "../../etcd/assessment";
 import { answered } from "../../etcd/observation";
 import { adoptableRevision } from "../../etcd/plan/adopt";
 import { snapshotSource } from "../../etcd/plan/disk-space";
@@ -9,7 +10,9 @@ import { planningOver } from "../../etcd/plan/views";
 import { healthyVoters, type Planning } from "../../etcd/planning";
 import type { EtcdMemberSettings } from "../../etcd/settings";
 import { type EtcdSaveSnapshotStep, saveSnapshot } from "../../etcd/steps/save-snapshot";
+import type { NodeObservation } from "../../nodes/observation";
 import { type BackupDeclaration, type BackupRecord, pkiPlaces, type StoredBackup } from "../backup";
+import { collectNodeFiles, collectPaths } from "./files";
 
 /** A backup whose files match their recorded checksums. */
 export type VerifiedBackup = Extract<StoredBackup, { kind: "recorded" }>;
@@ -63,7 +66,7 @@ export function checkBackupDue(
 }
 
 /** Checks whether a backup is dated in the future. Such a backup would sort as the newest until that date. */
-export function isFromFuture({ record }: VerifiedBackup, nowMs: number): boolean {
+export function isFromFuture({ record }: { readonly record: Pick<BackupRecord, "takenAt"> }, nowMs: number): boolean {
   return Date.parse(record.takenAt) - nowMs > futureHoursMax * 3_600_000;
 }
 
@@ -94,9 +97,9 @@ export function chooseExpired(
  * no backup yet, it can be backed up unless its etcd store is empty.
  */
 export function assessMembersForBackup(
-  declared: BackupDeclaration,
+  declared: Pick<BackupDeclaration, "etcd">,
   views: readonly EtcdNodeView[],
-  newest: VerifiedBackup | undefined,
+  newest: { readonly record: Pick<BackupRecord, "clusterId" | "revision"> } | undefined,
 ): Planning {
   const answering = views.flatMap((view) => {
     const status = view.kind === "observed" ? answered(view.etcd.status) : undefined;
@@ -122,43 +125,58 @@ export type BackupPlan =
     }
   | { readonly kind: "blocked"; readonly message: string; readonly nextStep: string };
 
-/** Plans a backup from a healthy member. Prefers a follower, to keep load off the leader. */
-export function planBackup(declared: BackupDeclaration, planning: Planning): BackupPlan {
+/** The members that a snapshot may be taken from, in order of preference, or the reason why there is none. */
+export type SnapshotSources =
+  | { readonly kind: "ready"; readonly quorum: EtcdQuorum; readonly sources: readonly AssessedMember[] }
+  | Extract<BackupPlan, { kind: "blocked" }>;
+
+/** Lists the healthy members of the quorum. Followers come first, to keep load off the leader. */
+export function snapshotSources(planning: Planning): SnapshotSources {
   const { quorum, clusterState } = planning.assessment;
   // Taking a backup does not change the cluster, so a partly observed voter (for example, one with a large database) is an
   // acceptable fallback.
   const partlyObserved = planning.assessment.members.filter(({ state }) => state === "half-seen");
   const sources = [...healthyVoters(planning), ...partlyObserved];
-  if (quorum === undefined || sources.length === 0) {
-    return {
-      kind: "blocked",
-      message: `cannot take a snapshot: no healthy etcd member is part of a quorum (${clusterState.summary})`,
-      nextStep: "repair etcd first; existing backups are kept",
-    };
-  }
+  if (quorum !== undefined && sources.length > 0) return { kind: "ready", quorum, sources };
+  return {
+    kind: "blocked",
+    message: `cannot take a snapshot: no healthy etcd member is part of a quorum (${clusterState.summary})`,
+    nextStep: "repair etcd first; existing backups are kept",
+  };
+}
+
+/** Returns the step that saves a backup's snapshot on a node. */
+export function saveRoutineSnapshot(planning: Planning, node: string, clusterId: string): EtcdSaveSnapshotStep {
+  // All routine snapshots share one name, so a node stores at most one. A destructive step requires a recent snapshot whose name starts
+  // with the cluster ID. The routine snapshot's name starts with the cluster ID too, so it can meet that requirement.
+  return saveSnapshot(planning, node, `${clusterId}-routine.db`, "a verified snapshot is stored off the nodes");
+}
+
+/** Plans a backup from a healthy member. `observations` show which files the static pods refer to. */
+export function planBackup(
+  declared: BackupDeclaration,
+  planning: Planning,
+  observations: readonly NodeObservation[] = [],
+): BackupPlan {
+  const found = snapshotSources(planning);
+  if (found.kind === "blocked") return found;
+  const { quorum, sources } = found;
   const place = snapshotSource(planning, sources);
   if (place.kind === "blocked") {
     const { message, nextStep } = place.blocker;
     return { kind: "blocked", message, nextStep };
   }
   const source = sources.find(({ node }) => node === place.node);
-  // All routine snapshots share one name, so a node stores at most one. A destructive step requires a recent snapshot whose name starts
-  // with the cluster ID. The routine snapshot's name starts with the cluster ID too, so it can meet that requirement.
-  const reason = "a verified snapshot is stored off the nodes";
-  const { paths, excluded } = pkiPlaces(declared);
+  const layout = { etcd: declared.etcd, manifestDirectory: defaultManifestDirectory };
+  const collect = (node: string): CollectPkiStep =>
+    declared.pkiPaths === undefined
+      ? collectNodeFiles(layout, node, observations)
+      : collectPaths(node, pkiPlaces(declared));
   return {
     kind: "ready",
     clusterId: quorum.clusterId,
-    snapshot: saveSnapshot(planning, place.node, `${quorum.clusterId}-routine.db`, reason),
-    pki: Object.keys(declared.nodes)
-      .sort()
-      .map((node) => ({
-        kind: "collectPki",
-        node,
-        reason: "without the CA keys, every certificate in the cluster would need to be reissued",
-        paths,
-        excluded,
-      })),
+    snapshot: saveRoutineSnapshot(planning, place.node, quorum.clusterId),
+    pki: Object.keys(declared.nodes).sort().map(collect),
     source: `snapshot from ${place.node}, ${source?.isLeader === true ? "the leader, because no follower is healthy and has enough disk space" : "a healthy follower"}`,
   };
 }

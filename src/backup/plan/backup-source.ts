@@ -1,0 +1,56 @@
+// Decides whether the running cluster may be backed up. A member that lost its data starts empty and reports itself as healthy, and
+// its backups would become the newest ones and push out the good ones.
+
+import type { EtcdNodeView } from "../../etcd/assessment";
+import { restoredClusterIds } from "../../etcd/cluster-id";
+import type { EtcdDeclaration } from "../../etcd/declaration";
+import { isEmptyStore } from "../../etcd/plan/adopt";
+import type { Planning } from "../../etcd/planning";
+import { assessMembersForBackup, type SnapshotSources, snapshotSources } from "./backup";
+
+/** A revision that a cluster is known to have reached. */
+export interface ClusterPoint {
+  readonly clusterId: string;
+  readonly revision: number;
+}
+
+/** What is known about the cluster's past. */
+export interface ClusterPast {
+  readonly newestBackup?: ClusterPoint | undefined;
+  /** What the last `up` recorded in the stack's state. */
+  readonly recorded?: ClusterPoint | undefined;
+}
+
+export type SnapshotPlan =
+  | (Extract<SnapshotSources, { kind: "ready" }> & { readonly planning: Planning })
+  | Extract<SnapshotSources, { kind: "blocked" }>;
+
+const olderDataNextStep =
+  "if etcd has lost its data, run `quorate restore`; if the older data is correct, run `quorate backup create --accept-older`";
+
+/** Lists the members that a snapshot may be taken from, unless the cluster has less data than it is known to have had. */
+export function planSnapshot(etcd: EtcdDeclaration, views: readonly EtcdNodeView[], past: ClusterPast): SnapshotPlan {
+  const planning = assessMembersForBackup({ etcd }, views, undefined);
+  const found = snapshotSources(planning);
+  if (found.kind === "blocked") return found;
+  const { clusterId, revision, members } = found.quorum;
+  const refuse = (reason: string, nextStep = olderDataNextStep): SnapshotPlan => ({
+    kind: "blocked",
+    message: `cannot take a snapshot: ${reason}`,
+    nextStep,
+  });
+  if (isEmptyStore(revision, 0))
+    return refuse("etcd is empty", "if etcd has lost its data, run `quorate restore`; existing backups are kept");
+  const { newestBackup, recorded } = past;
+  if (newestBackup?.clusterId === clusterId && revision < newestBackup.revision)
+    return refuse(`etcd is at revision ${revision}, but the newest backup has revision ${newestBackup.revision}`);
+  if (recorded?.clusterId === clusterId && revision < recorded.revision)
+    return refuse(`etcd is at revision ${revision}, but the last \`up\` recorded revision ${recorded.revision}`);
+  // A restore changes the cluster ID too, but it raises the revision (from etcd 3.5.10 on), and it is declared or recorded.
+  const isKnown = [recorded?.clusterId, etcd.acceptCluster, ...restoredClusterIds(etcd)].includes(clusterId);
+  if (newestBackup !== undefined && revision < newestBackup.revision && members.length === 1 && !isKnown)
+    return refuse(
+      `the only member has started a new cluster ${clusterId} at revision ${revision}, but the newest backup is from cluster ${newestBackup.clusterId} at revision ${newestBackup.revision}`,
+    );
+  return { ...found, planning };
+}

@@ -1,0 +1,188 @@
+// Saves a snapshot of the running cluster on this machine. It tries each healthy member in turn, through etcd's API if the node allows
+// that, and otherwise with etcdctl on the node.
+
+import { rmSync } from "node:fs";
+import type { Readable } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import { ChecksumStream } from "../../adapters/checksum-stream";
+import { SyncedFileStream } from "../../adapters/synced-file-stream";
+import { systemClock } from "../../adapters/system-clock";
+import { observeSkippingHashes } from "../../control-plane/converge/round";
+import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
+import type { NodeAccess } from "../../control-plane/node-access";
+import type { Clock } from "../../core/clock";
+import { blockedError, hostUnreachableError, inputError, RecoveryError, unsupportedError } from "../../core/errors";
+import type { EtcdDeclaration } from "../../etcd/declaration";
+import { answered } from "../../etcd/observation";
+import { snapshotObstacle } from "../../etcd/plan/disk-space";
+import { viewOf } from "../../etcd/plan/views";
+import { etcdOf } from "../../etcd/planning";
+import type { NodeObservation } from "../../nodes/observation";
+import { saveOnNode } from "../converge/node-snapshot";
+import { saveRoutineSnapshot } from "../plan/backup";
+import { type ClusterPast, planSnapshot, type SnapshotPlan } from "../plan/backup-source";
+
+export interface LiveSnapshotOptions {
+  readonly clock?: Clock | undefined;
+  /** The snapshot is refused if the cluster has less data than this. Default: only an empty cluster is refused. */
+  readonly past?: ClusterPast | undefined;
+  readonly onProgress?: ((text: string) => void) | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** A saved snapshot, which matches the checksum that etcd appended. Read its revision from the file. */
+export interface LiveSnapshot {
+  readonly node: string;
+  /** In hex. */
+  readonly clusterId: string;
+  /** When the snapshot was requested. */
+  readonly takenAtMs: number;
+  readonly etcdVersion: string;
+  readonly sha256: string;
+  readonly bytes: number;
+  /** The nodes as they were observed just before the snapshot. */
+  readonly observations: readonly NodeObservation[];
+}
+
+const barrierTimeoutMs = 10_000;
+
+type ReadyPlan = Extract<SnapshotPlan, { kind: "ready" }>;
+
+type Attempt =
+  | { readonly kind: "done"; readonly sha256: string; readonly bytes: number }
+  | { readonly kind: "failed"; readonly message: string };
+
+/** Returns the declared etcd cluster. @throws RecoveryError if there is no real one. */
+export function realEtcdOf({ etcd, nodes }: ControlPlaneDeclaration): EtcdDeclaration {
+  if (Object.values(nodes).some(({ access }) => access.kind === "simulated")) {
+    throw unsupportedError("cannot take a snapshot: simulated nodes have no etcd data", {
+      hint: "select a stack with real nodes",
+    });
+  }
+  if (etcd !== undefined) return etcd;
+  throw inputError("cannot take a snapshot: the control plane declares no etcd cluster", {
+    hint: "run `quorate capture --update` to declare it",
+  });
+}
+
+/** @throws RecoveryError if `signal` is aborted. */
+export function throwIfCancelled(signal: AbortSignal | undefined): void {
+  if (signal?.aborted !== true) return;
+  throw new RecoveryError({ code: "command-failed", message: "cancelled; nothing was stored", retriable: true });
+}
+
+/**
+ * Writes a snapshot to `intoPath`, with mode 0600. A failure leaves no file there.
+ * @throws RecoveryError "blocked" if no member is fit for a snapshot, "host-unreachable" if no node responds, and "command-failed" if
+ * every member fails to send one.
+ */
+export async function saveLiveSnapshot(
+  controlPlane: ControlPlaneDeclaration,
+  nodes: NodeAccess,
+  intoPath: string,
+  { clock = systemClock(), past = {}, onProgress, signal }: LiveSnapshotOptions = {},
+): Promise<LiveSnapshot> {
+  const etcd = realEtcdOf(controlPlane);
+  const observations = await observeSkippingHashes(controlPlane, nodes);
+  throwIfAllUnreachable(observations);
+  const plan = planSnapshot(etcd, observations.map(viewOf), past);
+  if (plan.kind === "blocked") throw blockedError(plan.message, [], { hint: plan.nextStep });
+  const problems: string[] = [];
+  // etcdctl is tried last, because it needs disk space on the node.
+  for (const save of [saveThroughApi, saveWithEtcdctl]) {
+    for (const { node } of plan.sources) {
+      throwIfCancelled(signal);
+      const takenAtMs = clock.nowMs();
+      const start = (how: string): void => onProgress?.(`${node}: ${how}`);
+      const attempt = await save({ nodes, node, plan, intoPath, signal, start });
+      if (attempt.kind === "done") {
+        const etcdVersion = answered(etcdOf(plan.planning, node)?.status)?.version ?? plan.quorum.version;
+        const { sha256, bytes } = attempt;
+        return { node, clusterId: plan.quorum.clusterId, takenAtMs, etcdVersion, sha256, bytes, observations };
+      }
+      problems.push(`${node}: ${attempt.message}`);
+    }
+  }
+  throwIfCancelled(signal);
+  throw new RecoveryError({
+    code: "command-failed",
+    message: "could not get a snapshot from any etcd member",
+    problems,
+    hint: "run `quorate doctor`, then retry",
+    retriable: true,
+  });
+}
+
+function throwIfAllUnreachable(observations: readonly NodeObservation[]): void {
+  const unreachable = observations.filter((observation) => observation.kind === "unreachable");
+  const [first] = unreachable;
+  if (first === undefined || unreachable.length < observations.length) return;
+  throw hostUnreachableError(first.level, "cannot take a snapshot: no node is reachable", {
+    problems: unreachable.map(({ node, message }) => `${node}: ${message}`),
+    hint: "check the connection to the nodes, then retry",
+  });
+}
+
+interface Source {
+  readonly nodes: NodeAccess;
+  readonly node: string;
+  readonly plan: ReadyPlan;
+  readonly intoPath: string;
+  readonly signal: AbortSignal | undefined;
+  /** Reports that a transfer starts. */
+  readonly start: (how: string) => void;
+}
+
+async function saveThroughApi({ nodes, node, plan, intoPath, signal, start }: Source): Promise<Attempt> {
+  const connection = await nodes.openEtcd?.(node);
+  if (connection === undefined) return { kind: "failed", message: "etcd's API cannot be reached through this node" };
+  if ("kind" in connection) return { kind: "failed", message: connection.message };
+  try {
+    // The member may have been replaced since it was observed.
+    const status = await connection.status();
+    if (status.kind === "failed") return status;
+    if (status.value.clusterId !== plan.quorum.clusterId)
+      return { kind: "failed", message: `the member now belongs to cluster ${status.value.clusterId}` };
+    // After this read, a follower has applied every write that was acknowledged before it.
+    const barrier = await connection.committedRevision(barrierTimeoutMs);
+    if (barrier.kind === "failed") return barrier;
+    start("download a snapshot");
+    return await download(connection.snapshot(), intoPath, signal);
+  } finally {
+    await connection.close();
+  }
+}
+
+async function download(snapshot: Readable, intoPath: string, signal: AbortSignal | undefined): Promise<Attempt> {
+  const sums = new ChecksumStream();
+  let message = "the snapshot does not match the checksum that etcd appended";
+  try {
+    rmSync(intoPath, { force: true });
+    await pipeline(snapshot, sums, new SyncedFileStream(intoPath), signal === undefined ? {} : { signal });
+    if (sums.hasValidTrailer) return { kind: "done", sha256: sums.digest, bytes: sums.bytes };
+  } catch (cause) {
+    snapshot.destroy();
+    const { message: reason, code } = cause as NodeJS.ErrnoException;
+    message = reason;
+    // Another member would not help.
+    if (code === "ENOSPC" || code === "EDQUOT") {
+      rmSync(intoPath, { force: true });
+      throw inputError(`could not write ${intoPath}: no space left on the disk`, {
+        hint: "free up space, or set TMPDIR to a directory that can hold a copy of the database",
+        cause,
+      });
+    }
+  }
+  rmSync(intoPath, { force: true });
+  return { kind: "failed", message };
+}
+
+async function saveWithEtcdctl({ nodes, node, plan, intoPath, start }: Source): Promise<Attempt> {
+  const obstacle = snapshotObstacle(plan.planning, node);
+  if (obstacle !== undefined) return { kind: "failed", message: obstacle };
+  start("save a snapshot with etcdctl and download it");
+  const saved = await saveOnNode(nodes, saveRoutineSnapshot(plan.planning, node, plan.quorum.clusterId));
+  if (saved.kind === "failed") return saved;
+  const outcome = await nodes.collect(saved.step, { path: intoPath });
+  return outcome.kind === "done" ? outcome : { kind: "failed", message: outcome.message };
+}

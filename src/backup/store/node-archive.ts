@@ -1,0 +1,52 @@
+// Downloads the archive of one node's files, and reads what a backup's record needs to know about it.
+
+import { createReadStream, createWriteStream } from "node:fs";
+import { join, posix } from "node:path";
+import { pipeline } from "node:stream/promises";
+import { createGunzip } from "node:zlib";
+import { extract } from "tar-stream";
+import type { CollectPkiStep } from "../../certificates/steps/collect-pki";
+import type { NodeAccess } from "../../control-plane/node-access";
+import type { EncryptionKeys } from "../../objects/encryption";
+import { outermostPaths } from "../plan/files";
+import { encryptionKeysIn, readArchive } from "./file-archive";
+
+export type NodeArchive =
+  | {
+      readonly kind: "archived";
+      readonly node: string;
+      /** The uncompressed archive. */
+      readonly tarFile: string;
+      /** The absolute paths in the archive, without the contents of directories. */
+      readonly paths: readonly string[];
+      readonly keys: EncryptionKeys;
+    }
+  | { readonly kind: "failed"; readonly node: string; readonly message: string };
+
+/** Runs the step, and stores the archive in `directory`, which must be private. Never throws for a faulty node. */
+export async function archiveNode(nodes: NodeAccess, step: CollectPkiStep, directory: string): Promise<NodeArchive> {
+  const { node } = step;
+  const tarFile = join(directory, `files-${node}.tar`);
+  const collect = () => nodes.collect(step, { path: `${tarFile}.gz` });
+  let outcome = await collect();
+  // tar also fails if a file changes while it is read, as the kubelet's certificate does when it is rotated.
+  if (outcome.kind !== "done") outcome = await collect();
+  if (outcome.kind !== "done") return { kind: "failed", node, message: outcome.message };
+  try {
+    await pipeline(createReadStream(`${tarFile}.gz`), createGunzip(), createWriteStream(tarFile, { mode: 0o600 }));
+    const keys = encryptionKeysIn(await readArchive(tarFile));
+    return { kind: "archived", node, tarFile, keys, paths: outermostPaths(await entriesOf(tarFile)).toSorted() };
+  } catch (error) {
+    return { kind: "failed", node, message: `could not read the received archive: ${(error as Error).message}` };
+  }
+}
+
+async function entriesOf(tarFile: string): Promise<readonly string[]> {
+  const paths: string[] = [];
+  const reader = extract().on("entry", ({ name }, content, next) => {
+    paths.push(posix.resolve("/", name));
+    content.on("end", next).resume();
+  });
+  await pipeline(createReadStream(tarFile), reader);
+  return paths;
+}
