@@ -5,6 +5,7 @@ import type { Pair } from "../../src/etcd-data/bolt/page";
 import { writeBolt } from "../../src/etcd-data/bolt/write";
 import { encodeKeyValue, encodeRevision } from "../../src/etcd-data/key-record";
 import type { KeyEvent, KeySpace, KeyValue } from "../../src/etcd-data/key-space";
+import { openSnapshot, type Snapshot } from "../../src/etcd-data/snapshot";
 
 export function keyValue(key: string, value: string | Buffer, modRevision = 2, lease = 0n): KeyValue {
   return { key, value: Buffer.from(value), createRevision: modRevision, modRevision, version: 1, lease };
@@ -52,4 +53,18 @@ export function writeHistory(
     }
   }
   writeBoltFile(file, { meta: [], key: records(), ...buckets });
+}
+
+export function putEvent(entry: KeyValue): KeyEvent {
+  return { kind: "put", revision: entry.modRevision, entry };
+}
+
+/** Opens a snapshot for one action. */
+export function withSnapshot<T>(file: string, action: (snapshot: Snapshot) => T, revision?: number): T {
+  const snapshot = openSnapshot(file, { revision });
+  try {
+    return action(snapshot);
+  } finally {
+    snapshot.close();
+  }
 }

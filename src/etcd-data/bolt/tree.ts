@@ -122,7 +122,7 @@ function report(file: BoltFile, { onDamage }: WalkOptions, damage: TreeDamage): 
 
 /** Returns all pairs of a small bucket in key order. */
 export function pairsOf(file: BoltFile, tree: Tree, options: WalkOptions = {}): readonly Pair[] {
-  return [...leavesOf(file, tree, options)].flatMap(leafPairs);
+  return [...leavesOf(file, tree, options)].flatMap(leafPairs).map(({ key, value }) => ({ key, value }));
 }
 
 /** Returns the top-level buckets by name (latin1). etcd has no nested buckets. */
