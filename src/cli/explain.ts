@@ -13,6 +13,7 @@ import { etcdReasons } from "../etcd/blocker-reasons";
 import { violationCodes } from "../kubespray/violation-codes";
 import { changeReasons } from "../nodes/change-reasons";
 import { distributionExplanations } from "../nodes/distribution";
+import { undeleteReasons } from "../objects/plan/undelete-plan";
 import { type CommandContext, runCommand, screenOf } from "./context";
 import { guidesForCode, pathOf } from "./guides";
 
@@ -24,6 +25,7 @@ export const explanations: Readonly<Record<string, Readonly<Record<string, Expla
   BOSH: boshReasons,
   "Causes (`quorate doctor`)": Object.fromEntries(causes.map(({ code, explanation }) => [code, explanation])),
   "Risks (`quorate doctor --preflight`)": preflightExplanations,
+  "Deleted objects (`quorate undelete`)": undeleteReasons,
   "kubespray (`quorate inventory`)": violationCodes,
 };
 

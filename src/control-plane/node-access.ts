@@ -5,6 +5,7 @@ import type { LocalFile, StepOutcome, TransferOutcome } from "../core/step";
 import type { EtcdConnection } from "../etcd/connection";
 import type { FailedAnswer } from "../etcd/observation";
 import type { ApiCheckRequest } from "../nodes/api-checks";
+import type { ApiClient } from "../nodes/api-client";
 import type { NodeObservation, ObservedNode } from "../nodes/observation";
 import type { CheckedApi, ExtraSections, SectionName, SectionRequests } from "./sections";
 import type { AppliedStep, CollectStep, DeliverStep } from "./step";
@@ -48,6 +49,10 @@ export interface NodeAccess {
    * Simulated nodes do not have this method.
    */
   openEtcd?(node: string): Promise<EtcdConnection | FailedAnswer>;
+  /** Opens a client that sends requests to the API server from one node, with the first usable one of that node's `kubeconfigs`. */
+  openApi?(node: string, kubeconfigs: readonly string[]): Promise<ApiClient | undefined>;
+  /** Copies etcd's WAL files from `directory` on a node into the local directory `into`. Never throws for a faulty node. */
+  copyWal?(node: string, directory: string, into: string): Promise<StepOutcome | undefined>;
   /** Applies one step and returns its outcome. Never throws for a faulty node. */
   apply(step: AppliedStep): Promise<StepOutcome>;
   /**

@@ -55,6 +55,8 @@ export function openNodes(
     checkApi: async (node, request, timeoutSeconds) => accessTo(node).checkApi?.(node, request, timeoutSeconds),
     openEtcd: async (node) =>
       (await accessTo(node).openEtcd?.(node)) ?? failed("not-asked", `${node} has no connection to etcd`),
+    openApi: async (node, kubeconfigs) => accessTo(node).openApi?.(node, kubeconfigs),
+    copyWal: async (node, directory, into) => accessTo(node).copyWal?.(node, directory, into),
     apply: async (step) => {
       if (step.kind !== "copyAuthorities") return accessTo(step.node).apply(step);
       return copyCas(accessTo(step.from), accessTo(step.node), step);

@@ -92,6 +92,11 @@ export function openNodesByShells(
         await disconnect(node);
       return etcd;
     },
+    openApi: async (node, kubeconfigs) => {
+      const connection = await connect(node);
+      return "kind" in connection ? undefined : connection.openApi?.(node, kubeconfigs);
+    },
+    copyWal: (node, directory, into) => withConnection(node, async (nodes) => nodes.copyWal?.(node, directory, into)),
     apply: (step) => withConnection(step.node, (nodes) => nodes.apply(step)),
     collect: (step, into) => withConnection(step.node, (nodes) => nodes.collect(step, into)),
     deliver: (step, from) => withConnection(step.node, (nodes) => nodes.deliver(step, from)),

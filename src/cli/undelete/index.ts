@@ -1,6 +1,45 @@
-// Defines `quorate undelete`.
+// Defines `quorate undelete`, which brings deleted objects back into the running cluster.
 
 import type { Command } from "commander";
-import type { CommandContext } from "../context";
+import { withIdentity } from "../backup/identity";
+import { withSite } from "../backup/site";
+import { type CommandContext, collect, requireConsent, runCommand } from "../context";
+import type { UndeleteOptions } from "./options";
 
-export function register(_parent: Command, _context: CommandContext): void {}
+export function register(program: Command, context: CommandContext): void {
+  const command = program
+    .command("undelete")
+    .description("bring deleted objects back into the running cluster")
+    .argument("[objects...]", "types or objects, such as secrets or deployment/web; default: all of --namespace");
+  withIdentity(withSite(command))
+    .option(
+      "-n, --namespace <name>",
+      "the namespace to bring back, or the one that the objects were in (repeatable)",
+      collect,
+    )
+    .option("--exclude <object>", "leave out this type or object (repeatable)", collect)
+    .option("--at <time>", 'use the objects as they were at this time, such as 14:02 or "10m ago"')
+    .option("--from <source>", "history, backup, the ID of a backup, or wal; default: history, then the newest backup")
+    .option("--snapshot <file>", "take the objects from this etcd snapshot")
+    .option("--keep-snapshot <file>", "save etcd's present data and history to this new file, for --snapshot")
+    .option("--encryption-config <file>", "a local EncryptionConfiguration with further keys for Secrets")
+    .option("--node-kubeconfig <path>", "the kubeconfig on the nodes; default: /etc/kubernetes/admin.conf")
+    .option("--preview-only", "show what would come back and exit")
+    .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
+    .option("-j, --json", "print output as JSON; requires --yes or --preview-only")
+    .addHelpText(
+      "after",
+      "\nExisting objects are never overwritten. The data in volumes does not come back." +
+        "\nWithout a backup, act at once: etcd keeps its history for 5 to 10 minutes." +
+        "\nExits with code 2 if a selected object is not found or is still being deleted, and 3 if refused." +
+        "\n\nExample:\n  quorate undelete --namespace shop --at 14:02 --stack prod" +
+        "\n  quorate undelete secret/db deployment/web --namespace shop --stack prod",
+    )
+    .action((objects: readonly string[], options: UndeleteOptions) =>
+      runCommand(context, async () => {
+        if (options.previewOnly !== true) requireConsent(context, options, "undelete");
+        const { undelete } = require("./run") as typeof import("./run");
+        return undelete(context, objects, options);
+      }),
+    );
+}

@@ -169,5 +169,7 @@ export function summarizeStoredRun(stored: {
   // The usual verdict does not fit `undo`: the restored files rarely match the declaration.
   if (command === "undo")
     return `${run.hasSucceeded ? "Restored" : "Could not restore all of"} the files that an earlier run replaced.`;
+  if (command === "undelete")
+    return `${run.hasSucceeded ? "Brought back" : "Could not bring back all of"} the deleted objects.`;
   return resultOfRun({ command, run, hasChanges: false, forgets: command === "destroy" }).verdict;
 }

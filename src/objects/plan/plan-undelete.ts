@@ -1,0 +1,102 @@
+// Plans an undelete from the objects of a source and those of the running cluster. It never plans to overwrite an object.
+
+import { quoteWord } from "../../core/quote";
+import type { ObjectIdentity } from "../identify";
+import { isTerminating, pendingUidOf, uidOf } from "../undelete/document";
+import { coreId, documentIn, idOf, type ObjectIndex } from "../undelete/object-index";
+import { type Choice, choose } from "./choose";
+import { definitionIdOf } from "./definitions";
+import { addressOf, planLinks, type Target } from "./links";
+import { inOrder } from "./order";
+import { planCreation } from "./prepare";
+import { isCore, isDefinition, objectText, type Selection, selectorText } from "./selection";
+import type { LinkStep, Note, UndeletePlan } from "./undelete-plan";
+
+type Blockers = UndeletePlan["blockers"];
+
+/** Returns the UID of kube-system, which identifies a cluster across restores. */
+export function clusterUidIn(index: ObjectIndex): string | undefined {
+  const namespace = documentIn(index, coreId("Namespace", "", "kube-system"));
+  return namespace && uidOf(namespace);
+}
+
+export function planUndelete(source: ObjectIndex, live: ObjectIndex, selection: Selection): UndeletePlan {
+  const [sourceUid, liveUid] = [clusterUidIn(source), clusterUidIn(live)];
+  if (sourceUid !== undefined && liveUid !== undefined && sourceUid !== liveUid) {
+    const message = `the source is from another cluster: its kube-system namespace has UID ${sourceUid}, and this cluster's has ${liveUid}`;
+    const nextStep = "check the stack's backup policy, or choose another source";
+    const blockers: Blockers = [{ reason: "undelete-other-cluster", where: "cluster", message, nextStep }];
+    return { steps: [], existing: [], leftOut: [], notes: [], unmatched: [], blockers };
+  }
+  const choice = choose(source, live, selection);
+  const { missing, existing, leftOut, unmatched } = choice;
+  const target = { live, missing };
+  const creations = [...missing.values()].map((chosen) => planCreation(chosen, target));
+  const blockers = [...terminatingBlockers(choice, live), ...unreadableBlockers(choice)];
+  const steps = [...creations.flatMap((creation) => creation.steps), ...unfinishedLinks(source, existing, target)];
+  const notes = [
+    ...creations.flatMap((creation) => creation.notes),
+    ...existing.flatMap((object) => noteOnExisting(object, source, live) ?? []),
+  ];
+  return { steps: blockers.length > 0 ? [] : inOrder(steps), existing, leftOut, notes, unmatched, blockers };
+}
+
+/** Finishes the objects that an interrupted undelete has created. */
+function unfinishedLinks(
+  source: ObjectIndex,
+  existing: readonly ObjectIdentity[],
+  target: Target,
+): readonly LinkStep[] {
+  // An interrupted run may have created a dependent that is only selected through its owner.
+  const returning = new Set([...target.missing.keys(), ...existing.map(idOf)]);
+  const ownerPaths = new Set([...returning].flatMap((id) => pathIn(source, id, target) ?? []));
+  return [...source].flatMap(([id, { identity: object }]) => {
+    const formerUid = pendingUidOf(documentIn(target.live, id)?.json);
+    const document = formerUid === undefined ? undefined : documentIn(source, id);
+    if (formerUid === undefined || document === undefined) return [];
+    const { step } = planLinks({ object, document }, target, true);
+    const isSelected = returning.has(id) || step?.owners.some((owner) => ownerPaths.has(owner.path)) === true;
+    return step !== undefined && isSelected ? [{ ...step, formerUid }] : [];
+  });
+}
+
+function pathIn(source: ObjectIndex, id: string, target: Target): string | undefined {
+  const [object, document] = [source.get(id)?.identity, documentIn(source, id)];
+  return object && document && addressOf({ object, document }, target).path;
+}
+
+function noteOnExisting(object: ObjectIdentity, source: ObjectIndex, live: ObjectIndex): Note | undefined {
+  const [former, current] = [documentIn(source, idOf(object)), documentIn(live, idOf(object))];
+  if (former === undefined || current === undefined) return undefined;
+  if (isTerminating(current))
+    return { code: "still-terminating", object, text: "is still being deleted; run undelete again when it is gone" };
+  if (uidOf(former) === uidOf(current) || pendingUidOf(current.json) !== undefined) return undefined;
+  return { code: "replaced", object, text: "was created again after its deletion, and keeps its present content" };
+}
+
+function terminatingBlockers({ missing, existing }: Choice, live: ObjectIndex): Blockers {
+  const containers = [...missing.values()].flatMap(({ object }) => [
+    coreId("Namespace", "", object.namespace),
+    definitionIdOf(object),
+  ]);
+  const selected = existing.filter((object) => isCore(object, "Namespace") || isDefinition(object)).map(idOf);
+  return [...new Set([...containers, ...selected])].flatMap((id) => {
+    const [object, document] = [live.get(id)?.identity, documentIn(live, id)];
+    if (object === undefined || document === undefined || !isTerminating(document)) return [];
+    return {
+      reason: "undelete-terminating" as const,
+      where: objectText(object),
+      message: `${objectText(object)} is still being deleted, so nothing can be created in it`,
+      nextStep: `wait until it is gone (kubectl wait --for=delete ${quoteWord(selectorText(object))}), then run undelete again`,
+    };
+  });
+}
+
+function unreadableBlockers({ unreadable }: Choice): Blockers {
+  return unreadable.map(({ object, problem }) => ({
+    reason: "undelete-unreadable",
+    where: objectText(object),
+    message: `${objectText(object)} ${problem}`,
+    nextStep: `pass its key with --encryption-config FILE, or leave it out with --exclude ${quoteWord(selectorText(object))}`,
+  }));
+}

@@ -1,0 +1,93 @@
+// Parses and matches the objects that an operator names: TYPE or TYPE/NAME, as in kubectl.
+
+import { inputError } from "../../core/errors";
+import { type ObjectIdentity, typeName } from "../identify";
+
+export interface Selector {
+  /** As the operator typed it. */
+  readonly text: string;
+  /** A kind or a plural name in lower case, with or without its group. */
+  readonly type: string;
+  readonly name: string | undefined;
+}
+
+export interface Selection {
+  /** Empty means all namespaces. */
+  readonly namespaces: readonly string[];
+  /** Empty means the namespaces with everything in them. */
+  readonly selectors: readonly Selector[];
+  readonly excluded: readonly Selector[];
+}
+
+const shortNames: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    cj: "cronjob",
+    cm: "configmap",
+    crd: "customresourcedefinition",
+    crds: "customresourcedefinition",
+    deploy: "deployment",
+    ds: "daemonset",
+    hpa: "horizontalpodautoscaler",
+    ing: "ingress",
+    netpol: "networkpolicy",
+    ns: "namespace",
+    pdb: "poddisruptionbudget",
+    po: "pod",
+    pv: "persistentvolume",
+    pvc: "persistentvolumeclaim",
+    rs: "replicaset",
+    sa: "serviceaccount",
+    sc: "storageclass",
+    sts: "statefulset",
+    svc: "service",
+  }),
+);
+
+/** @throws RecoveryError "input" if a name is invalid or nothing is selected. */
+export function parseSelection(
+  objects: readonly string[],
+  namespaces: readonly string[],
+  excluded: readonly string[],
+): Selection {
+  if (objects.length === 0 && namespaces.length === 0)
+    throw inputError("no objects are selected", { hint: "pass --namespace NAME, or objects such as deployment/web" });
+  const invalid = namespaces.find((name) => !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(name));
+  if (invalid !== undefined)
+    throw inputError(`${JSON.stringify(invalid)} is not a valid namespace name`, {
+      hint: "use lower-case letters, digits and hyphens; repeat --namespace for several namespaces",
+    });
+  return { namespaces, selectors: objects.map(parseSelector), excluded: excluded.map(parseSelector) };
+}
+
+function parseSelector(text: string): Selector {
+  const [, type, name] = /^([A-Za-z][-A-Za-z0-9.]*)(?:\/([^/\p{C}]+))?$/u.exec(text) ?? [];
+  if (type === undefined)
+    throw inputError(`${JSON.stringify(text)} is not a type or an object`, {
+      hint: "use TYPE or TYPE/NAME, such as secrets, deployment/web or widgets.example.com/blue",
+    });
+  return { text, type: shortNames.get(type.toLowerCase()) ?? type.toLowerCase(), name };
+}
+
+export function matches({ type, name }: Selector, object: ObjectIdentity): boolean {
+  if (name !== undefined && name !== object.name) return false;
+  return [object.kind.toLowerCase(), object.resource].some((own) => type === own || type === `${own}.${object.group}`);
+}
+
+/** Returns an object's name for output, such as "Secret shop/db". The result is not yet safe for a terminal. */
+export function objectText(object: ObjectIdentity): string {
+  return `${typeName(object)} ${object.namespace === "" ? "" : `${object.namespace}/`}${object.name}`;
+}
+
+/** Returns the selector that names an object. */
+export function selectorText(object: ObjectIdentity): string {
+  return `${typeName(object).toLowerCase()}/${object.name}`;
+}
+
+/** Checks whether an object is of one of these kinds of the core group. */
+export function isCore(object: ObjectIdentity, ...kinds: readonly string[]): boolean {
+  return object.group === "" && kinds.includes(object.kind);
+}
+
+export function isDefinition({ group, kind }: ObjectIdentity): boolean {
+  return group === "apiextensions.k8s.io" && kind === "CustomResourceDefinition";
+}

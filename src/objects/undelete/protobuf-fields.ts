@@ -1,0 +1,184 @@
+// Converts the few fields that undelete reads or changes between protobuf and JSON. All other fields pass through byte for byte, so
+// objects of any Kubernetes release survive without that release's schemas.
+
+import { isJsonList, isJsonObject, type JsonObject, type JsonValue, objectAt, ownValue } from "../../core/json";
+import { listFields } from "../../core/protobuf";
+
+/** "bytes" becomes base64, and "map" is a map of strings. */
+type FieldType = "string" | "integer" | "bool" | "bytes" | "map" | Fields;
+
+interface Fields {
+  readonly [number: number]: readonly [name: string, type: FieldType, repeated?: "repeated"];
+}
+
+/** The property that holds a message's other fields, in base64. */
+const otherFields = "(other fields)";
+
+// Field numbers: the generated.proto files of k8s.io/api and k8s.io/apimachinery. They never change within an API version.
+const mapEntry: Fields = { 1: ["key", "string"], 2: ["value", "string"] };
+const ownerReference: Fields = {
+  1: ["kind", "string"],
+  3: ["name", "string"],
+  4: ["uid", "string"],
+  5: ["apiVersion", "string"],
+  6: ["controller", "bool"],
+  7: ["blockOwnerDeletion", "bool"],
+};
+const managedFields: Fields = {
+  1: ["manager", "string"],
+  2: ["operation", "string"],
+  3: ["apiVersion", "string"],
+  6: ["fieldsType", "string"],
+  7: ["fieldsV1", { 1: ["raw", "string"] }],
+  8: ["subresource", "string"],
+};
+const objectMeta: Fields = {
+  1: ["name", "string"],
+  3: ["namespace", "string"],
+  4: ["selfLink", "string"],
+  5: ["uid", "string"],
+  6: ["resourceVersion", "string"],
+  7: ["generation", "integer"],
+  8: ["creationTimestamp", "bytes"],
+  9: ["deletionTimestamp", "bytes"],
+  10: ["deletionGracePeriodSeconds", "integer"],
+  11: ["labels", "map"],
+  12: ["annotations", "map"],
+  13: ["ownerReferences", ownerReference, "repeated"],
+  14: ["finalizers", "string", "repeated"],
+  17: ["managedFields", managedFields, "repeated"],
+};
+const serviceSpec: Fields = {
+  1: ["ports", { 5: ["nodePort", "integer"] }, "repeated"],
+  2: ["selector", "map"],
+  3: ["clusterIP", "string"],
+  12: ["healthCheckNodePort", "integer"],
+  18: ["clusterIPs", "string", "repeated"],
+};
+const claimReference: Fields = {
+  2: ["namespace", "string"],
+  3: ["name", "string"],
+  4: ["uid", "string"],
+  6: ["resourceVersion", "string"],
+};
+const jobSpec: Fields = {
+  4: ["selector", "bytes"],
+  5: ["manualSelector", "bool"],
+  6: ["template", { 1: ["metadata", objectMeta] }],
+};
+
+const fieldsByType: ReadonlyMap<string, Fields> = new Map<string, Fields>([
+  ["v1 Service", { 2: ["spec", serviceSpec] }],
+  ["v1 PersistentVolumeClaim", { 2: ["spec", { 3: ["volumeName", "string"] }] }],
+  [
+    "v1 PersistentVolume",
+    { 2: ["spec", { 4: ["claimRef", claimReference], 5: ["persistentVolumeReclaimPolicy", "string"] }] },
+  ],
+  ["v1 Secret", { 2: ["data", "bytes", "repeated"], 3: ["type", "string"] }],
+  [
+    "v1 ServiceAccount",
+    { 3: ["imagePullSecrets", { 1: ["name", "string"] }, "repeated"], 4: ["automountServiceAccountToken", "bool"] },
+  ],
+  [
+    "v1 Pod",
+    {
+      2: ["spec", { 10: ["nodeName", "string"], 34: ["ephemeralContainers", "bytes", "repeated"] }],
+      3: ["status", { 1: ["phase", "string"] }],
+    },
+  ],
+  [
+    "batch/v1 Job",
+    {
+      2: ["spec", jobSpec],
+      3: ["status", { 1: ["conditions", { 1: ["type", "string"], 2: ["status", "string"] }, "repeated"] }],
+    },
+  ],
+  [
+    "coordination.k8s.io/v1 Lease",
+    { 2: ["spec", { 4: ["renewTime", { 1: ["seconds", "integer"], 2: ["nanos", "integer"] }] }] },
+  ],
+]);
+
+function fieldsOf(apiVersion: string, kind: string): Fields {
+  return { 1: ["metadata", objectMeta], ...fieldsByType.get(`${apiVersion} ${kind}`) };
+}
+
+/** Returns undefined if the message is damaged. */
+export function fromProtobuf(apiVersion: string, kind: string, message: Buffer): JsonObject | undefined {
+  const object = readMessage(message, fieldsOf(apiVersion, kind));
+  return object && { apiVersion, kind, ...object };
+}
+
+/** Returns the body of a request: the magic bytes, then a runtime.Unknown with the type and the object. */
+export function toProtobuf(apiVersion: string, kind: string, object: JsonObject): Buffer {
+  const type = Buffer.concat([field(1, Buffer.from(apiVersion)), field(2, Buffer.from(kind))]);
+  return Buffer.concat([
+    Buffer.from("k8s\0"),
+    field(1, type),
+    field(2, writeMessage(object, fieldsOf(apiVersion, kind))),
+  ]);
+}
+
+function readMessage(bytes: Buffer, fields: Fields): JsonObject | undefined {
+  const found = listFields(bytes);
+  if (found === undefined) return undefined;
+  const object: Record<string, JsonValue> = {};
+  const lists: Record<string, JsonValue[]> = {};
+  const others: Buffer[] = [];
+  for (const [number, raw] of found) {
+    const [name, type, repeated] = fields[number] ?? [];
+    if (name === undefined || type === undefined) {
+      others.push(field(number, raw));
+      continue;
+    }
+    const value = readValue(raw, type);
+    if (value === undefined) return undefined;
+    if (type === "map" && isJsonObject(value))
+      object[name] = { ...objectAt(object, name), [String(value.key ?? "")]: value.value ?? "" };
+    else if (repeated === undefined) object[name] = value;
+    else if (lists[name] === undefined) lists[name] = [value];
+    else lists[name].push(value);
+  }
+  if (others.length > 0) object[otherFields] = Buffer.concat(others).toString("base64");
+  return { ...object, ...lists };
+}
+
+function readValue(raw: bigint | Buffer, type: FieldType): JsonValue | undefined {
+  if (typeof raw === "bigint") {
+    if (type === "bool") return raw !== 0n;
+    return type === "integer" ? Number(BigInt.asIntN(64, raw)) : undefined;
+  }
+  if (type === "integer" || type === "bool") return undefined;
+  if (type === "string" || type === "bytes") return raw.toString(type === "string" ? "utf8" : "base64");
+  return readMessage(raw, type === "map" ? mapEntry : type);
+}
+
+function writeMessage(object: JsonObject, fields: Fields): Buffer {
+  const known = Object.entries(fields).flatMap(([number, [name, type]]) => {
+    const value = ownValue(object, name);
+    if (value === undefined) return [];
+    const items = type === "map" ? entriesOf(objectAt(object, name)) : isJsonList(value) ? value : [value];
+    return items.map((item) => field(Number(number), writeValue(item, type)));
+  });
+  return Buffer.concat([...known, Buffer.from(String(object[otherFields] ?? ""), "base64")]);
+}
+
+function entriesOf(map: JsonObject): readonly JsonObject[] {
+  return Object.entries(map).map(([key, value]) => ({ key, value }));
+}
+
+function writeValue(value: JsonValue, type: FieldType): bigint | Buffer {
+  if (type === "integer" || type === "bool") return BigInt(Number(value));
+  if (type === "string" || type === "bytes") return Buffer.from(String(value), type === "string" ? "utf8" : "base64");
+  return writeMessage(objectAt(value), type === "map" ? mapEntry : type);
+}
+
+function field(number: number, value: bigint | Buffer): Buffer {
+  const tag = BigInt(number) << 3n;
+  if (typeof value === "bigint") return Buffer.from([...varint(tag), ...varint(BigInt.asUintN(64, value))]);
+  return Buffer.concat([Buffer.from([...varint(tag | 2n), ...varint(BigInt(value.length))]), value]);
+}
+
+function varint(value: bigint): readonly number[] {
+  return value < 0x80n ? [Number(value)] : [0x80 | Number(value & 0x7fn), ...varint(value >> 7n)];
+}
