@@ -20,8 +20,16 @@ const objectLock = z
 const s3Store = z
   .strictObject({
     kind: z.literal("s3"),
-    bucket: z.string().min(3).describe("The bucket. It must exist."),
-    prefix: z.string().optional().describe("The path in the bucket. Use one for each control plane. Default: none."),
+    bucket: z
+      .string()
+      .regex(/^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/, "must be a bucket name, without s3:// or a path")
+      .describe("The bucket. It must exist."),
+    // Servers disagree about how to encode other characters in a listing, and about dots as a directory name.
+    prefix: z
+      .string()
+      .regex(/^(?!(.*\/)?\.\.?(\/|$))[\w./=-]*$/, "must be a path of letters, digits and the characters . _ = -")
+      .optional()
+      .describe("The path in the bucket. Use one for each control plane. Default: none."),
     endpoint: z.url().optional().describe("The URL of an S3-compatible server. Default: AWS S3."),
     region: z.string().min(1).optional().describe("The bucket's region. Default: us-east-1."),
     caFile: absolutePath.optional().describe("The CA certificate of the endpoint. Default: the CAs of Node.js."),

@@ -81,6 +81,14 @@ export function installOpenssl(version: string): Promise<Built | LabSkipped> {
   return installedBy(directory, ["openssl.sh", version, directory]);
 }
 
+const backupTools = { seaweedfs: "seaweedfs=4.18", minio: "minio-server=2025.01.20.14.49.07", age: "age=1.3.1" };
+
+/** An S3 server or age from conda-forge. The programs are bin/weed, bin/minio, bin/age and bin/age-keygen. */
+export function installBackupTool(name: keyof typeof backupTools): Promise<Built | LabSkipped> {
+  const directory = cacheEntry(name, [backupTools[name], inputText("conda-package.sh")]);
+  return installedBy(directory, ["conda-package.sh", backupTools[name], directory]);
+}
+
 async function installedBy(directory: string, command: readonly [string, ...string[]]): Promise<Built | LabSkipped> {
   const hasMicromamba = (await runProcess("sh", ["-c", "command -v micromamba"])).exitCode === 0;
   return existsSync(directory) || hasMicromamba ? builtBy(directory, command) : skipped("no micromamba on PATH");

@@ -4,6 +4,7 @@ import type { IncomingMessage } from "node:http";
 import { Readable } from "node:stream";
 import { isRecoveryError } from "../../../core/errors";
 import type { ObjectStore, PutOptions, StoredObject } from "../../object-store";
+import { timeOfBackupId } from "../../policy-record";
 import { type Bucket, openBucket, type S3Declaration, type S3Timing } from "./s3-bucket";
 import { hasStatus, isTemporary, s3Error } from "./s3-failure";
 import { upload } from "./s3-upload";
@@ -51,7 +52,9 @@ async function abortUploads(bucket: Bucket, prefix: string, beforeMs: number): P
   const { client, name } = bucket;
   const { uploads } = await bucket.retrying(() => client.listIncompleteUploadsQuery(name, prefix, "", "", ""));
   for (const { key, uploadId, initiated } of uploads) {
-    if (initiated.getTime() < beforeMs)
+    // SeaweedFS does not report when an upload started.
+    const startedAtMs = initiated.getTime() || timeOfBackupId(key.split("/").at(-2) ?? "");
+    if (startedAtMs < beforeMs)
       await bucket.retrying(() => client.abortMultipartUpload(name, key, encodeURIComponent(uploadId)));
   }
 }
