@@ -9,6 +9,7 @@ import { parseCount } from "../src/cli/count-option";
 import { tableLines } from "../src/core/table";
 import { type BenchReport, type BenchResult, figureRows, hasFailed } from "./figure";
 import { type Bench, measure, quorate } from "./measure";
+import { backup } from "./targets/backup";
 import { database } from "./targets/database";
 import { drift } from "./targets/drift";
 import { fleet } from "./targets/fleet";
@@ -27,6 +28,7 @@ const benchmarks = {
   pod,
   "node-cpu": nodeCpu,
   database,
+  backup,
   drift,
   preview,
   inventory,

@@ -45,7 +45,10 @@ export function planSnapshot(etcd: EtcdDeclaration, views: readonly EtcdNodeView
   if (newestBackup?.clusterId === clusterId && revision < newestBackup.revision)
     return refuse(`etcd is at revision ${revision}, but the newest backup has revision ${newestBackup.revision}`);
   if (recorded?.clusterId === clusterId && revision < recorded.revision)
-    return refuse(`etcd is at revision ${revision}, but the last \`up\` recorded revision ${recorded.revision}`);
+    return refuse(
+      `etcd is at revision ${revision}, but the last \`up\` recorded revision ${recorded.revision}`,
+      "run `quorate preview`, which shows how to restore the data or accept the lower revision",
+    );
   // A restore changes the cluster ID too, but it raises the revision (from etcd 3.5.10 on), and it is declared or recorded.
   const isKnown = [recorded?.clusterId, etcd.acceptCluster, ...restoredClusterIds(etcd)].includes(clusterId);
   if (newestBackup !== undefined && revision < newestBackup.revision && members.length === 1 && !isKnown)

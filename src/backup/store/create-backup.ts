@@ -11,6 +11,7 @@ import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
 import type { Clock } from "../../core/clock";
 import { inputError, isRecoveryError } from "../../core/errors";
+import { knownFields } from "../../core/known-fields";
 import { openSnapshot } from "../../etcd-data/snapshot";
 import { type EncryptionKeys, keyStatus, surveyEncryption } from "../../objects/encryption";
 import type { ObjectStore } from "../object-store";
@@ -172,8 +173,8 @@ async function removeFiles(store: ObjectStore, id: string): Promise<void> {
 
 async function prune({ store, policy, clock }: BackupRequest): Promise<Pick<CreatedBackup, "pruned" | "pruneFailure">> {
   try {
-    const { removed } = await pruneBackups(store, policy.keep ?? defaultRetention, clock.nowMs());
-    return { pruned: removed };
+    const { removed, skipped } = await pruneBackups(store, policy.keep ?? defaultRetention, clock.nowMs());
+    return { pruned: removed, ...knownFields({ pruneFailure: skipped }) };
   } catch (error) {
     if (!isRecoveryError(error) || error.code === "invariant") throw error;
     return { pruned: [], pruneFailure: error.message };
