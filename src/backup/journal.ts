@@ -75,3 +75,20 @@ export function isBaseOf(record: PolicyRecord, chain: Chain, afterRevision: numb
   const isLater = Date.parse(record.takenAt) >= Math.floor(chain.startedAtMs / 1000) * 1000;
   return record.clusterId === chain.clusterId && isLater && record.revision >= afterRevision;
 }
+
+/** An event in the life of a stream, for its log. */
+export interface StreamNotice {
+  readonly kind:
+    | "waiting"
+    | "following"
+    | "member-lost"
+    | "no-member"
+    | "gap"
+    | "store-failed"
+    | "store-recovered"
+    | "backup"
+    | "backup-failed"
+    | "pruned"
+    | "prune-failed";
+  readonly message: string;
+}

@@ -4,7 +4,14 @@ import { createHash } from "node:crypto";
 import { invariantError } from "../../core/errors";
 import type { WatchEvent } from "../../etcd/connection";
 import type { KeyEvent } from "../../etcd-data/key-space";
-import { type ChainReason, type JournalEntry, type Segment, type SegmentHeader, timeToleranceMs } from "../journal";
+import {
+  type Chain,
+  type ChainReason,
+  type JournalEntry,
+  type Segment,
+  type SegmentHeader,
+  timeToleranceMs,
+} from "../journal";
 
 /** A segment is cut at the first revision that takes it past this size. */
 const segmentBytes = 4 * 1024 * 1024;
@@ -37,7 +44,7 @@ export class JournalRecorder {
   }
 
   /** Begins a chain after `revision`, which was the cluster's newest at `nowMs`. */
-  startChain(clusterId: string, revision: number, nowMs: number, reason: ChainReason): void {
+  startChain(clusterId: string, revision: number, nowMs: number, reason: ChainReason): Chain {
     if (this.hasEntries) this.cut();
     const firstSequence = this.sequence;
     this.position = {
@@ -49,6 +56,7 @@ export class JournalRecorder {
     };
     this.afterRevision = revision;
     this.cut();
+    return this.position.chain;
   }
 
   /**

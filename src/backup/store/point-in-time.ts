@@ -6,7 +6,7 @@ import { inputError, isRecoveryError, type RecoveryError } from "../../core/erro
 import { oneLine } from "../../core/printable";
 import { type KeyChanges, withChanges } from "../../etcd-data/changes";
 import type { KeySpace } from "../../etcd-data/key-space";
-import { openSnapshot } from "../../etcd-data/snapshot";
+import { openSnapshot, type Snapshot } from "../../etcd-data/snapshot";
 import { writeSnapshot } from "../../etcd-data/write-snapshot";
 import { encryptionPrefixOf } from "../../objects/encryption";
 import type { PointRequest } from "../journal-point";
@@ -22,6 +22,8 @@ export type { PointRequest };
 export interface OpenedPoint {
   /** The backup that the state is built on. It also has the nodes' files. */
   readonly record: PolicyRecord;
+  /** That backup's snapshot, without the journal. */
+  readonly snapshot: Snapshot;
   readonly keys: KeySpace;
   readonly atMs: number;
   /** What the operator must know before relying on this state, such as newer data that could not be used. */
@@ -161,7 +163,7 @@ function newerEncryption(record: PolicyRecord, changes: KeyChanges): readonly st
 }
 
 interface FetchedBackup {
-  readonly snapshot: ReturnType<typeof openSnapshot>;
+  readonly snapshot: Snapshot;
   close(): void;
 }
 
@@ -204,5 +206,5 @@ function pointOf(
   atMs: number,
   warnings: readonly string[],
 ): OpenedPoint {
-  return { record, keys, atMs, warnings, writeSnapshot: (out) => writeSnapshot(out, keys, snapshot), close };
+  return { record, snapshot, keys, atMs, warnings, writeSnapshot: (out) => writeSnapshot(out, keys, snapshot), close };
 }

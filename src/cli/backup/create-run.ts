@@ -65,7 +65,7 @@ export async function create(
   return exitCode;
 }
 
-function recordedPoint(site: DeclaredControlPlane) {
+export function recordedPoint(site: DeclaredControlPlane) {
   const { lastClusterId: clusterId, lastRevision: revision } = site.history();
   return clusterId === undefined || revision === undefined ? undefined : { clusterId, revision };
 }

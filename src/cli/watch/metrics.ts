@@ -84,7 +84,7 @@ export function renderMetrics(
 }
 
 /** Renders labels with escaped values. Source: Prometheus exposition formats, "Text format details". */
-function renderLabels(labels: Labels): string {
+export function renderLabels(labels: Labels): string {
   const escaped = (value: string) => value.replace(/[\\"]/g, "\\$&").replaceAll("\n", "\\n");
   return `{${Object.entries(labels)
     .map(([name, value]) => `${name}="${escaped(value)}"`)

@@ -83,7 +83,7 @@ function parseWebhook(text: string): URL {
   throw inputError("invalid --webhook: must be a URL that starts with https:// or http://");
 }
 
-function metricsFile(file: string): string {
+export function metricsFile(file: string): string {
   if (!file.endsWith(".prom"))
     throw inputError(`invalid --metrics file ${file}: must end in .prom, because node_exporter ignores other files`);
   checkWritable(file);

@@ -18,7 +18,7 @@ export function parseHashEvery(text: string): number {
   return parseInterval("--hash-every", text);
 }
 
-function parseInterval(flag: string, text: string): number {
+export function parseInterval(flag: string, text: string): number {
   const [, count, unit = ""] = /^([1-9]\d{0,5})([smhd])$/.exec(text) ?? [];
   const seconds = Number(count) * unitSeconds[unit as keyof typeof unitSeconds];
   if (seconds >= shortestSeconds && seconds <= longestSeconds) return seconds;
