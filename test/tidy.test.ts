@@ -66,7 +66,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   // The causes that doctor detects: pure functions, one file per cause.
   causes: ["model"],
   director: ["model", "steps", "probe", "text", "adapters", "client"],
-  store: ["model", "steps", "plan", "probe", "text", "adapters", "etcd-data", "objects"],
+  store: ["model", "steps", "plan", "converge", "probe", "text", "adapters", "etcd-data", "objects"],
   // Reads and writes etcd's own files.
   "etcd-data": ["model"],
   // Kubernetes objects as etcd stores them.
