@@ -75,6 +75,20 @@ const restoreSource = z.discriminatedUnion("kind", [
         .describe("SHA-256 checksum of the file."),
       revision: z.number().int().min(1).describe("The snapshot's revision, as printed by `snapshot status`."),
       node: name.optional().describe("The node to restore first. Default: the first member by name."),
+      replacesClusters: z
+        .array(z.string().regex(/^[0-9a-f]{1,16}$/, "must be a cluster ID in hex"))
+        .optional()
+        .describe(
+          "Rolls back: these clusters are stopped and their data is archived, even if they have a quorum or newer data. Must list every cluster that has data on the nodes. Default: none.",
+        ),
+      aboveRevision: z
+        .number()
+        .int()
+        .min(0)
+        .optional()
+        .describe(
+          "The highest revision that clients may have seen. The restored cluster starts above it, if etcd can raise revisions. Default: the recorded revision.",
+        ),
     })
     .meta({ id: "EtcdSnapshotSource", description: "A snapshot file." }),
   z

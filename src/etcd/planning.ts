@@ -12,7 +12,7 @@ import { answered, type EtcdObservation, isStartable } from "./observation";
 import { isRetired, withRetiredMembers } from "./retired";
 import { type EtcdRunner, etcdRunnerKinds } from "./runners";
 import type { EtcdRunnerKind } from "./runners/runner-kind";
-import { type EtcdMemberSettings, resolveMember, resolveMembers, withPodManifests } from "./settings";
+import { type EtcdMemberSettings, resolveMember, resolveMembers, withPodManifests, withRestoreImage } from "./settings";
 import { type EtcdFileTool, fileToolFor } from "./version";
 
 /** A refusal that was decided outside the etcd planner. */
@@ -72,7 +72,10 @@ export interface QuorumPlanning extends Planning {
 
 /** Combines the input with its assessment. */
 export function planningOf(input: EtcdPlanInput, assessment: EtcdAssessment): Planning {
-  return { input, settings: resolveMembers(input.etcd).map((member) => withPodManifests(member, input)), assessment };
+  const settings = resolveMembers(input.etcd).map((member) =>
+    withRestoreImage(withPodManifests(member, input), input.etcd, input.pods[member.node]),
+  );
+  return { input, settings, assessment };
 }
 
 export function settingsOf(planning: Planning, node: string): EtcdMemberSettings {

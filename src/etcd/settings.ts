@@ -1,7 +1,9 @@
 // Resolves the etcd declaration into per-node settings with all defaults applied, for the probe, the planner and the templates.
 
+import type { JsonObject } from "../core/json";
 import { memoized } from "../core/memoized";
 import { manifestFileName } from "../nodes/declaration";
+import { etcdContainer } from "../nodes/etcd-pod";
 import type { EtcdDeclaration } from "./declaration";
 import type { EtcdWriter } from "./declared-fields";
 import { etcdRunnerKinds, podNameOf } from "./runners";
@@ -14,6 +16,8 @@ export type EtcdMemberSettings = Readonly<NonNullable<ReturnType<typeof resolveM
    * The manifest names the image that contains etcd's tools.
    */
   readonly podManifests?: readonly string[];
+  /** The declared Pod's image. During a restore, etcd's tools run from it on a reinstalled machine, which has no manifest yet. */
+  readonly restoreImage?: string;
 };
 
 export type EtcdClient = EtcdMemberSettings["client"];
@@ -96,6 +100,17 @@ export function withPodManifests(
       `${controlPlane.archiveDirectory}/paused/${fileName}`,
     ],
   };
+}
+
+/** Adds the image of the member's declared Pod to the settings if a restore is declared. */
+export function withRestoreImage(
+  settings: EtcdMemberSettings,
+  { restore, runner }: EtcdDeclaration,
+  pod: JsonObject | undefined,
+): EtcdMemberSettings {
+  if (restore === undefined || pod === undefined) return settings;
+  const image = etcdContainer(pod, podNameOf(runner) ?? "")?.image;
+  return typeof image === "string" ? { ...settings, restoreImage: image } : settings;
 }
 
 /** Returns the API servers to stop while a lost cluster is restored. */

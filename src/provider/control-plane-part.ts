@@ -1,6 +1,7 @@
 // The shared implementation of the resources ControlPlane, StaticPod and NodeService. Each converts its inputs to a control plane
 // declaration. This file then observes the nodes, plans the repair and applies it.
 
+import { withRestore } from "../backup/plan/restore-request";
 import { withRetiredNodes } from "../control-plane/change-members";
 import type { Plan } from "../control-plane/control-plane-plan";
 import { planWithApiChecks, withApiChecks } from "../control-plane/converge/api-checks";
@@ -70,7 +71,10 @@ interface Observed {
 }
 
 export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): ResourceType {
-  const declarationOf = (inputs: JsonObject) => controlPlaneSchema.parse(declaredOnly(part.toControlPlane(inputs)));
+  const declarationOf = (inputs: JsonObject, { restore, probeTimeoutSeconds }: ResourceContext) => {
+    const declared = controlPlaneSchema.parse(declaredOnly(part.toControlPlane(inputs)));
+    return overrideProbeTimeout(withRestore(declared, restore), probeTimeoutSeconds);
+  };
   const isWhole = part.declares === undefined;
   const cache = new ObservationCache();
   /** The declarations whose etcd had no quorum when it was last observed. */
@@ -88,7 +92,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
     hasNodes: true,
 
     async observe(inputs, context, isToBeShown) {
-      const controlPlane = overrideProbeTimeout(declarationOf(inputs), context.probeTimeoutSeconds);
+      const controlPlane = declarationOf(inputs, context);
       return withNodes(openNodes, controlPlane, context, async ({ nodes, clock }) => {
         const record = context.openRecord(clock);
         // Read every section. Passing `sections` lets the diagnosis and the repair reuse the ones that have not changed by then.
@@ -173,7 +177,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
 
     async converge(inputs, context) {
       cache.clear();
-      const controlPlane = overrideProbeTimeout(declarationOf(inputs), context.probeTimeoutSeconds);
+      const controlPlane = declarationOf(inputs, context);
       return withNodes(openNodes, controlPlane, context, async ({ nodes, clock }) => {
         const record = context.openRecord(clock);
         const secrets = planSecrets(part.podPath, context.isSecret);

@@ -8,6 +8,7 @@ import { type Finding, fault } from "../core/finding";
 import { withNextStep } from "../core/finding-text";
 import type { JsonObject } from "../core/json";
 import { diffProperties, type PropertyChange } from "../core/property-diff";
+import type { EtcdRestore } from "../etcd/declaration";
 import { type CheckedInputs, checkInputs } from "./check-inputs";
 import type { RunRecorder } from "./run-recorder";
 
@@ -26,6 +27,8 @@ export interface ResourceContext {
   isCancelled(): boolean;
   /** The value of `--probe-timeout`, which overrides the probe timeout in the declaration. */
   readonly probeTimeoutSeconds?: number | undefined;
+  /** The restore that `quorate restore` requests for this resource. */
+  readonly restore?: EtcdRestore | undefined;
   /**
    * Starts this resource's run record: the log from which the CLI builds its output. `clock` is the clock of the system being repaired,
    * which may be simulated. Returns undefined if no command requested a record.

@@ -15,6 +15,7 @@ import type { Finding } from "../core/finding";
 import { mapStrings } from "../core/json";
 import type { PlannedStep } from "../core/planned-step";
 import { probeTimeoutSchema } from "../core/probe-timeout";
+import { etcdRestoreSchema } from "../etcd/declaration";
 import type { RunEntry } from "../reports/run-record";
 
 /** The environment variable that contains the path of the run directory. If it is unset, nothing is recorded. */
@@ -36,6 +37,10 @@ const runOrderSchema = z.object({
   shown: z.array(z.string()).readonly().optional().describe("The `stepKey` of each step that the preview showed."),
   shownNodes: z.array(z.string()).readonly().default([]).describe("The nodes that the steps in `shown` change."),
   digestKey: z.string().default("").describe("A key unique to this command, shared by its preview and its update."),
+  restore: z
+    .object({ controlPlane: z.string(), restore: etcdRestoreSchema })
+    .optional()
+    .describe("Replaces `etcd.restore` of the named ControlPlane for this run. It is not stored in the stack's state."),
   isAgreed: z.boolean().default(false).describe("The operator confirmed the previewed steps, and no others."),
 });
 

@@ -223,6 +223,7 @@ class Provider {
       isSecret: (path) => known.some((properties) => hasSecretAt(properties, path)),
       isCancelled: () => this.isCancelled,
       probeTimeoutSeconds: run?.order.probeTimeoutSeconds,
+      restore: run?.order.restore?.controlPlane === nameOf(urn) ? run.order.restore.restore : undefined,
       openRecord: (clock) => {
         if (run === undefined) return undefined;
         const resource = { urn, type: this.typeOf(urn).name, name: nameOf(urn), phase };

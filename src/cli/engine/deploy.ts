@@ -49,6 +49,10 @@ export interface DeployOptions extends LocationOptions, ProbeTimeoutOptions {
   readonly report?: string;
   readonly node?: readonly string[];
   readonly target?: readonly string[];
+  /** Set by `quorate restore`. */
+  readonly restore?: RunRequest["restore"];
+  /** Rewords a preview's result for a command other than `up`. */
+  readonly adjustPreview?: (result: RunResult) => RunResult;
 }
 
 const questions: Readonly<Record<Exclude<DeploymentKind, "preview">, string>> = {
@@ -121,7 +125,8 @@ async function runAndPrint(
   const { hasChanges } = deployment;
   const expectsNoChanges = options.expectNoChanges === true;
   const forgets = run.kind === "destroy" || run.previewOf === "destroy";
-  const result = resultOfRun({ command: run.kind, run: log.read(deployment), hasChanges, expectsNoChanges, forgets });
+  const usual = resultOfRun({ command: run.kind, run: log.read(deployment), hasChanges, expectsNoChanges, forgets });
+  const result = isPreview ? (options.adjustPreview?.(usual) ?? usual) : usual;
   rejectUnknownNodes(options.node ?? [], result);
   if (isText) {
     const screen = screenOf(context);
@@ -160,6 +165,7 @@ export async function preview(
     nodes: options.node ?? [],
     probeTimeoutSeconds: options.probeTimeout,
     isPreviewOnly: plugins === undefined,
+    restore: options.restore,
   });
   try {
     return await runAndPrint(context, options, { kind: "preview", previewOf, signal, plugins }, log);
@@ -190,13 +196,15 @@ export async function runAndRecord(
   plugins?: PluginHost,
 ): Promise<DeploymentOutcome> {
   const found = findStack(locate(context, options));
-  const log = new RunLog(`${found.name} of ${found.project.name}`, false, orderOf(options, before?.result));
+  const order = { ...orderOf(options, before?.result), restore: options.restore };
+  const log = new RunLog(`${found.name} of ${found.project.name}`, false, order);
+  const command = options.restore === undefined ? kind : "restore";
   try {
     let end = { succeeded: false, isCancelled: false };
     // Record the run before the first change, so that it is in the history even if the process is killed.
-    const id = saveRun(found, kind, log.read(end), false);
+    const id = saveRun(found, command, log.read(end), false);
     // Save periodically, so that the steps of a killed run are recorded too.
-    const saveTimer = setInterval(() => saveRun(found, kind, log.read(end), false, id), saveIntervalMs).unref();
+    const saveTimer = setInterval(() => saveRun(found, command, log.read(end), false, id), saveIntervalMs).unref();
     try {
       const run = { kind, signal, plugins, previewReads: before?.deployment.reads };
       const shown = await runAndPrint(context, options, run, log);
@@ -205,8 +213,8 @@ export async function runAndRecord(
     } finally {
       clearInterval(saveTimer);
       const run = log.read(end);
-      saveRun(found, kind, run, true, id);
-      if (!end.succeeded && options.json !== true && hasReplaced(run))
+      saveRun(found, command, run, true, id);
+      if (!end.succeeded && options.json !== true && command !== "restore" && hasReplaced(run))
         context.stderr.write(`to restore the previous manifests: ${commandName()} undo ${id} --stack ${found.name}\n`);
       if (options.report !== undefined) writeRunReport(resolve(context.cwd, options.report), run);
     }

@@ -14,7 +14,7 @@ import { type UpRun, upRunSchema } from "../../reports/up-run";
 const keptRunSchema = z.object({
   version: z.literal(1),
   id: z.string().describe("The start time in UTC, such as 20261223T175501Z."),
-  command: z.enum(["up", "refresh", "destroy", "undo", "undelete"]),
+  command: z.enum(["up", "refresh", "destroy", "restore", "restore-files", "undo", "undelete"]),
   user: z.string(),
   host: z.string().describe("The machine that started the run."),
   quorate: z.string().describe("The quorate version."),

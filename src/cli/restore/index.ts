@@ -1,6 +1,68 @@
-// Defines `quorate restore`.
+// Defines `quorate restore`, which rebuilds etcd from a backup, a point in time, a surviving member or a snapshot file.
 
-import type { Command } from "commander";
-import type { CommandContext } from "../context";
+import { type Command, Option } from "commander";
+import { inputError } from "../../core/errors";
+import { withIdentity } from "../backup/identity";
+import { withSite } from "../backup/site";
+import { type CommandContext, requireConsent, runCommand } from "../context";
+import { probeTimeoutOption } from "../probe-timeout-option";
+import type { RestoreOptions } from "./options";
 
-export function register(_parent: Command, _context: CommandContext): void {}
+const help = `
+Without a source, restores the newest state in the backup policy's store. Nothing is deleted:
+the old data is archived on each node. If a restore is interrupted, run the same command again.
+Exits with code 3 if the restore is refused, and with code 4 if a node is unreachable.
+
+Example:
+  quorate restore --stack prod --identity key.txt
+  quorate restore --stack prod --identity key.txt --at 14:02 --roll-back
+  quorate restore --stack prod --survivor cp-0`;
+
+export function register(parent: Command, context: CommandContext): void {
+  const command = parent
+    .command("restore [backup]")
+    .description("rebuild etcd from a backup, a time, a survivor or a snapshot file");
+  withIdentity(withSite(command))
+    .option("--at <time>", 'restore the state at this time, such as 14:02, "10m ago" or an ISO 8601 time')
+    .option("--survivor <node>", "restore from the data that this node still has")
+    .option("--snapshot <file>", "restore this etcd snapshot file")
+    .option("--roll-back", "replace the data on the nodes even if it is newer or etcd has a quorum")
+    .option("--other-cluster", "accept a snapshot whose members are not the declared ones")
+    .addOption(
+      new Option("--files <which>", "which of a backup's certificates and settings to write to the nodes")
+        .choices(["missing", "replace", "none"])
+        .default("missing"),
+    )
+    .option("--preview-only", "show what the restore would do and exit")
+    .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
+    .option("-j, --json", "print the result as JSON; requires --yes or --preview-only")
+    .option("--report <file>", "also write an HTML report with the topology, timeline and steps (mode 0600)")
+    .addOption(probeTimeoutOption())
+    .addHelpText("after", help)
+    .action((backup: string | undefined, given: RestoreOptions) =>
+      runCommand(context, async () => {
+        const options = { ...given, backup };
+        checkCombination(options);
+        if (options.previewOnly !== true) requireConsent(context, options, "restore");
+        const { restore } = require("./run") as typeof import("./run");
+        return restore(context, options);
+      }),
+    );
+}
+
+function checkCombination({ backup, at, survivor, snapshot, ...options }: RestoreOptions): void {
+  if ([backup, at, survivor, snapshot].filter((source) => source !== undefined).length > 1)
+    throw inputError("a restore has only one source", { hint: "pass one of: a backup, --at, --survivor, --snapshot" });
+  if (survivor !== undefined && options.rollBack === true)
+    throw inputError("--roll-back cannot be combined with --survivor", {
+      hint: "remove --roll-back; if another member has newer data, the preview says how to discard it",
+    });
+  if ((survivor ?? snapshot) !== undefined && options.files === "replace")
+    throw inputError("--files replace needs a backup: a survivor or a snapshot file has only etcd's data", {
+      hint: "remove --files",
+    });
+  if (options.previewOnly === true && options.report !== undefined)
+    throw inputError("--report cannot be used with a preview: a report lists the changes that were made", {
+      hint: "remove either --preview-only or --report",
+    });
+}

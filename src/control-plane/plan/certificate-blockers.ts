@@ -56,7 +56,7 @@ export function lostCaBlocker(node: string): Blocker {
     reason: "certificates-lost",
     where: node,
     message: `node ${node} has no CA, and the cluster's CA was not found on any other control-plane node`,
-    nextStep: `bring another control-plane node back, or restore the CA from a backup: \`quorate restore-pki -n ${node}=HOST --backup DIR\`; then run \`quorate up\` again`,
+    nextStep: `bring another control-plane node back, or restore the CA from a backup: \`quorate restore\` for a backup policy, or \`quorate restore-pki -n ${node}=HOST --backup DIR\`; then run \`quorate up\` again`,
   };
 }
 

@@ -19,6 +19,7 @@ import type { EtcdPlanInput } from "../planning";
 import { retiredNodeOf } from "../retired";
 import { resolveMembers } from "../settings";
 import { judgeLostQuorum } from "./assess-without-quorum";
+import { replacedClusters } from "./cluster-identity";
 import { alarmedNodes, compareHashes } from "./corruption";
 import { entryOf } from "./listing";
 import { judgeMember } from "./member-state";
@@ -57,6 +58,12 @@ export function assessEtcd(
   const strays = others.filter((entry) => retiredNodeOf(etcd, entry) === undefined);
   if (quorum !== undefined && hashes !== undefined)
     return { clusterState: judgeQuorum(quorum, members, others.length, hashes), quorum, hashes, members, strays };
+  const replaced = replacedClusters(etcd, observedViews(views), history);
+  if (replaced.length > 0) {
+    const stale = members.map((member) => asReplaced(member, views));
+    const clusterState = judgeReplaced(replaced, evidenceOf(stale));
+    return { ...allowForTimeouts(etcd, views, { clusterState, members: stale }), quorum, strays };
+  }
   const clusterState =
     finding.kind === "doubtful"
       ? judgeDoubtful(members, finding)
@@ -69,6 +76,21 @@ export function assessEtcd(
           membership ?? findMembership(etcd, views, history),
         );
   return { ...allowForTimeouts(etcd, views, { clusterState, members }), quorum, strays };
+}
+
+/** Marks a member of a cluster that a rollback discards. A member with a fault of its own keeps its state, and so its blockers. */
+function asReplaced(member: AssessedMember, views: readonly EtcdNodeView[]): AssessedMember {
+  const etcd = observedViews(views).find(({ node }) => node === member.node)?.etcd;
+  if (etcd?.data.state !== "present") return member;
+  const isServing = member.state === "unknown" && etcd.status.kind === "seen";
+  if (!isServing && !["isolated", "starting", "stopped"].includes(member.state)) return member;
+  return { ...member, state: "stale", evidence: ["the restore replaces its data", ...member.evidence.slice(0, 1)] };
+}
+
+/** Returns the state of clusters that a rollback discards. Their votes no longer count, so the plan is that of a lost quorum. */
+function judgeReplaced(ids: readonly string[], evidence: readonly EtcdEvidence[]): EtcdClusterState {
+  const summary = `the restore stops and replaces cluster ${list(ids)}`;
+  return { kind: "quorum-lost", summary, evidence, isConfirmed: true, canBeStarted: false };
 }
 
 /** Treats a member that fails to start as having damaged data, if its id is listed in `etcd.replaceMemberIds`. */

@@ -5,7 +5,7 @@ import { knownFields } from "../../core/known-fields";
 import { type EtcdHistory, type EtcdQuorum, type ObservedView, observedViews } from "../assessment";
 import { idsRestoredUnder, offeredRestoreNames, restoredClusterIds } from "../cluster-id";
 import type { EtcdDeclaration } from "../declaration";
-import { isSameId, type MemberId } from "../member-id";
+import { isSameId, type MemberId, parseHexId } from "../member-id";
 import { clusterHeldBy } from "../observation";
 import type { EtcdPlanInput } from "../planning";
 import { isEmptyStore } from "./adopt";
@@ -29,10 +29,31 @@ export function identifyCluster(
   const accepted = acceptedCluster(etcd, history, held);
   const restored = restoredClusterIds(etcd).find((id) => held.includes(id));
   if (restored !== undefined) return { id: restored, origin: "restored", isAccepted: isSameId(accepted, restored) };
+  // No node has the restored data yet. Any of its possible ids makes every replaced cluster a foreign one.
+  if (replacedClusters(etcd, views, history).length > 0)
+    return { id: restoredClusterIds(etcd)[0], origin: "restored", isAccepted: true };
   if (accepted !== undefined) return { id: accepted, origin: "accepted", isAccepted: true };
   const successor = findSuccessor(etcd, lastClusterId, held);
   if (successor !== undefined) return { id: successor, origin: "restored", isAccepted: false };
   return { id: lastClusterId, origin: "recorded", isAccepted: false };
+}
+
+/**
+ * Returns the clusters on the nodes that a rollback discards. Returns none unless the restore names every one of them, because the operator
+ * may not know of the others. A restore that is left over from an earlier outage discards nothing.
+ */
+export function replacedClusters(
+  etcd: EtcdDeclaration,
+  views: readonly ObservedView[],
+  history: EtcdHistory,
+): readonly MemberId[] {
+  const source = etcd.restore?.source;
+  if (source?.kind !== "snapshot" || source.replacesClusters === undefined || isRestoreLeftOver(etcd, history))
+    return [];
+  const named = source.replacesClusters.map(parseHexId);
+  const held = [...new Set(views.flatMap((view) => clusterHeldBy(view.etcd) ?? []))];
+  const isReplaced = (id: MemberId): boolean => named.includes(id) && !restoredClusterIds(etcd).includes(id);
+  return held.every(isReplaced) ? held : [];
 }
 
 /** Checks whether the id is known to differ from the declared cluster's id. */

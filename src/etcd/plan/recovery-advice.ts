@@ -105,7 +105,8 @@ export function adviseSources(
     .filter((source, index) => index < offersMax || source.kind === "serving")
     .map((source) => (source.kind === "serving" ? offerServing(planning, source) : offerRestore(planning, source)));
   if (offers.length === 0) {
-    const text = "declare etcd.restore with a snapshot: copy the lines from the HOW-TO-OPEN.txt next to a backup";
+    const text =
+      "run `quorate restore` to restore the backup policy's newest backup, or `quorate restore --snapshot FILE`";
     return { text, actions: [{ kind: "investigate" }] };
   }
   const blocks = offers.map(

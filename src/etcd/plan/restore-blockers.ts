@@ -1,10 +1,13 @@
 // Collects all blockers for restoring a lost cluster, so that they are reported together.
 
+import { quoteWord } from "../../core/quote";
+import { observedViews } from "../assessment";
 import type { EtcdBlocker } from "../etcd-plan";
 import { isSameId } from "../member-id";
 import { answered } from "../observation";
 import { databaseBytes, etcdOf, isBlank, type Planning, settingsOf, versionOn } from "../planning";
 import { fileToolFor } from "../version";
+import { replacedClusters } from "./cluster-identity";
 import { databaseSpaceBlocker } from "./disk-space";
 import { memberBlockers } from "./member-blockers";
 import { preflightBlocker } from "./preflight";
@@ -107,13 +110,18 @@ function toolBlocker(planning: Planning, node: string): EtcdBlocker | undefined 
   const etcd = etcdOf(planning, node);
   const version = versionOn(planning, node);
   if (etcd === undefined || (version !== "" && fileToolFor(version, etcd.tools) !== undefined)) return undefined;
+  const image = settingsOf(planning, node).restoreImage;
+  const install =
+    "install etcdutl of the server's version on the node (see client.fileCommand), or declare etcd.version";
   const what = version === "" ? "the etcd version is unknown" : `etcd ${version} requires etcdutl, which was not found`;
   return advisedBlocker(
     "etcd-restore-tool",
     node,
     `cannot restore a snapshot on ${node}: ${what}`,
     adviseRetry(
-      "install etcdutl of the server's version on the node (see client.fileCommand), or declare etcd.version",
+      image === undefined
+        ? install
+        : `start containerd on ${node} and run \`crictl pull ${quoteWord(image)}\` there; or ${install}`,
       node,
       "tools",
     ),
@@ -130,6 +138,9 @@ function hasLeaderBlocker(planning: Planning, goal: RestoreGoal, node: string): 
   const status = answered(etcd?.status);
   if (etcd?.read.kind !== "failed" || status?.leaderId === undefined || status.isLearner) return undefined;
   if (isSameId(status.clusterId, goal.clusterId)) return undefined;
+  // A rollback stops a cluster that has a quorum. Its last member reports a leader until the election timeout.
+  const { etcd: declared, views, history } = planning.input;
+  if (replacedClusters(declared, observedViews(views), history).includes(status.clusterId)) return undefined;
   const text =
     "make sure that etcdctl can read on that node (set a user and password if authentication is enabled, or a longer timeout if it is slow), then run `quorate preview`";
   return advisedBlocker(

@@ -163,6 +163,13 @@ function archiveOthers(planning: Planning, goal: RestoreGoal): readonly EtcdStep
   );
 }
 
+/** Returns how far a snapshot is behind the revision that the lost cluster had reached. */
+function lagOf({ input }: Planning, { restore: { source } }: RestoreGoal): { readonly revisionsBehind?: number } {
+  if (source.kind !== "snapshot") return {};
+  const revisionsBehind = Math.max(input.history.lastRevision ?? 0, source.aboveRevision ?? 0) - source.revision;
+  return revisionsBehind > 0 ? { revisionsBehind } : {};
+}
+
 function restoreNode(planning: Planning, goal: RestoreGoal, node: string): readonly EtcdStep[] {
   const etcd = etcdOf(planning, node);
   if (etcd === undefined) return [];
@@ -175,7 +182,15 @@ function restoreNode(planning: Planning, goal: RestoreGoal, node: string): reado
     const { sha256 = "", bytes: databaseBytes = 0 } = snapshotOn(planning, goal, node) ?? {};
     const fileTool = fileToolOn(planning, node);
     const tool = { fileTool, canBumpRevision: canBumpRevision(fileTool, etcd.tools) };
-    const restored = { path: goal.pathOn(node), sha256, databaseBytes, token, initialCluster, ...tool };
+    const restored = {
+      path: goal.pathOn(node),
+      sha256,
+      databaseBytes,
+      token,
+      initialCluster,
+      ...tool,
+      ...lagOf(planning, goal),
+    };
     steps.push(restoreSnapshot(planning, node, goal.restore.name, restored));
   }
   const reason = `${node} starts as a member of the restored cluster`;

@@ -16,7 +16,8 @@ import {
   etcdSectionTimeouts,
   loggedMembersSection,
 } from "../probe-sections";
-import { resolveMember, withPodManifests, writersOf } from "../settings";
+import { podNameOf } from "../runners";
+import { resolveMember, withPodManifests, withRestoreImage, writersOf } from "../settings";
 import { etcdClientVariables, etcdRunnerVariables } from "../text/variables";
 
 /** The control-plane fields that the sections need. */
@@ -62,7 +63,9 @@ export function loggedMembersScripts({ etcd }: EtcdControlPlane, node: string, t
 export function memberVariables(controlPlane: EtcdControlPlane, node: string, timeoutSeconds: number | undefined) {
   const resolved = controlPlane.etcd === undefined ? undefined : resolveMember(controlPlane.etcd, node);
   if (controlPlane.etcd === undefined || resolved === undefined) return undefined;
-  const settings = withPodManifests(resolved, controlPlane);
+  const podName = podNameOf(resolved.runner);
+  const pod = podName === undefined ? undefined : controlPlane.nodes[node]?.staticPods[podName];
+  const settings = withRestoreImage(withPodManifests(resolved, controlPlane), controlPlane.etcd, pod);
   const { archiveDirectory, snapshotDirectory, certificates } = settings;
   const [, pausedManifest = ""] = settings.podManifests ?? [];
   return {

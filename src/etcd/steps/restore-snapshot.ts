@@ -31,6 +31,8 @@ interface RestoredSnapshot {
   readonly fileTool: EtcdFileTool;
   /** Bump the revision and mark older revisions as compacted, so that watchers resync. False if the version does not support it. */
   readonly canBumpRevision: boolean;
+  /** How far the snapshot is behind the highest revision that clients may have seen. Default: 0. */
+  readonly revisionsBehind?: number;
 }
 
 /** `name` is the name of the declared restore. */
@@ -43,6 +45,11 @@ type EtcdRestoreSnapshotStep = ReturnType<typeof restoreSnapshot>;
 
 /** Added to the restored revision, so that it exceeds any revision that a watcher has seen. Source: etcd docs, disaster recovery. */
 const revisionBump = 1_000_000_000;
+
+/** Returns the bump for a step. A snapshot from before an earlier restore must also make up for the bump of that restore. */
+function bumpOf({ revisionsBehind = 0 }: RestoredSnapshot): number {
+  return revisionBump * (1 + Math.round(revisionsBehind / revisionBump));
+}
 
 const freshName = ".quorate-restore";
 
@@ -63,7 +70,7 @@ export const restoringSnapshot: EtcdStepKind<EtcdRestoreSnapshotStep, "restoreEt
       `--initial-cluster=${initialClusterText(step.initialCluster)}`,
       `--initial-cluster-token=${step.token}`,
       `--initial-advertise-peer-urls=${step.at.peerUrl}`,
-      ...(step.canBumpRevision ? [`--bump-revision=${revisionBump}`, "--mark-compacted"] : []),
+      ...(step.canBumpRevision ? [`--bump-revision=${bumpOf(step)}`, "--mark-compacted"] : []),
     ],
   }),
   guide: ({ at }) => ({
@@ -96,7 +103,7 @@ function install(world: EtcdWorld, step: EtcdRestoreSnapshotStep, savedRevision:
   const members = bootstrapMembers(step.initialCluster, step.token);
   const own = members.find((member) => member.peerUrls.includes(node.peerUrl));
   if (own === undefined) return refused(world, `couldn't find local name "${node.memberName}" in the initial cluster`);
-  const revision = savedRevision + (step.canBumpRevision ? revisionBump : 0);
+  const revision = savedRevision + (step.canBumpRevision ? bumpOf(step) : 0);
   const group = world.groups[clusterId] ?? newGroup(clusterId, members, revision, "restored");
   const compacted = step.canBumpRevision ? { ...group, compactRevision: revision } : group;
   const data = newData(clusterId, own.id, revision, 1, members);

@@ -166,6 +166,8 @@ export function summarizeStoredRun(stored: {
 }): string {
   const { command, isOver, run } = stored;
   if (!isOver) return "The run has not finished: it is still running or was killed.";
+  if (command === "restore-files")
+    return `${run.hasSucceeded ? "Wrote" : "Could not write all of"} the certificates and settings from a backup.`;
   // The usual verdict does not fit `undo`: the restored files rarely match the declaration.
   if (command === "undo")
     return `${run.hasSucceeded ? "Restored" : "Could not restore all of"} the files that an earlier run replaced.`;

@@ -1,0 +1,81 @@
+// Decides which of a backup's files `quorate restore` writes to a node. By default it writes only missing files, because the node may have
+// renewed its certificates or changed its settings since the backup.
+
+import { posix } from "node:path";
+import type { DeliverPkiStep } from "../../certificates/steps/deliver-pki";
+import type { Plan } from "../../control-plane/control-plane-plan";
+import { type EtcdNodeView, observedViews } from "../../etcd/assessment";
+import { isBlank } from "../../etcd/planning";
+
+/** An entry of an archive. Two entries are equal if they have the same `kind` and `content`. */
+export interface ArchiveEntry {
+  readonly kind: "file" | "link" | "other";
+  /** A file's SHA-256, or a symbolic link's target. */
+  readonly content: string;
+}
+
+/** Absolute path -> entry. */
+export type ArchiveListing = ReadonlyMap<string, ArchiveEntry>;
+
+export type FileMode = "missing" | "replace" | "none";
+
+/** Each list has sorted absolute paths. */
+export interface FilePlan {
+  readonly missing: readonly string[];
+  readonly replaced: readonly string[];
+  /** The files that differ from the backup and stay as they are. */
+  readonly kept: readonly string[];
+}
+
+/** Returns the files and links that may be written. Manifests are left to the planner, which starts etcd only once its data is there. */
+export function restorablePaths(backup: ArchiveListing, manifestDirectory: string): readonly string[] {
+  return [...backup]
+    .filter(([path, { kind }]) => kind !== "other" && !path.startsWith(`${manifestDirectory}/`))
+    .map(([path]) => path)
+    .sort();
+}
+
+export function planFiles(
+  paths: readonly string[],
+  backup: ArchiveListing,
+  onNode: ArchiveListing,
+  mode: FileMode,
+): FilePlan {
+  const differing = paths.filter((path) => {
+    const [old, current] = [backup.get(path), onNode.get(path)];
+    return current !== undefined && (current.kind !== old?.kind || current.content !== old.content);
+  });
+  const isReplaced = (path: string): boolean =>
+    mode === "replace" && backup.get(path)?.kind === "file" && onNode.get(path)?.kind === "file";
+  return {
+    missing: paths.filter((path) => !onNode.has(path)),
+    replaced: differing.filter(isReplaced),
+    kept: differing.filter((path) => !isReplaced(path)),
+  };
+}
+
+/** Returns the CA keys that would stay although they differ. The restored cluster's workers and clients trust only the backup's CAs. */
+export function keptCaKeys({ kept }: FilePlan): readonly string[] {
+  return kept.filter((path) => /^(.*-)?ca(\.key|-key\.pem)$/.test(posix.basename(path)));
+}
+
+/** Returns the step that writes the files, or undefined if there are none. Replaced files are saved in `archiveDirectory`. */
+export function deliverFilesStep(
+  node: string,
+  { missing, replaced }: FilePlan,
+  archive: Pick<DeliverPkiStep, "localFile" | "sha256">,
+  archiveDirectory: string,
+): DeliverPkiStep | undefined {
+  const paths = [...missing, ...replaced];
+  if (paths.length === 0) return undefined;
+  const reason = "the control plane needs its certificates, keys and settings in order to start";
+  return { kind: "deliverPki", node, reason, paths, ...archive, ...(replaced.length > 0 && { archiveDirectory }) };
+}
+
+/** Returns the step that keeps a member without data from starting. Missing files may be all that has kept it from serving an empty cluster. */
+export function pauseBeforeFiles(plan: Plan, views: readonly EtcdNodeView[], node: string) {
+  const etcd = observedViews(views).find((view) => view.node === node)?.etcd;
+  const pause = plan.etcd?.boot.pauses[node];
+  const isPause = pause?.kind === "etcdPauseMember" || pause?.kind === "etcdMakeMemberDirectory";
+  return isPause && etcd !== undefined && isBlank(etcd) ? pause : undefined;
+}

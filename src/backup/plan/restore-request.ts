@@ -1,0 +1,49 @@
+// The decisions of `quorate restore` that the planner does not make: what a rollback discards, and whether a plan restores at all.
+
+import type { Plan } from "../../control-plane/control-plane-plan";
+import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
+import { type EtcdNodeView, observedViews } from "../../etcd/assessment";
+import { restoredClusterIds } from "../../etcd/cluster-id";
+import type { EtcdDeclaration, EtcdRestore } from "../../etcd/declaration";
+import type { MemberId } from "../../etcd/member-id";
+import { answered, clusterHeldBy } from "../../etcd/observation";
+import { isEmptyStore } from "../../etcd/plan/adopt";
+
+/** Returns the declaration with this restore in place of a declared one. */
+export function withRestore(declared: ControlPlaneDeclaration, restore?: EtcdRestore): ControlPlaneDeclaration {
+  if (restore === undefined || declared.etcd === undefined) return declared;
+  return { ...declared, etcd: { ...declared.etcd, restore } };
+}
+
+/** Returns the ID of each cluster that has data on the nodes. */
+export function heldClusters(views: readonly EtcdNodeView[]): readonly MemberId[] {
+  return [...new Set(observedViews(views).flatMap(({ etcd }) => clusterHeldBy(etcd) ?? []))].sort();
+}
+
+/** Checks whether a node already has the data of the declared restore. */
+export function hasRestoredData(etcd: EtcdDeclaration, views: readonly EtcdNodeView[]): boolean {
+  return heldClusters(views).some((id) => restoredClusterIds(etcd).includes(id));
+}
+
+/** Returns the responding member that has the highest revision. Leaves out learners, which send no snapshot, and empty members. */
+export function newestResponder(views: readonly EtcdNodeView[]): string | undefined {
+  const responders = observedViews(views).flatMap(({ node, etcd }) => {
+    const status = answered(etcd.status);
+    if (status === undefined || status.isLearner || isEmptyStore(status.revision, answered(etcd.keyCount))) return [];
+    return [{ node, revision: status.revision }];
+  });
+  return responders.sort((a, b) => b.revision - a.revision)[0]?.node;
+}
+
+/** Returns why the planner keeps the data on the nodes instead of running the restore, or undefined if it does not. */
+export function whyNotRestored({ etcd }: Plan): string | undefined {
+  if (etcd === undefined) return undefined;
+  const { quorum, clusterState } = etcd.assessment;
+  if (quorum !== undefined)
+    return quorum.isRestored ? undefined : `etcd has a quorum, and is at revision ${quorum.revision}`;
+  if (clusterState.kind !== "quorum-lost" || !clusterState.canBeStarted) return undefined;
+  const restores = etcd.chain.some(({ kind }) => kind === "etcdRestoreSnapshot");
+  // The planner may have to stop a member and read its revision before it can plan the rest.
+  const readsFirst = etcd.chain.length > 0 && etcd.chain.every(({ kind }) => kind === "etcdStopMember");
+  return restores || readsFirst ? undefined : "enough members still have their data to regain the quorum";
+}

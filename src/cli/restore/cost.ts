@@ -1,0 +1,126 @@
+// Works out what a restore does to the objects. It compares the source with the newest data at hand: that of a member which still
+// responds, or else the newest state in the backup store.
+
+import { createWriteStream } from "node:fs";
+import { join } from "node:path";
+import { pipeline } from "node:stream/promises";
+import { newestResponder } from "../../backup/plan/restore-request";
+import { saveLiveSnapshot } from "../../backup/store/live-snapshot";
+import { openPoint } from "../../backup/store/point-in-time";
+import { isRecoveryError } from "../../core/errors";
+import { observedViews } from "../../etcd/assessment";
+import { snapshotError } from "../../etcd/connection";
+import { clusterHeldBy, revisionHeldBy } from "../../etcd/observation";
+import type { KeySpace } from "../../etcd-data/key-space";
+import { openSnapshot, verifySnapshotHash } from "../../etcd-data/snapshot";
+import { diffKeySpaces, type ObjectDiff } from "../../objects/diff";
+import type { EncryptionKeys } from "../../objects/encryption";
+import { zonedTimeText } from "../backup/point-option";
+import type { ObservedSession } from "./session";
+import { openPolicyStore, type SnapshotData } from "./source";
+
+export interface RestoreCost {
+  /** Sentences that say what the source was compared with, and what could not be compared. */
+  readonly notes: readonly string[];
+  readonly diff?: ObjectDiff;
+  /** A verified snapshot of the data that the restore replaces. */
+  readonly currentFile?: string;
+}
+
+const noKeys: KeySpace = { revision: 0, entries: () => [], get: () => undefined, close: () => undefined };
+
+export async function costOfSnapshot(
+  session: ObservedSession,
+  source: SnapshotData,
+  encryptionKeys: EncryptionKeys,
+): Promise<RestoreCost> {
+  const notes: string[] = [];
+  const compare = (current: KeySpace, note: string): RestoreCost => {
+    try {
+      return { notes: [...notes, note], diff: diffKeySpaces(current, source.keys, encryptionKeys) };
+    } finally {
+      current.close();
+    }
+  };
+  const node = newestResponder(session.views);
+  if (node !== undefined) {
+    const cost = await orNote(notes, `Could not read the data on ${node}`, async () => {
+      const currentFile = await saveMemberSnapshot(session, node);
+      const current = openSnapshot(currentFile);
+      return { ...compare(current, `Compared with the data on ${node} (revision ${current.revision}):`), currentFile };
+    });
+    if (cost !== undefined) return cost;
+  }
+  if (session.site.controlPlane.backupPolicy !== undefined && source.backup?.isLatest !== true) {
+    const cost = await orNote(notes, "Could not read the newest backup", async () => {
+      const { store, identities } = openPolicyStore(session);
+      const { keys, atMs, close } = await openPoint(store, { kind: "latest" }, identities);
+      try {
+        return compare(keys, `Compared with the newest state in the store (${zonedTimeText(atMs)}):`);
+      } finally {
+        close();
+      }
+    });
+    if (cost !== undefined) return cost;
+  }
+  return compare(noKeys, "No newer data could be read, so later changes are lost and cannot be listed.");
+}
+
+/** The planner refuses a survivor if another member has newer data, so only the store can show what the survivor lacks. */
+export async function costOfSurvivor(session: ObservedSession, node: string): Promise<RestoreCost> {
+  const notes = [`Every object stays as it is on ${node}. Writes that ${node} had not received are lost.`];
+  const etcd = observedViews(session.views).find((view) => view.node === node)?.etcd;
+  const revision = etcd && revisionHeldBy(etcd);
+  if (etcd === undefined || revision === undefined || session.site.controlPlane.backupPolicy === undefined)
+    return { notes };
+  const diff = await orNote(notes, "Could not compare it with the newest backup", async () => {
+    const { store, identities } = openPolicyStore(session);
+    const point = await openPoint(store, { kind: "latest" }, identities);
+    try {
+      if (point.record.clusterId !== clusterHeldBy(etcd) || point.keys.revision <= revision) return undefined;
+      notes.push(
+        `The backup store has newer data: revision ${point.keys.revision}, and ${node} has ${revision}. To restore that, remove --survivor.`,
+      );
+      const survivor = openSnapshot(await saveMemberSnapshot(session, node));
+      try {
+        return diffKeySpaces(point.keys, survivor);
+      } finally {
+        survivor.close();
+      }
+    } finally {
+      point.close();
+    }
+  });
+  return diff === undefined ? { notes } : { notes, diff };
+}
+
+/** Returns undefined and adds a note if `read` fails. A comparison that cannot be made must not keep a cluster from being restored. */
+async function orNote<T>(notes: string[], problem: string, read: () => Promise<T>): Promise<T | undefined> {
+  try {
+    return await read();
+  } catch (error) {
+    if (!isRecoveryError(error) || error.code === "invariant") throw error;
+    notes.push(`${problem}: ${error.message}.`);
+    return undefined;
+  }
+}
+
+/** Saves a verified snapshot and returns its path. etcd's API sends one even without a quorum. */
+async function saveMemberSnapshot({ nodes, site, directory }: ObservedSession, node: string): Promise<string> {
+  const file = join(directory, "current.db");
+  const connection = await nodes.openEtcd?.(node);
+  if (connection === undefined || "kind" in connection) {
+    await saveLiveSnapshot(site.controlPlane, nodes, file);
+    return file;
+  }
+  try {
+    await pipeline(connection.snapshot(), createWriteStream(file, { mode: 0o600 }));
+  } catch (error) {
+    if (isRecoveryError(error)) throw error;
+    throw snapshotError(node, { kind: "failed", failure: "no-answer", message: (error as Error).message });
+  } finally {
+    await connection.close();
+  }
+  verifySnapshotHash(file);
+  return file;
+}

@@ -1,0 +1,23 @@
+// The options of `quorate restore`.
+
+import type { FileMode } from "../../backup/plan/restore-files";
+import type { IdentityOptions } from "../backup/identity";
+import type { SiteOptions } from "../backup/site";
+import type { ProbeTimeoutOptions } from "../probe-timeout-option";
+
+export type RestoreOptions = SiteOptions &
+  IdentityOptions &
+  ProbeTimeoutOptions & {
+    /** The positional argument: the ID of a backup, or "latest". */
+    readonly backup?: string | undefined;
+    readonly at?: string;
+    readonly survivor?: string;
+    readonly snapshot?: string;
+    readonly rollBack?: boolean;
+    readonly otherCluster?: boolean;
+    readonly files: FileMode;
+    readonly previewOnly?: boolean;
+    readonly yes?: boolean;
+    readonly json?: boolean;
+    readonly report?: string;
+  };

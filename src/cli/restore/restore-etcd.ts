@@ -1,0 +1,118 @@
+// The second half of `quorate restore`: previews and applies the restore with the engine, as `up` does, and checks that it took place.
+
+import { constants, copyFileSync, existsSync, mkdirSync, renameSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { storedSnapshotsDirectory } from "../../backup/store/stored-snapshots";
+import { countText } from "../../core/count";
+import { nextStepLine } from "../../core/finding-text";
+import { quoteWord } from "../../core/quote";
+import { syncPath } from "../../core/sync-path";
+import { PluginHost } from "../../engine/plugin-host";
+import { openStack } from "../../engine/stack";
+import { idsRestoredUnder } from "../../etcd/cluster-id";
+import type { EtcdRestore } from "../../etcd/declaration";
+import { type RunResult, runResult } from "../../reports/run-result";
+import { exitCodes } from "../../reports/text/verdict";
+import { commandName, confirm, listenForInterrupts, locate } from "../context";
+import { type DeployOptions, preview, runAndRecord } from "../engine/deploy";
+import { recordedControlPlane } from "../recorded-control-plane";
+import type { NamedRestore } from "./pending";
+import type { RestoreSession } from "./session";
+
+/** `currentFile` is a snapshot of the data that the restore replaces. It is kept on this machine. */
+export async function restoreEtcd(
+  session: RestoreSession,
+  restore: EtcdRestore,
+  named: NamedRestore,
+  currentFile: string | undefined,
+): Promise<RunResult> {
+  const { context, options, site, print } = session;
+  const name = site.resource.slice(site.resource.indexOf(" ") + 1);
+  const deployOptions: DeployOptions = {
+    ...options,
+    parallel: 1,
+    continueOnError: false,
+    refresh: true,
+    target: [name],
+    restore: { controlPlane: name, restore },
+    adjustPreview: (result) => asRestorePreview(session, result),
+  };
+  const { signal, stop } = listenForInterrupts(context);
+  const plugins = new PluginHost();
+  try {
+    const before = await preview(context, deployOptions, "up", signal, plugins);
+    const { blockers, plan } = before.result;
+    // Unlike `up`, do not repair anything else if the restore itself is refused.
+    const isRefused = blockers.length > 0 && !plan.some(({ kind }) => kind?.startsWith("etcd"));
+    const mayRollBack = restore.source.kind === "snapshot" && options.rollBack !== true;
+    if (mayRollBack && blockers.some(({ reason }) => reason === "etcd-restore-source"))
+      print(nextStepLine("to discard the data on the nodes instead, run the same command with --roll-back"));
+    if (!before.deployment.succeeded || isRefused || options.previewOnly === true) return before.result;
+    if (options.yes !== true && !(await confirm(context, "Do you want to perform this restore?")))
+      return declined(session);
+    const replacedData = currentFile && keepReplacedData(session, restore, currentFile);
+    named.remember();
+    const { result } = await runAndRecord(context, deployOptions, "up", signal, before, plugins);
+    const isRestored = await isRecorded(session, restore);
+    if (isRestored) named.forget();
+    print(...closingLines(session, isRestored, result, replacedData));
+    const details = { isRestored, replacedData };
+    if (isRestored || result.exitCode !== exitCodes.asWanted) return { ...result, details };
+    return { ...result, details, verdict: keptOwnData, exitCode: exitCodes.blocked };
+  } finally {
+    await plugins.close();
+    stop();
+  }
+}
+
+function asRestorePreview({ options, etcd }: RestoreSession, result: RunResult): RunResult {
+  // The planner counts the members that a rollback replaces as down, although they may be healthy.
+  const findings = result.findings.filter(({ kind }) => kind !== "etcd-member");
+  const shown = options.rollBack === true ? { ...result, nodes: [], clusters: [], findings } : result;
+  if (result.exitCode !== exitCodes.asWanted) return shown;
+  const joins = Object.keys(etcd.members).length > 1 ? "; any missing member then joins, one at a time" : "";
+  return { ...shown, verdict: `The restore would start with ${countText(result.plan.length, "step")}${joins}.` };
+}
+
+const keptOwnData = "Nothing was restored: the cluster has a quorum with its own data.";
+
+export function declined({ context, stack }: RestoreSession): RunResult {
+  context.stderr.write("restore was not performed\n");
+  return runResult({ command: "restore", about: stack.name, verdict: "Not confirmed.", exitCode: exitCodes.error });
+}
+
+/** Copies the snapshot to a subdirectory, where the planner does not take it for a revision that the restored cluster must reach. */
+function keepReplacedData({ etcd, stack }: RestoreSession, { name }: EtcdRestore, currentFile: string): string {
+  const directory = storedSnapshotsDirectory(etcd);
+  const base = directory.startsWith("/") ? directory : join(stack.project.programDirectory, directory);
+  const file = join(base, `before-${name}`, "snapshot.db");
+  if (existsSync(file)) return file;
+  mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+  copyFileSync(currentFile, `${file}.part`, constants.COPYFILE_FICLONE);
+  syncPath(`${file}.part`);
+  renameSync(`${file}.part`, file);
+  syncPath(dirname(file));
+  return file;
+}
+
+/** Checks whether the stack's state records the restored cluster, which it does once that cluster has a quorum. */
+async function isRecorded({ context, options, site, etcd }: RestoreSession, { name }: EtcdRestore): Promise<boolean> {
+  const recorded = recordedControlPlane(await openStack(locate(context, options)), site.resource)?.history();
+  return idsRestoredUnder(etcd, name).some((id) => id === recorded?.lastClusterId);
+}
+
+function closingLines(
+  { stack, site }: RestoreSession,
+  isRestored: boolean,
+  { exitCode }: RunResult,
+  replacedData: string | undefined,
+): readonly string[] {
+  const isHealthy = exitCode === exitCodes.asWanted;
+  if (!isRestored)
+    return [isHealthy ? keptOwnData : nextStepLine("fix the error above, then run the same command again")];
+  const command = (words: string): string => `${commandName()} ${words} --stack ${stack.name}`;
+  const undo = replacedData && command(`restore --roll-back --snapshot ${quoteWord(replacedData)}`);
+  const lines = ["etcd was restored.", ...(undo ? [`to return to the data from before the restore: ${undo}`] : [])];
+  if (!isHealthy) return [...lines, nextStepLine(`finish the repair with \`${command("up")}\``)];
+  return site.controlPlane.backupPolicy === undefined ? lines : [...lines, nextStepLine(command("backup create"))];
+}

@@ -1,0 +1,166 @@
+// Implements `quorate restore`: checks the source, shows what the restore costs, puts missing files back, and then runs the same preview,
+// confirmation and update as `up`, with a restore that is declared for this run only.
+
+import { existsSync } from "node:fs";
+import { resolve } from "node:path";
+import { privateDirectory } from "../../adapters/private-directory";
+import { pauseBeforeFiles } from "../../backup/plan/restore-files";
+import { hasRestoredData, heldClusters, whyNotRestored, withRestore } from "../../backup/plan/restore-request";
+import { withRetiredNodes } from "../../control-plane/change-members";
+import { observeSkippingHashes } from "../../control-plane/converge/round";
+import { overrideProbeTimeout } from "../../control-plane/declaration";
+import { planOnce } from "../../control-plane/plan/planner";
+import { renderStepLine } from "../../control-plane/text/plan-text";
+import { blockedError, inputError, isRecoveryError } from "../../core/errors";
+import { errorText } from "../../core/finding-text";
+import { printable } from "../../core/printable";
+import { readState } from "../../engine/file-backend";
+import { createStack, findStack, passphraseFor } from "../../engine/stack";
+import { StackConfig } from "../../engine/stack-config";
+import { observedViews } from "../../etcd/assessment";
+import type { EtcdRestore } from "../../etcd/declaration";
+import { revisionHeldBy } from "../../etcd/observation";
+import { viewOf } from "../../etcd/plan/views";
+import { groupChanges } from "../../objects/diff-summary";
+import { renderRestoreCost } from "../../objects/text/diff-text";
+import { openNodes } from "../../provider/open-nodes";
+import { type RunResult, runResult } from "../../reports/run-result";
+import { exitCodes } from "../../reports/text/verdict";
+import { findSite } from "../backup/site";
+import { type CommandContext, confirm, locate, renderResult } from "../context";
+import { checkWritable } from "../engine/run-log";
+import { resultOfError } from "../error-result";
+import { writeData } from "../screen";
+import { costOfSnapshot, costOfSurvivor, type RestoreCost } from "./cost";
+import { compareFiles, fileLines, noFiles } from "./files";
+import type { RestoreOptions } from "./options";
+import { nameRestore } from "./pending";
+import { putFiles } from "./put-files";
+import { declined, restoreEtcd } from "./restore-etcd";
+import type { ObservedSession, RestoreSession } from "./session";
+import { openSource, type RestoreData } from "./source";
+
+/** Returns the exit code. */
+export async function restore(given: CommandContext, options: RestoreOptions): Promise<number> {
+  if (options.report !== undefined) checkWritable(resolve(given.cwd, options.report));
+  const stack = findStack(locate(given, options));
+  const passphrase = await passphraseFor(locate(given, options));
+  const context = { ...given, env: { ...given.env, PULUMI_CONFIG_PASSPHRASE: passphrase } };
+  const notify = (note: string): void => void context.stderr.write(`${note}\n`);
+  // The state may have been lost with the cluster. The stack config file is all that a restore needs.
+  const isStateless = readState(stack.backend, stack.project.name, stack.name) === undefined;
+  if (isStateless && existsSync(StackConfig.read(stack.project, stack.name).path)) {
+    await createStack({ ...locate(context, options), stack: stack.name });
+    notify(`stack ${stack.name} had no state in ${stack.backend.url}; created an empty one`);
+  }
+  const found = await findSite(context, options);
+  const site = { ...found, controlPlane: overrideProbeTimeout(found.controlPlane, options.probeTimeout) };
+  const { etcd } = site.controlPlane;
+  if (etcd === undefined)
+    throw inputError(`${site.resource} declares no etcd cluster`, {
+      hint: "set quorate:etcd in the stack config file",
+    });
+  const print = (...lines: readonly string[]): void => {
+    if (options.json !== true && lines.length > 0) context.stdout.write(`${printable(lines.join("\n"))}\n`);
+  };
+  const { nodes } = await openNodes(site.controlPlane, notify);
+  const directory = privateDirectory();
+  let result: RunResult;
+  let source: RestoreData | undefined;
+  try {
+    const session = { context, options, stack, site, etcd, nodes, directory: directory.path, print };
+    source = await openSource(session);
+    result = await restoreFrom(session, source);
+  } catch (error) {
+    if (!isRecoveryError(error) || error.code !== "blocked") throw error;
+    result = resultOfError("restore", error, exitCodes.blocked);
+    if (options.json !== true) notify(`refused: ${printable(errorText(error))}`);
+  } finally {
+    if (source?.kind === "snapshot") source.keys.close();
+    await nodes.close();
+    directory.remove();
+  }
+  if (options.json === true) writeData(context.stdout, renderResult({ ...result, command: "restore" }));
+  return result.exitCode;
+}
+
+async function restoreFrom(opened: RestoreSession, source: RestoreData): Promise<RunResult> {
+  const { context, options, stack, site, nodes, print } = opened;
+  const named = nameRestore(opened, source.key);
+  print(`${named.isResumed ? "Resuming the restore" : "Restoring"} from ${source.title}`);
+  const { warnings = [] } = source;
+  print(...warnings.map((warning) => `warning: ${warning}`));
+  const observations = await observeSkippingHashes(withRetiredNodes(site.controlPlane), nodes);
+  const session = { ...opened, views: observations.map(viewOf) };
+  const isUnderWay = hasRestoredData({ ...session.etcd, restore: declare(session, named.name, source) }, session.views);
+
+  const reachable = observations.filter(({ kind, node }) => kind === "observed" && node in site.controlPlane.nodes);
+  const names = reachable.map(({ node }) => node);
+  const files = source.kind === "snapshot" ? await compareFiles(session, source, names) : noFiles;
+  let cost: RestoreCost = { notes: ["The data is already restored; the remaining steps finish the restore."] };
+  if (!isUnderWay && source.kind === "survivor") cost = await costOfSurvivor(session, source.node);
+  if (!isUnderWay && source.kind === "snapshot") cost = await costOfSnapshot(session, source, files.encryptionKeys);
+  print("", ...cost.notes, ...(cost.diff === undefined ? [] : [renderRestoreCost(cost.diff)]), "");
+
+  const declared = declare(session, named.name, source, cost.diff?.fromRevision);
+  const plan = planOnce({
+    controlPlane: withRestore(site.controlPlane, declared),
+    observations,
+    history: site.history(),
+  });
+  const needless = isUnderWay ? undefined : whyNotRestored(plan);
+  if (needless !== undefined) {
+    const rollBack = source.kind === "snapshot" ? "; to discard the current data, add --roll-back" : "";
+    throw blockedError(`a restore is not needed: ${needless}`, [], {
+      hint: `run \`quorate up\` to repair the cluster without losing data${rollBack}`,
+    });
+  }
+  if (options.rollBack === true && !isUnderWay) requireCopy(session, cost);
+
+  const details = {
+    restore: { name: named.name, source: source.title, isResumed: named.isResumed },
+    cost: { notes: cost.notes, groups: groupChanges(cost.diff?.changes ?? []) },
+    files: files.nodes.map(({ step: _step, ...node }) => node),
+    warnings: [...warnings, ...files.warnings],
+  };
+  const changed = files.nodes.flatMap(({ step }) => step ?? []);
+  const pauses = changed.flatMap(({ node }) => pauseBeforeFiles(plan, session.views, node) ?? []);
+  const lines = [...pauses.map((step) => renderStepLine(step)), ...fileLines(files)];
+  if (lines.length > 0) print(...lines, "");
+  if (changed.length > 0) {
+    const about = `${stack.name} of ${stack.project.name}`;
+    // The planner refuses a node that has no CA, so the plan for etcd depends on these files.
+    const verdict = "The files would be put back first; the steps for etcd are planned and confirmed after that.";
+    if (options.previewOnly === true) {
+      print(verdict);
+      return runResult({ command: "restore", about, verdict, exitCode: exitCodes.asWanted, details });
+    }
+    if (options.yes !== true && !(await confirm(context, "Do you want to write these files? etcd is restored next.")))
+      return declined(session);
+    await putFiles(session, [...pauses, ...changed]);
+    print("");
+  }
+  // The engine opens its own connections.
+  await nodes.close();
+  const result = await restoreEtcd(session, declared, named, cost.currentFile);
+  return { ...result, details: { ...details, ...result.details } };
+}
+
+/** `comparedRevision` is the revision of the newest data that the source was compared with. */
+function declare(session: ObservedSession, name: string, source: RestoreData, comparedRevision = 0): EtcdRestore {
+  if (source.kind === "survivor") return { name, source: { kind: "survivor", node: source.node } };
+  const { file, sha256, keys } = source;
+  const held = observedViews(session.views).map(({ etcd }) => revisionHeldBy(etcd) ?? 0);
+  const aboveRevision = Math.max(comparedRevision, ...held);
+  const rollBack = session.options.rollBack === true && { replacesClusters: [...heldClusters(session.views)] };
+  return { name, source: { kind: "snapshot", file, sha256, revision: keys.revision, aboveRevision, ...rollBack } };
+}
+
+/** Refuses to discard a serving cluster of which there is no copy on this machine. */
+function requireCopy({ views }: ObservedSession, { currentFile }: RestoreCost): void {
+  const isServing = observedViews(views).some(({ etcd }) => etcd.read.kind === "seen" && revisionHeldBy(etcd) !== 1);
+  if (!isServing || currentFile !== undefined) return;
+  throw blockedError("cannot roll back: no snapshot of the running cluster could be saved first", [], {
+    hint: "fix the error above; to roll back without that snapshot, stop etcd on every node and run the command again",
+  });
+}

@@ -1,0 +1,119 @@
+// Opens and checks the data that `quorate restore` is asked to restore. Does not contact a node.
+
+import { join, resolve } from "node:path";
+import type { ObjectStore } from "../../backup/object-store";
+import type { PolicyRecord } from "../../backup/policy-record";
+import { openStore } from "../../backup/store/open-store";
+import { openPoint } from "../../backup/store/point-in-time";
+import { readSnapshotMembers } from "../../backup/store/snapshot-members";
+import { originOf } from "../../backup/store/snapshot-origin";
+import { blockedError, inputError, unsupportedError } from "../../core/errors";
+import type { KeySpace } from "../../etcd-data/key-space";
+import { openSnapshot, verifySnapshotHash } from "../../etcd-data/snapshot";
+import { readIdentities } from "../backup/identity";
+import { parsePoint, parseTime, zonedTimeText } from "../backup/point-option";
+import { policyOf } from "../backup/site";
+import { locate } from "../context";
+import type { RestoreSession } from "./session";
+
+export interface OpenedStore {
+  readonly store: ObjectStore;
+  readonly identities: readonly string[];
+}
+
+interface Described {
+  /** Completes "Restoring from ...". */
+  readonly title: string;
+  /** Equal for two commands that restore the same data. */
+  readonly key: string;
+  readonly warnings?: readonly string[];
+}
+
+export interface SnapshotData extends Described {
+  readonly kind: "snapshot";
+  readonly file: string;
+  readonly sha256: string;
+  readonly keys: KeySpace;
+  /** Undefined for a snapshot file. */
+  readonly backup?: OpenedStore & { readonly record: PolicyRecord; readonly isLatest: boolean };
+}
+
+export type RestoreData = SnapshotData | (Described & { readonly kind: "survivor"; readonly node: string });
+
+/** @throws RecoveryError if the source is missing, damaged or from another cluster. */
+export async function openSource(session: RestoreSession): Promise<RestoreData> {
+  const { options, etcd, site } = session;
+  const node = options.survivor;
+  if (node !== undefined) {
+    const retired = Object.entries(etcd.retired ?? {}).filter(([, { access }]) => access !== undefined);
+    const names = [...Object.keys(etcd.members), ...retired.map(([name]) => name)];
+    if (!names.includes(node))
+      throw inputError(`node ${node} has no declared etcd member`, { hint: `use one of: ${names.join(", ")}` });
+    return { kind: "survivor", node, title: `the data on ${node}`, key: `survivor ${node}` };
+  }
+  if (Object.values(site.controlPlane.nodes).some(({ access }) => access.kind === "simulated"))
+    throw unsupportedError("cannot restore a backup or a snapshot file: simulated nodes have no etcd data", {
+      hint: "select a stack with real nodes, or practice with `quorate drill lost-all-masters`",
+    });
+  const data = options.snapshot === undefined ? await openBackup(session) : openFile(session, options.snapshot);
+  if (options.otherCluster !== true) requireOwnCluster(session, data);
+  return data;
+}
+
+export function openPolicyStore({ context, options, site }: RestoreSession): OpenedStore {
+  return { store: openStore(policyOf(site).store, context.env), identities: readIdentities(context, options) };
+}
+
+function openFile({ context, options }: RestoreSession, given: string): SnapshotData {
+  const file = resolve(locate(context, options).cwd, given);
+  const { sha256 } = verifySnapshotHash(file);
+  const keys = openSnapshot(file);
+  if (keys.revision <= 1) {
+    keys.close();
+    throw inputError(`${file} is a snapshot of an empty etcd`, {
+      hint: "use a snapshot from before the data was lost",
+    });
+  }
+  const title = `the snapshot ${file} (revision ${keys.revision})`;
+  return { kind: "snapshot", file, sha256, keys, title, key: `snapshot ${sha256}` };
+}
+
+async function openBackup(session: RestoreSession): Promise<SnapshotData> {
+  const { at, backup = "latest" } = session.options;
+  const nowMs = Date.now();
+  const request =
+    at === undefined ? parsePoint(backup, nowMs) : ({ kind: "time", atMs: parseTime(at, nowMs) } as const);
+  const opened = openPolicyStore(session);
+  const point = await openPoint(opened.store, request, opened.identities);
+  try {
+    const { record } = point;
+    const file = join(session.directory, "snapshot.db");
+    const { sha256, revision } = await point.writeSnapshot(file);
+    const from = revision === record.revision ? `backup ${record.id}` : `backup ${record.id} and the journal`;
+    return {
+      kind: "snapshot",
+      file,
+      sha256,
+      keys: openSnapshot(file),
+      title: `${from} in ${opened.store.location}: the state at ${zonedTimeText(point.atMs)} (revision ${revision})`,
+      key: `backup ${record.clusterId} ${revision}`,
+      warnings: point.warnings,
+      backup: { ...opened, record, isLatest: request.kind === "latest" },
+    };
+  } finally {
+    point.close();
+  }
+}
+
+function requireOwnCluster({ etcd, site }: RestoreSession, { file, keys }: SnapshotData): void {
+  const found = readSnapshotMembers(file);
+  // A salvaged snapshot may list no members.
+  if (found === undefined || found.members.length === 0) return;
+  if (originOf(found, etcd, site.history().lastClusterId) !== "foreign") return;
+  keys.close();
+  throw blockedError(
+    "the snapshot may be from another cluster: its members are not the declared ones",
+    found.members.map(({ name, peerUrls }) => `it lists ${name} at ${peerUrls.join(", ")}`),
+    { hint: "check the stack and the source; if the machines have new names or addresses, pass --other-cluster" },
+  );
+}

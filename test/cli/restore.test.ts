@@ -1,0 +1,56 @@
+// `quorate restore` through the real command line, on simulated nodes. test/real/lab/restore*.test.ts restores real data.
+
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { expect } from "chai";
+import { expectExit } from "../real/lab/project";
+import { createSimulatedControlPlane, type SimulatedControlPlane } from "../scenarios/simulated-control-plane";
+import { etcdDeclaration } from "../simulator/worlds";
+import { expectLines } from "./expect-lines";
+
+describe("quorate restore on simulated nodes", function () {
+  this.timeout(180_000);
+  let site: SimulatedControlPlane;
+  before(async () => {
+    site = createSimulatedControlPlane("prod");
+    const etcd = { ...etcdDeclaration().etcd, storedSnapshots: path.join(site.project.folder, "snapshots") };
+    await site.project.succeed("stack", "init", "prod");
+    await site.project.succeed("config", "set", "-s", "prod", "quorate:etcd", JSON.stringify(etcd));
+    expectExit(await site.project.up(), 0);
+  });
+  after(() => site.project.remove());
+
+  const restore = (...args: readonly string[]) => site.project.run("restore", "-s", "prod", ...args);
+
+  it("rejects invalid usage with a next step", async () => {
+    const cases = [
+      [["--survivor", "cp-0"], "--yes"],
+      [["latest", "--at", "14:02", "--yes"], "only one source"],
+      [["--survivor", "cp-0", "--roll-back", "--yes"], "remove --roll-back"],
+      [["--survivor", "cp-9", "--yes"], "cp-0, cp-1, cp-2"],
+      [["--snapshot", "any.db", "--yes"], "simulated nodes have no etcd data"],
+    ] as const;
+    for (const [args, text] of cases) expect(expectExit(await restore(...args), 1)).to.contain(text);
+  });
+
+  it("refuses while etcd has a quorum", async () => {
+    const { error } = JSON.parse(expectExit(await restore("--survivor", "cp-0", "--yes", "--json"), 3));
+    expect(error.code).to.equal("blocked");
+    expect(error.message).to.contain("has a quorum");
+  });
+
+  it("restores from the survivor, records the run, and leaves the declaration and no difference behind", async () => {
+    const config = () => fs.readFileSync(path.join(site.project.folder, "stacks/Pulumi.prod.yaml"), "utf8");
+    const declared = config();
+    for (const node of ["cp-0", "cp-2"])
+      await site.inject({ kind: "member-fault", node, fault: { kind: "etcd-data-damaged", node } });
+    expect(expectExit(await restore("--survivor", "cp-0", "--yes"), 3)).to.contain("(etcd-restore-source)");
+    expectLines(expectExit(await restore("--survivor", "cp-1", "--preview-only"), 0), /cp-1: restore .* new cluster/);
+    expect(expectExit(await site.project.preview(), 3)).to.contain("(etcd-quorum-lost)");
+    const result = JSON.parse(expectExit(await restore("--survivor", "cp-1", "--yes", "--json"), 0));
+    expect([result.command, result.details.isRestored]).to.eql(["restore", true]);
+    expectExit(await site.project.preview("--expect-no-changes"), 0);
+    expectLines(await site.project.succeed("history", "-s", "prod"), / restore .*regained quorum/);
+    expect(config()).to.equal(declared);
+  });
+});

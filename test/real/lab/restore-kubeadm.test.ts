@@ -1,0 +1,82 @@
+// Wipes every node of a real kubeadm cluster, and restores it from S3 with only the project and the age key. Then rolls it back.
+
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { expect } from "chai";
+import { chooseCases } from "../../matrix";
+import { useS3 } from "../etcd/s3-server";
+import { declare } from "./etcd-project";
+import { declareStackedEtcd, kubeadmProject } from "./kubeadm-etcd";
+import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs } from "./lab";
+import { expectExit, type Project } from "./project";
+import { declareBackups, forgetState } from "./restore-project";
+
+/** Leaves an operating system, containerd with its images, and the kubelet. */
+async function reinstall(host: LabHost): Promise<void> {
+  await host.powerOff();
+  const data = ["etcd", "etcd-snapshots", "kubelet", "quorate", "containerd"].map((name) => `/var/lib/${name}`);
+  await host.erase("/etc/kubernetes", "/var/log/pods", ...data);
+  await host.powerOn();
+  await host.run("test ! -e /etc/kubernetes/pki && ! command -v etcdutl && ! command -v etcdctl");
+}
+
+const sizes = [
+  { name: "one node", nodes: 1 },
+  { name: "three nodes", nodes: 3 },
+] as const;
+
+for (const { name, nodes } of chooseCases("quorate restore on kubeadm", sizes, () => "one"))
+  describe(`quorate restore on kubeadm with ${name}`, function () {
+    this.timeout(8 * 60_000);
+    const s3 = useS3("minio");
+    let lab: KubeadmLab;
+    let project: Project;
+    let identity: string;
+
+    const restore = (...args: readonly string[]) =>
+      project.run("restore", "-s", project.stack, "--identity", identity, "--yes", ...args);
+
+    before(async function () {
+      this.timeout(openTimeoutMs);
+      lab = labOrSkip(this, await openKubeadmLab({ nodes }));
+      project = await kubeadmProject(lab);
+      declareStackedEtcd(project, lab);
+      declare(project, { "quorate:certificates": {} });
+      identity = await declareBackups(project, await s3().newBucket());
+    });
+    after(async () => {
+      project?.remove();
+      await lab?.close();
+    });
+
+    it("restores reinstalled nodes from S3, with the objects, the Secrets and the CA", async () => {
+      await lab.kubectl("create namespace shop");
+      await lab.kubectl("create secret generic login -n shop --from-literal=password=swordfish");
+      const ca = () => Promise.all(lab.hosts.map((host) => host.run("cat /etc/kubernetes/pki/ca.crt")));
+      const caBefore = await ca();
+      await project.succeed("backup", "create", "-s", project.stack);
+      await Promise.all(lab.hosts.map(reinstall));
+      forgetState(project);
+      const output = expectExit(await restore(), 0);
+      expect(output).to.match(/Secret +shop .* login/);
+      expect(output).to.contain("kubeadm-flags.env").and.not.to.contain("swordfish");
+      await lab.waitHealthy();
+      expect(await ca()).to.deep.equal(caBefore);
+      const password = await lab.kubectl("get secret login -n shop -o jsonpath={.data.password}");
+      expect(Buffer.from(password, "base64").toString()).to.equal("swordfish");
+      expectExit(await project.preview("--expect-no-changes"), 0);
+    });
+
+    if (nodes === 1)
+      it("rolls the running cluster back to the backup", async () => {
+        await lab.kubectl("delete secret login -n shop");
+        await lab.kubectl("create configmap later -n shop");
+        const report = path.join(project.folder, "report.html");
+        const output = expectExit(await restore("--roll-back", "--report", report), 0);
+        expect(output).to.match(/ConfigMap +shop +1 .* later/);
+        await lab.waitHealthy();
+        const names = await lab.kubectl("get secrets,configmaps -n shop -o name");
+        expect(names).to.contain("secret/login").and.not.to.contain("configmap/later");
+        expect(fs.readFileSync(report, "utf8")).to.contain("Restore the snapshot as a new cluster");
+      });
+  });
