@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { quoteWord } from "../../src/core/quote";
 import { openEtcdBinaries } from "../../test/real/etcd/loopback-cluster";
 import { SingleMemberSite } from "../../test/real/etcd/single-member-site";
+import { installBackupTool } from "../../test/real/lab/binaries";
 import { alternate, type Bench, findProgram, measure, quorate } from "../measure";
 
 const sizes = [
@@ -30,7 +31,10 @@ function podLikeValue(): string {
 export async function backup(bench: Bench): Promise<void> {
   const binaries = await openEtcdBinaries("3.6");
   if (binaries.kind === "skipped") return void bench.skipped.push(binaries.reason);
-  if (!findProgram(bench, "age", ["age", "--version"]) || !findProgram(bench, "gzip", ["gzip", "--version"])) return;
+  const installed = await installBackupTool("age");
+  if (installed.kind === "skipped") return void bench.skipped.push(installed.reason);
+  const age = join(installed.directory, "bin/age");
+  if (!findProgram(bench, "age", [age, "--version"]) || !findProgram(bench, "gzip", ["gzip", "--version"])) return;
   bench.versions.etcd = binaries.version;
   const site = await SingleMemberSite.open(binaries);
   bench.defer(() => site.close());
@@ -45,7 +49,7 @@ export async function backup(bench: Bench): Promise<void> {
     }
     const { ours, theirs } = await alternate(bench.runs, {
       ours: () => createBackup(site, keys),
-      theirs: () => saveByHand(bench, site),
+      theirs: () => saveByHand(bench, site, age),
     });
     peaks.push(ours.map(({ megabytes }) => megabytes));
     bench.figures.push(
@@ -79,9 +83,9 @@ async function createBackup({ project, storeDirectory }: SingleMemberSite, keys:
 }
 
 /** `etcdctl snapshot save` cannot write to a pipe, because it renames its file at the end. */
-async function saveByHand({ directory }: Bench, site: SingleMemberSite) {
+async function saveByHand({ directory }: Bench, site: SingleMemberSite, age: string) {
   const script = `${site.etcdctl.map(quoteWord).join(" ")} --command-timeout=10m snapshot save snapshot.db
-gzip < snapshot.db | age --recipient ${site.recipient} > snapshot.db.gz.age
+gzip < snapshot.db | ${quoteWord(age)} --recipient ${site.recipient} > snapshot.db.gz.age
 sync snapshot.db.gz.age
 rm snapshot.db`;
   const result = await measure(["bash", "-eo", "pipefail", "-c", script], { cwd: directory });

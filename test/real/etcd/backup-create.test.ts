@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { expect } from "chai";
 import { policyRecordSchema } from "../../../src/backup/policy-record";
 import { chooseCases } from "../../matrix";
+import { installBackupTool } from "../lab/binaries";
 import { labOrSkip, openTimeoutMs } from "../lab/lab";
 import { expectExit } from "../lab/project";
-import { installPrograms } from "../lab/requirements";
 import { runTool } from "./loopback-cluster";
 import { SingleMemberSite } from "./single-member-site";
 import { useEtcd } from "./use-etcd";
@@ -19,6 +19,7 @@ for (const { name: minor } of chooseCases("backup create on etcd", versions, () 
   describe(`backup create on etcd ${minor}`, function () {
     this.timeout(180_000);
     const etcd = useEtcd(minor);
+    let ageDirectory: string;
     let site: SingleMemberSite;
     const create = (...args: readonly string[]) => site.project.run("backup", "create", "--stack", "site", ...args);
     const createRecord = async (...args: readonly string[]) =>
@@ -27,8 +28,7 @@ for (const { name: minor } of chooseCases("backup create on etcd", versions, () 
 
     before(async function () {
       this.timeout(openTimeoutMs);
-      const missing = await installPrograms([["/usr/bin/age", "age"]]);
-      if (missing !== undefined) labOrSkip(this, missing);
+      ageDirectory = join(labOrSkip(this, await installBackupTool("age")).directory, "bin");
       site = await SingleMemberSite.open(etcd());
     });
     after(() => site?.close());
@@ -47,7 +47,10 @@ for (const { name: minor } of chooseCases("backup create on etcd", versions, () 
       const commands =
         readFileSync(join(cwd, "HOW-TO-OPEN.txt"), "utf8").match(/^ {2}(echo|umask|age|mkdir) .*$/gm) ?? [];
       const script = commands.map((command) => `${command} || exit`).join("\n");
-      execFileSync("bash", ["-o", "pipefail", "-c", script], { cwd, env: { ...process.env, KEY_FILE: site.keyFile } });
+      execFileSync("bash", ["-o", "pipefail", "-c", script], {
+        cwd,
+        env: { PATH: `${ageDirectory}:${process.env.PATH}`, KEY_FILE: site.keyFile },
+      });
       expect(existsSync(join(cwd, "files-cp-0", site.cluster.folder, "authority"))).to.equal(true);
       const restore = ["snapshot", "restore", join(cwd, "snapshot.db"), "--data-dir", join(cwd, "restored")];
       const { exitCode, stderr } = runTool(etcd().etcdutl ?? etcd().etcdctl, restore, 60_000);
