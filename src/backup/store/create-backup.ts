@@ -4,15 +4,16 @@
 import { randomBytes } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { join } from "node:path";
-import { transferBufferBytes } from "../../adapters/checksum-stream";
+import type { Readable } from "node:stream";
 import { privateDirectory } from "../../adapters/private-directory";
 import { type BackupPolicy, defaultRetention } from "../../control-plane/backup-policy";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
 import type { Clock } from "../../core/clock";
-import { inputError, isRecoveryError } from "../../core/errors";
+import { inputError, invariantError, isRecoveryError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import { openSnapshot } from "../../etcd-data/snapshot";
+import type { NodeObservation } from "../../nodes/observation";
 import { type EncryptionKeys, keyStatus, surveyEncryption } from "../../objects/encryption";
 import type { ObjectStore } from "../object-store";
 import { isFromFuture } from "../plan/backup";
@@ -50,89 +51,116 @@ export interface CreatedBackup {
   readonly pruneFailure?: string;
 }
 
+/** The upload of one attempt's snapshot. */
+interface Upload {
+  readonly id: string;
+  readonly data: Readable;
+  readonly stored: ReturnType<typeof putBackupFile>;
+}
+
 /**
  * Stores a backup, and prunes old ones if it is complete. An incomplete backup is stored too; check it with `isComplete`.
  * @throws RecoveryError if no backup was stored. Earlier backups are then unchanged.
  */
 export async function createBackup(request: BackupRequest): Promise<CreatedBackup> {
-  const { controlPlane, nodes, store, clock, onProgress, signal, recorded } = request;
-  const etcd = realEtcdOf(controlPlane);
+  const { controlPlane, policy, nodes, store, clock, onProgress, signal, recorded } = request;
   const { records } = await listPolicyBackups(store);
   const newestBackup = records.find((record) => !isFromFuture({ record }, clock.nowMs()));
   const past = request.acceptsOlder === true ? {} : { newestBackup, recorded };
-  const directory = privateDirectory();
-  try {
-    const file = join(directory.path, "snapshot.db");
-    const snapshot = await saveLiveSnapshot(controlPlane, nodes, file, { clock, past, onProgress, signal });
-    // Files come second: a new encryption key is added to the configuration before any value is encrypted with it.
-    onProgress?.("archive the files of each node");
-    const layout = { etcd, manifestDirectory: controlPlane.manifestDirectory, extraPaths: request.policy.extraPaths };
-    const archives = await Promise.all(
-      snapshot.observations.map((observation): NodeArchive | Promise<NodeArchive> =>
-        observation.kind === "unreachable"
-          ? { kind: "failed", node: observation.node, message: observation.message }
-          : archiveNode(nodes, collectNodeFiles(layout, observation.node, [observation]), directory.path),
-      ),
-    );
-    const record = await storeBackup(request, snapshot, file, archives);
-    const failed = archives.filter((archive) => archive.kind === "failed");
-    const nodeFailures = failed.map(({ node, message }) => ({ node, message }));
-    return { record, nodeFailures, ...(isComplete(record) ? await prune(request) : { pruned: [] }) };
-  } finally {
-    directory.remove();
-  }
-}
-
-async function storeBackup(
-  { policy: { recipients }, store, onProgress, signal }: BackupRequest,
-  snapshot: LiveSnapshot,
-  snapshotFile: string,
-  archives: readonly NodeArchive[],
-): Promise<PolicyRecord> {
-  const archived = archives.filter((archive) => archive.kind === "archived");
-  const content = describeSnapshot(
-    snapshotFile,
-    archived.flatMap(({ keys }) => keys),
-  );
-  const takenAt = new Date(snapshot.takenAtMs).toISOString();
-  // The suffix keeps two backups apart that start in the same second, such as a timer's and the stream's.
-  const id = `${takenAt.replace(/[-:]|\.\d+/g, "")}-${randomBytes(2).toString("hex")}`;
-  const put = (name: string, path: string) => {
-    throwIfCancelled(signal);
-    const plain = createReadStream(path, { highWaterMark: transferBufferBytes, signal });
-    return putBackupFile(store, id, name, plain, recipients).finally(() => plain.destroy());
+  const uploads: Upload[] = [];
+  // The snapshot is compressed and stored while it is downloaded, because each takes about half of the time.
+  const onData = (data: Readable, takenAtMs: number): void => {
+    const id = newBackupId(takenAtMs);
+    const stored = putBackupFile(store, id, "snapshot.db", data, policy.recipients);
+    // Only the last upload is awaited, and not yet.
+    stored.catch(() => undefined);
+    uploads.push({ id, data, stored });
   };
+  const cancel = (): void => void uploads.at(-1)?.data.destroy();
+  signal?.addEventListener("abort", cancel);
+  const directory = privateDirectory();
+  let archives: readonly NodeArchive[];
   let record: PolicyRecord;
   try {
-    onProgress?.(`${recipients.length === 0 ? "compress" : "compress, encrypt"} and store in ${store.location}`);
-    const stored = await put("snapshot.db", snapshotFile);
-    if (stored.dataSha256 !== snapshot.sha256)
-      throw inputError(`${snapshotFile} changed after it was saved`, { hint: "check this machine's disk, then retry" });
-    const files: PolicyFile[] = [{ ...stored, role: "snapshot", node: snapshot.node }];
-    for (const { node, tarFile, paths } of archived)
-      files.push({ ...(await put(`files-${node}.tar`, tarFile)), role: "files", node, paths: [...paths] });
-    const { clusterId, etcdVersion } = snapshot;
-    const missingNodes = archives.filter(({ kind }) => kind === "failed").map(({ node }) => node);
-    const header = { version: policyRecordVersion, id, takenAt, clusterId, etcdVersion } as const;
-    record = { ...header, ...content, recipients, files, missingNodes };
-    onProgress?.("read the stored files back");
-    const damage = await findStoredDamage(store, record);
-    if (damage.length > 0)
-      throw inputError(`${store.location} did not keep the backup`, {
-        problems: damage,
-        hint: "check the store, then retry",
-      });
-    await store.put(backupKey(id, "HOW-TO-OPEN.txt"), Buffer.from(renderPolicyGuide(record)));
-    throwIfCancelled(signal);
+    const file = join(directory.path, "snapshot.db");
+    const snapshot = await saveLiveSnapshot(controlPlane, nodes, file, { clock, past, onProgress, signal, onData });
+    // Files come second: a new encryption key is added to the configuration before any value is encrypted with it.
+    archives = await archiveNodes(request, snapshot.observations, directory.path);
+    const upload = uploads.at(-1);
+    if (upload === undefined) throw invariantError("the snapshot was saved without an upload");
+    record = await storeFiles(request, { ...snapshot, file, upload }, archives);
+    await checkStored(request, record);
   } catch (error) {
-    // Frees the space at once, which matters in a full store. If this fails too, a later prune removes the files.
-    await removeFiles(store, id).catch(() => undefined);
+    for (const upload of uploads) await discard(store, upload);
     throwIfCancelled(signal);
     throw error;
+  } finally {
+    signal?.removeEventListener("abort", cancel);
+    directory.remove();
   }
   // Nothing is removed if this fails, because the store may have written the record before the connection was lost.
   await putRecord(store, record);
-  return record;
+  const failed = archives.filter((archive) => archive.kind === "failed");
+  const nodeFailures = failed.map(({ node, message }) => ({ node, message }));
+  return { record, nodeFailures, ...(isComplete(record) ? await prune(request) : { pruned: [] }) };
+}
+
+/** The suffix keeps two backups apart that start in the same second, such as a timer's and the stream's. */
+function newBackupId(takenAtMs: number): string {
+  return `${new Date(takenAtMs).toISOString().replace(/[-:]|\.\d+/g, "")}-${randomBytes(2).toString("hex")}`;
+}
+
+function archiveNodes(
+  { controlPlane, policy, nodes, onProgress }: BackupRequest,
+  observations: readonly NodeObservation[],
+  directory: string,
+): Promise<readonly NodeArchive[]> {
+  onProgress?.("archive the files of each node");
+  const { manifestDirectory } = controlPlane;
+  const layout = { etcd: realEtcdOf(controlPlane), manifestDirectory, extraPaths: policy.extraPaths };
+  return Promise.all(
+    observations.map(async (observation): Promise<NodeArchive> => {
+      const { node } = observation;
+      if (observation.kind === "unreachable") return { kind: "failed", node, message: observation.message };
+      return archiveNode(nodes, collectNodeFiles(layout, node, observations), directory);
+    }),
+  );
+}
+
+/** Stores the archives, waits for the snapshot's upload, and returns the record. */
+async function storeFiles(
+  { policy: { recipients }, store, onProgress, signal }: BackupRequest,
+  snapshot: LiveSnapshot & { readonly file: string; readonly upload: Upload },
+  archives: readonly NodeArchive[],
+): Promise<PolicyRecord> {
+  onProgress?.(`${recipients.length === 0 ? "compress" : "compress, encrypt"} and store in ${store.location}`);
+  const { clusterId, etcdVersion, file, upload } = snapshot;
+  const { id } = upload;
+  const stored = await upload.stored;
+  if (stored.dataSha256 !== snapshot.sha256)
+    throw inputError(`${file} changed after it was saved`, { hint: "check this machine's disk, then retry" });
+  const files: PolicyFile[] = [{ ...stored, role: "snapshot", node: snapshot.node }];
+  const archived = archives.filter((archive) => archive.kind === "archived");
+  for (const { node, tarFile, paths } of archived) {
+    throwIfCancelled(signal);
+    const archive = await putBackupFile(store, id, `files-${node}.tar`, createReadStream(tarFile), recipients);
+    files.push({ ...archive, role: "files", node, paths: [...paths] });
+  }
+  const keys = archived.flatMap((archive) => archive.keys);
+  const missingNodes = archives.filter(({ kind }) => kind === "failed").map(({ node }) => node);
+  const takenAt = new Date(snapshot.takenAtMs).toISOString();
+  const header = { version: policyRecordVersion, id, takenAt, clusterId, etcdVersion } as const;
+  return { ...header, ...describeSnapshot(file, keys), recipients, files, missingNodes };
+}
+
+/** Reads the stored files back, and adds the guide. */
+async function checkStored({ store, onProgress, signal }: BackupRequest, record: PolicyRecord): Promise<void> {
+  onProgress?.("read the stored files back");
+  const problems = await findStoredDamage(store, record);
+  if (problems.length > 0)
+    throw inputError(`${store.location} did not keep the backup`, { problems, hint: "check the store, then retry" });
+  await store.put(backupKey(record.id, "HOW-TO-OPEN.txt"), Buffer.from(renderPolicyGuide(record)));
+  throwIfCancelled(signal);
 }
 
 function describeSnapshot(
@@ -167,8 +195,15 @@ function describeSnapshot(
   }
 }
 
-async function removeFiles(store: ObjectStore, id: string): Promise<void> {
-  for (const { key } of await store.list(backupKey(id, ""))) await store.remove(key);
+/** Stops an upload and removes the backup's files at once, which matters in a full store. */
+async function discard(store: ObjectStore, { id, data, stored }: Upload): Promise<void> {
+  data.destroy();
+  await stored.catch(() => undefined);
+  try {
+    for (const { key } of await store.list(backupKey(id, ""))) await store.remove(key);
+  } catch {
+    // The caller reports the first error. A later prune removes the files.
+  }
 }
 
 async function prune({ store, policy, clock }: BackupRequest): Promise<Pick<CreatedBackup, "pruned" | "pruneFailure">> {

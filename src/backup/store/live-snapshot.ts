@@ -21,6 +21,7 @@ import type { NodeObservation } from "../../nodes/observation";
 import { saveOnNode } from "../converge/node-snapshot";
 import { saveRoutineSnapshot } from "../plan/backup";
 import { type ClusterPast, planSnapshot, type SnapshotPlan } from "../plan/backup-source";
+import { readGrowingFile } from "./growing-file";
 
 export interface LiveSnapshotOptions {
   readonly clock?: Clock | undefined;
@@ -28,6 +29,11 @@ export interface LiveSnapshotOptions {
   readonly past?: ClusterPast | undefined;
   readonly onProgress?: ((text: string) => void) | undefined;
   readonly signal?: AbortSignal | undefined;
+  /**
+   * Receives the snapshot's bytes while they arrive, once for each attempt. The stream of a failed attempt fails. A slow reader does
+   * not slow the transfer down, because etcd cannot reuse freed pages while it sends a snapshot.
+   */
+  readonly onData?: ((data: Readable, takenAtMs: number) => void) | undefined;
 }
 
 /** A saved snapshot, which matches the checksum that etcd appended. Read its revision from the file. */
@@ -80,7 +86,7 @@ export async function saveLiveSnapshot(
   controlPlane: ControlPlaneDeclaration,
   nodes: NodeAccess,
   intoPath: string,
-  { clock = systemClock(), past = {}, onProgress, signal }: LiveSnapshotOptions = {},
+  { clock = systemClock(), past = {}, onProgress, signal, onData }: LiveSnapshotOptions = {},
 ): Promise<LiveSnapshot> {
   const etcd = realEtcdOf(controlPlane);
   const observations = await observeSkippingHashes(controlPlane, nodes);
@@ -94,7 +100,8 @@ export async function saveLiveSnapshot(
       throwIfCancelled(signal);
       const takenAtMs = clock.nowMs();
       const start = (how: string): void => onProgress?.(`${node}: ${how}`);
-      const attempt = await save({ nodes, node, plan, intoPath, signal, start });
+      const share = (written: Promise<unknown>): void => onData?.(readGrowingFile(intoPath, written), takenAtMs);
+      const attempt = await save({ nodes, node, plan, intoPath, signal, start, share });
       if (attempt.kind === "done") {
         const etcdVersion = answered(etcdOf(plan.planning, node)?.status)?.version ?? plan.quorum.version;
         const { sha256, bytes } = attempt;
@@ -131,9 +138,12 @@ interface Source {
   readonly signal: AbortSignal | undefined;
   /** Reports that a transfer starts. */
   readonly start: (how: string) => void;
+  /** Reports that the file exists. `written` resolves once it is complete and verified. */
+  readonly share: (written: Promise<unknown>) => void;
 }
 
-async function saveThroughApi({ nodes, node, plan, intoPath, signal, start }: Source): Promise<Attempt> {
+async function saveThroughApi(source: Source): Promise<Attempt> {
+  const { nodes, node, plan, start } = source;
   const connection = await nodes.openEtcd?.(node);
   if (connection === undefined) return { kind: "failed", message: "etcd's API cannot be reached through this node" };
   if ("kind" in connection) return { kind: "failed", message: connection.message };
@@ -147,42 +157,45 @@ async function saveThroughApi({ nodes, node, plan, intoPath, signal, start }: So
     const barrier = await connection.committedRevision(barrierTimeoutMs);
     if (barrier.kind === "failed") return barrier;
     start("download a snapshot");
-    return await download(connection.snapshot(), intoPath, signal);
+    return await download(connection.snapshot(), source);
   } finally {
     await connection.close();
   }
 }
 
-async function download(snapshot: Readable, intoPath: string, signal: AbortSignal | undefined): Promise<Attempt> {
+async function download(snapshot: Readable, { intoPath, signal, share }: Source): Promise<Attempt> {
   const sums = new ChecksumStream();
-  let message = "the snapshot does not match the checksum that etcd appended";
+  const verify = (): void => {
+    if (!sums.hasValidTrailer) throw new Error("the snapshot does not match the checksum that etcd appended");
+  };
   try {
     rmSync(intoPath, { force: true });
-    await pipeline(snapshot, sums, new SyncedFileStream(intoPath), signal === undefined ? {} : { signal });
-    if (sums.hasValidTrailer) return { kind: "done", sha256: sums.digest, bytes: sums.bytes };
+    const file = new SyncedFileStream(intoPath);
+    const written = pipeline(snapshot, sums, file, signal === undefined ? {} : { signal }).then(verify);
+    share(written);
+    await written;
+    return { kind: "done", sha256: sums.digest, bytes: sums.bytes };
   } catch (cause) {
     snapshot.destroy();
-    const { message: reason, code } = cause as NodeJS.ErrnoException;
-    message = reason;
+    rmSync(intoPath, { force: true });
+    const { message, code } = cause as NodeJS.ErrnoException;
+    if (code !== "ENOSPC" && code !== "EDQUOT") return { kind: "failed", message };
     // Another member would not help.
-    if (code === "ENOSPC" || code === "EDQUOT") {
-      rmSync(intoPath, { force: true });
-      throw inputError(`could not write ${intoPath}: no space left on the disk`, {
-        hint: "free up space, or set TMPDIR to a directory that can hold a copy of the database",
-        cause,
-      });
-    }
+    throw inputError(`could not write ${intoPath}: no space left on the disk`, {
+      hint: "free up space, or set TMPDIR to a directory that can hold a copy of the database",
+      cause,
+    });
   }
-  rmSync(intoPath, { force: true });
-  return { kind: "failed", message };
 }
 
-async function saveWithEtcdctl({ nodes, node, plan, intoPath, start }: Source): Promise<Attempt> {
+async function saveWithEtcdctl({ nodes, node, plan, intoPath, start, share }: Source): Promise<Attempt> {
   const obstacle = snapshotObstacle(plan.planning, node);
   if (obstacle !== undefined) return { kind: "failed", message: obstacle };
   start("save a snapshot with etcdctl and download it");
   const saved = await saveOnNode(nodes, saveRoutineSnapshot(plan.planning, node, plan.quorum.clusterId));
   if (saved.kind === "failed") return saved;
   const outcome = await nodes.collect(saved.step, { path: intoPath });
-  return outcome.kind === "done" ? outcome : { kind: "failed", message: outcome.message };
+  if (outcome.kind !== "done") return { kind: "failed", message: outcome.message };
+  share(Promise.resolve());
+  return outcome;
 }

@@ -113,7 +113,9 @@ describe("createBackup", function () {
       if (node === "cp-1") return Readable.from(cutOff(snapshot));
       return Readable.from([node === "cp-2" ? snapshot.fill(7, 5000, 5010) : snapshot]);
     };
-    expect((await create()).record.files[0]?.node).to.equal("cp-0");
+    const { record } = await create();
+    expect(record.files[0]?.node).to.equal("cp-0");
+    expect((await store.list("")).filter(({ key }) => !key.includes(record.id))).to.deep.equal([]);
   });
 
   it("stores nothing if every member sends a truncated snapshot", async () => {
