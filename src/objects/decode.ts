@@ -1,7 +1,7 @@
 // Reads the type and metadata of an object as the API server stores it: as protobuf, JSON or CBOR.
 
 import { isJsonObject, type JsonObject, objectAt, objectsAt, parsedJson, textAt } from "../core/json";
-import { type MessageType, readFields, readMessage } from "../core/protobuf";
+import { listFields, type MessageType, readFields, readMessage } from "../core/protobuf";
 import { cborMagic, parseCbor } from "./cbor";
 
 export interface OwnerReference {
@@ -44,6 +44,23 @@ export function decodeObject(value: Buffer): DecodedObject | undefined {
   if (startsWith(value, protobufMagic)) return decodeProtobuf(value.subarray(protobufMagic.length));
   if (startsWith(value, cborMagic)) return decodeJson(parseCbor(value));
   return value[0] === 0x7b ? decodeJson(parsedJson(value.toString("utf8"))) : undefined;
+}
+
+/** Returns the `data` of a Secret or ConfigMap. */
+export function dataOf(object: DecodedObject): ReadonlyMap<string, Buffer> {
+  if (object.format === "json") {
+    const encoding = object.kind === "Secret" ? "base64" : "utf8";
+    const data = objectAt(object.json, "data");
+    return new Map(Object.keys(data).map((name) => [name, Buffer.from(textAt(data, name) ?? "", encoding)]));
+  }
+  const entries = listFields(object.message) ?? [];
+  const data = new Map<string, Buffer>();
+  for (const [number, bytes] of entries) {
+    const entry = number === 2 && Buffer.isBuffer(bytes) ? readFields(bytes) : undefined;
+    const value = entry?.get(2);
+    if (entry !== undefined) data.set(String(entry.get(1) ?? ""), Buffer.isBuffer(value) ? value : Buffer.alloc(0));
+  }
+  return data;
 }
 
 /** Checks whether a value starts with the given bytes. */

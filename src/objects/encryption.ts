@@ -44,6 +44,16 @@ export function isEncryptionConfig(text: string): boolean {
   return text.includes("EncryptionConfig") && configIn(text) !== undefined;
 }
 
+/** Returns a configuration without its KMS providers, as JSON. An API server that uses it contacts no KMS plugin. */
+export function withoutKms(text: string): string {
+  const config = configIn(text) ?? {};
+  const resources = objectsAt(config, "resources").map((resource) => {
+    const local = objectsAt(resource, "providers").filter((entry) => entry.kms === undefined);
+    return { ...resource, providers: local.length > 0 ? local : [{ identity: {} }] };
+  });
+  return JSON.stringify({ ...config, resources });
+}
+
 function configIn(text: string): JsonObject | undefined {
   try {
     const config = parseYamlText(text);
@@ -64,19 +74,14 @@ export function encryptionPrefixOf(value: Buffer): string | undefined {
   return /^k8s:enc:\w+:\w+:[^:]*(?=:)/.exec(value.toString("utf8", 0, 512))?.[0] ?? "k8s:enc";
 }
 
-export function isKmsPrefix(prefix: string): boolean {
+function isKmsPrefix(prefix: string): boolean {
   return prefix.startsWith("k8s:enc:kms:");
 }
 
 const prefixOfKey = ({ provider, name }: EncryptionKey): string => `k8s:enc:${provider}:v1:${name}:`;
 
-/** Counts the encrypted values by prefix. */
-export function countEncryptionPrefixes(keySpace: KeySpace): Map<string, number> {
-  return new Map(surveyEncryption(keySpace).map(({ prefix, values }) => [prefix, values]));
-}
-
 /** Checks whether a key has the name in a prefix. {@link keyStatus} also checks that the key is the right one. */
-export function hasKeyFor(keys: EncryptionKeys, prefix: string): boolean {
+function hasKeyFor(keys: EncryptionKeys, prefix: string): boolean {
   return keys.some((key) => prefixOfKey(key).startsWith(`${prefix}:`));
 }
 

@@ -125,3 +125,9 @@ export function encryptionKeysIn(files: ArchivedFiles): EncryptionKeys {
   const text = encryptionConfigIn(files)?.content.toString("utf8") ?? "";
   return isEncryptionConfig(text) ? parseEncryptionConfig(text) : [];
 }
+
+/** Returns the API servers' --etcd-prefix, with a leading slash and no trailing one. */
+export function etcdPrefixIn(archives: readonly ArchivedFiles[]): string {
+  const prefix = archives.map((files) => apiServerFlag(files, "--etcd-prefix")).find((value) => value !== undefined);
+  return posix.resolve("/", prefix ?? "registry");
+}

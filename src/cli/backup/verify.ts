@@ -1,6 +1,30 @@
 // Defines `quorate backup verify`.
 
 import type { Command } from "commander";
-import type { CommandContext } from "../context";
+import { type CommandContext, runCommand } from "../context";
+import { withIdentity } from "./identity";
+import { withSite } from "./site";
+import type { VerifyOptions } from "./verify-run";
 
-export function register(_parent: Command, _context: CommandContext): void {}
+export function register(parent: Command, context: CommandContext): void {
+  const command = parent.command("verify [backup]").description("check that a backup is intact, or that it restores");
+  withIdentity(withSite(command))
+    .option("--all", "verify every backup instead of the newest")
+    .option("--restore", "also restore into a scratch etcd and API server that have no network")
+    .option("--etcd <file>", "the etcd program for --restore; defaults to the one on PATH")
+    .option("--kube-apiserver <file>", "the kube-apiserver program for --restore; defaults to the one on PATH")
+    .option("-j, --json", "print output as JSON")
+    .addHelpText(
+      "after",
+      "\nWithout the key of an encrypted backup, only the checksums are verified. With it, every object" +
+        "\nis decrypted and the certificates are matched. No node is contacted." +
+        "\nExits with code 2 if a backup is damaged or incomplete, or does not restore." +
+        "\n\nExample:\n  quorate backup verify --stack prod --identity backup-key.txt --restore",
+    )
+    .action((backup: string | undefined, options: VerifyOptions) =>
+      runCommand(context, async () => {
+        const { verify } = require("./verify-run") as typeof import("./verify-run");
+        return verify(context, backup, options);
+      }),
+    );
+}

@@ -1,0 +1,110 @@
+// Runs `quorate backup diff`: opens both sides, compares them, and prints the objects that differ.
+
+import { resolve } from "node:path";
+import { countText } from "../../core/count";
+import { note } from "../../core/finding";
+import { diffKeySpaces, type ObjectChange, type ObjectDiff } from "../../objects/diff";
+import { groupChanges } from "../../objects/diff-summary";
+import { keyText } from "../../objects/identify";
+import { isCore, matches, parseSelection, type Selection } from "../../objects/plan/selection";
+import { changeLines, changeTotals, groupLines } from "../../objects/text/diff-text";
+import { runResult } from "../../reports/run-result";
+import { exitCodes } from "../../reports/text/verdict";
+import { type CommandContext, renderResult } from "../context";
+import type { DeclaredControlPlane } from "../declared-control-planes";
+import { writeData } from "../screen";
+import { openSide, parseSide, type Side } from "./diff-side";
+import { type IdentityOptions, readIdentities } from "./identity";
+import { findSite, type SiteOptions } from "./site";
+
+export type DiffOptions = SiteOptions &
+  IdentityOptions & {
+    readonly namespace?: readonly string[];
+    readonly kind?: readonly string[];
+    readonly summary?: boolean;
+    readonly transient?: boolean;
+    readonly exitCode?: boolean;
+    readonly json?: boolean;
+  };
+
+export async function diff(
+  context: CommandContext,
+  [fromText, toText]: readonly [string, string],
+  options: DiffOptions,
+): Promise<number> {
+  const startMs = Date.now();
+  const cwd = resolve(context.cwd, options.cwd ?? ".");
+  const fromRequest = parseSide(fromText, cwd, startMs);
+  const toRequest = parseSide(toText, cwd, startMs);
+  const { kind: kinds = [], namespace: namespaces = [] } = options;
+  const selection = kinds.length + namespaces.length > 0 ? parseSelection(kinds, namespaces, []) : undefined;
+  let site: Promise<DeclaredControlPlane> | undefined;
+  const identities = readIdentities(context, options);
+  const sources = { context, identities, site: () => (site ??= findSite(context, options)) };
+  const from = await openSide(fromRequest, sources);
+  let to: Side | undefined;
+  try {
+    to = await openSide(toRequest, sources);
+    const found = diffKeySpaces(from.keySpace, to.keySpace, [...from.encryptionKeys, ...to.encryptionKeys]);
+    return report(context, { from, to, found, selection, seconds: (Date.now() - startMs) / 1000 }, options);
+  } finally {
+    from.close();
+    to?.close();
+  }
+}
+
+interface Comparison {
+  readonly from: Side;
+  readonly to: Side;
+  readonly found: ObjectDiff;
+  /** Undefined selects everything. */
+  readonly selection: Selection | undefined;
+  readonly seconds: number;
+}
+
+function isSelected({ object }: ObjectChange, selection: Selection | undefined): boolean {
+  if (selection === undefined) return true;
+  if (object === undefined) return false;
+  const { namespaces, selectors } = selection;
+  const namespace = isCore(object, "Namespace") ? object.name : object.namespace;
+  if (namespaces.length > 0 && !namespaces.includes(namespace)) return false;
+  return selectors.length === 0 || selectors.some((selector) => matches(selector, object));
+}
+
+function report(
+  context: CommandContext,
+  { from, to, found, selection, seconds }: Comparison,
+  options: DiffOptions,
+): number {
+  const lasting = found.changes.filter((change) => isSelected(change, selection));
+  const transient = found.transientChanges.filter((change) => isSelected(change, selection));
+  const showsTransient = options.transient === true || options.kind !== undefined;
+  const changes = showsTransient ? [...lasting, ...transient] : lasting;
+  const hidden = { filtered: found.changes.length - lasting.length, transient: showsTransient ? 0 : transient.length };
+  const reasons = [
+    hidden.filtered > 0 && `${countText(hidden.filtered, "difference")} outside the filter`,
+    hidden.transient > 0 && `${countText(hidden.transient, "difference")} in Events and Leases (--transient)`,
+  ].filter((reason) => reason !== false);
+  const verdict = `${changeTotals(changes)}${reasons.length > 0 ? `; not shown: ${reasons.join(", ")}` : ""}`;
+  const exitCode = options.exitCode === true && changes.length > 0 ? exitCodes.findings : exitCodes.asWanted;
+  const warnings = [...new Set([...from.warnings, ...to.warnings])];
+  if (options.json === true) {
+    const details = {
+      from: { description: from.label, revision: found.fromRevision },
+      to: { description: to.label, revision: found.toRevision },
+      changes: changes.map(({ change, key, object }) => ({ change, key: keyText(key), ...object })),
+      unchanged: found.unchanged,
+      hidden,
+    };
+    const findings = warnings.map((warning) => note("backup-point-warning", "", warning));
+    const about = `${from.label} to ${to.label}`;
+    const result = runResult({ command: "backup diff", about, verdict, exitCode, seconds, findings, details });
+    writeData(context.stdout, renderResult(result));
+    return exitCode;
+  }
+  for (const warning of warnings) context.stderr.write(`warning: ${warning}\n`);
+  const header = `From: ${from.label} (revision ${found.fromRevision})\nTo:   ${to.label} (revision ${found.toRevision})`;
+  const table = options.summary === true ? groupLines(groupChanges(changes)) : changeLines(changes);
+  context.stdout.write(`${[header, ...(changes.length > 0 ? [table.join("\n")] : []), verdict].join("\n\n")}\n`);
+  return exitCode;
+}

@@ -1,0 +1,94 @@
+// Runs `quorate backup verify`: selects the backups, verifies them one by one, and prints the result.
+
+import { resolve } from "node:path";
+import { openStore } from "../../backup/store/open-store";
+import { findScratchPrograms, type ScratchPrograms } from "../../backup/store/rehearse-restore-programs";
+import { listPolicyBackups, type PolicyBackups } from "../../backup/store/repository";
+import { type Verification, verifyBackup } from "../../backup/store/verify-backup";
+import { inputError } from "../../core/errors";
+import { fault } from "../../core/finding";
+import { runResult } from "../../reports/run-result";
+import { exitCodes } from "../../reports/text/verdict";
+import { type CommandContext, renderResult } from "../context";
+import { writeData } from "../screen";
+import { type IdentityOptions, readIdentities } from "./identity";
+import { findSite, policyOf, type SiteOptions } from "./site";
+import { findingsText, hasFault, verdictOf, verificationText } from "./verify-text";
+
+export type VerifyOptions = SiteOptions &
+  IdentityOptions & {
+    readonly all?: boolean;
+    readonly restore?: boolean;
+    readonly etcd?: string;
+    readonly kubeApiserver?: string;
+    readonly json?: boolean;
+  };
+
+export async function verify(context: CommandContext, id: string | undefined, options: VerifyOptions): Promise<number> {
+  const startMs = performance.now();
+  if (id !== undefined && options.all === true)
+    throw inputError("--all cannot be combined with a backup ID", { hint: "remove one of them" });
+  const identities = readIdentities(context, options);
+  const programs = await programsFor(context, options);
+  const store = openStore(policyOf(await findSite(context, options)).store, context.env);
+  const { records, unreadable } = select(await listPolicyBackups(store), id, options.all === true);
+  if (records.length + unreadable.length === 0) {
+    throw id === undefined || id === "latest"
+      ? inputError(`${store.location} has no backup`, { hint: "take one with `quorate backup create`" })
+      : inputError(`${store.location} has no backup ${id}`, { hint: "`quorate backup list` shows the backups" });
+  }
+  const print = (text: string) => options.json === true || context.stdout.write(text);
+  const nextStep = "do not rely on this backup; take a new backup with `quorate backup create`";
+  const broken = unreadable.map((backup) => fault("backup-damaged", backup.id, backup.reason, { nextStep }));
+  if (broken.length > 0) print(`${findingsText(broken)}\n`);
+  const results: Verification[] = [];
+  for (const record of records) {
+    const onProgress = (text: string) => context.stderr.isTTY && context.stderr.write(`${record.id}: ${text}\n`);
+    const result = await verifyBackup({ store, record, identities, programs, onProgress });
+    print(`${verificationText(result)}\n`);
+    results.push(result);
+  }
+  const findings = [...broken, ...results.flatMap((result) => result.findings)];
+  const exitCode = hasFault(findings) ? exitCodes.findings : exitCodes.asWanted;
+  const verdict = verdictOf(results, broken.length);
+  print(`${verdict}\n`);
+  if (options.json === true) {
+    const seconds = (performance.now() - startMs) / 1000;
+    const details = { backups: results.map(detailsOf) };
+    const result = runResult({
+      command: "backup verify",
+      about: store.location,
+      verdict,
+      exitCode,
+      seconds,
+      findings,
+      details,
+    });
+    writeData(context.stdout, renderResult(result));
+  }
+  return exitCode;
+}
+
+async function programsFor(context: CommandContext, options: VerifyOptions): Promise<ScratchPrograms | undefined> {
+  const [etcd, apiServer] = [options.etcd, options.kubeApiserver].map(
+    (file) => file && resolve(context.cwd, options.cwd ?? ".", file),
+  );
+  if (options.restore === true) return findScratchPrograms({ etcd, apiServer }, context.env.PATH ?? "");
+  if (etcd === undefined && apiServer === undefined) return undefined;
+  throw inputError("--etcd and --kube-apiserver require --restore", { hint: "add --restore" });
+}
+
+function select(backups: PolicyBackups, id: string | undefined, isAll: boolean): Omit<PolicyBackups, "objects"> {
+  if (isAll) return backups;
+  const isNewest = id === undefined || id === "latest";
+  const wanted = isNewest ? (backups.records[0]?.id ?? "") : id;
+  return {
+    records: backups.records.filter((record) => record.id === wanted),
+    // An older good backup must not hide that the newest one is unreadable. IDs sort by time.
+    unreadable: backups.unreadable.filter((backup) => (isNewest ? backup.id > wanted : backup.id === wanted)),
+  };
+}
+
+function detailsOf({ record: { id, takenAt, revision }, findings, content, restore }: Verification): object {
+  return { id, takenAt, revision, isGood: !hasFault(findings), content, restore };
+}
