@@ -67,7 +67,7 @@ export function realEtcdOf({ etcd, nodes }: ControlPlaneDeclaration): EtcdDeclar
   }
   if (etcd !== undefined) return etcd;
   throw inputError("cannot take a snapshot: the control plane declares no etcd cluster", {
-    hint: "run `quorate capture --update` to declare it",
+    hint: "set quorate:etcd in the stack's config file; `quorate capture` writes it for a new stack",
   });
 }
 
