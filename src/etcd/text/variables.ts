@@ -56,7 +56,7 @@ export function etcdToolVariables(settings: EtcdMemberSettings, timeoutSeconds =
     // Matches a line of /proc/net/tcp: the local port, no remote address, state LISTEN.
     listenerPattern: `:${port.toString(16).toUpperCase().padStart(4, "0")} 0+:0000 0A `,
     podManifests: podManifests ?? [],
-    restoreImages: settings.restoreImage === undefined ? [] : [settings.restoreImage],
+    restoreImage: settings.restoreImage ?? "",
     toolMounts: [...mounts].map(([directory, mode]) => ({
       directory,
       mount: `type=bind,src=${directory},dst=${directory},options=rbind:${mode}`,
