@@ -13,6 +13,7 @@ import { findStack, type OpenStack, openStack } from "../engine/stack";
 import { parseUrn } from "../engine/urn";
 import type { EtcdHistory } from "../etcd/assessment";
 import { recordedEtcdState } from "../provider/etcd-history";
+import type { DeclaredBackups } from "../provider/newest-backup";
 import { type CommandContext, type LocationOptions, locate } from "./context";
 import type { NamedDeployment } from "./doctor-deployment";
 import { controlPlaneOfNodes, declareNodes, hasNodeOptions, type NodeOptions, nodesOf } from "./node-option";
@@ -32,8 +33,8 @@ export interface NodesToExamine {
   readonly isDeclared: boolean;
   /** True if the nodes come from a stack. */
   readonly isOfStack: boolean;
-  /** The backup directories that the stack declares. */
-  readonly backups: readonly string[];
+  /** The backup directories and policies that the stack declares. */
+  readonly backups: readonly DeclaredBackups[];
   /** The etcd history from the last `up`. Without it, a single-member cluster that lost its data would appear healthy. */
   readonly history?: EtcdHistory;
   /** The BOSH deployment that the nodes belong to. */
@@ -90,7 +91,7 @@ export function nodesOfStack(stack: RecordedStack, services: readonly string[]):
   const controlPlanes = controlPlanesOf(stack);
   const accesses = controlPlanes.flatMap(({ nodes }) => Object.entries(mapValues(nodes, ({ access }) => access)));
   const isDeclared = controlPlanes.some(({ etcd }) => etcd !== undefined);
-  const backups = controlPlanes.flatMap((controlPlane) => controlPlane.backups ?? []);
+  const backups = controlPlanes.map(({ backups, backupPolicy }) => ({ backups, backupPolicy }));
   const floors = stack.checkpoint.resources
     .map(({ outputs }) => recordedEtcdState(renderWireValue(outputs, { keepSecrets: false }) as JsonObject))
     .filter(({ lastRevision }) => lastRevision !== undefined);

@@ -14,7 +14,7 @@ import { knownFields } from "../core/known-fields";
 import { printable } from "../core/printable";
 import { findUnsupportedNodes, withUnsupportedNodes } from "../nodes/distribution";
 import type { NodeObservation } from "../nodes/observation";
-import { observeBackups } from "../provider/newest-backup";
+import { startObservingBackups } from "../provider/newest-backup";
 import { oldestBackup } from "../reports/run-record";
 import type { RunResult } from "../reports/run-result";
 import { renderResultBody, renderVerdict } from "../reports/text/result-text";
@@ -103,6 +103,7 @@ export async function diagnose(
   preflight?: typeof import("./doctor-preflight"),
 ) {
   const startedAt = Date.now();
+  const backupObservers = backups.map((declared) => startObservingBackups(declared, process.env));
   const wish = { withClues: true, ...preflight?.preflightSections() };
   const { controlPlane, observations, etcd } = await observeUndeclaredNodes(nodes, wish, sign);
   // A check that timed out or was denied must not be reported as the cause of other faults on its node.
@@ -114,7 +115,7 @@ export async function diagnose(
   });
   const causes = [...explained, ...symptoms.filter(isUnobserved)];
   const seen = await checkDeployment(deployment, nodes, observations, causes);
-  const stored = await Promise.all(backups.map((folder) => observeBackups(folder, observations, Date.now())));
+  const stored = await Promise.all(backupObservers.map((observe) => observe(observations, Date.now())));
   const found = [
     ...causes,
     ...(preflight?.newRisks(observations, causes, controlPlane.manifestDirectory) ?? []),

@@ -24,7 +24,7 @@ const s3Store = z
       .string()
       .regex(/^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/, "must be a bucket name, without s3:// or a path")
       .describe("The bucket. It must exist."),
-    // Servers disagree about how to encode other characters in a listing, and about dots as a directory name.
+    // Servers disagree about other characters, and about dots as a directory name.
     prefix: z
       .string()
       .regex(/^(?!(.*\/)?\.\.?(\/|$))[\w./=-]*$/, "must be a path of letters, digits and the characters . _ = -")

@@ -31,7 +31,7 @@ import { renderFindings, renderPlanned } from "../reports/text/result-text";
 import { controlPlaneOutputs, podNamesOf, reasonsOf, unresolvedOf } from "./control-plane-outputs";
 import { eventEntry, runbookEntry, seenEntry } from "./control-plane-record";
 import { recordedState, retireSnapshotsAfterRestore, storedSnapshotsOf } from "./etcd-history";
-import { observeBackups } from "./newest-backup";
+import { startObservingBackups } from "./newest-backup";
 import { declarationKey, ObservationCache } from "./observation-cache";
 import { type OpenNodes, withNodes } from "./open-nodes";
 import { type PlanSecrets, planSecrets, shownSecrets } from "./plan-secrets";
@@ -100,6 +100,10 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         const wish = record?.order.isPreviewOnly === true ? {} : { sections: {} };
         const observe = record?.order.skipsHashes === true ? observeSkippingHashes : observeAll;
         const observeNow = () => observe(withRetiredNodes(controlPlane), nodes, wish);
+        // Only a preview waits for the policy's store. A repair must not depend on it.
+        const backupPolicy =
+          record?.order.isPreviewOnly === true && isToBeShown ? controlPlane.backupPolicy : undefined;
+        const observeBackups = startObservingBackups({ backups: controlPlane.backups, backupPolicy }, process.env);
         const observed = (isToBeShown && cache.take(controlPlane, clock)) || (await observeNow());
         const observations = withoutRetired(controlPlane, observed);
         if (!isToBeShown) cache.keep(controlPlane, clock, observed);
@@ -111,7 +115,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         if (fullPlan.etcd !== undefined && fullPlan.etcd.assessment.quorum === undefined)
           withoutQuorum.add(declarationKey(controlPlane));
         const plan = isToBeShown ? fullPlan : withoutChangeRefusals(fullPlan);
-        const { notes, ...backup } = await observeBackups(controlPlane.backups, observations, clock.nowMs());
+        const { notes, ...backup } = await observeBackups(observations, clock.nowMs());
         record?.add({ ...seenEntry(controlPlane, observations, plan), ...backup });
         const causes = [...(isToBeShown ? await diagnosePlan(controlPlane, nodes, plan, observations) : []), ...notes];
         record?.add(planEntry(plan, planSecrets(part.podPath, context.isSecret), record.order, causes));

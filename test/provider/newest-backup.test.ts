@@ -1,13 +1,19 @@
+import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import { sharedCaFingerprints } from "../../src/backup/plan/ca-fingerprints";
 import { localBackupStore } from "../../src/backup/store/local-backup-store";
+import { openStore } from "../../src/backup/store/open-store";
+import type { StoreDeclaration } from "../../src/control-plane/backup-policy";
 import { controlPlaneSchema } from "../../src/control-plane/declaration";
-import { observeBackups } from "../../src/provider/newest-backup";
+import { observeBackups, startObservingBackups } from "../../src/provider/newest-backup";
 import { injectFault, observeNode, type World } from "../../src/simulator";
+import { storeBackup, useDirectory } from "../backup/store/stored-backups";
 import { kubeadmDeclaration, kubeadmWorld } from "../simulator/worlds";
+import { expectWording } from "../wording";
 
 describe("observeBackups", () => {
   const nowMs = Date.parse("2026-11-21T12:00:00Z");
@@ -54,5 +60,40 @@ describe("observeBackups", () => {
     const withNewCas = injectFault(world, { kind: "authorities-made-anew", node: "cp-0" });
     const { notes } = await observeBackups(directory, observe(withNewCas), nowMs);
     expect(notes[0]?.nextStep).to.contain(`--backup ${folder} --replace-authorities`);
+  });
+});
+
+describe("startObservingBackups", () => {
+  const directory = useDirectory();
+  const observe = (store: StoreDeclaration) =>
+    startObservingBackups({ backupPolicy: { store, recipients: [] } }, {})([], Date.now());
+
+  it("reports the policy's newest backup that is complete, has its files and is not dated in the future", async () => {
+    const declaration = { kind: "directory", path: directory() } as const;
+    expect((await observe(declaration)).notes.map(({ kind }) => kind)).to.deep.equal(["backup-missing"]);
+    const store = openStore(declaration, {});
+    const good = await storeBackup(store, "2020-01-01");
+    await storeBackup(store, "2020-01-02", { missingNodes: ["cp-1"] });
+    await store.remove(`snapshots/${(await storeBackup(store, "2020-01-03")).id}/snapshot.db.gz`);
+    await storeBackup(store, "2999-01-01");
+    const { backup, notes } = await observe(declaration);
+    expect(backup).to.include({ takenAtSeconds: Date.parse(good.takenAt) / 1000 });
+    expect(notes).to.deep.equal([]);
+  });
+
+  it("gives up on a silent store with a note, and closes the connection", async () => {
+    const server = createServer((socket) => socket.resume()).listen(0, "127.0.0.1");
+    await once(server, "listening");
+    const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const { notes } = await observe({
+      kind: "s3",
+      bucket: "backups",
+      endpoint,
+      accessKeyId: "a",
+      secretAccessKey: "b",
+    });
+    expect(notes.map(({ severity }) => severity)).to.deep.equal(["note"]);
+    expectWording(notes[0]?.cause);
+    await once(server.close(), "close");
   });
 });

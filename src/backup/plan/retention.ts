@@ -18,7 +18,9 @@ const timeOf = (record: PolicyRecord) => Date.parse(record.takenAt);
  * - `verified`, any later backup, and all backups of the last hour;
  * - the first complete backup of each hour, day and week that the policy covers, or the first one if none is complete. The first one
  *   is chosen because the journal continues from it, and because a later backup never displaces it;
- * - the last backup of each cluster ID within the longest period, because it holds the data that a restore replaced.
+ * - the last backup of each cluster ID within the longest period, because it holds the data that a restore replaced;
+ * - the last backup before a pause that exceeds the longest period, until that period has passed again. Otherwise the first backup
+ *   after an outage, or one taken with a wrong clock, would remove all others.
  */
 export function expiredBackups(
   records: readonly PolicyRecord[],
@@ -34,7 +36,11 @@ export function expiredBackups(
   ];
   const longestMs = Math.max(...tiers.map(({ periodMs, count }) => periodMs * count));
   const recent = oldestFirst.filter((record) => nowMs - timeOf(record) <= longestMs);
+  const beforePause = oldestFirst[oldestFirst.length - recent.length - 1];
+  const hasPause =
+    beforePause !== undefined && recent[0] !== undefined && timeOf(recent[0]) - timeOf(beforePause) > longestMs;
   const kept = new Set([
+    ...(hasPause && longestMs > 0 ? [beforePause] : []),
     ...tiers.flatMap(({ periodMs, count }) => firstOfEachPeriod(oldestFirst, periodMs, count, nowMs)),
     ...new Map(recent.map((record) => [record.clusterId, record])).values(),
   ]);

@@ -2,8 +2,10 @@
 
 import type { Retention } from "../../control-plane/backup-policy";
 import type { ObjectStore } from "../object-store";
+import { isFromFuture } from "../plan/backup";
 import { expiredBackups } from "../plan/retention";
-import { isComplete, timeOfBackupId } from "../policy-record";
+import { isComplete, type PolicyRecord, timeOfBackupId } from "../policy-record";
+import { readJournalIndex } from "./journal-reach";
 import {
   backupKey,
   filesNotListed,
@@ -14,8 +16,9 @@ import {
   recordName,
 } from "./repository";
 
+const hourMs = 3_600_000;
 /** An unfinished backup may belong to a run that is still going, so it is kept this long. */
-const unfinishedGraceMs = 24 * 3_600_000;
+const unfinishedGraceMs = 24 * hourMs;
 
 export interface PruneResult {
   /** The IDs of the removed backups. */
@@ -33,28 +36,35 @@ function abandonedIds({ objects }: PolicyBackups, beforeMs: number): readonly st
   return [...ids].filter((id) => !recorded.has(id) && timeOfBackupId(id) < beforeMs);
 }
 
+/** Returns the first backup of each part of the journal. After a gap, that backup is not always the first of its hour. */
+async function journalBases(
+  store: ObjectStore,
+  records: readonly PolicyRecord[],
+  sinceMs: number,
+): Promise<readonly PolicyRecord[]> {
+  const { runs } = await readJournalIndex(store, records);
+  return runs.flatMap(({ bases }) => bases.findLast(({ takenAt }) => Date.parse(takenAt) >= sinceMs) ?? []);
+}
+
 /**
  * Removes nothing unless the newest complete backup has just been read back from the store and is intact. Never removes a backup whose
- * record is unreadable, or one that `keepIds` names.
+ * record is unreadable, or one that the journal starts from.
  */
-export async function pruneBackups(
-  store: ObjectStore,
-  retention: Retention,
-  nowMs: number,
-  keepIds: readonly string[] = [],
-): Promise<PruneResult> {
+export async function pruneBackups(store: ObjectStore, retention: Retention, nowMs: number): Promise<PruneResult> {
   const backups = await listPolicyBackups(store);
   const { records, objects } = backups;
   await store.removeUnfinished?.(nowMs - unfinishedGraceMs);
-  const newest = records.find(isComplete);
+  const newest = records.find((record) => isComplete(record) && !isFromFuture({ record }, nowMs));
   if (newest === undefined) return { removed: [], locked: [], skipped: "the store has no complete backup" };
 
   // A backup that has lost a file must not displace an intact one, so it expires only if it would expire among all backups too.
   const intact = records.filter((record) => filesNotListed(record, objects).length === 0);
-  const expired = [
+  const old = [
     ...expiredBackups(intact, newest, retention, nowMs),
     ...expiredBackups(records, newest, retention, nowMs).filter((record) => !intact.includes(record)),
-  ].filter(({ id }) => !keepIds.includes(id));
+  ];
+  const bases = old.length === 0 ? [] : await journalBases(store, intact, nowMs - retention.hours * hourMs);
+  const expired = old.filter((record) => !bases.includes(record));
   const abandoned = abandonedIds(backups, Math.min(nowMs - unfinishedGraceMs, Date.parse(newest.takenAt)));
   if (expired.length + abandoned.length === 0) return { removed: [], locked: [] };
 

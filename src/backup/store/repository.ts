@@ -9,7 +9,14 @@ import pLimit from "p-limit";
 import { inputError, isRecoveryError, lockedError } from "../../core/errors";
 import { oneLine } from "../../core/printable";
 import type { ObjectStore, StoredObject } from "../object-store";
-import { type PolicyFile, type PolicyRecord, policyRecordSchema, policyRecordVersion } from "../policy-record";
+import { isFromFuture } from "../plan/backup";
+import {
+  isComplete,
+  type PolicyFile,
+  type PolicyRecord,
+  policyRecordSchema,
+  policyRecordVersion,
+} from "../policy-record";
 import { damagedFileError, keyError, recipientOf } from "./age";
 import { seal, sealedName, unseal } from "./envelope";
 
@@ -93,6 +100,17 @@ export async function listPolicyBackups(store: ObjectStore): Promise<PolicyBacku
     else if (record !== undefined) records.push(record);
   }
   return { records: records.sort((a, b) => Date.parse(b.takenAt) - Date.parse(a.takenAt)), unreadable, objects };
+}
+
+/** Returns the newest complete backup that is not dated in the future and has all its files. Reads as few records as possible. */
+export async function newestUsableBackup(store: ObjectStore, nowMs: number): Promise<PolicyRecord | undefined> {
+  const objects = await store.list(backupsPrefix);
+  for (const id of recordedIds(objects).toReversed()) {
+    const record = await readRecord(store, id);
+    if (typeof record !== "object" || isFromFuture({ record }, nowMs)) continue;
+    if (isComplete(record) && filesNotListed(record, objects).length === 0) return record;
+  }
+  return undefined;
 }
 
 /** Counts and hashes the data of a stream while it is read from `output`. */

@@ -33,7 +33,7 @@ export function readIdentities(
   const lines = readUserText(path)
     .split("\n")
     .map((line) => line.trim());
-  const identities = lines.filter((line) => /^AGE-SECRET-KEY-(PQ-)?1[0-9A-Z]+$/.test(line));
+  const identities = lines.filter((line) => /^AGE-SECRET-KEY-(PQ-)?1[0-9A-Z]{58}$/.test(line));
   if (identities.length > 0) return identities;
   throw inputError(`${path} contains no age private key`, { hint: hintFor(lines) });
 }
@@ -44,6 +44,7 @@ function hintFor(lines: readonly string[]): string {
     return "the file is encrypted; decrypt it with `age --decrypt` first";
   if (has(/^(AGE-PLUGIN-|-----BEGIN)/))
     return "SSH keys and age plugins are not supported; pass a key from `age-keygen`";
+  if (has(/^AGE-SECRET-KEY-/i)) return "the key is truncated or changed; copy the file again";
   if (has(/^age1/)) return "the file contains a public key; pass the file that `age-keygen` wrote";
   return "pass the file that `age-keygen` wrote; it has a line that starts with AGE-SECRET-KEY-";
 }

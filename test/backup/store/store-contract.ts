@@ -39,10 +39,10 @@ export function itIsAnObjectStore(open: () => Promise<ObjectStore>): void {
     const store = await open();
     expect(await store.list("a/")).to.deep.equal([]);
     expect(await store.get("a/1")).to.equal(undefined);
-    for (const key of ["b/1", "a/2/x y", "a/10", "ab"]) await store.put(key, Buffer.from("."));
+    for (const key of ["b/1", "a/2/x y+é&%", "a/10", "ab"]) await store.put(key, Buffer.from("."));
     const keys = async (prefix: string) => (await store.list(prefix)).map(({ key }) => key);
-    expect(await keys("")).to.deep.equal(["a/10", "a/2/x y", "ab", "b/1"]);
-    expect(await keys("a/")).to.deep.equal(["a/10", "a/2/x y"]);
+    expect(await keys("")).to.deep.equal(["a/10", "a/2/x y+é&%", "ab", "b/1"]);
+    expect(await keys("a/")).to.deep.equal(["a/10", "a/2/x y+é&%"]);
     expect(await keys("a/1")).to.deep.equal(["a/10"]);
   });
 

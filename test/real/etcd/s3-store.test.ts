@@ -120,7 +120,7 @@ for (const kind of ["seaweedfs", "minio"] as const) {
       const store = openStore(bucket, {});
       const old = await storeBackup(store, "2020-01-01T00:00Z");
       await storeBackup(store, "2021-01-01T00:00Z");
-      expect((await pruneBackups(store, { hours: 1, days: 1, weeks: 1 }, Date.now())).removed).to.deep.equal([old.id]);
+      expect((await pruneBackups(store, { hours: 0, days: 0, weeks: 0 }, Date.now())).removed).to.deep.equal([old.id]);
       const left = server().admin.listObjects(bucket.bucket, `snapshots/${old.id}`, true, { IncludeVersion: true });
       expect(await left.toArray()).to.deep.equal([]);
     });

@@ -12,6 +12,8 @@ import { isTemporary, S3Refusal } from "./s3-failure";
 export type S3Declaration = Extract<StoreDeclaration, { kind: "s3" }>;
 
 export interface S3Timing {
+  /** Ends all requests and retries. */
+  readonly signal?: AbortSignal | undefined;
   /** The wait before each retry. */
   readonly retryDelaysMs: readonly number[];
   /** How long a connection may be silent. */
@@ -38,9 +40,12 @@ export interface Bucket {
 }
 
 /** Adds a timeout to requests, and reports every error response with its status, which the client's own errors lack. */
-function transportOf(protocol: typeof http | typeof https, idleTimeoutMs: number): Pick<typeof http, "request"> {
+function transportOf(
+  protocol: typeof http | typeof https,
+  { idleTimeoutMs, signal }: S3Timing,
+): Pick<typeof http, "request"> {
   const request = (options: https.RequestOptions, onResponse: (response: http.IncomingMessage) => void) => {
-    const sent = protocol.request({ ...options, timeout: idleTimeoutMs }, (response) => {
+    const sent = protocol.request({ ...options, timeout: idleTimeoutMs, ...(signal && { signal }) }, (response) => {
       const status = response.statusCode ?? 0;
       if (status < 300) return onResponse(response);
       let body = "";
@@ -81,7 +86,8 @@ function endpointOf({ endpoint = "https://s3.amazonaws.com" }: S3Declaration): U
   });
 }
 
-export function openBucket(declaration: S3Declaration, env: NodeJS.ProcessEnv, timing = usualTiming): Bucket {
+export function openBucket(declaration: S3Declaration, env: NodeJS.ProcessEnv, given: Partial<S3Timing>): Bucket {
+  const timing = { ...usualTiming, ...given };
   const url = endpointOf(declaration);
   const useSSL = url.protocol === "https:";
   const protocol = useSSL ? https : http;
@@ -92,7 +98,7 @@ export function openBucket(declaration: S3Declaration, env: NodeJS.ProcessEnv, t
     port: Number(url.port),
     useSSL,
     region: declaration.region ?? "us-east-1",
-    transport: transportOf(protocol, timing.idleTimeoutMs),
+    transport: transportOf(protocol, timing),
     transportAgent: new protocol.Agent({ keepAlive: true, ...ca }),
     // The client retries neither lost connections nor reads of a body.
     retryOptions: { disableRetry: true },
@@ -109,7 +115,8 @@ export function openBucket(declaration: S3Declaration, env: NodeJS.ProcessEnv, t
           return await action();
         } catch (error) {
           if (!isTemporary(error)) throw error;
-          await sleep(delayMs);
+          // After an abort, the failure of the request is more useful than the abort.
+          await sleep(delayMs, undefined, { signal: timing.signal }).catch(() => Promise.reject(error));
         }
       }
       return action();

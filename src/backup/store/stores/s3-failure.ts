@@ -33,7 +33,7 @@ export function isTemporary(error: unknown): boolean {
   return error.status >= 500 || [408, 429].includes(error.status) || codes.includes(error.s3Code);
 }
 
-function hintFor({ status, s3Code, message }: S3Refusal): string {
+function hintFor({ status, s3Code }: S3Refusal): string {
   if (s3Code === "NoSuchBucket") return "create the bucket, or correct `bucket` in the backup policy";
   if (s3Code === "RequestTimeTooSkewed") return "correct the clock of this machine";
   if (/InvalidAccessKeyId|SignatureDoesNotMatch|Token/.test(s3Code))
@@ -41,8 +41,9 @@ function hintFor({ status, s3Code, message }: S3Refusal): string {
   if (status < 400 || s3Code === "AuthorizationHeaderMalformed")
     return "correct `region` and `endpoint` in the backup policy";
   if (status === 403) return "grant the access key the permissions that docs/how-to/backup-stores.md lists";
-  if (/object ?lock/i.test(message))
-    return "enable object lock on the bucket, or remove `objectLock` from the backup policy";
+  // SeaweedFS gives no reason.
+  if (s3Code === "InvalidRequest")
+    return "if the backup policy has `objectLock`, enable object lock on the bucket or remove that setting";
   if (status >= 500) return "check the server's log and free space, then run the command again";
   return "check that `endpoint` in the backup policy is the URL of an S3 API";
 }

@@ -12,41 +12,65 @@ export interface Version {
   readonly isDeleteMarker: boolean;
 }
 
-const pageSize = 1000;
+/** Encodes a query the way that S3's signature requires. */
+function queryOf(parameters: Readonly<Record<string, string | undefined>>): string {
+  const encode = (value: string) =>
+    encodeURIComponent(value).replace(/[!'()*]/g, (mark) => `%${mark.charCodeAt(0).toString(16).toUpperCase()}`);
+  return Object.entries(parameters)
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value = ""]) => `${name}=${encode(value)}`)
+    .join("&");
+}
 
 /** Returns the query that selects a version. */
 export function versionQuery({ versionId }: Version): string {
-  return versionId === undefined ? "" : `versionId=${encodeURIComponent(versionId)}`;
+  return queryOf({ versionId });
 }
 
-/** Servers differ in which characters of a marker they encode, but the signature needs one form. */
-function canonicalMarker(encoded: string): string {
-  return encodeURIComponent(decodeURIComponent(encoded.replaceAll("+", " "))).replace(
-    /[!'()*]/g,
-    (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`,
-  );
+const entities: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
+
+/** Returns the text of the first element with this name, or undefined if it is absent or empty. */
+function elementText(xml: string, name: string): string | undefined {
+  return new RegExp(`<${name}>([^<]+)</${name}>`)
+    .exec(xml)?.[1]
+    ?.replace(/&(?:#(x[0-9a-f]{1,5}|\d{1,6})|(amp|lt|gt|quot|apos));/gi, (entity, code?: string, word = "") =>
+      code === undefined ? (entities[word] ?? entity) : String.fromCodePoint(Number(`0${code}`)),
+    );
 }
 
-async function listPages(bucket: Bucket, prefix: string, IncludeVersion: boolean): Promise<readonly Version[]> {
+/**
+ * The client's own listing is not used: it takes any response with the status 200, such as the login page of a proxy, for an empty
+ * bucket, and it misreads the keys of SeaweedFS.
+ */
+function parsePage(xml: string): readonly Version[] {
+  const isWhole = /<(ListVersionsResult|ListBucketResult)[\s>]/.test(xml) && /<\/List\w+Result>\s*$/.test(xml);
+  if (!isWhole) throw new Error("the response is not an S3 listing");
+  return [...xml.matchAll(/<(Version|DeleteMarker|Contents)>(.*?)<\/\1>/gs)].map(([, kind, entry = ""]) => ({
+    objectName: elementText(entry, "Key") ?? "",
+    bytes: Number(elementText(entry, "Size") ?? 0),
+    versionId: elementText(entry, "VersionId"),
+    isDeleteMarker: kind === "DeleteMarker",
+  }));
+}
+
+async function listPages(bucket: Bucket, prefix: string, hasVersions: boolean): Promise<readonly Version[]> {
+  const first = hasVersions ? { prefix, versions: "" } : { prefix };
   const versions: Version[] = [];
-  let position = { marker: "", keyMarker: "", versionIdMarker: "" };
-  for (;;) {
-    const { marker, ...markers } = position;
-    const query = { Delimiter: "", MaxKeys: pageSize, IncludeVersion, ...markers };
-    const page = await bucket.retrying(() => bucket.client.listObjectsQuery(bucket.name, prefix, marker, query));
-    for (const entry of page.objects) {
-      const { name = "", size, versionId, isDeleteMarker } = entry as typeof entry & Partial<Version>;
-      versions.push({ objectName: name, bytes: size || 0, versionId, isDeleteMarker: isDeleteMarker === true });
-    }
-    if (page.isTruncated !== true) return versions;
-    const next = {
-      marker: page.objects.at(-1)?.name ?? "",
-      keyMarker: canonicalMarker(page.keyMarker ?? ""),
-      versionIdMarker: encodeURIComponent(page.versionIdMarker ?? ""),
-    };
-    if (JSON.stringify(next) === JSON.stringify(position)) throw new Error("the server repeats a page of the listing");
-    position = next;
+  const asked = new Set<string>();
+  for (let query = queryOf(first); !asked.has(query); ) {
+    asked.add(query);
+    const xml = await bucket.retrying(async () => text(await bucket.send({ method: "GET", objectName: "", query })));
+    versions.push(...parsePage(xml));
+    if (elementText(xml, "IsTruncated") !== "true") return versions;
+    const markers = hasVersions
+      ? {
+          "key-marker": elementText(xml, "NextKeyMarker"),
+          "version-id-marker": elementText(xml, "NextVersionIdMarker"),
+        }
+      : { marker: versions.at(-1)?.objectName };
+    query = queryOf({ ...first, ...markers });
   }
+  throw new Error("the server repeats a page of the listing");
 }
 
 /** Returns the versions and delete markers under a prefix. The versions of one object are sorted newest first. */

@@ -59,7 +59,7 @@ async function abortUploads(bucket: Bucket, prefix: string, beforeMs: number): P
   }
 }
 
-export function s3Store(declaration: S3Declaration, env: NodeJS.ProcessEnv, timing?: S3Timing): ObjectStore {
+export function s3Store(declaration: S3Declaration, env: NodeJS.ProcessEnv, timing: Partial<S3Timing>): ObjectStore {
   const bucket = openBucket(declaration, env, timing);
   const segments = (declaration.prefix ?? "").split("/").filter((segment) => segment !== "");
   const root = segments.map((segment) => `${segment}/`).join("");

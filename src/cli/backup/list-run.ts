@@ -1,0 +1,145 @@
+// Implements `quorate backup list`: shows the backups in the policy's store, and which times the journal can restore.
+
+import { isComplete, type PolicyRecord } from "../../backup/policy-record";
+import { type JournalReach, journalReach } from "../../backup/store/journal-reach";
+import { openStore } from "../../backup/store/open-store";
+import { filesNotListed, listPolicyBackups, type PolicyBackups } from "../../backup/store/repository";
+import { countText } from "../../core/count";
+import { durationText } from "../../core/duration";
+import { type Finding, fault, note } from "../../core/finding";
+import { findingLines } from "../../core/finding-text";
+import { oneLine } from "../../core/printable";
+import { tableLines } from "../../core/table";
+import { formatMegabytes } from "../../etcd/database-size";
+import { runResult } from "../../reports/run-result";
+import { exitCodes } from "../../reports/text/verdict";
+import { type CommandContext, renderResult } from "../context";
+import { zonedTimeText } from "./point-option";
+import { findSite, policyOf, type SiteOptions } from "./site";
+
+/** A running stream writes more often than this, even if the cluster is idle. */
+const silentStreamMs = 120_000;
+
+interface ListedBackup extends PolicyRecord {
+  readonly status: "complete" | "incomplete" | "damaged";
+  /** What an incomplete or damaged backup lacks. */
+  readonly problems: readonly string[];
+}
+
+/** Lists the backups. Returns the exit code. */
+export async function list(
+  context: CommandContext,
+  options: SiteOptions & { readonly json?: boolean },
+): Promise<number> {
+  const startedMs = Date.now();
+  const site = await findSite(context, options);
+  const store = openStore(policyOf(site).store, context.env);
+  const stored = await listPolicyBackups(store);
+  const journal = await journalReach(store, stored.records);
+  const nowMs = Date.now();
+  const backups = stored.records.map((record) => withStatus(record, stored));
+  const findings = [...backupFindings(backups, stored), ...journalFindings(journal, nowMs)];
+  const exitCode = findings.some(({ severity }) => severity === "fault") ? exitCodes.findings : exitCodes.asWanted;
+  const verdict = `${countText(backups.length, "backup")} in ${store.location}.`;
+  if (options.json === true) {
+    const details = { store: store.location, backups, unreadable: stored.unreadable, journal };
+    const common = { verdict, exitCode, seconds: (nowMs - startedMs) / 1000, findings, details };
+    context.stdout.write(renderResult(runResult({ command: "backup list", about: site.resource, ...common })));
+    return exitCode;
+  }
+  const sections = [
+    [verdict],
+    backupLines(backups, nowMs),
+    backups.length === 0 ? [] : journalLines(journal),
+    findings.flatMap((finding) => findingLines(finding)),
+  ].filter((lines) => lines.length > 0);
+  context.stdout.write(`${sections.map((lines) => lines.join("\n")).join("\n\n")}\n`);
+  return exitCode;
+}
+
+function withStatus(record: PolicyRecord, { objects }: PolicyBackups): ListedBackup {
+  const lost = filesNotListed(record, objects).map((name) => `${name} is missing or has the wrong size`);
+  if (lost.length > 0) return { ...record, status: "damaged", problems: lost };
+  const problems = [
+    ...record.missingNodes.map((node) => `it has no files of ${oneLine(node)}`),
+    ...record.encryption
+      .filter(({ key }) => key === "missing")
+      .map(({ prefix }) => `it has no key for ${oneLine(prefix)}`),
+  ];
+  return { ...record, status: isComplete(record) ? "complete" : "incomplete", problems };
+}
+
+function backupFindings(backups: readonly ListedBackup[], { unreadable }: PolicyBackups): readonly Finding[] {
+  const nextStep = "run `quorate backup create`";
+  const findings = unreadable.map(({ id, reason }) =>
+    fault("backup-damaged", id, reason, {
+      nextStep: "check the file with the version of Quorate that wrote it, or delete this backup from the store",
+    }),
+  );
+  for (const { id, status, problems } of backups) {
+    if (status === "damaged")
+      findings.push(
+        fault("backup-damaged", id, problems.join("; "), { nextStep: `${nextStep}, then delete the damaged backup` }),
+      );
+  }
+  const [newest] = backups;
+  if (newest === undefined) findings.push(fault("backup-missing", "store", "there is no backup", { nextStep }));
+  if (newest?.status === "incomplete") {
+    const cause = `the newest backup is incomplete: ${newest.problems.join("; ")}`;
+    findings.push(fault("backup-incomplete", newest.id, cause, { nextStep: `${nextStep}, and fix what it reports` }));
+  }
+  return findings;
+}
+
+function journalFindings({ newest }: JournalReach, nowMs: number): readonly Finding[] {
+  if (newest === undefined) return [];
+  if (!newest.hasBase) {
+    const cause = "the newest writes in the journal cannot be restored until there is a newer backup";
+    return [fault("journal-without-backup", "journal", cause, { nextStep: "run `quorate backup create`" })];
+  }
+  if (!newest.isStopped && nowMs - newest.atMs < silentStreamMs) return [];
+  const cause = `the stream ${newest.isStopped ? "was stopped" : "last wrote"} at ${secondText(newest.atMs)}`;
+  return [note("journal-stopped", "journal", cause, { nextStep: "run `quorate backup stream`, or check its log" })];
+}
+
+const secondText = (atMs: number) => zonedTimeText(Math.floor(atMs / 1000) * 1000);
+
+/** Shows two units at most, such as 45s, 3h20m or 12d. */
+function ageText(ageMs: number): string {
+  const seconds = ageMs / 1000;
+  if (seconds < -60) return "in the future";
+  if (seconds >= 2 * 86_400) return `${Math.floor(seconds / 86_400)}d`;
+  return durationText(seconds < 60 ? Math.max(0, seconds) : Math.floor(seconds / 60) * 60);
+}
+
+function backupLines(backups: readonly ListedBackup[], nowMs: number): readonly string[] {
+  if (backups.length === 0) return [];
+  const rows = backups.map((backup) => [
+    backup.id,
+    ageText(nowMs - Date.parse(backup.takenAt)),
+    oneLine(backup.clusterId),
+    String(backup.revision),
+    String(backup.totalKeys),
+    formatMegabytes(backup.files.reduce((sum, file) => sum + file.storedBytes, 0)),
+    backup.recipients.length === 0 ? "no" : "yes",
+    backup.encryption.some(({ key }) => key === "kms") ? `${backup.status}, needs KMS` : backup.status,
+  ]);
+  return tableLines([["ID", "AGE", "CLUSTER", "REVISION", "KEYS", "SIZE", "ENCRYPTED", "STATUS"], ...rows]);
+}
+
+function journalLines({ ranges, gaps, newest }: JournalReach): readonly string[] {
+  if (newest === undefined)
+    return ["There is no journal, so only these backups can be restored. `quorate backup stream` records one."];
+  if (ranges.length === 0) return ["The journal cannot restore any time yet."];
+  const rows = ranges.flatMap(({ fromMs, untilMs }, index) => {
+    const gap = gaps[index];
+    // Round inwards, so that both ends can be passed to --at. A shorter range keeps its milliseconds.
+    const firstSecondMs = Math.ceil(fromMs / 1000) * 1000;
+    const ends =
+      firstSecondMs <= untilMs ? [firstSecondMs, untilMs].map(secondText) : [fromMs, untilMs].map(zonedTimeText);
+    const range = `  ${ends.join(" to ")}`;
+    if (gap === undefined) return [range];
+    return [range, `    gap of ${durationText(Math.ceil((gap.untilMs - gap.fromMs) / 1000))}: ${gap.explanation}`];
+  });
+  return ["The journal can restore these times, with `quorate restore --at TIME`:", ...rows];
+}

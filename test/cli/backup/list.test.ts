@@ -1,0 +1,57 @@
+import { rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect } from "chai";
+import { openStore } from "../../../src/backup/store/open-store";
+import { runResultSchema } from "../../../src/reports/run-result";
+import { storeBackup } from "../../backup/store/stored-backups";
+import { storeChain } from "../../backup/store/stored-journal";
+import { expectExit } from "../../real/lab/project";
+import { expectWording } from "../../wording";
+import type { InProcessProject } from "../in-process";
+import { policyProject } from "./policy-project";
+
+describe("quorate backup list", () => {
+  let project: InProcessProject;
+  const path = (...names: readonly string[]) => join(project.folder, "store", ...names);
+  const store = () => openStore({ kind: "directory", path: path() }, {});
+  const list = (...args: readonly string[]) => project.run("backup", "list", "--stack", "prod", ...args);
+  /** Masks ages, and shows times in UTC. */
+  const masked = (text: string) =>
+    text
+      .replace(/(AGE|\b\d+d) +/g, "<age>  ")
+      .replace(/\d{4}-\d\d-\d\dT[\d:]{8}(Z|[+-]\d\d:\d\d)/g, (time) => new Date(time).toISOString());
+
+  before(async () => {
+    project = await policyProject((folder) => ({ kind: "directory", path: join(folder, "store") }));
+  });
+  afterEach(() => rmSync(path(), { recursive: true, force: true }));
+  after(() => project.remove());
+
+  it("exits with 2 if there is no backup", async () => {
+    expectWording(expectExit(await list(), 2));
+  });
+
+  it("shows the backups, the times that the journal reaches, and its gaps", async () => {
+    await storeChain(store(), 0, "2020-03-09T14:00Z", "2020-03-09T14:10:00.900Z", "first");
+    await storeChain(store(), 2, "2020-03-09T14:20Z", "2020-03-09T15:00Z", "compacted");
+    await storeBackup(store(), "2020-03-09T14:00:00.200Z", { missingNodes: ["cp-1"] });
+    await storeBackup(store(), "2020-03-09T14:21Z", {
+      encryption: [{ prefix: "k8s:enc:kms:v2:a", values: 1, key: "kms" }],
+    });
+    expectWording(masked(expectExit(await list(), 0)));
+  });
+
+  it("reports damaged backups and an incomplete newest one as JSON", async () => {
+    const [lost, unreadable] = [await storeBackup(store(), "2020-03-01"), await storeBackup(store(), "2020-03-02")];
+    const newest = await storeBackup(store(), "2020-03-03", { missingNodes: ["cp-1"] });
+    rmSync(path("snapshots", lost.id, "snapshot.db.gz"));
+    writeFileSync(path("snapshots", unreadable.id, "backup.json"), "");
+    const { findings, details } = runResultSchema.parse(JSON.parse(expectExit(await list("--json"), 2)));
+    expect(findings.map(({ kind, where }) => [kind, where])).to.deep.equal([
+      ["backup-damaged", unreadable.id],
+      ["backup-damaged", lost.id],
+      ["backup-incomplete", newest.id],
+    ]);
+    expect(details).to.nested.include({ "backups[0].status": "incomplete", "backups[1].status": "damaged" });
+  });
+});
