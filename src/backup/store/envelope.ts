@@ -38,8 +38,12 @@ export function unseal(stored: Readable, name: string, identities: readonly stri
 }
 
 async function* gunzip(source: AsyncIterable<Buffer>, name: string): AsyncIterable<Buffer> {
+  // The pipeline must not get the stream itself: it would fail that stream with zlib's error, which would then be reported first.
+  async function* chunks(): AsyncIterable<Buffer> {
+    yield* source;
+  }
   try {
-    yield* pipeline(source, createGunzip({ chunkSize: bufferBytes }), () => undefined);
+    yield* pipeline(chunks(), createGunzip({ chunkSize: bufferBytes }), () => undefined);
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     throw code?.startsWith("Z_") === true ? damagedFileError(name, `gzip reports "${message}"`) : error;

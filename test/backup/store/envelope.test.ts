@@ -75,6 +75,22 @@ describe("the envelope of a backup's files", () => {
     await fc.assert(property, propertyParameters("damaged envelopes", { numRuns: 40 }));
   });
 
+  it("reports damage if an unencrypted file continues with foreign data", async () => {
+    const plain = Buffer.from("data ".repeat(50));
+    const stored = gzipSync(plain);
+    const property = fc.asyncProperty(fc.nat(stored.length - 5), fc.uint8Array(), async (at, noise) => {
+      const source = Readable.from([stored.subarray(0, at), Buffer.from(noise), Buffer.alloc(chunk, 1)]);
+      expect(await buffer(unseal(source, "db.gz", [])).catch((error) => error.code)).to.equal("input");
+    });
+    await fc.assert(property, propertyParameters("damaged gzip"));
+  });
+
+  it("reports a foreign file while its source is still open", async () => {
+    const source = new PassThrough();
+    source.write("foreign");
+    await expectRejection(buffer(unseal(source, "db.gz", [])), "input");
+  });
+
   it("passes an error of the source on unchanged", async () => {
     const error = new Error("the source failed");
     const source = () => Readable.from(failingAfter(0, error));
