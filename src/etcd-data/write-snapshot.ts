@@ -106,7 +106,13 @@ function otherBucketsFor(
     ...source,
     ["alarm", []],
     ["meta", merged(source.get("meta") ?? [], compaction)],
-    ["lease", merged([...leases].map(shortLease), source.get("lease") ?? [])],
+    [
+      "lease",
+      merged(
+        [...leases].map((id) => leasePair(id, unknownLeaseSeconds)),
+        source.get("lease") ?? [],
+      ),
+    ],
   ]);
 }
 
@@ -117,10 +123,10 @@ function merged(first: readonly Pair[], second: readonly Pair[]): readonly Pair[
 }
 
 /** Returns a record of the "lease" bucket: a leasepb.Lease with its ID and TTL. */
-function shortLease(id: bigint): Pair {
+export function leasePair(id: bigint, ttlSeconds: number): Pair {
   const key = Buffer.alloc(8);
   key.writeBigUInt64BE(BigInt.asUintN(64, id));
-  return { key, value: Buffer.from([...varintField(0x08, id), ...varintField(0x10, unknownLeaseSeconds)]) };
+  return { key, value: Buffer.from([...varintField(0x08, id), ...varintField(0x10, ttlSeconds)]) };
 }
 
 function appendHash(path: string, descriptor: number, length: number): Omit<WrittenSnapshot, "revision"> {

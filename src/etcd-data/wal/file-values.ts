@@ -1,13 +1,13 @@
 // Refers to values by their position in a file, so that memory use does not depend on their size.
 
-import { closeSync, openSync, readSync } from "node:fs";
 import { inputError } from "../../core/errors";
+import { openReadable, type ReadableFile } from "../file-bytes";
 import type { StoredValue } from "./key-state";
 import type { WalEntry } from "./log";
 
 /** Opens files for reading on first use, and keeps them open until `close`. */
 export class FileValues {
-  private readonly descriptors = new Map<string, number>();
+  private readonly opened = new Map<string, ReadableFile>();
 
   at(file: string, offset: number, length: number): StoredValue {
     return new FileValue(this, file, offset, length);
@@ -18,18 +18,18 @@ export class FileValues {
     this.at(file, value.length === 0 ? 0 : offset + value.byteOffset - data.byteOffset, value.length);
 
   read(file: string, offset: number, length: number): Buffer {
-    const descriptor = this.descriptors.get(file) ?? openSync(file, "r");
-    this.descriptors.set(file, descriptor);
+    const readable = this.opened.get(file) ?? openReadable(file);
+    this.opened.set(file, readable);
     const bytes = Buffer.allocUnsafe(length);
-    if (readSync(descriptor, bytes, 0, length, offset) === length) return bytes;
+    if (readable.readInto(bytes, offset)) return bytes;
     throw inputError(`${file} was truncated while it was being read`, {
       hint: "stop etcd, or use a copy of its files",
     });
   }
 
   close(): void {
-    for (const descriptor of this.descriptors.values()) closeSync(descriptor);
-    this.descriptors.clear();
+    for (const readable of this.opened.values()) readable.close();
+    this.opened.clear();
   }
 }
 

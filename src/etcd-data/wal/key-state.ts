@@ -22,6 +22,10 @@ export interface KeyState extends Omit<KeyInfo, "key"> {
   readonly isGuess: boolean;
   /** The raft index of that request. For a key from a database, the index that the database has applied. */
   readonly index: number;
+  /** The revision that the request compared the key with, if any. */
+  readonly replacedRevision?: number;
+  /** True if a later request was assumed to have failed because of this guess. */
+  readonly isContested?: boolean;
 }
 
 export interface Outcome {

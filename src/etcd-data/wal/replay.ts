@@ -51,12 +51,12 @@ export class Replay {
   /** The number of comparisons with a revision that the key has not reached. The API server never sends one, so the start is wrong. */
   contradictions = 0;
   hasAuthChanges = false;
+  /** The last index that is missing from the log. Any key may have changed up to there. */
+  lastMissingIndex = 0;
+  readonly revoked = new Set<bigint>();
 
-  private readonly revoked = new Set<bigint>();
   private readonly keysOfLease = new Map<bigint, Set<string>>();
   private deletedRanges: KeyRange[] = [];
-  /** The last index that is missing from the log. Any key may have changed up to there. */
-  private lastMissingIndex = 0;
 
   /** `store` converts a part of an entry's data to a value that outlives the entry. */
   constructor(
@@ -78,8 +78,7 @@ export class Replay {
     const request = decodeRequest(entry.data);
     if (request === undefined) return [];
     if (request.kind === "auth") this.hasAuthChanges = true;
-    else if (request.kind === "alarm")
-      this.alarms[request.isActive ? "add" : "delete"](alarmName(request.alarm, request.memberId));
+    else if (request.kind === "alarm") this.setAlarm(alarmName(request.alarm, request.memberId), request.isActive);
     else if (this.hasAlarm(corrupt)) return [];
     else if (request.kind === "grant") this.grant(request.lease, request.ttlSeconds);
     else if (request.kind === "revoke") return this.revoke(entry, request.lease);
@@ -94,6 +93,13 @@ export class Replay {
     this.lastMissingIndex = index;
     this.isExact = false;
     this.deletedRanges = [];
+  }
+
+  /** Discards all results so far, because an alarm from before the start of the log made etcd reject the writes. */
+  discardWrites(): void {
+    this.keys.clear();
+    this.keysOfLease.clear();
+    this.lastMissingIndex = this.index;
   }
 
   /** Checks whether a state may be wrong, or may have been replaced by a missing entry. */
@@ -113,6 +119,7 @@ export class Replay {
     const passed: Compare[] = [];
     const isGuess = this.choose(operation, steps, passed);
     if (steps.some((step) => step.kind === "put" && this.isRejected(step, passed))) return [];
+    if (isGuess && steps.length === 0 && operation.kind === "txn") this.contest(operation.compares);
     return this.write(entry, steps, passed, isGuess);
   }
 
@@ -136,11 +143,24 @@ export class Replay {
       const isAhead = swappedField(compare) === "modRevision" && compare.number > state.modRevision;
       if (this.isExact && isAhead && (state.value !== undefined || compare.number > this.revision))
         this.contradictions += 1;
-      return evaluate(compare, state, this.isDoubtful(state));
+      const outcome = evaluate(compare, state, this.isDoubtful(state));
+      // Only the first swap of a key can have lost a race against a write from before the log.
+      const isSecondSwap =
+        swappedField(compare) === "modRevision" &&
+        (state.replacedRevision ?? 0) > 0 &&
+        state.index > this.lastMissingIndex;
+      return isSecondSwap ? { ...outcome, isGuess: false } : outcome;
     }
     const states = this.keysIn(compare).map((key) => this.lookUp(key));
     const holds = (states.length > 0 ? states : [absent]).every((state) => evaluate(compare, state, false).holds);
     return { holds, isGuess: !this.isExact };
+  }
+
+  private contest(compares: readonly Compare[]): void {
+    for (const { key } of compares) {
+      const state = this.keys.get(key);
+      if (state !== undefined) this.keys.set(key, { ...state, isContested: true });
+    }
   }
 
   private isRejected({ key, lease, keepsValue, keepsLease }: Put, passed: readonly Compare[]): boolean {
@@ -170,7 +190,14 @@ export class Replay {
         const next = (field: "modRevision" | "version") =>
           Math.max(old[field] + (isGuess ? 0 : 1), bound(key, field) + 1);
         const modRevision = Math.max(next("modRevision"), isGuess ? 0 : this.revision + 1);
-        const deleted = { ...absent, modRevision, hasExactRevisions: this.isExact, isGuess, index: entry.index };
+        const deleted = {
+          ...absent,
+          modRevision,
+          hasExactRevisions: this.isExact,
+          isGuess,
+          index: entry.index,
+          replacedRevision: bound(key, "modRevision"),
+        };
         const newKeyRevision = this.isExact ? modRevision : 0;
         const state =
           step.kind === "delete"
@@ -202,8 +229,18 @@ export class Replay {
     this.leases.delete(lease);
     this.revoked.add(lease);
     const keys = [...(this.keysOfLease.get(lease) ?? [])].sort();
-    const steps = keys.map((key) => ({ kind: "delete", key, end: "" }) as const);
-    const writes = this.write(entry, steps, [], false);
+    const steps = keys.map(
+      (key) => ({ kind: "delete", key, end: "", isDoubtful: this.isDoubtful(this.lookUp(key)) }) as const,
+    );
+    // A doubtful key may have another lease by now. An exact replay has no such keys, so it makes one revision, as etcd does.
+    const writes = [false, true].flatMap((isGuess) =>
+      this.write(
+        entry,
+        steps.filter((step) => step.isDoubtful === isGuess),
+        [],
+        isGuess,
+      ),
+    );
     this.keysOfLease.delete(lease);
     return writes;
   }
@@ -225,6 +262,11 @@ export class Replay {
     const found: string[] = [];
     for (const [key, { value }] of this.keys) if (value !== undefined && isInRange(range, key)) found.push(key);
     return found.sort();
+  }
+
+  private setAlarm(name: string, isActive: boolean): void {
+    if (isActive) this.alarms.add(name);
+    else if (!this.alarms.delete(name) && !this.isExact) this.discardWrites();
   }
 
   private hasAlarm(alarm: number): boolean {

@@ -1,0 +1,73 @@
+// Runs `quorate salvage`: opens the sources, writes the snapshot and prints the report.
+
+import { rmSync } from "node:fs";
+import { resolve } from "node:path";
+import { inputError } from "../../core/errors";
+import { salvage } from "../../etcd-data/salvage";
+import { isWhole, type SalvageReport } from "../../etcd-data/salvage/report";
+import { writeSnapshot } from "../../etcd-data/write-snapshot";
+import { keyText } from "../../objects/identify";
+import { runResult } from "../../reports/run-result";
+import { exitCodes } from "../../reports/text/verdict";
+import { type CommandContext, commandName, renderResult } from "../context";
+import { checkOutput, findMemberFiles, watchForChanges } from "./member-files";
+import { openBackup } from "./open-backup";
+import type { SalvageOptions } from "./options";
+import { findingsOf, renderSalvage, verdictOf } from "./text";
+
+export async function runSalvage(context: CommandContext, given: string, options: SalvageOptions): Promise<number> {
+  const startMs = Date.now();
+  const pathOf = (path: string) => resolve(context.cwd, options.cwd ?? ".", path);
+  if (options.keepMissing === true && options.backup === undefined)
+    throw inputError("--keep-missing needs a backup", { hint: "pass --backup too" });
+  const directory = pathOf(given);
+  const files = findMemberFiles(directory, options.walDir === undefined ? undefined : pathOf(options.walDir));
+  const out = options.out === undefined ? undefined : pathOf(options.out);
+  if (out !== undefined) checkOutput(out, [directory, files.walDirectory]);
+  const backup = options.backup === undefined ? undefined : await openBackup(context, options.backup, options);
+  try {
+    const checkUnchanged = watchForChanges(files);
+    const salvaged = salvage({ ...files, backup, keepsMissing: options.keepMissing });
+    let snapshot: { readonly path: string; readonly sha256: string; readonly bytes: number } | undefined;
+    try {
+      if (out !== undefined) snapshot = { path: out, ...writeSnapshot(out, salvaged, salvaged) };
+      checkUnchanged();
+    } catch (error) {
+      if (snapshot !== undefined) rmSync(snapshot.path);
+      throw error;
+    } finally {
+      salvaged.close();
+    }
+    const { report } = salvaged;
+    const exitCode = isWhole(report) ? exitCodes.asWanted : exitCodes.findings;
+    if (options.json !== true) {
+      const stack = options.stack;
+      context.stdout.write(renderSalvage(report, { backup, snapshot, stack, command: commandName(context.env) }));
+      return exitCode;
+    }
+    const result = runResult({
+      command: "salvage",
+      about: directory,
+      verdict: verdictOf(report),
+      exitCode,
+      seconds: (Date.now() - startMs) / 1000,
+      findings: findingsOf(report, backup),
+      details: { ...detailsOf(report), backup: backup?.name, snapshot },
+    });
+    context.stdout.write(renderResult(result));
+    return exitCode;
+  } finally {
+    backup?.close();
+  }
+}
+
+function detailsOf(report: SalvageReport): Record<string, unknown> {
+  return {
+    ...report,
+    lostRevisions: report.lostRevisions.map(({ first, last }) => ({
+      first,
+      last: Number.isFinite(last) ? last : null,
+    })),
+    doubtfulKeys: report.doubtfulKeys.map((doubtful) => ({ ...doubtful, key: keyText(doubtful.key) })),
+  };
+}

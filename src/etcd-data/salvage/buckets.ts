@@ -1,0 +1,67 @@
+// Reads and updates the small buckets of an etcd database: the applied index, compactions, leases, alarms and members.
+// Source: etcd server/storage/schema/{cindex,lease,alarm,auth}.go.
+
+import { readFields } from "../../core/protobuf";
+import type { Pair } from "../bolt/page";
+import { parseRevision } from "../key-record";
+import { compactionKeys } from "../snapshot";
+import { alarmName } from "../wal/replay";
+import { leasePair } from "../write-snapshot";
+
+export type Buckets = ReadonlyMap<string, readonly Pair[]>;
+
+const indexKey = "consistent_index";
+
+function valueIn(buckets: Buckets, bucket: string, name: string): Buffer | undefined {
+  return buckets.get(bucket)?.find(({ key }) => key.toString("latin1") === name)?.value;
+}
+
+function integerIn(message: Buffer, field: number): bigint {
+  const value = readFields(message)?.get(field);
+  return typeof value === "bigint" ? BigInt.asIntN(64, value) : 0n;
+}
+
+/** Returns the raft index of the last entry that the database contains. */
+export function appliedIndexIn(buckets: Buckets): number | undefined {
+  const value = valueIn(buckets, "meta", indexKey);
+  const index = value?.length === 8 ? Number(value.readBigUInt64BE()) : undefined;
+  return Number.isSafeInteger(index) ? index : undefined;
+}
+
+/** Returns the revision of the last compaction, finished or not. Undefined if it is unreadable. */
+export function compactionIn(buckets: Buckets): number | undefined {
+  const [finished, scheduled] = compactionKeys.map((name) => {
+    const value = valueIn(buckets, "meta", name);
+    return value === undefined ? 0 : parseRevision(value);
+  });
+  if (!buckets.has("meta") || finished === undefined || scheduled === undefined) return undefined;
+  return Math.max(finished, scheduled);
+}
+
+/** Returns lease ID -> TTL in seconds. */
+export function leasesIn(buckets: Buckets): ReadonlyMap<bigint, number> {
+  const leases = (buckets.get("lease") ?? []).map(
+    ({ value }) => [integerIn(value, 1), Number(integerIn(value, 2))] as const,
+  );
+  return new Map(leases.filter(([id]) => id !== 0n));
+}
+
+export function alarmsIn(buckets: Buckets): readonly string[] {
+  return (buckets.get("alarm") ?? []).map(({ key }) => alarmName(Number(integerIn(key, 2)), integerIn(key, 1)));
+}
+
+/** Returns the member IDs in hex. */
+export function memberIdsIn(buckets: Buckets): readonly string[] {
+  return (buckets.get("members") ?? []).map(({ key }) => key.toString("latin1"));
+}
+
+export function isAuthEnabledIn(buckets: Buckets): boolean {
+  return valueIn(buckets, "auth", "authEnabled")?.[0] === 1;
+}
+
+/** Returns the buckets for the new snapshot. The applied index is left out, because it does not describe the salvaged keys. */
+export function salvagedBuckets(buckets: Buckets, leases: ReadonlyMap<bigint, number>): Buckets {
+  const meta = (buckets.get("meta") ?? []).filter(({ key }) => key.toString("latin1") !== indexKey);
+  const lease = [...leases].map(([id, ttlSeconds]) => leasePair(id, ttlSeconds));
+  return new Map([...buckets, ["meta", meta], ["lease", lease]]);
+}
