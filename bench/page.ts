@@ -22,6 +22,8 @@ const descriptions: Readonly<Record<string, string>> = {
     "Two of three kubeadm control-plane nodes have lost their etcd data. The cluster is rebuilt from the third node. The time ends when three members vote and three API servers are ready.",
   "node-cpu":
     "The CPU time that observations cost a whole kubeadm node, including sshd, openssl, etcd, containerd and processes started in containers. Idle use is subtracted. Network interrupts and the operator's machine are not counted. Every third round of the repair follows a change to the node.",
+  listing:
+    "The snapshot reader writes the kind, namespace and name of each object to a file. Objects have 0.5 to 7 kB, a tenth are custom resources, and a sixth of the records are older revisions. The file is in the page cache. The time includes the start of Node.js.",
   pod: "The API server's manifest is missing on a single kubeadm node, and is restored.",
   preview: "A preview of a stack whose resources are services on simulated nodes.",
   inventory:

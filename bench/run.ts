@@ -15,6 +15,7 @@ import { drift } from "./targets/drift";
 import { fleet } from "./targets/fleet";
 import { foundation } from "./targets/foundation";
 import { inventory } from "./targets/inventory";
+import { listing } from "./targets/listing";
 import { member } from "./targets/member";
 import { nodeCpu } from "./targets/node-cpu";
 import { pod } from "./targets/pod";
@@ -29,6 +30,7 @@ const benchmarks = {
   "node-cpu": nodeCpu,
   database,
   backup,
+  listing,
   drift,
   preview,
   inventory,
@@ -38,7 +40,7 @@ const benchmarks = {
 };
 
 /** Short benchmarks are cheap to repeat and more sensitive to noise, so they run this many times as often as the others. */
-const repeats: Readonly<Record<string, number>> = { member: 5, preview: 5, rehearsal: 2, foundation: 2 };
+const repeats: Readonly<Record<string, number>> = { member: 5, listing: 3, preview: 5, rehearsal: 2, foundation: 2 };
 
 interface Options {
   readonly runs: number;

@@ -101,8 +101,9 @@ describe("openSnapshot", function () {
     withSnapshot(path("db"), (snapshot) => expect([...snapshot.entries()]).to.have.length(3));
   });
 
-  it("can be closed twice, and reads nothing afterwards", () => {
-    writeHistory(path("db"), threeWrites);
+  it("can be closed twice, and does not read the file afterwards", () => {
+    const large = [2, 3, 4].map((revision) => putEvent(keyValue("/key", Buffer.alloc(200_000), revision)));
+    writeHistory(path("db"), large);
     const snapshot = openSnapshot(path("db"));
     snapshot.close();
     snapshot.close();

@@ -5,6 +5,7 @@ import { openReadable, type ReadableFile } from "../file-bytes";
 import { damagedError } from "../file-errors";
 import { type Meta, metaBytes, pageSizes, parseMeta } from "./meta";
 import { hasValidElements, type Page, parseHeader } from "./page";
+import { ReadWindow } from "./read-window";
 
 export interface BoltFile extends ReadableFile {
   /** 4096 if there is no valid meta page. */
@@ -19,8 +20,6 @@ export interface BoltFile extends ReadableFile {
 
 /** A page holds a few values, and etcd limits a value to 1.5 MiB by default. A much larger page has a damaged header. */
 const pageBytesMax = 128 << 20;
-/** Small pages share an allocation of this size, which is faster than one allocation for each page. */
-const slabBytes = 64 << 10;
 
 /** @throws RecoveryError "input" if the file cannot be opened. */
 export function openBoltFile(path: string): BoltFile {
@@ -58,30 +57,17 @@ function readMetas(file: ReadableFile): readonly Meta[] {
 }
 
 function pageReader(file: ReadableFile, pageBytes: number, pageCount: number): BoltFile["readPage"] {
-  let slab = Buffer.alloc(0);
-  let used = 0;
+  const window = new ReadWindow(file, pageBytes, pageCount * pageBytes);
   return (id) => {
-    const pastEnd = "is past the end of the file";
-    if (id >= pageCount) return `page ${id} ${pastEnd}`;
-    if (used + pageBytes > slab.length) [slab, used] = [Buffer.allocUnsafeSlow(slabBytes), 0];
     const position = id * pageBytes;
-    let bytes = slab.subarray(used, used + pageBytes);
-    if (!file.readInto(bytes, position)) return `page ${id} ${pastEnd}`;
-    const header = parseHeader(bytes);
+    const header = window.cover(position, pageBytes) ? parseHeader(window.bytes, position - window.start) : "missing";
+    if (header === "missing") return `page ${id} is past the end of the file`;
     if (header?.id !== id) return `page ${id} has an invalid header`;
     const { kind, count, overflow } = header;
     const length = (overflow + 1) * pageBytes;
     if (length > pageBytesMax) return `page ${id} has an invalid length`;
-    if (id + overflow >= pageCount) return `the end of page ${id} ${pastEnd}`;
-    if (overflow > 0) {
-      if (used + length > slab.length) {
-        [slab, used] = [Buffer.allocUnsafeSlow(Math.max(length, slabBytes)), 0];
-        bytes.copy(slab);
-      }
-      bytes = slab.subarray(used, used + length);
-      if (!file.readInto(bytes, position + pageBytes, pageBytes)) return `the end of page ${id} ${pastEnd}`;
-    }
-    used += length;
+    if (!window.cover(position, length)) return `the end of page ${id} is past the end of the file`;
+    const bytes = window.bytes.subarray(position - window.start, position - window.start + length);
     const page = { id, kind, count, overflow, bytes, position };
     return hasValidElements(page) ? page : `page ${id} has an invalid element table`;
   };

@@ -33,11 +33,11 @@ export interface Pair {
   readonly value: Buffer;
 }
 
-/** Returns undefined if the bytes do not start with a page header. */
-export function parseHeader(bytes: Buffer): PageHeader | undefined {
-  const kind = bytes.length < headerBytes ? undefined : kinds.get(bytes.readUInt16LE(8));
+/** Returns undefined if there is no page header at the position. */
+export function parseHeader(bytes: Buffer, at = 0): PageHeader | undefined {
+  const kind = bytes.length < at + headerBytes ? undefined : kinds.get(bytes.readUInt16LE(at + 8));
   if (kind === undefined) return undefined;
-  return { id: readId(bytes, 0), kind, count: bytes.readUInt16LE(10), overflow: bytes.readUInt32LE(12) };
+  return { id: readId(bytes, at), kind, count: bytes.readUInt16LE(at + 10), overflow: bytes.readUInt32LE(at + 12) };
 }
 
 export function writeHeader(bytes: Buffer, { id, kind, count, overflow }: PageHeader): void {
@@ -94,9 +94,14 @@ export function branchChild({ bytes }: Page, index: number): number {
   return readId(bytes, elementAt(index) + 8);
 }
 
-/** Returns the lowest key under a branch page's child. */
-export function branchKey({ bytes }: Page, index: number): Buffer {
+/** Returns the position of a branch element's key in the page. */
+export function branchSpan({ bytes }: Page, index: number): { start: number; length: number } {
   const at = elementAt(index);
-  const start = at + bytes.readUInt32LE(at);
-  return bytes.subarray(start, start + bytes.readUInt32LE(at + 4));
+  return { start: at + bytes.readUInt32LE(at), length: bytes.readUInt32LE(at + 4) };
+}
+
+/** Returns the lowest key under a branch page's child. */
+export function branchKey(page: Page, index: number): Buffer {
+  const { start, length } = branchSpan(page, index);
+  return page.bytes.subarray(start, start + length);
 }

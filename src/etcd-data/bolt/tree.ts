@@ -6,6 +6,7 @@ import type { Meta } from "./meta";
 import {
   branchChild,
   branchKey,
+  branchSpan,
   bucketHeaderBytes,
   hasValidElements,
   leafPairs,
@@ -101,11 +102,12 @@ function readTreePage(file: BoltFile, id: number, seen: Uint8Array, depth: numbe
 /** bbolt copies the first key of each page into the parent. A page with another first key is left over from an older transaction. */
 function startsAtBranchKey(page: Page, parent: Page, index: number): boolean {
   if (page.count === 0) return false;
-  const key = branchKey(parent, index);
-  if (page.kind === "branch") return key.equals(branchKey(page, 0));
+  if (page.kind === "branch") return branchKey(parent, index).equals(branchKey(page, 0));
+  // This runs for every leaf, so it compares in place.
+  const { start, length } = branchSpan(parent, index);
   const { keyStart, valueStart } = leafSpan(page, 0);
-  if (valueStart - keyStart !== key.length) return false;
-  for (let at = 0; at < key.length; at += 1) if (key[at] !== page.bytes[keyStart + at]) return false;
+  if (valueStart - keyStart !== length) return false;
+  for (let at = 0; at < length; at += 1) if (parent.bytes[start + at] !== page.bytes[keyStart + at]) return false;
   return true;
 }
 
