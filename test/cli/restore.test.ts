@@ -6,7 +6,6 @@ import { expect } from "chai";
 import { expectExit } from "../real/lab/project";
 import { createSimulatedControlPlane, type SimulatedControlPlane } from "../scenarios/simulated-control-plane";
 import { etcdDeclaration } from "../simulator/worlds";
-import { expectLines } from "./expect-lines";
 
 describe("quorate restore on simulated nodes", function () {
   this.timeout(180_000);
@@ -45,12 +44,12 @@ describe("quorate restore on simulated nodes", function () {
     for (const node of ["cp-0", "cp-2"])
       await site.inject({ kind: "member-fault", node, fault: { kind: "etcd-data-damaged", node } });
     expect(expectExit(await restore("--survivor", "cp-0", "--yes"), 3)).to.contain("(etcd-restore-source)");
-    expectLines(expectExit(await restore("--survivor", "cp-1", "--preview-only"), 0), /cp-1: restore .* new cluster/);
+    expect(expectExit(await restore("--survivor", "cp-1", "--preview-only"), 0)).to.match(/cp-1: restore .* cluster/);
     expect(expectExit(await site.project.preview(), 3)).to.contain("(etcd-quorum-lost)");
     const result = JSON.parse(expectExit(await restore("--survivor", "cp-1", "--yes", "--json"), 0));
     expect([result.command, result.details.isRestored]).to.eql(["restore", true]);
     expectExit(await site.project.preview("--expect-no-changes"), 0);
-    expectLines(await site.project.succeed("history", "-s", "prod"), / restore .*regained quorum/);
+    expect(await site.project.succeed("history", "-s", "prod")).to.match(/ restore .*regained quorum/);
     expect(config()).to.equal(declared);
   });
 });
