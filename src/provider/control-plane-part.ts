@@ -101,8 +101,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         const observe = record?.order.skipsHashes === true ? observeSkippingHashes : observeAll;
         const observeNow = () => observe(withRetiredNodes(controlPlane), nodes, wish);
         // Only a preview waits for the policy's store. A repair must not depend on it.
-        const backupPolicy =
-          record?.order.isPreviewOnly === true && isToBeShown ? controlPlane.backupPolicy : undefined;
+        const backupPolicy = record?.order.isPreviewOnly === true ? controlPlane.backupPolicy : undefined;
         const observeBackups = startObservingBackups({ backups: controlPlane.backups, backupPolicy }, process.env);
         const observed = (isToBeShown && cache.take(controlPlane, clock)) || (await observeNow());
         const observations = withoutRetired(controlPlane, observed);

@@ -1,0 +1,50 @@
+// The built CLI and plugin with a policy on a real S3 server. The nodes are simulated.
+
+import { appendFileSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect } from "chai";
+import { openStore } from "../../../src/backup/store/open-store";
+import { storeBackup } from "../../backup/store/stored-backups";
+import { createSimulatedControlPlane, type SimulatedControlPlane } from "../../scenarios/simulated-control-plane";
+import { expectExit } from "../lab/project";
+import { useS3 } from "./s3-server";
+
+describe("commands with a backup policy on S3", function () {
+  this.timeout(240_000);
+  const server = useS3("minio");
+  const takenAtSeconds = Math.floor(Date.now() / 1000) - 5 * 3600;
+  let site: SimulatedControlPlane;
+  let credentials: NodeJS.ProcessEnv;
+  const run = (...args: readonly string[]) => site.project.start([...args, "--stack", "prod"], credentials).ended;
+
+  before(async () => {
+    const bucket = await server().newBucket();
+    const { accessKeyId, secretAccessKey, ...store } = bucket;
+    credentials = { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey, AWS_SESSION_TOKEN: "" };
+    await storeBackup(openStore(bucket, {}), takenAtSeconds * 1000);
+    site = createSimulatedControlPlane("prod");
+    const policy = `  quorate:backupPolicy: ${JSON.stringify({ store, recipients: [] })}\n`;
+    appendFileSync(join(site.project.folder, "stacks/Pulumi.prod.yaml"), policy);
+    await site.project.succeed("stack", "init", "prod");
+    expectExit(await run("up", "--yes"), 0);
+  });
+  after(() => site?.project.remove());
+
+  it("show the newest backup in backup list, preview, doctor and the metrics of watch", async () => {
+    expect(JSON.parse(expectExit(await run("backup", "list", "--json"), 0)).details.backups).to.have.length(1);
+    for (const command of ["preview", "doctor"])
+      expect(JSON.parse(expectExit(await run(command, "--json"), 0)).backup, command).to.include({ takenAtSeconds });
+    expectExit(await run("watch", "--once", "--metrics", "prod.prom"), 0);
+    expect(readFileSync(join(site.project.folder, "prod.prom"), "utf8")).to.contain(` ${takenAtSeconds}\n`);
+  });
+
+  it("fail only in backup list while the store is down", async () => {
+    await server().kill();
+    expectExit(await run("backup", "list"), 4);
+    const kindsOf = async (...args: readonly string[]) =>
+      JSON.parse(expectExit(await run(...args, "--json"), 0)).findings.map(({ kind }: { kind: string }) => kind);
+    expect(await kindsOf("preview")).to.include("backup-missing");
+    expect(await kindsOf("doctor")).to.include("backup-missing");
+    expect(await kindsOf("up", "--yes")).to.not.include("backup-missing");
+  });
+});
