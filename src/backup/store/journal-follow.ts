@@ -3,9 +3,11 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { ChainReason } from "../journal";
 import type { JournalRecorder } from "../plan/journal-recorder";
-import { type FollowedMember, readTimeoutMs } from "./journal-member";
+import type { FollowedMember } from "./journal-member";
 
 const readEveryMs = 500;
+/** A member that neither responds nor sends a write for this long is given up. */
+const readTimeoutMs = 2000;
 /** A watch that delivers nothing for this long, while it is behind, is given up. */
 const stallMs = 5000;
 
@@ -64,6 +66,8 @@ export async function followMember({ connection }: FollowedMember, following: Fo
       const knownRevision = recorded();
       const answer = await connection.committedRevision(readTimeoutMs);
       if (ended.signal.aborted) break;
+      // A member that still sends writes is slow, and another one would be no faster.
+      if (answer.kind === "failed" && answer.failure === "no-answer" && recorded() > knownRevision) continue;
       if (answer.kind === "failed") return { kind: "lost", message: answer.message };
       if (answer.value < knownRevision) return { kind: "broken", reason: "history-differs" };
       awaited ??= { revision: answer.value, askedAtMs };

@@ -14,8 +14,7 @@ export interface FollowedMember {
   readonly revision: number;
 }
 
-/** A member that takes longer for a linearizable read is given up. */
-export const readTimeoutMs = 2000;
+const readTimeoutMs = 5000;
 /** How long to wait for slow nodes. Their attempts go on, and count in a later round. */
 const roundMs = 3000;
 

@@ -167,7 +167,8 @@ interface FetchedBackup {
   close(): void;
 }
 
-async function fetchBackup(
+/** Downloads and decrypts a backup's snapshot into a private directory, which `close` removes. */
+export async function fetchBackup(
   store: ObjectStore,
   record: PolicyRecord,
   identities: readonly string[],

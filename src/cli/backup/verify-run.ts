@@ -1,6 +1,7 @@
 // Runs `quorate backup verify`: selects the backups, verifies them one by one, and prints the result.
 
 import { resolve } from "node:path";
+import { verifyJournal } from "../../backup/store/journal-verify";
 import { openStore } from "../../backup/store/open-store";
 import { findScratchPrograms, type ScratchPrograms } from "../../backup/store/rehearse-restore-programs";
 import { listPolicyBackups, type PolicyBackups } from "../../backup/store/repository";
@@ -18,6 +19,7 @@ import { findingsText, hasFault, verdictOf, verificationText } from "./verify-te
 export type VerifyOptions = SiteOptions &
   IdentityOptions & {
     readonly all?: boolean;
+    readonly journal?: boolean;
     readonly restore?: boolean;
     readonly etcd?: string;
     readonly kubeApiserver?: string;
@@ -31,7 +33,8 @@ export async function verify(context: CommandContext, id: string | undefined, op
   const identities = readIdentities(context, options);
   const programs = await programsFor(context, options);
   const store = openStore(policyOf(await findSite(context, options)).store, context.env);
-  const { records, unreadable } = select(await listPolicyBackups(store), id, options.all === true);
+  const backups = await listPolicyBackups(store);
+  const { records, unreadable } = select(backups, id, options.all === true);
   if (records.length + unreadable.length === 0) {
     throw id === undefined || id === "latest"
       ? inputError(`${store.location} has no backup`, { hint: "take one with `quorate backup create`" })
@@ -48,13 +51,19 @@ export async function verify(context: CommandContext, id: string | undefined, op
     print(`${verificationText(result)}\n`);
     results.push(result);
   }
-  const findings = [...broken, ...results.flatMap((result) => result.findings)];
+  const journal = options.journal === true ? await verifyJournal(store, backups.records, identities) : undefined;
+  const journalStep = "check that `quorate backup stream` is running, then take a backup with `quorate backup create`";
+  const journalFaults =
+    journal?.isGood === false ? [fault("backup-damaged", "journal", journal.summary, { nextStep: journalStep })] : [];
+  if (journal !== undefined)
+    print(journal.isGood ? `Journal: ${journal.summary}\n\n` : `${findingsText(journalFaults)}\n`);
+  const findings = [...broken, ...results.flatMap((result) => result.findings), ...journalFaults];
   const exitCode = hasFault(findings) ? exitCodes.findings : exitCodes.asWanted;
-  const verdict = verdictOf(results, broken.length);
+  const verdict = journalFaults.length > 0 ? "The journal failed verification." : verdictOf(results, broken.length);
   print(`${verdict}\n`);
   if (options.json === true) {
     const seconds = (performance.now() - startMs) / 1000;
-    const details = { backups: results.map(detailsOf) };
+    const details = { backups: results.map(detailsOf), journal };
     const result = runResult({
       command: "backup verify",
       about: store.location,

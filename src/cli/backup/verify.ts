@@ -10,6 +10,7 @@ export function register(parent: Command, context: CommandContext): void {
   const command = parent.command("verify [backup]").description("check that a backup is intact, or that it restores");
   withIdentity(withSite(command))
     .option("--all", "verify every backup instead of the newest")
+    .option("--journal", "also verify the journal of `backup stream` since the second newest backup")
     .option("--restore", "also restore into a scratch etcd and API server that have no network")
     .option("--etcd <file>", "the etcd program for --restore; defaults to the one on PATH")
     .option("--kube-apiserver <file>", "the kube-apiserver program for --restore; defaults to the one on PATH")

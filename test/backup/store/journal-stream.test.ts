@@ -116,12 +116,18 @@ describe("the journal's stream", () => {
     const streams = [start(etcd, store), start(new MemoryEtcd("c2"), store)];
     const error = await Promise.race(streams.map(({ ended }) => ended.catch((thrown) => thrown)));
     const results = await Promise.allSettled(streams.map(({ stop }) => stop()));
-    expect([error.code, results.map(({ status }) => status).sort()]).to.deep.equal(["locked", ["fulfilled", "rejected"]]);
+    expect([error.code, results.map(({ status }) => status).sort()]).to.deep.equal([
+      "locked",
+      ["fulfilled", "rejected"],
+    ]);
   });
 
   it("refuses a store that ignores conditional writes", async () => {
     const store = newStore();
-    await expectRejection(start(new MemoryEtcd(), { ...store, put: (key, data) => store.put(key, data) }).ended, "unsupported");
+    await expectRejection(
+      start(new MemoryEtcd(), { ...store, put: (key, data) => store.put(key, data) }).ended,
+      "unsupported",
+    );
   });
 
   it("takes over from another machine only if that stays silent", async () => {

@@ -6,12 +6,14 @@ import { expect } from "chai";
 import * as fc from "fast-check";
 import type { ChainReason } from "../../../src/backup/journal";
 import { JournalRecorder } from "../../../src/backup/plan/journal-recorder";
-import { pruneJournal } from "../../../src/backup/store/journal-prune";
+import { journalBaseIds, pruneJournal } from "../../../src/backup/store/journal-prune";
 import { journalReach } from "../../../src/backup/store/journal-reach";
 import { encodeSegment, listSequences, segmentKey } from "../../../src/backup/store/journal-segment";
+import { verifyJournal } from "../../../src/backup/store/journal-verify";
 import { SegmentWriter } from "../../../src/backup/store/journal-writer";
 import { openStore } from "../../../src/backup/store/open-store";
 import { openPoint, type PointRequest } from "../../../src/backup/store/point-in-time";
+import { listPolicyBackups } from "../../../src/backup/store/repository";
 import { isRecoveryError } from "../../../src/core/errors";
 import { propertyParameters } from "../../property/parameters";
 import { expectRejection, expectWording } from "../../wording";
@@ -38,7 +40,8 @@ describe("points in time", () => {
       recorder,
       file: (sequence: number) => join(store.location, segmentKey(sequence)),
       backUp: (seconds: number) => etcd.backUp(store, directory(), timeOf(seconds), { recipients: [...recipients] }),
-      begin: (seconds: number, reason: ChainReason) => recorder.startChain("c1", etcd.revision, timeOf(seconds), reason),
+      begin: (seconds: number, reason: ChainReason) =>
+        recorder.startChain("c1", etcd.revision, timeOf(seconds), reason),
       /** Writes at one second, and stores a segment that is confirmed a second later. */
       async write(seconds: number, values: Record<string, string | undefined>) {
         expect(recorder.record(etcd.write(values), timeOf(seconds))).to.equal(undefined);
@@ -69,7 +72,8 @@ describe("points in time", () => {
     await journal.backUp(7);
     await journal.write(8, { b: "8" });
     const opened = [];
-    for (const request of [at(1.999), at(2), at(5), at(7), latest]) opened.push(await journal.open(request, [identity]));
+    for (const request of [at(1.999), at(2), at(5), at(7), latest])
+      opened.push(await journal.open(request, [identity]));
     expect(opened.map(({ values, base }) => [values, base])).to.deep.equal([
       [{ a: "0", b: "0" }, 2],
       [{ a: "2", b: "0" }, 2],
@@ -123,6 +127,31 @@ describe("points in time", () => {
     journal.recorder.record(put === undefined ? [] : [put], startMs + 7000);
     await journal.write(8, { a: "8" });
     await expectRejection(journal.open(latest), "input");
+  });
+
+  it("verifies that one backup plus the journal equals the next", async () => {
+    const journal = await openJournal();
+    const verify = async () => verifyJournal(journal.store, (await listPolicyBackups(journal.store)).records, []);
+    await journal.backUp(7);
+    const intact = await verify();
+    // The deletion is lost, and the key is never written again.
+    journal.recorder.record(journal.etcd.write({ c: "7", a: undefined }).slice(0, 1), startMs + 7000);
+    await journal.backUp(8);
+    await journal.write(9, { d: "9" });
+    const lossy = await verify();
+    expect([intact.isGood, lossy.isGood]).to.deep.equal([true, false]);
+    expectWording([intact.summary, lossy.summary]);
+  });
+
+  it("keeps the first backup of each chain for as long as its journal", async () => {
+    const journal = await openJournal();
+    journal.begin(20, "compacted");
+    const { id } = await journal.backUp(20);
+    await journal.backUp(21);
+    await journal.write(22, { a: "22" });
+    const keptAt = (seconds: number) =>
+      journalBaseIds(journal.store, { hours: 1, days: 0, weeks: 0 }, startMs + seconds * 1000);
+    expect([(await keptAt(3000)).length, await keptAt(3615), await keptAt(4000)]).to.deep.equal([2, [id], []]);
   });
 
   it("uses an older backup if the newest is damaged", async () => {

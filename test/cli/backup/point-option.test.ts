@@ -39,7 +39,10 @@ describe("a point in time on the command line", () => {
   });
 
   it("reads every time that it prints", () => {
-    const property = fc.property(fc.integer({ min: 0, max: nowMs }), (ms) => parseTime(zonedTimeText(ms), nowMs) === ms);
+    const property = fc.property(
+      fc.integer({ min: 0, max: nowMs }),
+      (ms) => parseTime(zonedTimeText(ms), nowMs) === ms,
+    );
     fc.assert(property, propertyParameters("printed times"));
   });
 });

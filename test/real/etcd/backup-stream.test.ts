@@ -1,13 +1,16 @@
 // Runs `quorate backup stream` against three real etcd members under 200 writes a second, destroys them, and restores.
 
-import { readFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { readFileSync, writeFileSync } from "node:fs";
 import { expect } from "chai";
 import { timeToleranceMs } from "../../../src/backup/journal";
 import { journalReach } from "../../../src/backup/store/journal-reach";
 import { openPoint } from "../../../src/backup/store/point-in-time";
 import { createPrng } from "../../../src/core/prng";
 import { chooseCases, testSeed } from "../../matrix";
+import { labOrSkip, openTimeoutMs } from "../lab/lab";
 import { logCommand } from "../lab/project";
+import { installPrograms } from "../lab/requirements";
 import { StreamSite } from "./stream-site";
 import { useEtcd } from "./use-etcd";
 import { contentInEtcd, contentOf, WriteLoad } from "./write-load";
@@ -23,7 +26,10 @@ for (const { name: minor } of chooseCases("backup stream on etcd", versions, () 
     let load: WriteLoad;
     let destroyedAtMs: number;
 
-    before(async () => {
+    before(async function () {
+      this.timeout(openTimeoutMs);
+      const missing = await installPrograms([["/usr/bin/age", "age"]]);
+      if (missing !== undefined) labOrSkip(this, missing);
       site = await StreamSite.open(etcd());
       load = new WriteLoad(site.cluster, prng.fork("load"), 200);
       await load.untilMore(100);
@@ -73,6 +79,24 @@ for (const { name: minor } of chooseCases("backup stream on etcd", versions, () 
       }
       logCommand(`etcd ${minor}: ${ranges.length} ranges; a write's time was at most ${latestMissedMs} ms late\n`);
       expect(latestMissedMs).to.be.at.most(timeToleranceMs);
+    });
+
+    it("passes `backup verify --journal`, and its segments open without Quorate", async () => {
+      const keyFile = site.file("key.txt");
+      writeFileSync(keyFile, site.identity, { mode: 0o600 });
+      const { output } = await site.project.run(
+        "backup",
+        "verify",
+        "--stack",
+        "site",
+        "--journal",
+        "--identity",
+        keyFile,
+      );
+      expect(output).to.match(/^Journal: .* equals backup .*, key by key$/m);
+      const script = 'tail -n +3 "$(ls -S "$0"/journal/*.segment | head -n 1)" | age --decrypt -i "$1" | gunzip';
+      const lines = execFileSync("sh", ["-c", script, site.store.location, keyFile], { maxBuffer: 2 ** 26 });
+      expect(JSON.parse(lines.toString().split("\n")[0] ?? "").key).to.contain("/registry/configmaps/shop/");
     });
 
     it("has exported its lag", () => {
