@@ -2,7 +2,6 @@
 // A chain is a sequence of segments in which no revision is missing. A span is a part of a chain in which the time of each write is known.
 
 import { z } from "zod";
-import type { KeyEvent } from "../etcd-data/key-space";
 import type { PolicyRecord } from "./policy-record";
 
 /** etcd keeps no time for a write, so the journal records the time of receipt. Within a span, that is at most this much later. */
@@ -59,16 +58,6 @@ export const segmentHeaderSchema = z.object({
 
 export type SegmentHeader = Readonly<z.infer<typeof segmentHeaderSchema>>;
 export type Chain = SegmentHeader["chain"];
-
-export interface JournalEntry {
-  readonly atMs: number;
-  readonly event: KeyEvent;
-}
-
-export interface Segment {
-  readonly header: SegmentHeader;
-  readonly entries: readonly JournalEntry[];
-}
 
 /** Checks whether a backup was taken from a chain's cluster after the chain began. `afterRevision` is where its segments start. */
 export function isBaseOf(record: PolicyRecord, chain: Chain, afterRevision: number): boolean {

@@ -2,8 +2,8 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { ChainReason } from "../journal";
-import type { JournalRecorder } from "../plan/journal-recorder";
 import type { FollowedMember } from "./journal-member";
+import type { JournalRecorder } from "./journal-recorder";
 
 const readEveryMs = 500;
 /** A member that neither responds nor sends a write for this long is given up. */

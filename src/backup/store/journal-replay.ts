@@ -3,9 +3,9 @@
 import { inputError, type RecoveryError } from "../../core/errors";
 import { foldEvents, type KeyChanges } from "../../etcd-data/changes";
 import type { KeyEvent, KeyInfo, KeySpace, KeyValue } from "../../etcd-data/key-space";
-import type { JournalEntry, Segment } from "../journal";
 import type { ObjectStore } from "../object-store";
 import { findSegment, type JournalRun } from "./journal-reach";
+import type { JournalEntry, Segment } from "./journal-recorder";
 import { openSegment, readSegment, segmentKey } from "./journal-segment";
 
 /** Hides the latency of S3. */

@@ -6,10 +6,11 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { z } from "zod";
 import type { KeyEvent } from "../../etcd-data/key-space";
-import { type JournalEntry, journalTime, type Segment, type SegmentHeader, segmentHeaderSchema } from "../journal";
+import { journalTime, type SegmentHeader, segmentHeaderSchema } from "../journal";
 import type { ObjectStore } from "../object-store";
 import { damagedFileError } from "./age";
 import { seal, unseal } from "./envelope";
+import type { JournalEntry, Segment } from "./journal-recorder";
 
 const journalPrefix = "journal/";
 /** Limits the memory that a foreign file can take. A segment is far smaller, unless a single transaction is huge. */

@@ -7,11 +7,11 @@ import type { NodeAccess } from "../../control-plane/node-access";
 import { errorText } from "../../core/finding-text";
 import { oneLine } from "../../core/printable";
 import { type ChainReason, chainReasons, type SegmentHeader, type StreamNotice, timeToleranceMs } from "../journal";
-import { JournalRecorder } from "../plan/journal-recorder";
 import { type BackupSettings, expected, JournalBackups } from "./journal-backups";
 import { followMember, pause } from "./journal-follow";
 import { MemberChooser } from "./journal-member";
 import { readJournalIndex } from "./journal-reach";
+import { JournalRecorder } from "./journal-recorder";
 import { awaitTurn, heartbeatMs, SegmentWriter } from "./journal-writer";
 import { listPolicyBackups } from "./repository";
 

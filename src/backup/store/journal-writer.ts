@@ -5,9 +5,10 @@ import { buffer } from "node:stream/consumers";
 import { processLiveness } from "../../adapters/process-identity";
 import { lockedError, type RecoveryError, unsupportedError } from "../../core/errors";
 import { oneLine } from "../../core/printable";
-import type { Segment, SegmentHeader } from "../journal";
+import type { SegmentHeader } from "../journal";
 import type { ObjectStore } from "../object-store";
 import { pause } from "./journal-follow";
+import type { Segment } from "./journal-recorder";
 import { encodeSegment, readHeader, segmentKey } from "./journal-segment";
 
 /** A writer stores a segment at least this often while it follows etcd, even if nothing was written. */

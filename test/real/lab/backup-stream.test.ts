@@ -52,7 +52,9 @@ describe("backup stream on a kubeadm node", function () {
     const seen = stream.lines.length;
     expectExit(await project.run("restore", "--at", at, "--roll-back", "--yes", ...key), 0);
     await lab.waitHealthy();
-    expect(await lab.kubectl("get configmaps -o name")).to.contain("configmap/kept").and.not.to.contain("later");
+    expect(await lab.kubectl("get configmaps -o name"))
+      .to.contain("configmap/kept")
+      .and.not.to.contain("later");
     await stream.until("gap", seen);
     await stream.until("backup", seen);
     expect(await stream.stop("SIGTERM")).to.equal(0);

@@ -4,19 +4,22 @@ import { createHash } from "node:crypto";
 import { invariantError } from "../../core/errors";
 import type { WatchEvent } from "../../etcd/connection";
 import type { KeyEvent } from "../../etcd-data/key-space";
-import {
-  type Chain,
-  type ChainReason,
-  type JournalEntry,
-  type Segment,
-  type SegmentHeader,
-  timeToleranceMs,
-} from "../journal";
+import { type Chain, type ChainReason, type SegmentHeader, timeToleranceMs } from "../journal";
 
 /** A segment is cut at the first revision that takes it past this size. */
 const segmentBytes = 4 * 1024 * 1024;
 /** An estimate of an entry's size in memory, without its key and value. */
 const entryBytes = 200;
+
+export interface JournalEntry {
+  readonly atMs: number;
+  readonly event: KeyEvent;
+}
+
+export interface Segment {
+  readonly header: SegmentHeader;
+  readonly entries: readonly JournalEntry[];
+}
 
 type Position = Pick<SegmentHeader, "chain" | "span" | "revision" | "digest" | "observedAtMs">;
 
