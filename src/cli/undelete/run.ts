@@ -6,6 +6,7 @@ import { realEtcdOf } from "../../backup/store/live-snapshot";
 import { countText } from "../../core/count";
 import { nextStepLine, renderBlocker } from "../../core/finding-text";
 import { printable } from "../../core/printable";
+import { quoteWord } from "../../core/quote";
 import { findStack } from "../../engine/stack";
 import {
   creationCount,
@@ -78,7 +79,7 @@ async function previewAndApply(
     return exitCode;
   };
   print(safeLine(`Source: ${source.description}`), ...source.warnings.map((text) => safeLine(`warning: ${text}`)));
-  const keepHistory = source.kind === "history" && request.keepSnapshot === undefined ? [keepHistoryStep] : [];
+  const keepHistory = source.kind === "history" ? [keepHistoryStep(request.keepSnapshot)] : [];
   if (plan.blockers.length > 0) {
     print(...plan.blockers.map((blocker) => printable(renderBlocker(blocker, "refused"))));
     return finish(exitCodes.blocked, "The undelete was refused; nothing was changed.", keepHistory);
@@ -108,8 +109,11 @@ async function previewAndApply(
   return finish(exitCodes.error, verdict, [retry, ...keepHistory], run);
 }
 
-const keepHistoryStep =
-  "etcd forgets this history within 10 minutes; to keep it, run again now with --keep-snapshot FILE, and later with --snapshot FILE";
+function keepHistoryStep(kept: string | undefined): string {
+  if (kept !== undefined)
+    return `to continue from the saved history, replace --keep-snapshot with --snapshot ${quoteWord(kept)}`;
+  return "etcd forgets this history within 10 minutes; to keep it, run again now with --keep-snapshot FILE";
+}
 
 const otherSources = {
   history: "check the names, or try an earlier --at, --from backup, or as a last resort --from wal",

@@ -3,7 +3,14 @@
 import { objectsAt, textAt } from "../../core/json";
 import type { ObjectIdentity } from "../identify";
 import { type Document, uidOf } from "../undelete/document";
-import { coreId, documentIn, type IndexedObject, idOf, type ObjectIndex } from "../undelete/object-index";
+import {
+  coreId,
+  documentIn,
+  type IndexedObject,
+  idOf,
+  type ObjectIndex,
+  type Unreadable,
+} from "../undelete/object-index";
 import { definitionIdOf } from "./definitions";
 import { reasonToLeaveOut } from "./leave-out";
 import { isCore, isDefinition, matches, type Selection } from "./selection";
@@ -20,7 +27,7 @@ export interface Choice {
   readonly missing: ReadonlyMap<string, Chosen>;
   readonly existing: readonly ObjectIdentity[];
   readonly leftOut: readonly LeftOut[];
-  readonly unreadable: readonly { readonly object: ObjectIdentity; readonly problem: string }[];
+  readonly unreadable: readonly (Unreadable & { readonly object: ObjectIdentity })[];
   readonly unmatched: readonly string[];
 }
 
@@ -51,7 +58,7 @@ export function choose(source: ObjectIndex, live: ObjectIndex, selection: Select
     }
     if ("problem" in document) {
       if (exists) existing.push(object);
-      else unreadable.push({ object, problem: document.problem });
+      else unreadable.push({ object, ...document });
       continue;
     }
     // An interrupted undelete may have created an owner, or left an object unfinished.

@@ -1,9 +1,9 @@
 // Plans the owner references of an object. An owner that comes back gets a new UID, and the garbage collector deletes any object that
 // still refers to the old one.
 
-import { isJsonObject, type JsonObject, objectsAt, parsedJson, textAt, valueAt } from "../../core/json";
+import { type JsonObject, objectsAt, textAt } from "../../core/json";
 import type { ObjectIdentity } from "../identify";
-import { type Document, isTerminating, uidOf } from "../undelete/document";
+import { isTerminating, uidOf } from "../undelete/document";
 import { documentIn, idOf, type ObjectIndex } from "../undelete/object-index";
 import type { Chosen } from "./choose";
 import { definitionIdOf, servedVersion } from "./definitions";
@@ -56,12 +56,10 @@ export function planLinks(chosen: Chosen, target: Target, isUnfinished = false):
     if (target.missing.has(idOf(owner.object))) awaited.push(owner.object);
     else references.push({ ...reference, uid: uidOf(owner.document) });
   }
-  const managedFields = managersToKeep(document);
-  if (awaited.length === 0 && managedFields.length === 0 && !isUnfinished)
-    return { references, step: undefined, notes };
+  if (awaited.length === 0 && !isUnfinished) return { references, step: undefined, notes };
   const stage = lastStageOf([object, ...awaited]);
   const { path } = addressOf(chosen, target);
-  const step: LinkStep = { kind: "link", object, stage, path, formerUid: uidOf(document), owners, managedFields };
+  const step: LinkStep = { kind: "link", object, stage, path, formerUid: uidOf(document), owners };
   return { references, step, notes };
 }
 
@@ -79,18 +77,4 @@ function findOwner(
     if (object !== undefined && document !== undefined && !isTerminating(document)) return { object, document };
   }
   return undefined;
-}
-
-/** A creation makes its sender the manager of every field. The next server-side apply of Helm or Flux would then conflict. */
-function managersToKeep({ format, json }: Document): readonly JsonObject[] {
-  const entries = objectsAt(json, "metadata", "managedFields").filter(
-    (entry) => textAt(entry, "subresource") === undefined,
-  );
-  if (!entries.some(({ operation }) => operation === "Apply")) return [];
-  return entries.flatMap((entry) => {
-    const fieldsV1 =
-      format === "json" ? valueAt(entry, "fieldsV1") : parsedJson(textAt(entry, "fieldsV1", "raw") ?? "");
-    const { manager = "", operation = "", apiVersion = "", fieldsType = "" } = entry;
-    return isJsonObject(fieldsV1) ? [{ manager, operation, apiVersion, fieldsType, fieldsV1 }] : [];
-  });
 }

@@ -53,10 +53,11 @@ function unfinishedLinks(
   return [...source].flatMap(([id, { identity: object }]) => {
     const formerUid = pendingUidOf(documentIn(target.live, id)?.json);
     const document = formerUid === undefined ? undefined : documentIn(source, id);
-    if (formerUid === undefined || document === undefined) return [];
+    // A controller can copy the annotation, as from a Deployment to its ReplicaSet.
+    if (document === undefined || uidOf(document) !== formerUid) return [];
     const { step } = planLinks({ object, document }, target, true);
     const isSelected = returning.has(id) || step?.owners.some((owner) => ownerPaths.has(owner.path)) === true;
-    return step !== undefined && isSelected ? [{ ...step, formerUid }] : [];
+    return step !== undefined && isSelected ? [step] : [];
   });
 }
 
@@ -93,10 +94,10 @@ function terminatingBlockers({ missing, existing }: Choice, live: ObjectIndex): 
 }
 
 function unreadableBlockers({ unreadable }: Choice): Blockers {
-  return unreadable.map(({ object, problem }) => ({
+  return unreadable.map(({ object, problem, needsKey }) => ({
     reason: "undelete-unreadable",
     where: objectText(object),
     message: `${objectText(object)} ${problem}`,
-    nextStep: `pass its key with --encryption-config FILE, or leave it out with --exclude ${quoteWord(selectorText(object))}`,
+    nextStep: `${needsKey ? "pass its key with --encryption-config FILE" : "create it by hand"}, or leave it out with --exclude ${quoteWord(selectorText(object))}`,
   }));
 }

@@ -1,7 +1,7 @@
 // Turns a stored object into the steps that create it again. Removes what the API server and the controllers assign.
 
-import { type JsonObject, stringsAt, textAt, valueAt } from "../../core/json";
-import { isTerminating, pendingAnnotation, uidOf, without, withValue } from "../undelete/document";
+import { isJsonObject, type JsonObject, objectsAt, parsedJson, stringsAt, textAt, valueAt } from "../../core/json";
+import { type Document, isTerminating, pendingAnnotation, uidOf, without, withValue } from "../undelete/document";
 import { coreId, documentIn } from "../undelete/object-index";
 import type { Chosen } from "./choose";
 import { definitionAsV1 } from "./definitions";
@@ -48,6 +48,7 @@ export function planCreation(
     stage: stageOf(object),
     path,
     document: { format: document.format, json },
+    managedFields: managersToKeep(document),
     ...(isDefaultAccount(object) && isInNewNamespace && { settings: accountSettings(json) }),
   };
   const text = "was already being deleted in this source, so some of its contents may be missing; try an earlier time";
@@ -90,4 +91,18 @@ function prepareToken({ object, document: { json } }: Chosen, { live }: Target):
     json: without(without(json, [], "data"), ["metadata", "annotations"], "kubernetes.io/service-account.uid"),
     note: { code: "new-token", object, text: "gets a new token, because the old one ended with its ServiceAccount" },
   };
+}
+
+/** A creation makes its sender the manager of every field. The next server-side apply of Helm or Flux would then conflict. */
+function managersToKeep({ format, json }: Document): readonly JsonObject[] {
+  const entries = objectsAt(json, "metadata", "managedFields").filter(
+    (entry) => textAt(entry, "subresource") === undefined,
+  );
+  if (!entries.some(({ operation }) => operation === "Apply")) return [];
+  return entries.flatMap((entry) => {
+    const fieldsV1 =
+      format === "json" ? valueAt(entry, "fieldsV1") : parsedJson(textAt(entry, "fieldsV1", "raw") ?? "");
+    const { manager = "", operation = "", apiVersion = "", fieldsType = "" } = entry;
+    return isJsonObject(fieldsV1) ? [{ manager, operation, apiVersion, fieldsType, fieldsV1 }] : [];
+  });
 }

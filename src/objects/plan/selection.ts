@@ -30,6 +30,7 @@ const shortNames: ReadonlyMap<string, string> = new Map(
     hpa: "horizontalpodautoscaler",
     ing: "ingress",
     netpol: "networkpolicy",
+    namespaces: "namespace",
     ns: "namespace",
     pdb: "poddisruptionbudget",
     po: "pod",
@@ -56,7 +57,14 @@ export function parseSelection(
     throw inputError(`${JSON.stringify(invalid)} is not a valid namespace name`, {
       hint: "use lower-case letters, digits and hyphens; repeat --namespace for several namespaces",
     });
-  return { namespaces, selectors: objects.map(parseSelector), excluded: excluded.map(parseSelector) };
+  const selectors = objects.map(parseSelector);
+  const other = selectors.find(({ type }) => type === "namespace");
+  // The other namespace would come back empty.
+  if (other !== undefined && namespaces.length > 0)
+    throw inputError(`${other.text} cannot be used with --namespace`, {
+      hint: "repeat --namespace for several namespaces",
+    });
+  return { namespaces, selectors, excluded: excluded.map(parseSelector) };
 }
 
 function parseSelector(text: string): Selector {

@@ -20,6 +20,8 @@ export interface CreateStep extends StepBase {
   readonly kind: "create";
   /** May contain a Secret. */
   readonly document: Document;
+  /** Set with a second request, because a creation ignores them. */
+  readonly managedFields: readonly JsonObject[];
   /** For the default ServiceAccount of a new namespace: a merge patch for the empty one that Kubernetes may create first. */
   readonly settings?: JsonObject;
 }
@@ -32,12 +34,11 @@ export interface ReserveVolumeStep extends StepBase {
   readonly formerClaimUid: string;
 }
 
-/** Gives an object that undelete has created its owners, with their new UIDs, and its field managers. */
+/** Gives an object that undelete has created its owners, with their new UIDs. */
 export interface LinkStep extends StepBase {
   readonly kind: "link";
   readonly formerUid: string;
   readonly owners: readonly { readonly reference: JsonObject; readonly path: string }[];
-  readonly managedFields: readonly JsonObject[];
 }
 
 export type UndeleteStep = CreateStep | ReserveVolumeStep | LinkStep;

@@ -136,7 +136,7 @@ async function create(step: CreateStep, document: Document, send: Send): Promise
   const isTemporary = ({ status, message }: Response) =>
     status === 404 || (status === 403 && /serviceaccount .* not found|status unknown for quota/.test(message));
   const response = await send({ method: "POST", path, body: requestBody(document) }, isTemporary);
-  if (isSuccess(response)) return done;
+  if (isSuccess(response)) return restoreManagers(step, response.body, send);
   const isService = isCore(step.object, "Service") && response.status === 422;
   // The API server allocates a Service's address before it looks at the name.
   const exists = isService ? isSuccess(await send({ method: "GET", path: step.path })) : response.status === 409;
@@ -147,6 +147,19 @@ async function create(step: CreateStep, document: Document, send: Send): Promise
   if (second.outcome !== "done") return second;
   const message = [`it has a new ${relaxed.what}, because the old one is not available`, second.message];
   return { outcome: "done", message: message.filter((part) => part !== "").join("; ") };
+}
+
+async function restoreManagers({ path, managedFields }: CreateStep, created: JsonObject, send: Send): Promise<Outcome> {
+  if (managedFields.length === 0) return done;
+  const response = await send(
+    patchRequest(path, "json", [
+      { op: "test", path: "/metadata/uid", value: textAt(created, "metadata", "uid") ?? "" },
+      { op: "add", path: "/metadata/managedFields", value: managedFields },
+    ]),
+  );
+  if (isSuccess(response)) return done;
+  const message = `its field managers were not restored, so a server-side apply may need --force-conflicts (${response.message})`;
+  return { outcome: "done", message };
 }
 
 /** Returns undefined if the Service was rejected for another reason. */
@@ -211,13 +224,11 @@ async function link(step: LinkStep, send: Send): Promise<Outcome> {
     ({ uid }) => !references.some((reference) => reference.uid === uid),
   );
   const annotation = `/metadata/annotations/${pendingAnnotation.replace("/", "~1")}`;
-  const lists = { ownerReferences: [...references, ...adopters], managedFields: step.managedFields };
-  const additions = Object.entries(lists).filter(([, list]) => list.length > 0);
   const response = await send(
     patchRequest(step.path, "json", [
       { op: "test", path: annotation, value: step.formerUid },
       { op: "remove", path: annotation },
-      ...additions.map(([name, value]) => ({ op: "add", path: `/metadata/${name}`, value })),
+      { op: "add", path: "/metadata/ownerReferences", value: [...references, ...adopters] },
     ]),
   );
   return isSuccess(response) ? done : failed(response);

@@ -11,7 +11,7 @@ export interface Document {
   readonly json: JsonObject;
 }
 
-/** Set on an object from its creation until its owner references and field managers are back. The value is its former UID. */
+/** Set on an object from its creation until its owner references are back. The value is its former UID. */
 export const pendingAnnotation = "quorate.undelete/former-uid";
 
 /** Wraps an integer that a JavaScript number would round. */

@@ -8,6 +8,8 @@ import { type Document, isTerminating, pendingUidOf, readDocument } from "./docu
 export interface Unreadable {
   /** The end of a sentence about the object. */
   readonly problem: string;
+  /** True if a key from an EncryptionConfiguration could open it. */
+  readonly needsKey: boolean;
 }
 
 export interface IndexedObject {
@@ -46,7 +48,13 @@ export function indexKeySpace(keySpace: KeySpace, options: IndexOptions): Object
     const identity = identityInScope(key, value, options);
     if (identity === undefined) continue;
     const read = () => readValue(key, keySpace.get(key)?.value ?? Buffer.alloc(0), options.keys);
-    index.set(idOf(identity), { identity, read });
+    // A definition can be large, and is read for each of its custom resources.
+    let definition: Document | Unreadable | undefined;
+    const readOnce = () => {
+      definition ??= read();
+      return definition;
+    };
+    index.set(idOf(identity), { identity, read: identity.kind === "CustomResourceDefinition" ? readOnce : read });
   }
   return index;
 }
@@ -88,6 +96,6 @@ function identityInScope(key: string, value: Buffer, { keys, namespaces }: Index
 /** Decrypts and decodes one value. */
 export function readValue(key: string, value: Buffer, keys: EncryptionKeys): Document | Unreadable {
   const decrypted = decryptValue(keys, key, value);
-  if (decrypted.kind !== "plain") return { problem: decryptionProblem(decrypted) };
-  return readDocument(decrypted.value) ?? { problem: "is damaged, or is stored in an unknown format" };
+  if (decrypted.kind !== "plain") return { problem: decryptionProblem(decrypted), needsKey: decrypted.kind !== "kms" };
+  return readDocument(decrypted.value) ?? { problem: "is damaged, or is stored in an unknown format", needsKey: false };
 }

@@ -22,7 +22,7 @@ export function stepAction(step: UndeleteStep): string {
     case "reserveVolume":
       return `reserve ${object} for its claim ${safeLine(`${step.claim.namespace}/${step.claim.name}`)}`;
     case "link":
-      return `restore the ${step.owners.length > 0 ? "owner references" : "field managers"} of ${object}`;
+      return `restore the owner references of ${object}`;
     default:
       return unreachable(step);
   }
@@ -32,7 +32,7 @@ export function stepReason({ kind }: UndeleteStep): string {
   const reasons = {
     create: "it was deleted",
     reserveVolume: "it still refers to the deleted claim",
-    link: "they cannot be set at its creation",
+    link: "its owner has a new UID",
   };
   return reasons[kind];
 }

@@ -1,0 +1,87 @@
+// How the steps of an undelete deal with an API server that fails. test/real/etcd/undelete.test.ts has the real one.
+
+import { expect } from "chai";
+import type { ApiAnswer, ApiRequest } from "../../src/nodes/api-client";
+import { applyUndelete } from "../../src/objects/undelete/apply";
+import { pendingAnnotation } from "../../src/objects/undelete/document";
+import { plan, shop, volume } from "./objects";
+
+const answer = (status: number, body: object = {}): ApiAnswer => ({
+  kind: "answered",
+  status,
+  body: JSON.stringify(body),
+});
+const rejection = (status: number, message: string) => answer(status, { kind: "Status", reason: "Forbidden", message });
+
+function usualAnswer({ method, path }: ApiRequest): ApiAnswer {
+  if (method === "GET" && path.includes("persistentvolumeclaims")) return answer(404);
+  return answer(200, { metadata: { uid: "new", annotations: { [pendingAnnotation]: "uid-generated" } } });
+}
+
+/** Applies the plan for the whole shop. `fault` overrides the usual answer. */
+async function run(fault: (request: ApiRequest, nowMs: number) => ApiAnswer | undefined, requestsMax = Infinity) {
+  const requests: ApiRequest[] = [];
+  let nowMs = 0;
+  const request = async (sent: ApiRequest) => {
+    requests.push(sent);
+    return fault(sent, nowMs) ?? usualAnswer(sent);
+  };
+  const sleep = async (ms: number) => {
+    nowMs += ms;
+  };
+  const results = await applyUndelete({ request, close: async () => {} }, plan(shop, [volume("Retain")]).steps, {
+    clock: { nowMs: () => nowMs, sleep },
+    isCancelled: () => requests.length >= requestsMax,
+    onStart: () => {},
+    onEnd: () => {},
+  });
+  return { results, requests, nowMs, outcomes: results.map(({ outcome }) => outcome).join(" ") };
+}
+
+describe("applying an undelete", () => {
+  it("waits for a definition to be served and for a webhook to start", async () => {
+    const { results } = await run(({ path }, nowMs) =>
+      path.includes("/widgets?") && nowMs < 20_000 ? rejection(nowMs < 500 ? 404 : 500, "not yet") : undefined,
+    );
+    expect(results.filter(({ outcome }) => outcome !== "done")).to.deep.equal([]);
+  });
+
+  it("starts no workload or operator after a Secret has failed, and does not repeat the server's message", async () => {
+    const { outcomes, results } = await run(({ path }) =>
+      path.includes("/secrets") ? rejection(403, "denied: aHVudGVyMg==") : undefined,
+    );
+    expect(outcomes).to.equal("done done failed done done not-run not-run not-run not-run not-run");
+    expect(results[2]?.message).to.contain("403").and.not.to.contain("aHVudGVyMg");
+  });
+
+  it("goes on after a workload has failed", async () => {
+    const { outcomes } = await run(({ path }) => (path.includes("/deployments") ? rejection(403, "no") : undefined));
+    expect(outcomes).to.equal("done done done done done done failed done done done");
+  });
+
+  it("patches neither an object nor a volume whose name someone else has taken", async () => {
+    const { requests, outcomes } = await run(({ method }) => answer(method === "POST" ? 409 : 200));
+    expect(requests.filter(({ method }) => method === "PATCH")).to.deep.equal([]);
+    expect(outcomes).to.match(/^(exists ?)+$/);
+  });
+
+  it("links an object whose creation succeeded without a response", async () => {
+    const { results } = await run(({ method, path }, nowMs) => {
+      if (method !== "POST" || !path.includes("/secrets")) return undefined;
+      return nowMs === 0 ? { kind: "failed", message: "lost" } : answer(409);
+    });
+    expect(results.find(({ step }) => step.kind === "link")?.outcome).to.equal("done");
+  });
+
+  it("waits only once for an API server that is gone", async () => {
+    const { nowMs, outcomes } = await run(() => ({ kind: "failed", message: "refused" }));
+    expect(nowMs).to.be.within(60_000, 62_000);
+    expect(outcomes).to.match(/^failed failed( not-run)+$/);
+  });
+
+  it("sends nothing after it is cancelled", async () => {
+    const { outcomes, requests } = await run(() => undefined, 2);
+    expect(outcomes).to.match(/^done done( not-run)+$/);
+    expect(requests).to.have.length(2);
+  });
+});

@@ -1,0 +1,34 @@
+// `quorate undelete` rejects bad options before it contacts a node.
+
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { InProcessProject } from "../cli/in-process";
+import { expectExit } from "../real/lab/project";
+import { expectWording } from "../wording";
+
+describe("quorate undelete", function () {
+  this.timeout(120_000);
+  let project: InProcessProject;
+  before(() => {
+    project = new InProcessProject("demo");
+    writeFileSync(join(project.folder, "other.db"), "not a snapshot");
+  });
+  after(() => project.remove());
+
+  const cases: Readonly<Record<string, readonly string[]>> = {
+    "no consent": [],
+    "an unknown source": ["--yes", "--from", "yesterday"],
+    "a time with the log": ["--yes", "--from", "wal", "--at", "5m ago"],
+    "an invalid time": ["--yes", "--at", "noon"],
+    "two sources": ["--yes", "--from", "wal", "--snapshot", "other.db"],
+    "a file that is not a snapshot": ["--yes", "--snapshot", "other.db"],
+    "a file that is not an encryption configuration": ["--yes", "--encryption-config", "other.db"],
+    "an existing file for --keep-snapshot": ["--preview-only", "--keep-snapshot", "other.db"],
+    "a missing directory for --keep-snapshot": ["--preview-only", "--keep-snapshot", "none/now.db"],
+    "a relative kubeconfig": ["--yes", "--node-kubeconfig", "admin.conf"],
+  };
+  for (const [title, args] of Object.entries(cases))
+    it(`rejects ${title}`, async () => {
+      expectWording(expectExit(await project.run("undelete", "-n", "shop", ...args), 1));
+    });
+});
