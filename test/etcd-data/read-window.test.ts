@@ -53,6 +53,6 @@ describe("ReadWindow", () => {
     const ids = [...Array(pageCount).keys()];
     expect(readsFor(ids).length).to.be.below(15);
     expect(readsFor(ids.toReversed()).length).to.be.below(15);
-    expect(Math.max(...readsFor(ids.map((id) => (id * 171) % pageCount)))).to.equal(4 * pageBytes);
+    expect(Math.max(...readsFor(ids.map((id) => (id * 171 + 50) % pageCount)))).to.equal(4 * pageBytes);
   });
 });
