@@ -21,7 +21,6 @@ import type { ClusterPoint } from "../plan/backup-source";
 import { collectNodeFiles } from "../plan/files";
 import { isComplete, type PolicyFile, type PolicyRecord, policyRecordVersion } from "../policy-record";
 import { renderPolicyGuide } from "../text/policy-guide";
-import { journalBaseIds } from "./journal-prune";
 import { type LiveSnapshot, realEtcdOf, saveLiveSnapshot, throwIfCancelled } from "./live-snapshot";
 import { archiveNode, type NodeArchive } from "./node-archive";
 import { pruneBackups } from "./prune";
@@ -209,9 +208,7 @@ async function discard(store: ObjectStore, { id, data, stored }: Upload): Promis
 
 async function prune({ store, policy, clock }: BackupRequest): Promise<Pick<CreatedBackup, "pruned" | "pruneFailure">> {
   try {
-    const keep = policy.keep ?? defaultRetention;
-    const nowMs = clock.nowMs();
-    const { removed, skipped } = await pruneBackups(store, keep, nowMs, await journalBaseIds(store, keep, nowMs));
+    const { removed, skipped } = await pruneBackups(store, policy.keep ?? defaultRetention, clock.nowMs());
     return { pruned: removed, ...knownFields({ pruneFailure: skipped }) };
   } catch (error) {
     if (!isRecoveryError(error) || error.code === "invariant") throw error;

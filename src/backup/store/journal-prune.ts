@@ -3,7 +3,6 @@
 import type { Retention } from "../../control-plane/backup-policy";
 import type { ObjectStore } from "../object-store";
 import { isComplete } from "../policy-record";
-import { readJournalIndex } from "./journal-reach";
 import { listSequences, readHeader, segmentKey } from "./journal-segment";
 import { findStoredDamage, listPolicyBackups } from "./repository";
 
@@ -43,17 +42,4 @@ export async function pruneJournal(
     expired = [];
   }
   return removed;
-}
-
-/** Returns the IDs of the backups that the journal starts from after each gap. Without them, the times after a gap could not be restored. */
-export async function journalBaseIds(
-  store: ObjectStore,
-  { hours }: Retention,
-  nowMs: number,
-): Promise<readonly string[]> {
-  const { runs } = await readJournalIndex(store, (await listPolicyBackups(store)).records);
-  return runs
-    .filter(({ last }) => last.observedAtMs >= nowMs - hours * 3_600_000)
-    .map(({ bases }) => bases.at(-1)?.id)
-    .filter((id) => id !== undefined);
 }

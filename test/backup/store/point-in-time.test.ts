@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect } from "chai";
 import * as fc from "fast-check";
 import type { ChainReason } from "../../../src/backup/journal";
-import { journalBaseIds, pruneJournal } from "../../../src/backup/store/journal-prune";
+import { pruneJournal } from "../../../src/backup/store/journal-prune";
 import { journalReach } from "../../../src/backup/store/journal-reach";
 import { JournalRecorder } from "../../../src/backup/store/journal-recorder";
 import { encodeSegment, listSequences, segmentKey } from "../../../src/backup/store/journal-segment";
@@ -13,6 +13,7 @@ import { verifyJournal } from "../../../src/backup/store/journal-verify";
 import { SegmentWriter } from "../../../src/backup/store/journal-writer";
 import { openStore } from "../../../src/backup/store/open-store";
 import { openPoint, type PointRequest } from "../../../src/backup/store/point-in-time";
+import { pruneBackups } from "../../../src/backup/store/prune";
 import { listPolicyBackups } from "../../../src/backup/store/repository";
 import { isRecoveryError } from "../../../src/core/errors";
 import { propertyParameters } from "../../property/parameters";
@@ -143,15 +144,17 @@ describe("points in time", () => {
     expectWording([intact.summary, lossy.summary]);
   });
 
-  it("keeps the first backup of each chain for as long as its journal", async () => {
+  it("still reaches the times after a gap when backups are pruned", async () => {
     const journal = await openJournal();
     journal.begin(20, "compacted");
-    const { id } = await journal.backUp(20);
-    await journal.backUp(21);
+    await journal.backUp(20);
     await journal.write(22, { a: "22" });
-    const keptAt = (seconds: number) =>
-      journalBaseIds(journal.store, { hours: 1, days: 0, weeks: 0 }, startMs + seconds * 1000);
-    expect([(await keptAt(3000)).length, await keptAt(3615), await keptAt(4000)]).to.deep.equal([2, [id], []]);
+    const { id } = await journal.backUp(23);
+    await journal.write(7000, { a: "7000" });
+    await journal.backUp(7001);
+    const { removed } = await pruneBackups(journal.store, { hours: 24, days: 0, weeks: 0 }, startMs + 7_002_000);
+    expect(removed.filter((other) => other !== id)).to.deep.equal([]);
+    expect((await journal.open(at(22))).values.a).to.equal("22");
   });
 
   it("uses an older backup if the newest is damaged", async () => {
