@@ -72,8 +72,16 @@ export interface FlagFile {
   readonly content: Buffer | undefined;
 }
 
+/** Every lookup of a flag needs the pod, so each archive is searched once. */
+const pods = new WeakMap<ArchivedFiles, JsonObject | undefined>();
+
 /** Returns the API server's static pod. Prefers the usual file name to copies that an operator left behind. */
 export function apiServerPodIn(files: ArchivedFiles): JsonObject | undefined {
+  if (!pods.has(files)) pods.set(files, findApiServerPod(files));
+  return pods.get(files);
+}
+
+function findApiServerPod(files: ArchivedFiles): JsonObject | undefined {
   const isUsual = (path: string): number => Number(path.endsWith("/manifests/kube-apiserver.yaml"));
   const candidates = [...files].filter(
     ([path, content]) => /\.(ya?ml|json|manifest)$/.test(path) && content.includes("--etcd-servers"),

@@ -53,7 +53,7 @@ const newBackup = "take a new backup with `quorate backup create`";
 export async function verifyBackup(request: VerifyRequest): Promise<Verification> {
   const { store, record, identities, programs, onProgress } = request;
   const recorded = record.missingNodes.map((node) =>
-    fault("backup-node-missing", record.id, `has no files of ${node}`, {
+    fault("backup-files-missing", record.id, `has no files of ${node}`, {
       nextStep: `repair the node, then ${newBackup}`,
     }),
   );

@@ -28,7 +28,7 @@ export function findingsText(findings: readonly Finding[]): string {
 export function verificationText({ record, findings, content, restore }: Verification): string {
   const isDamaged = findings.some(({ kind }) => kind === "backup-damaged");
   const rows: readonly Row[] = [
-    ["checksums", content === undefined && isDamaged ? "failed" : `all ${record.files.length} files match`],
+    ["checksums", content === undefined && isDamaged ? "failed" : `${countText(record.files.length, "file")} matched`],
     ...(content === undefined ? [] : contentRows(content)),
     ...(restore === undefined ? [] : restoreRows(restore)),
   ];

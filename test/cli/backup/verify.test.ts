@@ -96,7 +96,7 @@ describe("backup verify", () => {
     ];
     await project.store(1, snapshot, files, { missingNodes: ["cp-1"], encryption });
     expect(await findings(false)).to.deep.equal([
-      "fault backup-node-missing",
+      "fault backup-files-missing",
       "fault backup-key-missing",
       "note backup-needs-kms",
     ]);

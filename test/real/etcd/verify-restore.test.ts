@@ -239,6 +239,12 @@ for (const { name, minor } of chooseCases("verify-restore", cases, () => "etcd")
       expect(findings[1].evidence).to.contain("private key does not match public key");
     });
 
+    it("needs no API server for an etcd without Kubernetes objects", async () => {
+      const id = await project.store(6, project.snapshotOf("plain.db", [keyValue("a", "1"), keyValue("b", "2")]), {});
+      const end = await project.backup("verify", id, "--restore", `--etcd=${binaries().etcd}`);
+      expect(expectExit(end, 0)).to.contain("restored 2 keys").and.not.to.contain("API server");
+    });
+
     it("does not blame the backup if this machine's etcd is older", async () => {
       const id = await project.store(5, snapshotFile, files, { etcdVersion: "3.99.0" });
       expect(JSON.parse(expectExit(await restore(id, "--json"), 1)).error.code).to.equal("unsupported");
