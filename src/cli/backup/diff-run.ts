@@ -36,8 +36,7 @@ export async function diff(
   const cwd = resolve(context.cwd, options.cwd ?? ".");
   const fromRequest = parseSide(fromText, cwd, startMs);
   const toRequest = parseSide(toText, cwd, startMs);
-  const { kind: kinds = [], namespace: namespaces = [] } = options;
-  const selection = kinds.length + namespaces.length > 0 ? parseSelection(kinds, namespaces, []) : undefined;
+  const selection = selectionOf(options);
   let site: Promise<DeclaredControlPlane> | undefined;
   const identities = readIdentities(context, options);
   const sources = { context, identities, site: () => (site ??= findSite(context, options)) };
@@ -60,6 +59,13 @@ interface Comparison {
   /** Undefined selects everything. */
   readonly selection: Selection | undefined;
   readonly seconds: number;
+}
+
+/** Parses each option on its own, because undelete refuses some combinations that a filter allows. */
+function selectionOf({ kind: kinds = [], namespace: namespaces = [] }: DiffOptions): Selection | undefined {
+  if (kinds.length === 0) return namespaces.length === 0 ? undefined : parseSelection([], namespaces, []);
+  const checked = namespaces.length === 0 ? [] : parseSelection([], namespaces, []).namespaces;
+  return { ...parseSelection(kinds, [], []), namespaces: checked };
 }
 
 function isSelected({ object }: ObjectChange, selection: Selection | undefined): boolean {
