@@ -19,12 +19,18 @@ import { recordedControlPlane } from "../recorded-control-plane";
 import type { NamedRestore } from "./pending";
 import type { RestoreSession } from "./session";
 
-/** `currentFile` is a snapshot of the data that the restore replaces. It is kept on this machine. */
+interface Preparation {
+  /** A snapshot of the data that the restore replaces. It is kept on this machine. */
+  readonly currentFile: string | undefined;
+  /** The nodes whose files were just put back. */
+  readonly nodesWithFiles: readonly string[];
+}
+
 export async function restoreEtcd(
   session: RestoreSession,
   restore: EtcdRestore,
   named: NamedRestore,
-  currentFile: string | undefined,
+  { currentFile, nodesWithFiles }: Preparation,
 ): Promise<RunResult> {
   const { context, options, site, print } = session;
   const name = site.resource.slice(site.resource.indexOf(" ") + 1);
@@ -35,7 +41,7 @@ export async function restoreEtcd(
     refresh: true,
     target: [name],
     restore: { controlPlane: name, restore },
-    adjustPreview: (result) => asRestorePreview(session, result),
+    adjustPreview: (result) => asRestorePreview(session, withoutOldErrors(result, nodesWithFiles)),
   };
   const { signal, stop } = listenForInterrupts(context);
   const plugins = new PluginHost();
@@ -63,6 +69,14 @@ export async function restoreEtcd(
     await plugins.close();
     stop();
   }
+}
+
+/** Drops the kubelet's error about its configuration, which stays in its log until its next start. The plan waits for that start. */
+function withoutOldErrors(result: RunResult, nodesWithFiles: readonly string[]): RunResult {
+  const findings = result.findings.filter(
+    ({ kind, where }) => kind !== "kubelet-configuration-broken" || !nodesWithFiles.includes(where),
+  );
+  return { ...result, findings };
 }
 
 function asRestorePreview({ options, etcd }: RestoreSession, result: RunResult): RunResult {

@@ -142,7 +142,8 @@ async function restoreFrom(opened: RestoreSession, source: RestoreData): Promise
   }
   // The engine opens its own connections.
   await nodes.close();
-  const result = await restoreEtcd(session, declared, named, cost.currentFile);
+  const nodesWithFiles = changed.map(({ node }) => node);
+  const result = await restoreEtcd(session, declared, named, { currentFile: cost.currentFile, nodesWithFiles });
   return { ...result, details: { ...details, ...result.details } };
 }
 

@@ -60,12 +60,27 @@ for (const { name, nodes } of chooseCases("quorate restore on kubeadm", sizes, (
       const output = expectExit(await restore(), 0);
       expect(output).to.match(/Secret +shop .* login/);
       expect(output).to.contain("kubeadm-flags.env").and.not.to.contain("swordfish");
+      expect(output).not.to.contain("kubelet-configuration-broken");
       await lab.waitHealthy();
       expect(await ca()).to.deep.equal(caBefore);
       const password = await lab.kubectl("get secret login -n shop -o jsonpath={.data.password}");
       expect(Buffer.from(password, "base64").toString()).to.equal("swordfish");
       expectExit(await project.preview("--expect-no-changes"), 0);
     });
+
+    if (nodes === 3)
+      it("refuses a rollback if a node's encryption key has been replaced since the backup", async function () {
+        // The old release's lab does not encrypt.
+        if (lab.release === "1.33") this.skip();
+        const secret = Buffer.alloc(32, 1).toString("base64");
+        await lab.hosts[1]?.run(
+          `sed -i -E 's#(secret"?: *"?)[A-Za-z0-9+/=]+#\\1${secret}#' /etc/kubernetes/enc/enc.yaml`,
+        );
+        const refused = expectExit(await restore("--roll-back"), 3);
+        expect(refused).to.contain("cp-1: the encryption configuration no longer has the key for k8s:enc:");
+        const preview = expectExit(await restore("--roll-back", "--files", "replace", "--preview-only"), 0);
+        expect(preview).to.contain("cp-1: archive and replace 1 file").and.not.to.contain(secret);
+      });
 
     if (nodes === 1)
       it("rolls the running cluster back to the backup", async () => {
