@@ -27,6 +27,10 @@ const { dependencies, devDependencies } = JSON.parse(fs.readFileSync(path.join(r
 /** The purpose of each direct dependency. */
 const purposes: Readonly<Record<string, string>> = {
   "@grpc/grpc-js": "gRPC between the program, the engine and the plugin.",
+  "@noble/ciphers": "Decrypts Secrets that the API server encrypted with secretbox.",
+  "age-encryption": "Encrypts and decrypts backups in the age format.",
+  minio: "The S3 client; loaded only for a store in S3.",
+  "tar-stream": "Reads the archives of a node's files in a backup.",
   "@pulumi/command": "Runs Ansible and acceptance checks on the operator's machine.",
   "@pulumi/kubernetes": "The Pod type definition only; no code is included.",
   "@pulumi/pulumi": "The Pulumi SDK, used to write and run programs.",

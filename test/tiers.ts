@@ -21,7 +21,11 @@ export const tiers = [
   { name: "fast", needs: "only Node.js (no root, no installs, no network except loopback)", jobs: parallelJobs },
   { name: "long", needs: "only Node.js (long searches and the examples in the docs)", jobs: parallelJobs },
   { name: "host", needs: "sshd and the local shell; installs OpenSSH as root", jobs: 1 },
-  { name: "etcd", needs: "etcd 3.3 to 3.7 on loopback; builds them from Go modules", jobs: 1 },
+  {
+    name: "etcd",
+    needs: "etcd 3.3 to 3.7 on loopback; builds them from Go modules; S3 servers and an API server from conda-forge",
+    jobs: 1,
+  },
   {
     name: "lab",
     needs: "kubeadm, PKS and systemd hosts in namespaces, root and cgroup v1; builds Kubernetes",

@@ -33,12 +33,12 @@ const s3Store = z
     endpoint: z.url().optional().describe("The URL of an S3-compatible server. Default: AWS S3."),
     region: z.string().min(1).optional().describe("The bucket's region. Default: us-east-1."),
     caFile: absolutePath.optional().describe("The CA certificate of the endpoint. Default: the CAs of Node.js."),
-    accessKeyId: z.string().min(1).optional().describe("Default: AWS_ACCESS_KEY_ID."),
+    accessKeyId: z.string().min(1).optional().describe("The ID of the access key. Default: AWS_ACCESS_KEY_ID."),
     secretAccessKey: z
       .string()
       .min(1)
       .optional()
-      .meta({ description: "Default: AWS_SECRET_ACCESS_KEY.", secret: true }),
+      .meta({ description: "The secret of the access key. Default: AWS_SECRET_ACCESS_KEY.", secret: true }),
     objectLock: objectLock.optional().describe("Protects backups from deletion. Default: the bucket's own setting."),
   })
   .meta({ id: "S3Store", description: "Backups in S3 or a compatible store." });
@@ -56,7 +56,9 @@ export const backupPolicySchema = z
     recipients: z
       .array(z.string().regex(/^age1[0-9a-z]+$/, "must be an age public key, which starts with age1"))
       .describe("The age public keys that backups are encrypted to. An empty list stores them unencrypted."),
-    keep: retention.optional().describe("Default: hourly for 24 hours, daily for 7 days and weekly for 4 weeks."),
+    keep: retention
+      .optional()
+      .describe("How long to keep backups. Default: hourly for 24 hours, daily for 7 days and weekly for 4 weeks."),
     extraPaths: z
       .array(absolutePath)
       .optional()

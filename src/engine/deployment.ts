@@ -265,7 +265,7 @@ class Deployment {
  */
 export async function runDeployment(options: DeploymentOptions, sink: EventSink): Promise<DeploymentResult> {
   const found = findStack(options);
-  requireState(found);
+  requireState(found, options.kind === "preview" && options.isStateOptional);
   const lock = options.kind === "preview" ? undefined : takeLock(found.backend, found.project.name, found.name);
   const plugins = options.plugins ?? new PluginHost();
   try {

@@ -1,5 +1,6 @@
 // Finds, opens and creates stacks. An open stack has its state, its config and the keys that decrypt them.
 
+import { existsSync } from "node:fs";
 import { didYouMean } from "../core/edit-distance";
 import { inputError, invariantError, isRecoveryError } from "../core/errors";
 import {
@@ -26,6 +27,8 @@ import { StackConfig } from "./stack-config";
 
 /** Where to look for a project and its stack. */
 export interface StackLocation {
+  /** For a run that saves nothing: a stack that has a config file but no state is read as empty. Default: false. */
+  readonly isStateOptional?: boolean;
   /** The project directory or one of its subdirectories. */
   readonly cwd: string;
   /** Default: PULUMI_STACK, or else the selected stack. */
@@ -93,10 +96,12 @@ function withoutOrganization(named: string): string {
 }
 
 /** Returns the contents of a stack's state file. @throws RecoveryError "input" if the stack does not exist. */
-export function requireState(found: FoundStack): string {
+export function requireState(found: FoundStack, isOptional = false): string {
   const { backend, project, name } = found;
   const text = readState(backend, project.name, name);
   if (text !== undefined) return text;
+  if (isOptional && existsSync(StackConfig.read(project, name).path))
+    return JSON.stringify({ version: 3, checkpoint: { stack: `${organization}/${project.name}/${name}` } });
   throw inputError(`stack ${name} of project ${project.name} not found in ${backend.url}`, {
     hint: withSimilarStack(
       found,
@@ -145,7 +150,8 @@ export type ReadStack = Omit<OpenStack, "crypter">;
 
 function readSealedStack(location: StackLocation): SealedStack {
   const found = findStack(location);
-  return { ...found, file: openCheckpoint(requireState(found)), config: StackConfig.read(found.project, found.name) };
+  const file = openCheckpoint(requireState(found, location.isStateOptional));
+  return { ...found, file, config: StackConfig.read(found.project, found.name) };
 }
 
 /** Derives the keys, which takes a third of a second on another thread. @throws RecoveryError "input" if the passphrase is wrong. */

@@ -634,7 +634,7 @@ export interface BackupPolicyArgs {
   readonly store: pulumi.Input<DirectoryStoreArgs | S3StoreArgs>;
   /** The age public keys that backups are encrypted to. An empty list stores them unencrypted. */
   readonly recipients: pulumi.Input<readonly pulumi.Input<string>[]>;
-  /** Default: hourly for 24 hours, daily for 7 days and weekly for 4 weeks. */
+  /** How long to keep backups. Default: hourly for 24 hours, daily for 7 days and weekly for 4 weeks. */
   readonly keep?: pulumi.Input<BackupRetentionArgs>;
   /** Paths to archive from each node, besides those that its manifests, units and kubelet refer to. */
   readonly extraPaths?: pulumi.Input<readonly pulumi.Input<string>[]>;
@@ -660,9 +660,9 @@ export interface S3StoreArgs {
   readonly region?: pulumi.Input<string>;
   /** The CA certificate of the endpoint. Default: the CAs of Node.js. */
   readonly caFile?: pulumi.Input<string>;
-  /** Default: AWS_ACCESS_KEY_ID. */
+  /** The ID of the access key. Default: AWS_ACCESS_KEY_ID. */
   readonly accessKeyId?: pulumi.Input<string>;
-  /** Default: AWS_SECRET_ACCESS_KEY. */
+  /** The secret of the access key. Default: AWS_SECRET_ACCESS_KEY. */
   readonly secretAccessKey?: pulumi.Input<string>;
   /** Protects backups from deletion. Default: the bucket's own setting. */
   readonly objectLock?: pulumi.Input<ObjectLockArgs>;
@@ -846,6 +846,10 @@ export interface EtcdSnapshotSourceArgs {
   readonly revision: pulumi.Input<number>;
   /** The node to restore first. Default: the first member by name. */
   readonly node?: pulumi.Input<string>;
+  /** Rolls back: these clusters are stopped and their data is archived, even if they have a quorum or newer data. Must list every cluster that has data on the nodes. Default: none. */
+  readonly replacesClusters?: pulumi.Input<readonly pulumi.Input<string>[]>;
+  /** The highest revision that clients may have seen. The restored cluster starts above it, if etcd can raise revisions. Default: the recorded revision. */
+  readonly aboveRevision?: pulumi.Input<number>;
 }
 
 /** The data of a surviving member. */

@@ -23,6 +23,9 @@ export const leftOut: Readonly<Record<string, string>> = {
   "npm install -g": "run by test/real/host/install.test.ts",
   "npm install ./vendor/": "as above",
   "quorate demo": "run by the tutorial test",
+  "age-keygen ": "needs age: test/real/etcd/age-files.test.ts",
+  "quorate backup ": "run by test/real/lab/backup-create.test.ts and the backup tests in test/real/etcd",
+  "quorate restore -s": "run by test/real/lab/restore.test.ts and restore-kubeadm.test.ts",
   "quorate link": "run by test/real/clis/cloned-project.test.ts",
   "pulumi ": "needs the Pulumi CLI: test/real/clis",
 };

@@ -184,7 +184,7 @@ export const realPages: Readonly<Record<string, readonly TypedRow<Reader>[]>> = 
     { types: "quorate trust 10.0.0.11", before: changeHostKey(1) },
     { types: "quorate trust 10.0.0.11 --jump-host", before: both((reader) => reader.configureSsh(), changeHostKey(1)) },
   ],
-  "docs/how-to/backups.md": [
+  "docs/how-to/backup-stack.md": [
     { types: "quorate stack init backup", before: declareBackup },
     { types: "quorate config set -s backup" },
     // The snapshot can come from any follower.

@@ -19,8 +19,8 @@ export async function findSite(context: CommandContext, options: SiteOptions): P
   const { declaredControlPlanes } =
     require("../declared-control-planes") as typeof import("../declared-control-planes");
   const type = "ControlPlane ";
-  const all = (await declaredControlPlanes(locate(context, options))).filter(({ resource }) =>
-    resource.startsWith(type),
+  const all = (await declaredControlPlanes({ ...locate(context, options), isStateOptional: true })).filter(
+    ({ resource }) => resource.startsWith(type),
   );
   const names = all.map(({ resource }) => resource.slice(type.length));
   if (all.length === 0)
