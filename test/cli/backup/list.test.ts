@@ -1,4 +1,4 @@
-import { rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
 import { openStore } from "../../../src/backup/store/open-store";
@@ -29,6 +29,22 @@ describe("quorate backup list", () => {
 
   it("exits with 2 if there is no backup", async () => {
     expectWording(expectExit(await list(), 2));
+  });
+
+  it("lists the backups from a fresh clone, and creates no state", async () => {
+    const record = await storeBackup(store(), "2020-03-09T14:00Z");
+    const clone = await policyProject(() => ({ kind: "directory", path: path() }));
+    try {
+      const configFile = join(clone.folder, "stacks/Pulumi.prod.yaml");
+      const config = readFileSync(configFile);
+      await clone.succeed("stack", "rm", "prod", "--yes");
+      writeFileSync(configFile, config);
+      expect(await clone.succeed("backup", "list", "--stack", "prod")).to.contain(record.id);
+      expectExit(await clone.run("history", "--stack", "prod"), 1);
+      expectExit(await clone.run("backup", "list", "--stack", "prood"), 1);
+    } finally {
+      clone.remove();
+    }
   });
 
   it("shows the backups, the times that the journal reaches, and its gaps", async () => {
