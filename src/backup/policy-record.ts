@@ -52,7 +52,6 @@ export const policyRecordSchema = z.object({
 
 export type PolicyRecord = Readonly<z.infer<typeof policyRecordSchema>>;
 export type PolicyFile = PolicyRecord["files"][number];
-export type EncryptionUse = PolicyRecord["encryption"][number];
 
 /** Checks whether a backup has the files of every node and the key for every encrypted value. */
 export function isComplete({ encryption, missingNodes }: PolicyRecord): boolean {

@@ -21,7 +21,7 @@ import { damagedFileError, keyError, recipientOf } from "./age";
 import { seal, sealedName, unseal } from "./envelope";
 
 export const recordName = "backup.json";
-export const backupsPrefix = "snapshots/";
+const backupsPrefix = "snapshots/";
 const recordBytesMax = 4 * 1024 * 1024;
 const concurrentReads = 8;
 
@@ -70,7 +70,7 @@ async function parseRecord(data: Readable, id: string): Promise<PolicyRecord | s
 }
 
 /** Returns the record, the reason why it cannot be used, or undefined if it was pruned in the meantime. */
-export async function readRecord(store: ObjectStore, id: string): Promise<PolicyRecord | string | undefined> {
+async function readRecord(store: ObjectStore, id: string): Promise<PolicyRecord | string | undefined> {
   let reason: string | undefined;
   for await (const data of versionsOf(store, backupKey(id, recordName))) {
     const record = await parseRecord(data, id);
