@@ -11,7 +11,9 @@ import { recordedMember, writeMember } from "../etcd-data/salvage/crashed-member
 import { pageBytes, zeroed } from "../etcd-data/salvage/damage";
 import { useScratchDirectory } from "../etcd-data/scratch-directory";
 import { swap, WalWriter } from "../etcd-data/wal/wal-files";
+import { expectExit } from "../real/lab/project";
 import { expectWording } from "../wording";
+import { BackedUpProject } from "./backup/backed-up-project";
 import { TestContext } from "./test-context";
 
 describe("quorate salvage", () => {
@@ -65,6 +67,20 @@ describe("quorate salvage", () => {
     new WalWriter(100).add([swap("/a\u001b[2J\nb", 50, "value")]).save(pathOf("log"));
     const { out } = await run("copy", "--wal-dir", "log");
     expect(out).to.include("  /a\\u001b[2J\\u000ab\n");
+  });
+
+  it("decrypts the newest backup from the stack's store, and needs the key for that", async () => {
+    writeMember(pathOf("copy"), member, { database: null, backup: member.recentBackup });
+    const project = await BackedUpProject.create();
+    try {
+      const id = await project.store(1, pathOf("copy.db"), {});
+      const args = ["salvage", pathOf("copy"), "--backup", "latest", "--stack", "prod", "--json"];
+      expect(JSON.parse(expectExit(await project.run(...args), 1)).error.code).to.equal("input");
+      const { details } = JSON.parse(expectExit(await project.run(...args, "--identity", project.identityFile), 0));
+      expect(details).to.include({ backup: id, method: "replay-from-backup", revision: member.revision });
+    } finally {
+      project.remove();
+    }
   });
 
   const refusals: Readonly<Record<string, readonly string[]>> = {

@@ -28,10 +28,8 @@ export function mergeBackup(database: Database, backup: BackupKeys): Candidates 
       // If the backup does not have this record, the damage may be in the key's name. The real key is then missing.
       const isUnexpected = value !== undefined && !isUnlinked && backup.keys.get(key)?.modRevision !== modRevision;
       if (isUnexpected) found.push({ first: modRevision, last: modRevision });
-    } else if (zeros === "destroyed") {
-      const older = backup.keys.get(key);
-      keys.set(key, older === undefined ? { state: record, doubt: "lost" } : { state: older, doubt: "from-backup" });
-    } else if (zeros === "suspect") keys.set(key, { state: record, doubt: "zeroed-sector" });
+    } else if (zeros === "destroyed") keys.set(key, { state: record, doubt: "lost" });
+    else if (zeros === "suspect") keys.set(key, { state: record, doubt: "zeroed-sector" });
     else {
       const mayBeRemoved = isUnlinked && value !== undefined && modRevision <= database.compactedRevision;
       keys.set(key, { state: record, doubt: mayBeRemoved ? "from-unlinked-page" : undefined });

@@ -41,8 +41,11 @@ export function mergeSources(database: Database, backup: BackupKeys, inference: 
     if (stored !== undefined && logged.modRevision > stored.modRevision) return true;
     return logged.index > lastAgreedIndex && (!logged.isGuess || (stored === undefined && isCreation(logged)));
   });
-  const isDatabaseBehind = lacking.length > 0;
-  const lacksLastWrites = lacking.some(([, { index }]) => index > lastAgreedIndex);
+  const hasSeenLaterRevision = [...replay.keys.values()].some(
+    ({ index, replacedRevision = 0 }) => index <= recordedIndex && replacedRevision > database.revision,
+  );
+  const lacksLastWrites = hasSeenLaterRevision || lacking.some(([, { index }]) => index > lastAgreedIndex);
+  const isDatabaseBehind = lacksLastWrites || lacking.length > 0;
   const hasWholeEnd = database.index !== undefined && !isDatabaseBehind && holes.at(-1)?.last !== Infinity;
   const continuesDatabase = hasWholeEnd && recordedIndex >= replay.lastMissingIndex;
   const coveredAfter = Math.min(
@@ -62,23 +65,30 @@ export function mergeSources(database: Database, backup: BackupKeys, inference: 
   // A compaction removes the records of deletions. One between the backup and the WAL can hide that a key was deleted.
   const mayHideDeletion = (revision: number) => Math.min(database.compactedRevision, coveredAfter) > revision;
   const isBackupCurrent = !facts.hasLostRevisions && !mayHideDeletion(backup.revision);
-  const isSuperseded = (key: string) => (database.records.get(key)?.modRevision ?? 0) > backup.revision;
   for (const [key, { state, doubt }] of keys) {
     const isUntouched = !replay.keys.has(key);
     if (replay.revoked.has(state.lease) || (isUntouched && replay.hasDeletedUnseen(key, 0n))) keys.delete(key);
     else if (doubt === "from-unlinked-page" && !mayHideDeletion(state.modRevision)) keys.set(key, { state });
-    else if (doubt === "from-backup" && isBackupCurrent && !isSuperseded(key)) keys.set(key, { state });
+    else if (doubt === "from-backup" && isBackupCurrent) keys.set(key, { state });
   }
   for (const [key, logged] of replay.keys) {
     const stored = keys.get(key);
     const isCurrent = logged.index > replay.lastMissingIndex;
     if (!agreeing.has(key)) keys.set(key, decide(stored, logged, facts));
-    else if (!isCurrent && logged.isContested && facts.hasLostRevisions)
+    else if (
+      logged.isContested &&
+      (!isCurrent || logged.value === undefined) &&
+      (facts.hasHoles || facts.hasLostRevisions)
+    )
       keys.set(key, { state: existing(stored) ?? absent, doubt: "unconfirmed-write" });
     else if (isCurrent && stored !== undefined)
       keys.set(key, { state: logged.value === undefined ? logged : stored.state });
   }
-  for (const [key, { doubt }] of keys) if (doubt === "deleted-or-lost" && !facts.hasLostRevisions) keys.delete(key);
+  for (const [key, { doubt }] of keys) {
+    const older = backup.keys.get(key);
+    if (doubt === "deleted-or-lost" && !facts.hasLostRevisions) keys.delete(key);
+    else if (doubt === "lost" && older !== undefined) keys.set(key, { state: older, doubt: "from-backup" });
+  }
   return { keys, lostRevisions, isDatabaseBehind, lacksLastWrites };
 }
 
@@ -138,7 +148,7 @@ function decide(candidate: Candidate | undefined, logged: KeyState, facts: Facts
   const storedRevision = candidate?.state.modRevision ?? 0;
   const isKnownNewer = !logged.isGuess && appliedIndex > 0 && isAfterDatabase;
   if (logged.modRevision <= storedRevision && !isKnownNewer)
-    return logged.isContested ? { state: stored ?? absent, doubt: "unconfirmed-write" } : kept;
+    return logged.isContested && !isDamaged ? { state: stored ?? absent, doubt: "unconfirmed-write" } : kept;
   // If the transaction compared with the revision that is stored, it found what it expected.
   const hasFoundStored = stored !== undefined && logged.replacedRevision === storedRevision && !candidate?.doubt;
   const isConfirmed = (isKnownNewer || hasFoundStored) && !logged.isContested;

@@ -55,7 +55,8 @@ export function rebuild(sources: Sources, readAgain: () => Database): Rebuilt {
     if (state.value !== undefined || (doubt !== undefined && state.hasExactRevisions)) states.set(key, state);
   if ([...states.values()].some((state) => !state.hasExactRevisions)) return merge(sources, saved, inference, []);
   const replay = replayExactly(exactStart(index, database.revision, states, database.buckets), wal, database, values);
-  if (replay === undefined) return merge(sources, saved, inference, ["wal-contradicts-database"]);
+  if (replay === undefined)
+    return merge({ ...sources, database: readAgain() }, saved, inference, ["wal-contradicts-database"]);
   return resultOf("database-and-wal", database, replay, keys);
 }
 

@@ -197,6 +197,7 @@ export class Replay {
           isGuess,
           index: entry.index,
           replacedRevision: bound(key, "modRevision"),
+          isContested: isGuess && old.isContested === true,
         };
         const newKeyRevision = this.isExact ? modRevision : 0;
         const state =
