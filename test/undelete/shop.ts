@@ -25,7 +25,7 @@ export async function createShop(kubectl: Kubectl, name: string): Promise<void> 
   await waitForClaim(kubectl, name);
 }
 
-export async function waitForClaim(kubectl: Kubectl, name: string): Promise<void> {
+async function waitForClaim(kubectl: Kubectl, name: string): Promise<void> {
   const phase = () => kubectl(`-n ${name} get pvc data -o jsonpath={.status.phase}`);
   await waitUntil("the claim is bound", async () => (await phase()) === "Bound");
 }
