@@ -2,7 +2,7 @@
 // and what is broken. The checkers rely on it, and so does oracle.ts, which decides the expected outcome.
 
 import type { EtcdDeclaration } from "../../etcd/declaration";
-import { isSameId } from "../../etcd/member-id";
+import { isSameId, isSameId, parseHexId } from "../../etcd/member-id";
 import { isRetired } from "../../etcd/retired";
 import {
   type EtcdWorld,
@@ -62,13 +62,15 @@ export function hasRevisionGoneBack({ lastRevision = 0 }: DeclaredCluster, world
 /**
  * Checks whether a declared restore replaces a cluster that is still running. This is the case if the cluster has lost acknowledged
  * writes, because wiped members elected a leader with an old log. Either another member still has those writes, or the cluster has
- * nothing that the declared snapshot lacks.
+ * nothing that the declared snapshot lacks. It is also the case for a rollback that names the cluster.
  */
 export function isGivenUp(subject: DeclaredCluster, world: EtcdWorld): boolean {
   const source = subject.etcd.restore?.source;
   if (source === undefined) return false;
   if (hasNewerElsewhere(world)) return true;
   const cluster = trueCluster(world);
+  const replaced = source.kind === "snapshot" ? (source.replacesClusters ?? []) : [];
+  if (replaced.some((id) => isSameId(parseHexId(id), cluster?.clusterId))) return true;
   // A restored cluster is behind the recorded revision too, if its etcd version cannot bump the revision.
   if (source.kind !== "snapshot" || cluster === undefined || cluster.origin === "restored") return false;
   return hasRevisionGoneBack(subject, world) && cluster.revision <= source.revision;
