@@ -147,8 +147,10 @@ function decide(candidate: Candidate | undefined, logged: KeyState, facts: Facts
     return { state: logged, doubt: hasLostRevisions || logged.isContested ? "unconfirmed-write" : undefined };
   const storedRevision = candidate?.state.modRevision ?? 0;
   const isKnownNewer = !logged.isGuess && appliedIndex > 0 && isAfterDatabase;
+  // A creation succeeds if the stored key was deleted in the lost revisions.
+  const isUndecided = logged.isContested === true || (isCreation(logged) && logged.isGuess && hasLostRevisions);
   if (logged.modRevision <= storedRevision && !isKnownNewer)
-    return logged.isContested && !isDamaged ? { state: stored ?? absent, doubt: "unconfirmed-write" } : kept;
+    return isUndecided && !isDamaged ? { state: stored ?? absent, doubt: "unconfirmed-write" } : kept;
   // If the transaction compared with the revision that is stored, it found what it expected.
   const hasFoundStored = stored !== undefined && logged.replacedRevision === storedRevision && !candidate?.doubt;
   const isConfirmed = (isKnownNewer || hasFoundStored) && !logged.isContested;

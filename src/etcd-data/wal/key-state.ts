@@ -24,7 +24,7 @@ export interface KeyState extends Omit<KeyInfo, "key"> {
   readonly index: number;
   /** The revision that the request compared the key with, if any. */
   readonly replacedRevision?: number;
-  /** True if a later request was assumed to have failed because of this guess. */
+  /** True if another request may be the one that succeeded: this guess replaced a guess, or made a later request fail. */
   readonly isContested?: boolean;
 }
 

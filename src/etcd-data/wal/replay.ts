@@ -197,7 +197,7 @@ export class Replay {
           isGuess,
           index: entry.index,
           replacedRevision: bound(key, "modRevision"),
-          isContested: isGuess && old.isContested === true,
+          isContested: isGuess && (old.isContested === true || (old.isGuess && old.value !== undefined)),
         };
         const newKeyRevision = this.isExact ? modRevision : 0;
         const state =

@@ -178,8 +178,7 @@ for (const { name: minor } of chooseCases("salvage", versions, (version) => (ver
         const value = Buffer.from(random.pick(["", "1", "2"]));
         if (kind > 5) return { request_txn: txn(depth + 1) };
         if (kind === 5) return deleteRequest(key, random.pick(["", "", "d", "\0"]));
-        if (kind < 4) return putRequest(key, value, random.pick([0n, 0n, 1n, 2n]));
-        return { request_put: { key: base64(key), [random.pick(["ignore_value", "ignore_lease"])]: true } };
+        return putRequest(key, value, random.pick([0n, 0n, 1n, 2n]));
       };
       const txn = (depth: number): object => ({
         compare: [
@@ -216,6 +215,9 @@ for (const { name: minor } of chooseCases("salvage", versions, (version) => (ver
             : askGateway(url, "kv/txn", txn(0));
         // Some requests are invalid on purpose.
         await request.catch(() => undefined);
+        // Sent alone: in a transaction, an earlier step could delete the key, which etcd does not handle.
+        const partialPut = { key: base64(random.pick(keys)), [random.pick(["ignore_value", "ignore_lease"])]: true };
+        if (count % 5 === 0) await askGateway(url, "kv/put", partialPut).catch(() => undefined);
       }
       const live = await readAllKeys(url);
       await lab.stop(name);
