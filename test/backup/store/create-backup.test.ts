@@ -29,7 +29,7 @@ describe("createBackup", function () {
   beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), "quorate-create-"));
     nodes = new BackupNodes(directory);
-    const keep = { hours: 1, days: 0, weeks: 0 };
+    const keep = { hours: 0, days: 0, weeks: 0 };
     policy = { store: { kind: "directory", path: join(directory, "store") }, recipients: [], keep };
     store = openStore(policy.store, {});
     nowMs = Date.parse("2026-11-21T12:00:00Z");
