@@ -2,7 +2,7 @@
 // and what is broken. The checkers rely on it, and so does oracle.ts, which decides the expected outcome.
 
 import type { EtcdDeclaration } from "../../etcd/declaration";
-import { isSameId, isSameId, parseHexId } from "../../etcd/member-id";
+import { isSameId, parseHexId } from "../../etcd/member-id";
 import { isRetired } from "../../etcd/retired";
 import {
   type EtcdWorld,
