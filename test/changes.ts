@@ -80,7 +80,26 @@ export const changeRules: readonly ChangeRule[] = [
     run: ["real/clis/package"],
     note: "after any change to an input schema, `QUORATE_TEST_GOLDEN=update` rewrites src/resources/generated.ts and schemas/: review the diff",
   },
-  { change: ["src/backup", "src/certificates", "templates/certificates"], run: ["real/lab/backup"] },
+  { change: ["src/certificates", "templates/certificates"], run: ["real/lab/backup", "real/lab/restore"] },
+  {
+    change: ["src/backup", "templates/backup", "src/cli/backup", "src/cli/restore"],
+    run: [
+      "real/lab/backup",
+      "real/lab/restore",
+      "real/etcd/backup-",
+      "real/etcd/s3-",
+      "real/etcd/age-",
+      "real/etcd/verify-",
+    ],
+  },
+  {
+    change: ["src/etcd-data", "src/cli/salvage"],
+    run: ["real/etcd/snapshot-data", "real/etcd/salvage", "real/lab/salvage"],
+  },
+  {
+    change: ["src/objects", "src/cli/undelete"],
+    run: ["real/etcd/undelete", "real/etcd/verify-", "real/lab/undelete"],
+  },
   {
     change: ["src/reports", "templates/reports"],
     run: ["real/browser/"],

@@ -32,6 +32,7 @@ describe("--verbose", () => {
       "history",
       "link",
       "readdress",
+      "salvage",
       "retire",
       "show",
       "stack",

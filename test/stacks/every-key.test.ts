@@ -51,6 +51,7 @@ const stacks: Readonly<Record<string, Stack>> = {
       repairSeveral: true,
       rehearse: true,
       backups: "/srv/backups",
+      backupPolicy: { store: { kind: "directory", path: "/srv/backups" }, recipients: [] },
       masters: "control",
       snapshotDirectory: "/var/snapshots",
       alwaysCheck: true,
@@ -80,6 +81,7 @@ const stacks: Readonly<Record<string, Stack>> = {
       repairSeveral: true,
       rehearse: true,
       backups: "/srv/backups",
+      backupPolicy: { store: { kind: "directory", path: "/srv/backups" }, recipients: [] },
     },
   },
   kubespray: {

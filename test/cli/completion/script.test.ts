@@ -31,7 +31,7 @@ const drivers: Readonly<Record<Shell, string>> = {
 const places = { "<default>": "<files>", "<dirnames>": "<directories>", "<files-/>": "<directories>" } as const;
 
 const cases: readonly (readonly [typed: string, wanted: readonly string[]])[] = [
-  ["u", ["undo", "up"]],
+  ["u", ["undelete", "undo", "up"]],
   ["stack s", ["select"]],
   ["stack select ", ["__complete+stack"]],
   ["up --stack ", ["__complete+stack"]],
