@@ -9,12 +9,17 @@ import { identifyObject, typeName } from "../src/objects/identify";
 
 const [database = "", list = ""] = process.argv.slice(2);
 const output = new Appender(openSync(list, "w"), 0);
+const typeNames = new Map<string, string>();
 let objects = 0;
 for (const { key, value } of openSnapshot(database).entries()) {
-  const object = identifyObject(key, value);
+  const object = identifyObject(key);
   if (object === undefined) continue;
+  // Only the value has the kind of a custom resource. All objects of a resource have the same kind, so one value is enough.
+  const resource = `${object.group}/${object.resource}`;
+  const type = typeNames.get(resource) ?? typeName(identifyObject(key, value) ?? object);
+  typeNames.set(resource, type);
   objects += 1;
-  output.append(Buffer.from(`${typeName(object)} ${object.namespace} ${object.name}\n`));
+  output.append(Buffer.from(`${type} ${object.namespace} ${object.name}\n`));
 }
 output.flush();
 process.stdout.write(JSON.stringify({ objects, megabytes: process.resourceUsage().maxRSS * 0.001024 }));
