@@ -98,7 +98,7 @@ export const changeRules: readonly ChangeRule[] = [
   },
   {
     change: ["src/objects", "src/cli/undelete"],
-    run: ["real/etcd/undelete", "real/etcd/verify-", "real/lab/undelete"],
+    run: ["real/etcd/undelete", "real/etcd/verify-", "real/lab/undelete", "real/lab/backup-inspect"],
   },
   {
     change: ["src/reports", "templates/reports"],

@@ -76,6 +76,7 @@ export const longFiles: readonly string[] = [
   "cli/watch/run.test.ts",
   "cli/capture-update/run.test.ts",
   "cli/screen.test.ts",
+  "cli/restore.test.ts",
   "simulator/rehearsal/live-subject.test.ts",
   "etcd/plan/restore.test.ts",
   "control-plane/plan/limit.test.ts",

@@ -56,7 +56,7 @@ export function recordAt(page: Page, index: number): KeyRecord | undefined {
 }
 
 /** Parses the revision in `bytes[start, valueStart)` and the KeyValue in `bytes[valueStart, end)`. */
-export function parseRecord(bytes: Buffer, start: number, valueStart: number, end: number): KeyRecord | undefined {
+function parseRecord(bytes: Buffer, start: number, valueStart: number, end: number): KeyRecord | undefined {
   const revision = parseRevision(bytes, start, valueStart);
   if (revision === undefined) return undefined;
   const writeKind = valueStart - start === revisionBytes ? "put" : "delete";

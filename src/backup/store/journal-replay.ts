@@ -48,7 +48,7 @@ export async function revisionAt(source: JournalSource, atMs: number): Promise<n
 }
 
 /** Yields the writes after one revision, up to and including another. Throws rather than skip one. */
-export async function* journalEntries(
+async function* journalEntries(
   source: JournalSource,
   afterRevision: number,
   untilRevision: number,
