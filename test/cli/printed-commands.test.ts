@@ -73,6 +73,10 @@ const typed: readonly Typed[] = [
 
 /** Commands that need hosts, a director or minutes are run by other tests. Maps a command's first word to its test. */
 const elsewhere: Readonly<Record<string, string>> = {
+  backup: "test/real/lab/backup-create.test.ts",
+  restore: "test/real/lab/restore.test.ts",
+  salvage: "test/cli/salvage.test.ts",
+  undelete: "test/real/lab/undelete.test.ts",
   completion: "test/cli/completion/script.test.ts",
   undo: "test/cli/undo/run.test.ts",
   watch: "test/cli/watch/run.test.ts",

@@ -52,7 +52,7 @@ export function groupLines(groups: readonly ChangeGroup[], headings: readonly st
   const hidden = groups.length - shown.length;
   return hidden === 0
     ? table
-    : [...table, `and ${countText(hidden, "more row")}; \`quorate backup diff\` lists every object`];
+    : [...table, `and ${countText(hidden, "more row")}; \`quorate backup diff FROM\` lists every object`];
 }
 
 /** Renders what a restore will do to the objects. Pass `diffKeySpaces(live, restored)`. The text has no final newline. */
