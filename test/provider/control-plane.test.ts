@@ -235,6 +235,14 @@ describe("the ControlPlane resource", () => {
     const node = { access: { kind: "ssh", host: "cp-0" }, staticPods: {}, services: {} };
     const hostile = ["-oProxyCommand=x", "a b", "$(reboot)", "a'b", 'a"b', "a\nb", "`x`", "a;b", "../a", ""];
 
+    it("marks the secret key of an S3 store as secret even if the program did not", async () => {
+      const store = { kind: "s3", bucket: "backups", accessKeyId: "backup", secretAccessKey: "hunter2hunter2" };
+      const backupPolicy = { store, recipients: [] };
+      const checked = await provider.check("ControlPlane", { nodes: { "cp-0": node }, backupPolicy });
+      expect(checked.failures).to.deep.equal([]);
+      expect(unwrapProperties(checked.inputs).secretPaths).to.deep.equal(["backupPolicy.store.secretAccessKey"]);
+    });
+
     it("fills in the defaults", async () => {
       const { inputs: checked, failures } = await provider.check("ControlPlane", { nodes: { "cp-0": node } });
       expect(failures).to.deep.equal([]);
