@@ -52,7 +52,10 @@ const newBackup = "take a new backup with `quorate backup create`";
 /** Returns what is wrong with the backup as findings. @throws RecoveryError if the key, the store or this machine is the problem. */
 export async function verifyBackup(request: VerifyRequest): Promise<Verification> {
   const { store, record, identities, programs, onProgress } = request;
-  const recorded = record.missingNodes.map((node) =>
+  // The node that sent the snapshot has an archive or is listed as missing, unless the record was changed.
+  const hasFiles = (node: string) => record.files.some((file) => file.role === "files" && file.node === node);
+  const unlisted = record.files.map(({ node }) => node).filter((node) => !hasFiles(node));
+  const recorded = [...new Set([...record.missingNodes, ...unlisted])].map((node) =>
     fault("backup-files-missing", record.id, `has no files of ${node}`, {
       nextStep: `repair the node, then ${newBackup}`,
     }),

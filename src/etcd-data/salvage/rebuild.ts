@@ -74,7 +74,12 @@ function merge(
   const limit = inference.revisionLimit();
   const isWalCut = wal === undefined || endsEarly(wal, database) || knownRevision > limit;
   if (isWalCut) replay.skipTo(lastIndex + 1);
-  const { keys, lostRevisions } = mergeSources(database, saved, inference);
+  const { keys, lostRevisions: uncovered } = mergeSources(database, saved, inference);
+  // The result of a transaction depends on earlier writes. So if writes are lost in a gap of the WAL, no later result is certain.
+  const hasGap = (wal?.ranges.length ?? 0) > 1;
+  const lostRevisions = uncovered.map((range) =>
+    hasGap && range === uncovered.at(-1) ? { ...range, last: Infinity } : range,
+  );
   const storedLeases = leasesIn(
     database.buckets.has("lease") ? database.buckets : (backup?.snapshot.otherBuckets() ?? new Map()),
   );

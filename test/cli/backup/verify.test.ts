@@ -1,6 +1,6 @@
 // Tests `quorate backup verify` on good, damaged and incomplete backups. test/real/etcd/verify-restore.test.ts covers --restore.
 
-import { rmSync, truncateSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { generateX25519Identity } from "age-encryption";
 import { expect } from "chai";
@@ -51,6 +51,13 @@ describe("backup verify", () => {
     await project.store(1, snapshot, files);
     const without = await project.run("backup", "verify", "--stack", "prod");
     expectWording([expectExit(await project.backup("verify"), 0), expectExit(without, 0)]);
+  });
+
+  it("fails if the record no longer lists a node's archive", async () => {
+    const file = storedFile(await project.store(1, snapshot, files), "backup.json");
+    const record = JSON.parse(readFileSync(file, "utf8"));
+    writeFileSync(file, JSON.stringify({ ...record, files: record.files.filter(({ role }) => role === "snapshot") }));
+    expect(await findings(false)).to.deep.equal(["fault backup-files-missing"]);
   });
 
   it("fails if the newest record is unreadable, although an older backup is good", async () => {

@@ -205,6 +205,8 @@ for (const { name: minor } of chooseCases("salvage", versions, (version) => (ver
         askGateway(url, "maintenance/alarm", { action, memberID: 1, alarm: "NOSPACE" });
       for (let count = 0; count < 800; count += 1) {
         if (count === 300 || count === 340) await raiseAlarm(count === 300 ? "ACTIVATE" : "DEACTIVATE");
+        // During the alarm, etcd 3.7 also rejects nested puts. The replay does not; docs/how-to/salvage.md lists this limit.
+        const canNest = minor !== "3.7" || count < 300 || count >= 340;
         const leaseCall = random.pick(["lease/grant", "lease/grant", "lease/revoke"]);
         const request =
           count % 10 === 0
@@ -212,7 +214,7 @@ for (const { name: minor } of chooseCases("salvage", versions, (version) => (ver
                 ID: random.integer(1, 2),
                 ...(leaseCall === "lease/grant" && { TTL: 3600 }),
               })
-            : askGateway(url, "kv/txn", txn(0));
+            : askGateway(url, "kv/txn", txn(canNest ? 0 : 2));
         // Some requests are invalid on purpose.
         await request.catch(() => undefined);
         // Sent alone: in a transaction, an earlier step could delete the key, which etcd does not handle.
