@@ -11,8 +11,7 @@ import { policyProject } from "./policy-project";
 
 describe("quorate backup schedule", () => {
   let project: InProcessProject;
-  const schedule = (...args: readonly string[]) =>
-    project.run("backup", "schedule", "--stack", "prod", ...args);
+  const schedule = (...args: readonly string[]) => project.run("backup", "schedule", "--stack", "prod", ...args);
 
   before(async () => {
     // The command never contacts the store.
