@@ -69,6 +69,12 @@ export const simulatedPages: Readonly<Record<string, readonly TypedRow<Simulated
     { types: "export PULUMI_CONFIG_PASSPHRASE=" },
   ],
   "docs/how-to/all-masters-lost.md": [{ types: "quorate drill lost-all-masters" }],
+  "docs/how-to/backup-stores.md": [
+    {
+      types: "quorate config set -s prod --secret",
+      before: ({ folder }) => writeFileSync(join(folder, "secret.txt"), "not-a-real-key"),
+    },
+  ],
   "docs/how-to/fleet.md": [
     { types: "quorate fleet init", before: (site) => site.addStaging() },
     { types: "quorate fleet up", shows: /^No problems found in 2 clusters\.$/m },
