@@ -6,9 +6,13 @@ export const policyRecordVersion = 2;
 
 const backupIdPattern = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z(?:-[0-9a-z]+)?$/;
 
+export function isBackupId(text: string): boolean {
+  return backupIdPattern.test(text);
+}
+
 /** Returns the time in a backup's ID, or NaN if the text is not such an ID. */
 export function timeOfBackupId(id: string): number {
-  return backupIdPattern.test(id) ? Date.parse(id.replace(backupIdPattern, "$1-$2-$3T$4:$5:$6Z")) : Number.NaN;
+  return isBackupId(id) ? Date.parse(id.replace(backupIdPattern, "$1-$2-$3T$4:$5:$6Z")) : Number.NaN;
 }
 
 const digest = z.string().regex(/^[0-9a-f]{64}$/);

@@ -53,3 +53,8 @@ export function note(kind: string, where: string, cause: string, details: Findin
 
 /** The code of a blocker or finding about nodes that were not observed because the BOSH director denies shell access to them. */
 export const shellDeniedCode = "shell-not-permitted";
+
+/** Checks whether any of the findings is a fault, and not only a note. */
+export function hasFault(findings: readonly Finding[]): boolean {
+  return findings.some(({ severity }) => severity === "fault");
+}

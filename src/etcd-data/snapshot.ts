@@ -5,7 +5,7 @@ import { z } from "zod";
 import { inputError } from "../core/errors";
 import { type BoltFile, currentMeta, openBoltFile } from "./bolt/file";
 import type { Pair } from "./bolt/page";
-import { bucketsOf, pairsOf } from "./bolt/tree";
+import { bucketsOf, isAscending, pairsOf } from "./bolt/tree";
 import { damagedError } from "./file-errors";
 import { KeyHistory, lastRevisionIn } from "./key-history";
 import { parseRevision } from "./key-record";
@@ -107,8 +107,7 @@ function nameOf({ key }: Pair): string {
 }
 
 function inOrder(file: BoltFile, pairs: readonly Pair[]): readonly Pair[] {
-  if (pairs.some(({ key }, index) => (pairs[index - 1]?.key.compare(key) ?? -1) >= 0))
-    throw damagedError(file.path, "the keys of a bucket are out of order");
+  if (!isAscending(pairs)) throw damagedError(file.path, "the keys of a bucket are out of order");
   return pairs;
 }
 

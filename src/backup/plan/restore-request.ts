@@ -5,9 +5,9 @@ import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import { type EtcdNodeView, observedViews } from "../../etcd/assessment";
 import { restoredClusterIds } from "../../etcd/cluster-id";
 import type { EtcdDeclaration, EtcdRestore } from "../../etcd/declaration";
-import type { MemberId } from "../../etcd/member-id";
-import { answered, clusterHeldBy } from "../../etcd/observation";
+import { answered } from "../../etcd/observation";
 import { isEmptyStore } from "../../etcd/plan/adopt";
+import { heldClusters } from "../../etcd/plan/cluster-identity";
 
 /** Returns the declaration with this restore in place of a declared one. */
 export function withRestore(declared: ControlPlaneDeclaration, restore?: EtcdRestore): ControlPlaneDeclaration {
@@ -15,14 +15,9 @@ export function withRestore(declared: ControlPlaneDeclaration, restore?: EtcdRes
   return { ...declared, etcd: { ...declared.etcd, restore } };
 }
 
-/** Returns the ID of each cluster that has data on the nodes. */
-export function heldClusters(views: readonly EtcdNodeView[]): readonly MemberId[] {
-  return [...new Set(observedViews(views).flatMap(({ etcd }) => clusterHeldBy(etcd) ?? []))].sort();
-}
-
 /** Checks whether a node already has the data of the declared restore. */
 export function hasRestoredData(etcd: EtcdDeclaration, views: readonly EtcdNodeView[]): boolean {
-  return heldClusters(views).some((id) => restoredClusterIds(etcd).includes(id));
+  return heldClusters(observedViews(views)).some((id) => restoredClusterIds(etcd).includes(id));
 }
 
 /** Returns the responding member that has the highest revision. Leaves out learners, which send no snapshot, and empty members. */

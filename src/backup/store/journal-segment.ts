@@ -5,6 +5,7 @@ import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { z } from "zod";
+import { parsedJson } from "../../core/json";
 import type { KeyEvent } from "../../etcd-data/key-space";
 import { journalTime, type SegmentHeader, segmentHeaderSchema } from "../journal";
 import type { ObjectStore } from "../object-store";
@@ -91,20 +92,12 @@ async function readAll(data: AsyncIterable<Buffer>): Promise<Buffer | undefined>
   return Buffer.concat(chunks);
 }
 
-function parseJson(bytes: Buffer): unknown {
-  try {
-    return JSON.parse(bytes.toString());
-  } catch {
-    return undefined;
-  }
-}
-
 function parseSegment(bytes: Buffer | undefined, sequence: number): StoredSegment | undefined {
   if (bytes === undefined) return undefined;
   const rest = bytes.subarray(checksumLineBytes);
   if (!checksumLine(rest).equals(bytes.subarray(0, checksumLineBytes))) return undefined;
   const end = rest.indexOf("\n");
-  const header = segmentHeaderSchema.safeParse(parseJson(rest.subarray(0, end))).data;
+  const header = segmentHeaderSchema.safeParse(parsedJson(rest.subarray(0, end).toString())).data;
   if (end < 0 || header?.sequence !== sequence) return undefined;
   const isOrdered = header.chain.firstSequence <= header.span.firstSequence && header.span.firstSequence <= sequence;
   return isOrdered && header.afterRevision <= header.revision ? { header, body: rest.subarray(end + 1) } : undefined;
@@ -143,7 +136,7 @@ export async function openSegment({ header, body }: StoredSegment, identities: r
   let revision = header.afterRevision;
   for (let start = 0; start < plain.length; ) {
     const end = plain.indexOf("\n", start);
-    const line = end < 0 ? undefined : lineSchema.safeParse(parseJson(plain.subarray(start, end))).data;
+    const line = end < 0 ? undefined : lineSchema.safeParse(parsedJson(plain.subarray(start, end).toString())).data;
     if (line === undefined) throw damagedFileError(key, `write ${entries.length + 1} is invalid`);
     const isSameRevision = entries.length > 0 && line.revision === revision;
     if (!isSameRevision && line.revision !== revision + 1) break;

@@ -188,6 +188,14 @@ async function fetchVersion(data: Readable, file: PolicyFile, key: string, keys:
   if (content.sha256() !== file.dataSha256) throw wrongContent();
 }
 
+/** @throws RecoveryError if the backup is encrypted and none of the private keys opens it. */
+export async function requireKeyFor({ id, recipients }: PolicyRecord, identities: readonly string[]): Promise<void> {
+  if (recipients.length === 0) return;
+  const given = await Promise.all(identities.map(recipientOf));
+  if (!recipients.some((recipient) => given.includes(recipient)))
+    throw keyError(`backup ${id}`, identities, recipients);
+}
+
 /** Writes the plain content of a backup's file to `intoPath`, with mode 0600, and checks both checksums. Leaves no file if it fails. */
 export async function fetchBackupFile(
   store: ObjectStore,
@@ -197,11 +205,7 @@ export async function fetchBackupFile(
   intoPath: string,
 ): Promise<void> {
   const key = backupKey(record.id, file.name);
-  if (record.recipients.length > 0) {
-    const given = await Promise.all(identities.map(recipientOf));
-    if (!record.recipients.some((recipient) => given.includes(recipient)))
-      throw keyError(`backup ${record.id}`, identities, record.recipients);
-  }
+  await requireKeyFor(record, identities);
   let firstError: unknown;
   for await (const data of versionsOf(store, key)) {
     try {

@@ -11,12 +11,11 @@ import { typeName } from "../../objects/identify";
 import { type Inventory, takeInventory } from "../../objects/inventory";
 import type { ObjectStore } from "../object-store";
 import type { PolicyRecord } from "../policy-record";
-import { keyError, recipientOf } from "./age";
 import { readBackupFiles } from "./backup-files";
 import { type ArchivedFiles, encryptionKeysIn, etcdPrefixIn } from "./file-archive";
 import { type RestoreProof, rehearseRestore } from "./rehearse-restore";
 import type { ScratchPrograms } from "./rehearse-restore-programs";
-import { fetchBackupFile, findStoredDamage } from "./repository";
+import { fetchBackupFile, findStoredDamage, requireKeyFor } from "./repository";
 import { checkCertificates, publishedCas } from "./verify-certificates";
 
 export interface VerifyRequest {
@@ -66,9 +65,7 @@ export async function verifyBackup(request: VerifyRequest): Promise<Verification
     const damage = (await findStoredDamage(store, record)).map((cause) => damaged(record, cause));
     return { record, findings: [...damage, ...recorded, ...recordedKeyFindings(record)] };
   }
-  const given = await Promise.all(identities.map(recipientOf));
-  if (record.recipients.length > 0 && !record.recipients.some((recipient) => given.includes(recipient)))
-    throw keyError(`backup ${record.id}`, identities, record.recipients);
+  await requireKeyFor(record, identities);
   const directory = privateDirectory();
   try {
     const startMs = performance.now();

@@ -4,7 +4,7 @@
 import { openSshNodes } from "../../adapters/open-ssh-node";
 import { unreachableNode } from "../../adapters/script-run";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
-import type { NodeAccess } from "../../control-plane/node-access";
+import { type NodeAccess, skippingHash } from "../../control-plane/node-access";
 import type { Clock } from "../../core/clock";
 import { inputError, invariantError, isRecoveryError } from "../../core/errors";
 import { failed } from "../../etcd/probe/tool-output";
@@ -88,7 +88,11 @@ export function openNodesByShells(
       if ("kind" in connection) return failed("not-asked", connection.message);
       const etcd = (await connection.openEtcd?.(node)) ?? failed("not-asked", `${node} has no connection to etcd`);
       // As in `observe`: the VM may have been recreated.
-      if ("kind" in etcd && etcd.failure === "not-asked" && (await connection.observe(node)).kind === "unreachable")
+      if (
+        "kind" in etcd &&
+        etcd.failure === "not-asked" &&
+        (await connection.observe(node, skippingHash)).kind === "unreachable"
+      )
         await disconnect(node);
       return etcd;
     },

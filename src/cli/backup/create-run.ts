@@ -6,7 +6,7 @@ import { realEtcdOf } from "../../backup/store/live-snapshot";
 import { openStore } from "../../backup/store/open-store";
 import { countText } from "../../core/count";
 import { isRecoveryError } from "../../core/errors";
-import { type Finding, fault, note } from "../../core/finding";
+import { type Finding, fault, hasFault, note } from "../../core/finding";
 import { errorText, findingLines } from "../../core/finding-text";
 import { oneLine } from "../../core/printable";
 import { formatMegabytes } from "../../etcd/database-size";
@@ -51,7 +51,7 @@ export async function create(
   }
   const { record, pruned } = created;
   const findings = findingsOf(created);
-  const exitCode = findings.some(({ severity }) => severity === "fault") ? exitCodes.findings : exitCodes.asWanted;
+  const exitCode = hasFault(findings) ? exitCodes.findings : exitCodes.asWanted;
   const verdict = isComplete(record)
     ? `Backup ${record.id} is stored and verified.`
     : `Backup ${record.id} is stored, but it is incomplete. No old backup was removed.`;

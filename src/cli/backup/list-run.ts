@@ -6,7 +6,7 @@ import { openStore } from "../../backup/store/open-store";
 import { filesNotListed, listPolicyBackups, type PolicyBackups } from "../../backup/store/repository";
 import { countText } from "../../core/count";
 import { durationText } from "../../core/duration";
-import { type Finding, fault, note } from "../../core/finding";
+import { type Finding, fault, hasFault, note } from "../../core/finding";
 import { findingLines } from "../../core/finding-text";
 import { oneLine } from "../../core/printable";
 import { tableLines } from "../../core/table";
@@ -39,7 +39,7 @@ export async function list(
   const nowMs = Date.now();
   const backups = stored.records.map((record) => withStatus(record, stored));
   const findings = [...backupFindings(backups, stored), ...journalFindings(journal, nowMs)];
-  const exitCode = findings.some(({ severity }) => severity === "fault") ? exitCodes.findings : exitCodes.asWanted;
+  const exitCode = hasFault(findings) ? exitCodes.findings : exitCodes.asWanted;
   const verdict = `${countText(backups.length, "backup")} in ${store.location}.`;
   if (options.json === true) {
     const details = { store: store.location, backups, unreadable: stored.unreadable, journal };

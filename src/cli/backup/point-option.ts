@@ -1,7 +1,7 @@
 // Parses the times and backup names that commands accept, such as `--at 14:02`.
 
 import type { PointRequest } from "../../backup/journal-point";
-import { policyRecordSchema } from "../../backup/policy-record";
+import { isBackupId } from "../../backup/policy-record";
 import { inputError } from "../../core/errors";
 
 const timeHint = 'use a time such as 14:02, 14:02:30, "2026-03-01 14:02", 2026-03-01T13:02:00Z or "10m ago"';
@@ -26,7 +26,7 @@ export function parseTime(text: string, nowMs: number): number {
 /** Parses "latest", the ID of a backup, or a time. */
 export function parsePoint(text: string, nowMs: number): PointRequest {
   if (text === "latest") return { kind: "latest" };
-  if (policyRecordSchema.shape.id.safeParse(text).success) return { kind: "backup", id: text };
+  if (isBackupId(text)) return { kind: "backup", id: text };
   if (/:|ago/.test(text)) return { kind: "time", atMs: parseTime(text, nowMs) };
   throw inputError(`${JSON.stringify(text)} is not a backup ID, a time or "latest"`, {
     hint: `\`quorate backup list\` shows the IDs; or ${timeHint}`,

@@ -7,14 +7,14 @@ import { findScratchPrograms, type ScratchPrograms } from "../../backup/store/re
 import { listPolicyBackups, type PolicyBackups } from "../../backup/store/repository";
 import { type Verification, verifyBackup } from "../../backup/store/verify-backup";
 import { inputError } from "../../core/errors";
-import { fault } from "../../core/finding";
+import { fault, hasFault } from "../../core/finding";
 import { runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
 import { type CommandContext, renderResult } from "../context";
 import { writeData } from "../screen";
 import { type IdentityOptions, readIdentities } from "./identity";
 import { findSite, policyOf, type SiteOptions } from "./site";
-import { findingsText, hasFault, verdictOf, verificationText } from "./verify-text";
+import { findingsText, verdictOf, verificationText } from "./verify-text";
 
 export type VerifyOptions = SiteOptions &
   IdentityOptions & {

@@ -4,7 +4,7 @@ import type { RestoreProof } from "../../backup/store/rehearse-restore";
 import type { BackupContent, Verification } from "../../backup/store/verify-backup";
 import { countText } from "../../core/count";
 import { isoTimeText } from "../../core/duration";
-import type { Finding } from "../../core/finding";
+import { type Finding, hasFault } from "../../core/finding";
 import { findingLines } from "../../core/finding-text";
 import { tableLines } from "../../core/table";
 import { cellText } from "../../objects/text/diff-text";
@@ -12,10 +12,6 @@ import { cellText } from "../../objects/text/diff-text";
 type Row = readonly [label: string, text: string];
 
 const kindsMax = 5;
-
-export function hasFault(findings: readonly Finding[]): boolean {
-  return findings.some(({ severity }) => severity === "fault");
-}
 
 export function findingsText(findings: readonly Finding[]): string {
   const lines = findings.flatMap((finding) => {

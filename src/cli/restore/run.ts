@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { privateDirectory } from "../../adapters/private-directory";
 import { pauseBeforeFiles } from "../../backup/plan/restore-files";
-import { hasRestoredData, heldClusters, whyNotRestored, withRestore } from "../../backup/plan/restore-request";
+import { hasRestoredData, whyNotRestored, withRestore } from "../../backup/plan/restore-request";
 import { withRetiredNodes } from "../../control-plane/change-members";
 import { observeSkippingHashes } from "../../control-plane/converge/round";
 import { overrideProbeTimeout } from "../../control-plane/declaration";
@@ -20,6 +20,7 @@ import { StackConfig } from "../../engine/stack-config";
 import { observedViews } from "../../etcd/assessment";
 import type { EtcdRestore } from "../../etcd/declaration";
 import { revisionHeldBy } from "../../etcd/observation";
+import { heldClusters } from "../../etcd/plan/cluster-identity";
 import { viewOf } from "../../etcd/plan/views";
 import { groupChanges } from "../../objects/diff-summary";
 import { renderRestoreCost } from "../../objects/text/diff-text";
@@ -153,7 +154,9 @@ function declare(session: ObservedSession, name: string, source: RestoreData, co
   const { file, sha256, keys } = source;
   const held = observedViews(session.views).map(({ etcd }) => revisionHeldBy(etcd) ?? 0);
   const aboveRevision = Math.max(comparedRevision, ...held);
-  const rollBack = session.options.rollBack === true && { replacesClusters: [...heldClusters(session.views)] };
+  const rollBack = session.options.rollBack === true && {
+    replacesClusters: heldClusters(observedViews(session.views)).toSorted(),
+  };
   return { name, source: { kind: "snapshot", file, sha256, revision: keys.revision, aboveRevision, ...rollBack } };
 }
 

@@ -2,7 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { policyRecordSchema } from "../../backup/policy-record";
+import { isBackupId } from "../../backup/policy-record";
 import { inputError } from "../../core/errors";
 import type { SalvageBackup } from "../../etcd-data/salvage/backup";
 import { openSnapshot, verifySnapshotHash } from "../../etcd-data/snapshot";
@@ -22,8 +22,7 @@ export async function openBackup(
   name: string,
   options: SalvageOptions,
 ): Promise<OpenedBackup> {
-  if (name === "latest" || policyRecordSchema.shape.id.safeParse(name).success)
-    return openStored(context, name, options);
+  if (name === "latest" || isBackupId(name)) return openStored(context, name, options);
   const path = resolve(context.cwd, options.cwd ?? ".", name);
   if (!existsSync(path))
     throw inputError(`${path} does not exist`, {

@@ -2,7 +2,7 @@
 
 import { accessSync, constants, existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { policyRecordSchema } from "../../backup/policy-record";
+import { isBackupId } from "../../backup/policy-record";
 import { inputError } from "../../core/errors";
 import { readUserText } from "../../core/user-file";
 import { verifySnapshotHash } from "../../etcd-data/snapshot";
@@ -68,7 +68,7 @@ function readSource({ from, at }: UndeleteOptions, file: string | undefined): So
   }
   if (from === undefined) return { kind: "automatic" };
   if (from === "history" || from === "backup") return { kind: from };
-  if (from !== "wal" && !policyRecordSchema.shape.id.safeParse(from).success)
+  if (from !== "wal" && !isBackupId(from))
     throw inputError(`${JSON.stringify(from)} is not a source`, {
       hint: "use history, backup, wal, or an ID from `quorate backup list`; for a file, use --snapshot",
     });

@@ -127,6 +127,11 @@ export function pairsOf(file: BoltFile, tree: Tree, options: WalkOptions = {}): 
   return [...leavesOf(file, tree, options)].flatMap(leafPairs).map(({ key, value }) => ({ key, value }));
 }
 
+/** Checks whether each key is higher than the one before it, as in an intact bucket. */
+export function isAscending(pairs: readonly Pair[]): boolean {
+  return pairs.every(({ key }, index) => (pairs[index - 1]?.key.compare(key) ?? -1) < 0);
+}
+
 /** Returns the top-level buckets by name (latin1). etcd has no nested buckets. */
 export function bucketsOf(file: BoltFile, meta: Meta, options: WalkOptions = {}): ReadonlyMap<string, Tree> {
   const buckets = new Map<string, Tree>();

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { type BoltFile, openBoltFile } from "../bolt/file";
 import type { Meta } from "../bolt/meta";
 import type { Pair } from "../bolt/page";
-import { bucketsOf, pairsOf, type Tree } from "../bolt/tree";
+import { bucketsOf, isAscending, pairsOf, type Tree } from "../bolt/tree";
 import type { FileValues } from "../wal/file-values";
 import { appliedIndexIn, type Buckets, compactionIn } from "./buckets";
 import { type DatabaseRecord, KeyRecords } from "./key-records";
@@ -80,8 +80,7 @@ function readTransaction(file: BoltFile, meta: Meta | undefined, values: FileVal
     if (name === "key") continue;
     const problemsBefore = problems.length;
     const pairs = pairsOf(file, tree, { onDamage });
-    if (pairs.some(({ key }, index) => (pairs[index - 1]?.key.compare(key) ?? -1) >= 0))
-      problems.push("the keys of a bucket are out of order");
+    if (!isAscending(pairs)) problems.push("the keys of a bucket are out of order");
     if (problems.length === problemsBefore) buckets.set(name, pairs);
   }
   const records = new KeyRecords(file, values);

@@ -38,6 +38,11 @@ export function identifyCluster(
   return { id: lastClusterId, origin: "recorded", isAccepted: false };
 }
 
+/** Returns the ID of each cluster that has data on the nodes. */
+export function heldClusters(views: readonly ObservedView[]): readonly MemberId[] {
+  return [...new Set(views.flatMap(({ etcd }) => clusterHeldBy(etcd) ?? []))];
+}
+
 /**
  * Returns the clusters on the nodes that a rollback discards. Returns none unless the restore names every one of them, because the operator
  * may not know of the others. A restore that is left over from an earlier outage discards nothing.
@@ -51,7 +56,7 @@ export function replacedClusters(
   if (source?.kind !== "snapshot" || source.replacesClusters === undefined || isRestoreLeftOver(etcd, history))
     return [];
   const named = source.replacesClusters.map(parseHexId);
-  const held = [...new Set(views.flatMap((view) => clusterHeldBy(view.etcd) ?? []))];
+  const held = heldClusters(views);
   const isReplaced = (id: MemberId): boolean => named.includes(id) && !restoredClusterIds(etcd).includes(id);
   return held.every(isReplaced) ? held : [];
 }

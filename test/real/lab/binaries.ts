@@ -77,16 +77,19 @@ export function installKubernetes(version: string): Promise<Built | LabSkipped> 
 
 /** An openssl release from conda-forge. The program is bin/openssl. */
 export function installOpenssl(version: string): Promise<Built | LabSkipped> {
-  const directory = cacheEntry("openssl", [version, inputText("openssl.sh")]);
-  return installedBy(directory, ["openssl.sh", version, directory]);
+  return installPackage("openssl", `openssl=${version}`);
 }
 
 const backupTools = { seaweedfs: "seaweedfs=4.18", minio: "minio-server=2025.01.20.14.49.07", age: "age=1.3.1" };
 
 /** An S3 server or age from conda-forge. The programs are bin/weed, bin/minio, bin/age and bin/age-keygen. */
 export function installBackupTool(name: keyof typeof backupTools): Promise<Built | LabSkipped> {
-  const directory = cacheEntry(name, [backupTools[name], inputText("conda-package.sh")]);
-  return installedBy(directory, ["conda-package.sh", backupTools[name], directory]);
+  return installPackage(name, backupTools[name]);
+}
+
+function installPackage(name: string, spec: string): Promise<Built | LabSkipped> {
+  const directory = cacheEntry(name, [spec, inputText("conda-package.sh")]);
+  return installedBy(directory, ["conda-package.sh", spec, directory]);
 }
 
 async function installedBy(directory: string, command: readonly [string, ...string[]]): Promise<Built | LabSkipped> {

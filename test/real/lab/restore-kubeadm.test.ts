@@ -4,6 +4,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
 import { chooseCases } from "../../matrix";
+import { skip } from "../../skip";
 import { useS3 } from "../etcd/s3-server";
 import { declare } from "./etcd-project";
 import { declareStackedEtcd, kubeadmProject } from "./kubeadm-etcd";
@@ -70,8 +71,7 @@ for (const { name, nodes } of chooseCases("quorate restore on kubeadm", sizes, (
 
     if (nodes === 3)
       it("refuses a rollback if a node's encryption key has been replaced since the backup", async function () {
-        // The old release's lab does not encrypt.
-        if (lab.release === "1.33") this.skip();
+        if (lab.release === "1.33") skip(this, "the 1.33 lab does not encrypt Secrets");
         const secret = Buffer.alloc(32, 1).toString("base64");
         await lab.hosts[1]?.run(
           `sed -i -E 's#(secret"?: *"?)[A-Za-z0-9+/=]+#\\1${secret}#' /etc/kubernetes/enc/enc.yaml`,
