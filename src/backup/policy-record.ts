@@ -51,7 +51,7 @@ export const policyRecordSchema = z.object({
     .describe("The age public keys that the files are encrypted to. Empty if not encrypted."),
   files: z.array(fileSchema).min(1),
   encryption: z.array(encryptionUseSchema).describe("How the API server has encrypted values in the snapshot."),
-  missingNodes: z.array(z.string()).describe("Declared nodes whose files could not be archived."),
+  missingNodes: z.array(z.string()).describe("Declared nodes whose files could not all be archived."),
 });
 
 export type PolicyRecord = Readonly<z.infer<typeof policyRecordSchema>>;

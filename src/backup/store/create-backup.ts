@@ -13,7 +13,7 @@ import type { Clock } from "../../core/clock";
 import { inputError, invariantError, isRecoveryError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import { openSnapshot } from "../../etcd-data/snapshot";
-import type { NodeObservation } from "../../nodes/observation";
+import { type NodeObservation, valueIn } from "../../nodes/observation";
 import { type EncryptionKeys, keyStatus, surveyEncryption } from "../../objects/encryption";
 import type { ObjectStore } from "../object-store";
 import { isFromFuture } from "../plan/backup";
@@ -100,8 +100,7 @@ export async function createBackup(request: BackupRequest): Promise<CreatedBacku
   }
   // Nothing is removed if this fails, because the store may have written the record before the connection was lost.
   await putRecord(store, record);
-  const failed = archives.filter((archive) => archive.kind === "failed");
-  const nodeFailures = failed.map(({ node, message }) => ({ node, message }));
+  const nodeFailures = failuresOf(archives);
   return { record, nodeFailures, ...(isComplete(record) ? await prune(request) : { pruned: [] }) };
 }
 
@@ -122,9 +121,16 @@ function archiveNodes(
     observations.map(async (observation): Promise<NodeArchive> => {
       const { node } = observation;
       if (observation.kind === "unreachable") return { kind: "failed", node, message: observation.message };
-      return archiveNode(nodes, collectNodeFiles(layout, node, observations), directory);
+      const archive = await archiveNode(nodes, collectNodeFiles(layout, node, observations), directory);
+      if (archive.kind === "failed" || valueIn(observation.manifests) !== undefined) return archive;
+      // The archive is still stored, because it has the CA keys.
+      return { ...archive, message: "the manifests could not be read, so files that they name may be missing" };
     }),
   );
+}
+
+function failuresOf(archives: readonly NodeArchive[]): CreatedBackup["nodeFailures"] {
+  return archives.flatMap(({ node, message }) => (message === undefined ? [] : [{ node, message }]));
 }
 
 /** Stores the archives, waits for the snapshot's upload, and returns the record. */
@@ -147,7 +153,7 @@ async function storeFiles(
     files.push({ ...archive, role: "files", node, paths: [...paths] });
   }
   const keys = archived.flatMap((archive) => archive.keys);
-  const missingNodes = archives.filter(({ kind }) => kind === "failed").map(({ node }) => node);
+  const missingNodes = failuresOf(archives).map(({ node }) => node);
   const takenAt = new Date(snapshot.takenAtMs).toISOString();
   const header = { version: policyRecordVersion, id, takenAt, clusterId, etcdVersion } as const;
   return { ...header, ...describeSnapshot(file, keys), recipients, files, missingNodes };

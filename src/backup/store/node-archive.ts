@@ -20,6 +20,8 @@ export type NodeArchive =
       /** The absolute paths in the archive, without the contents of directories. */
       readonly paths: readonly string[];
       readonly keys: EncryptionKeys;
+      /** Why the archive may lack files. */
+      readonly message?: string;
     }
   | { readonly kind: "failed"; readonly node: string; readonly message: string };
 

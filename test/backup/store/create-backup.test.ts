@@ -11,6 +11,7 @@ import { listPolicyBackups } from "../../../src/backup/store/repository";
 import type { BackupPolicy } from "../../../src/control-plane/backup-policy";
 import { inputError, type RecoveryError } from "../../../src/core/errors";
 import type { JsonObject } from "../../../src/core/json";
+import { unknown } from "../../../src/nodes/observation";
 import { controlPlane } from "../../builders";
 import { change, declare, healthyViews, id, lose, membership, status } from "../../etcd/plan/builders";
 import { keyValue } from "../../etcd-data/key-spaces";
@@ -76,6 +77,18 @@ describe("createBackup", function () {
     nodes.views = lose(nodes.views, "cp-1");
     const { record, nodeFailures } = await create();
     expect([record.missingNodes, nodeFailures.map(({ node }) => node)]).to.deep.equal([["cp-1"], ["cp-1"]]);
+    expect(await storedIds()).to.have.length(2);
+  });
+
+  it("stores a node's files but calls the backup incomplete if its manifests are unknown", async () => {
+    await create();
+    const observe = async (node: string) => {
+      const observation = await nodes.access.observe(node);
+      return node === "cp-2" ? { ...observation, manifests: unknown("timed out") } : observation;
+    };
+    const { record, nodeFailures } = await create({ nodes: { ...nodes.access, observe } });
+    expect([record.missingNodes, nodeFailures.map(({ node }) => node)]).to.deep.equal([["cp-2"], ["cp-2"]]);
+    expect(record.files.map(({ name }) => name)).to.include("files-cp-2.tar.gz");
     expect(await storedIds()).to.have.length(2);
   });
 
