@@ -62,7 +62,9 @@ export const backupPolicySchema = z
     extraPaths: z
       .array(absolutePath)
       .optional()
-      .describe("Paths to archive from each node, besides those that its manifests, units and kubelet refer to."),
+      .describe(
+        "More paths to archive from each node. Files that its manifests, units and kubelet name are always archived.",
+      ),
   })
   .meta({ id: "BackupPolicy", description: "The settings of `quorate backup`, `restore`, `undelete` and `salvage`." });
 

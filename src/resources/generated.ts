@@ -636,7 +636,7 @@ export interface BackupPolicyArgs {
   readonly recipients: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** How long to keep backups. Default: hourly for 24 hours, daily for 7 days and weekly for 4 weeks. */
   readonly keep?: pulumi.Input<BackupRetentionArgs>;
-  /** Paths to archive from each node, besides those that its manifests, units and kubelet refer to. */
+  /** More paths to archive from each node. Files that its manifests, units and kubelet name are always archived. */
   readonly extraPaths?: pulumi.Input<readonly pulumi.Input<string>[]>;
 }
 

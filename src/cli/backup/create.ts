@@ -11,7 +11,7 @@ interface CreateOptions extends SiteOptions {
 
 export function register(parent: Command, context: CommandContext): void {
   withSite(parent.command("create").description("take a backup of etcd and of the control-plane nodes' files"))
-    .option("--accept-older", "back up etcd even if its revision is lower than that of the newest backup")
+    .option("--accept-older", "back up etcd even if the newest backup has a higher revision")
     .option("-j, --json", "print output as JSON")
     .addHelpText(
       "after",

@@ -1,5 +1,5 @@
-// Works out what a restore does to the objects. It compares the source with the newest data at hand: that of a member which still
-// responds, or else the newest state in the backup store.
+// Works out what a restore does to the objects. It compares the source with the data of the newest member that still
+// responds, or else with the newest state in the backup store.
 
 import { createWriteStream } from "node:fs";
 import { join } from "node:path";

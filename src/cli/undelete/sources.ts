@@ -109,7 +109,7 @@ export async function openWal(
       continue;
     }
     const warnings = [
-      "the log has only the objects that were written in its last 5 files, including those that were deleted on purpose",
+      "the log has only the objects written in its last 5 files, and includes objects that were deleted on purpose",
       "an object may come back with a change that the API server had rejected; check each one",
     ];
     const objects = indexVersions(walPuts(into, "/"), cluster.options);

@@ -14,7 +14,7 @@ export interface Candidate {
 export interface Candidates {
   /** Includes deletions, and the keys with the doubts "lost" and "deleted-or-lost". */
   readonly keys: Map<string, Candidate>;
-  /** The database's holes, and those that the comparison with the backup has shown. */
+  /** The database's holes, and the holes found by comparing it with the backup. */
   readonly holes: readonly RevisionRange[];
 }
 

@@ -2,7 +2,7 @@
 
 import type { RevisionRange } from "./report";
 
-/** Sorts ranges, and joins those that overlap or touch. Empty ranges are dropped. */
+/** Sorts ranges, and joins overlapping and adjacent ranges. Empty ranges are dropped. */
 export function joinRanges(ranges: readonly RevisionRange[]): readonly RevisionRange[] {
   const joined: { first: number; last: number }[] = [];
   for (const { first, last } of ranges.filter((range) => range.first <= range.last).sort((a, b) => a.first - b.first)) {

@@ -87,7 +87,7 @@ function asReplaced(member: AssessedMember, views: readonly EtcdNodeView[]): Ass
   return { ...member, state: "stale", evidence: ["the restore replaces its data", ...member.evidence.slice(0, 1)] };
 }
 
-/** Returns the state of clusters that a rollback discards. Their votes no longer count, so the plan is that of a lost quorum. */
+/** Returns the state of clusters that a rollback discards. Their votes no longer count, so the planner treats the quorum as lost. */
 function judgeReplaced(ids: readonly string[], evidence: readonly EtcdEvidence[]): EtcdClusterState {
   const summary = `the restore stops and replaces cluster ${list(ids)}`;
   return { kind: "quorum-lost", summary, evidence, isConfirmed: true, canBeStarted: false };

@@ -1,4 +1,4 @@
-// Chooses the deleted objects to bring back: those that the operator selected, those that went with them, and those that they need.
+// Chooses the deleted objects to bring back: the operator's selection, its dependents, and the objects that these need.
 
 import { objectsAt, textAt } from "../../core/json";
 import type { ObjectIdentity } from "../identify";
