@@ -11,6 +11,8 @@ import { readSnapshotResponse, readWatchResponse, revisionCall, watchRequest } f
 import { pipeTarget } from "../../etcd/probe/tls-pipe";
 import { failed } from "../../etcd/probe/tool-output";
 import { callSeconds } from "../../etcd/probe-sections";
+import { inBlocks } from "../blocks";
+import { transferBufferBytes } from "../checksum-stream";
 import type { NodeShell } from "../node-shell";
 import { releaseBuffers } from "../release-buffers";
 import { GrpcConnection } from "./grpc";
@@ -49,11 +51,10 @@ function connectionOver(grpc: GrpcConnection, node: string, timeoutSeconds: numb
   return {
     status: () => ask(statusCall, scaleLimit(callSeconds, timeoutSeconds) * 1000, false),
     committedRevision: (timeoutMs) => ask(revisionCall, timeoutMs, true),
-    snapshot: () =>
-      Readable.from(snapshotBytes(grpc.stream("Maintenance/Snapshot", Buffer.alloc(0), { silenceMs }), node), {
-        objectMode: false,
-        highWaterMark: 1024 * 1024,
-      }),
+    snapshot: () => {
+      const bytes = snapshotBytes(grpc.stream("Maintenance/Snapshot", Buffer.alloc(0), { silenceMs }), node);
+      return Readable.from(inBlocks(bytes, transferBufferBytes), { objectMode: false });
+    },
     watch: (fromRevision) => watchUpdates(grpc.stream("Watch/Watch", watchRequest(fromRevision), { staysOpen: true })),
     close: () => grpc.close(),
   };

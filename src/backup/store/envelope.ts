@@ -1,8 +1,9 @@
 // Compresses and encrypts the files of a backup, so that `age --decrypt | gunzip` opens them without Quorate.
 
-import { PassThrough, pipeline, type Readable, type Transform } from "node:stream";
-import { createGunzip, createGzip } from "node:zlib";
+import { PassThrough, pipeline, type Readable } from "node:stream";
+import { createGunzip } from "node:zlib";
 import { damagedFileError, decrypt, encrypt } from "./age";
+import { parallelGzip } from "./parallel-gzip";
 
 /** Large buffers keep zlib's thread busy while the main thread hashes and encrypts. */
 const bufferBytes = 256 * 1024;
@@ -12,7 +13,7 @@ export function sealedName(name: string, recipients: readonly string[]): string 
   return recipients.length === 0 ? `${name}.gz` : `${name}.gz.age`;
 }
 
-type Stage = Transform | ((source: AsyncIterable<Buffer>) => AsyncIterable<Buffer>);
+type Stage = (source: AsyncIterable<Buffer>) => AsyncIterable<Buffer>;
 
 /** Pipes a source through stages. The result fails with the first error, and destroying it also destroys the source. */
 function through(source: Readable, stages: readonly Stage[]): Readable {
@@ -26,8 +27,8 @@ function through(source: Readable, stages: readonly Stage[]): Readable {
 
 /** Compresses with gzip's default level, then encrypts to the recipients, if there are any. Errors of `plain` pass through. */
 export function seal(plain: Readable, recipients: readonly string[]): Readable {
-  const gzip = createGzip({ chunkSize: bufferBytes });
-  return through(plain, recipients.length === 0 ? [gzip] : [gzip, (source) => encrypt(source, recipients)]);
+  if (recipients.length === 0) return through(plain, [parallelGzip]);
+  return through(plain, [parallelGzip, (source) => encrypt(source, recipients)]);
 }
 
 /** Reverses `seal`. The file is decrypted if `name` ends in .age. The result fails with a RecoveryError for damage or a wrong key. */

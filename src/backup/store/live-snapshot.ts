@@ -1,11 +1,10 @@
 // Saves a snapshot of the running cluster on this machine. It tries each healthy member in turn, through etcd's API if the node allows
 // that, and otherwise with etcdctl on the node.
 
-import { rmSync } from "node:fs";
+import { createWriteStream, openSync, rmSync } from "node:fs";
 import type { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { ChecksumStream } from "../../adapters/checksum-stream";
-import { SyncedFileStream } from "../../adapters/synced-file-stream";
 import { systemClock } from "../../adapters/system-clock";
 import { observeSkippingHashes } from "../../control-plane/converge/round";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
@@ -170,7 +169,8 @@ async function download(snapshot: Readable, { intoPath, signal, share }: Source)
   };
   try {
     rmSync(intoPath, { force: true });
-    const file = new SyncedFileStream(intoPath);
+    // Opened at once, because `share` reads it. It is a temporary file, so it is not synced.
+    const file = createWriteStream(intoPath, { fd: openSync(intoPath, "wx", 0o600) });
     const written = pipeline(snapshot, sums, file, signal === undefined ? {} : { signal }).then(verify);
     share(written);
     await written;

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { PassThrough, Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
-import { gunzipSync, gzipSync } from "node:zlib";
+import { gunzipSync, gzipSync, inflateRawSync } from "node:zlib";
 import { Decrypter, Encrypter, generateHybridIdentity, identityToRecipient } from "age-encryption";
 import { expect } from "chai";
 import * as fc from "fast-check";
@@ -40,22 +40,35 @@ describe("the envelope of a backup's files", () => {
 
   it("opens with the key of any recipient, including a post-quantum one", async () => {
     const [other, stranger, hybrid] = [await newKey(), await newKey(), await generateHybridIdentity()];
-    const stored = await buffer(seal(Readable.from(["data"]), [key.recipient, other.recipient]));
+    const stored = await buffer(seal(Readable.from([Buffer.from("data")]), [key.recipient, other.recipient]));
     expect(String(await opened(stored, "a.age", [stranger.identity, other.identity]))).to.equal("data");
-    const postQuantum = await buffer(seal(Readable.from(["data"]), [await identityToRecipient(hybrid)]));
+    const postQuantum = await buffer(seal(Readable.from([Buffer.from("data")]), [await identityToRecipient(hybrid)]));
     expect(String(await opened(postQuantum, "a.age", [hybrid]))).to.equal("data");
   });
 
   it("is plain gzip without recipients", async () => {
-    expect(String(gunzipSync(await buffer(seal(Readable.from(["data"]), []))))).to.equal("data");
+    expect(String(gunzipSync(await buffer(seal(Readable.from([Buffer.from("data")]), []))))).to.equal("data");
     expect(String(await opened(gzipSync("data"), "db.gz", []))).to.equal("data");
   });
+
+  const block = 1024 * 1024;
+  for (const bytes of [0, 1, block - 1, block, block + 1, 5 * block + 7]) {
+    it(`compresses ${bytes} bytes into one gzip member that is about as small as zlib's`, async () => {
+      const plain = Buffer.alloc(bytes, randomBytes(20_001));
+      for (const chunkBytes of [33_333, 3 * block + 1]) {
+        const stored = await buffer(seal(streamOf(plain, chunkBytes), []));
+        expect(gunzipSync(stored).equals(plain)).to.equal(true);
+        expect(inflateRawSync(stored.subarray(10, -8)).equals(plain)).to.equal(true);
+        expect(stored.length).to.be.at.most(1.05 * gzipSync(plain).length + 10);
+      }
+    });
+  }
 
   it("explains a missing key, a wrong key, a mistyped recipient, and foreign or truncated files", async () => {
     const stored = await sealed(randomBytes(3 * chunk));
     await expectRejection(opened(stored, "db.gz.age", []), "input");
     await expectRejection(opened(stored, "db.gz.age", [(await newKey()).identity]), "input");
-    await expectRejection(buffer(seal(Readable.from(["data"]), ["age1mistyped"])), "input");
+    await expectRejection(buffer(seal(Readable.from([Buffer.from("data")]), ["age1mistyped"])), "input");
     await expectRejection(opened(gzipSync("data")), "input");
     await expectRejection(opened(stored, "db.gz"), "input");
     await expectRejection(opened(stored.subarray(0, 50)), "input");
