@@ -1,7 +1,7 @@
 // Inputs that are always secret, even if the program does not mark them. The plugin must mark them itself, because generated SDKs do not
 // mark nested fields and Pulumi YAML programs mark nothing.
 
-import { isJsonList, isJsonObject, type JsonObject, type JsonValue, mapValues } from "../core/json";
+import { isJsonList, isJsonObject, type JsonObject, type JsonValue, mapValues, parsedJson } from "../core/json";
 import { secretSignature, signatureKey } from "../wire/signatures";
 
 /** The names of the secret inputs, at any depth. The schemas mark them as `secret`. */
@@ -19,4 +19,23 @@ export function markKnownSecrets(properties: JsonObject): JsonObject {
 function markWithin(value: JsonValue): JsonValue {
   if (isJsonList(value)) return value.map(markWithin);
   return isJsonObject(value) ? markKnownSecrets(value) : value;
+}
+
+/** Checks whether a config value is a secret input or contains one. Pulumi passes a structured value as JSON text. */
+export function hasCredential(name: string, text: string): boolean {
+  return secretInputs.has(name) || containsSecretInput(parsedJson(text) as JsonValue | undefined);
+}
+
+function containsSecretInput(value: JsonValue | undefined): boolean {
+  if (value === undefined) return false;
+  if (isJsonList(value)) return value.some(containsSecretInput);
+  if (!isJsonObject(value)) return false;
+  return Object.entries(value).some(([name, inner]) => secretInputs.has(name) || containsSecretInput(inner));
+}
+
+/** Marks the config values that hold credentials. The engine copies all `quorate:` config into the default provider's state. */
+export function markConfigSecrets(config: JsonObject): JsonObject {
+  return mapValues(config, (value, name) =>
+    typeof value === "string" && hasCredential(name, value) ? { [signatureKey]: secretSignature, value } : value,
+  );
 }

@@ -19,7 +19,7 @@ import { diffResponse } from "./diff-response";
 import type { EngineLog } from "./engine-log";
 import { refuse, unary } from "./grpc-handlers";
 import { initFailedError } from "./init-failed";
-import { markKnownSecrets } from "./known-secrets";
+import { markConfigSecrets, markKnownSecrets } from "./known-secrets";
 import {
   hasSecretAt,
   isUnder,
@@ -82,7 +82,9 @@ class Provider {
       getPluginInfo: unary(async () => new PluginInfo().setVersion(this.options.version)),
       // Pulumi passes every `quorate:` config key to the plugin named quorate. The Pulumi project is also named quorate, so the project's
       // config keys arrive here too and must be accepted.
-      checkConfig: unary(async (request: wire.CheckRequest) => new wire.CheckResponse().setInputs(request.getNews())),
+      checkConfig: unary(async (request: wire.CheckRequest) =>
+        new wire.CheckResponse().setInputs(structOf(markConfigSecrets(propertiesOf(request.getNews())))),
+      ),
       diffConfig: unary(async () => new wire.DiffResponse()),
       configure: unary((request: wire.ConfigureRequest) => this.configure(request)),
       cancel: unary(() => this.cancel()),

@@ -1,11 +1,11 @@
 // Adds the `pulumi preview --json` fields to a deployment's result: config, diagnostics, duration and changeSummary.
 
-import { isJsonList, isJsonObject, type JsonValue, mapValues, parsedJson } from "../../core/json";
+import { mapValues } from "../../core/json";
 import type { DeploymentResult } from "../../engine/deployment";
 import type { EngineEvent } from "../../engine/events";
 import type { FoundStack } from "../../engine/stack";
 import { StackConfig } from "../../engine/stack-config";
-import { secretInputs } from "../../provider/known-secrets";
+import { hasCredential } from "../../provider/known-secrets";
 import type { OldFields } from "../../reports/old-fields";
 
 const masked = "[secret]";
@@ -44,16 +44,6 @@ export class PulumiFields {
 function maskedConfig(config: StackConfig): Record<string, string> {
   const { values, secretKeys } = config.decrypt({ decrypt: () => masked });
   return mapValues(values, (value, key) => {
-    const isCredential =
-      secretInputs.has(key.slice(key.indexOf(":") + 1)) ||
-      containsCredential(parsedJson(value) as JsonValue | undefined);
-    return secretKeys.includes(key) || isCredential ? masked : value;
+    return secretKeys.includes(key) || hasCredential(key.slice(key.indexOf(":") + 1), value) ? masked : value;
   });
-}
-
-function containsCredential(value: JsonValue | undefined): boolean {
-  if (value === undefined) return false;
-  if (isJsonList(value)) return value.some(containsCredential);
-  if (!isJsonObject(value)) return false;
-  return Object.entries(value).some(([name, inner]) => secretInputs.has(name) || containsCredential(inner));
 }
