@@ -1,27 +1,23 @@
 // Writes a backup's files to the nodes under the stack's lock, and records that in the stack's history.
 
-import { systemClock } from "../../adapters/system-clock";
 import { applyFileSteps, type FileStep } from "../../backup/converge/restore-files";
 import { renderPkiStep } from "../../certificates/text/step-command";
 import { renderStepLine } from "../../control-plane/text/plan-text";
 import { countText } from "../../core/count";
 import type { StepOutcome } from "../../core/step";
-import { takeLock } from "../../engine/lock";
 import { eventEntry } from "../../provider/control-plane-record";
-import { endEntry, openRecorder, openRun, runDirectoryVariable, stepTitle } from "../../provider/run-recorder";
-import { saveRun } from "../engine/run-history";
-import { RunLog } from "../engine/run-log";
+import { endEntry, stepTitle } from "../../provider/run-recorder";
+import { type RecordedRun, withRecordedRun } from "../engine/recorded-run";
 import type { RestoreSession } from "./session";
 
 /** @throws RecoveryError if a node does not get its files. */
-export async function putFiles({ stack, site, nodes, print }: RestoreSession, steps: readonly FileStep[]) {
-  const lock = takeLock(stack.backend, stack.project.name, stack.name);
-  const log = new RunLog(`${stack.name} of ${stack.project.name}`);
-  const [type = "", name = ""] = site.resource.split(" ");
-  const began = { urn: site.resource, type, name, phase: "converge" } as const;
-  const record = openRecorder(openRun(log.environment[runDirectoryVariable] ?? ""), began, systemClock(), site.mask);
-  const save = (succeeded: boolean, isOver: boolean, id?: string): string =>
-    saveRun(stack, "restore-files", log.read({ succeeded, isCancelled: false }), isOver, id);
+export function putFiles(session: RestoreSession, steps: readonly FileStep[]): Promise<void> {
+  const run = (recorded: RecordedRun): Promise<void> => applySteps(session, steps, recorded);
+  return withRecordedRun(session.context, session.stack, { command: "restore-files", run });
+}
+
+async function applySteps({ site, nodes, print }: RestoreSession, steps: readonly FileStep[], run: RecordedRun) {
+  const record = run.openRecord(site.resource, site.mask);
   const onStart = (step: FileStep): void => {
     if (step.kind !== "deliverPki") {
       print(renderStepLine(step));
@@ -37,17 +33,9 @@ export async function putFiles({ stack, site, nodes, print }: RestoreSession, st
     if (outcome.kind === "done") record.add({ kind: "step-ended", outcome: "done", message: "" });
     else record.add({ kind: "step-ended", outcome: "failed", message: outcome.message });
   };
-  // Record the run before the first change, so that it is in the history even if the process is killed.
-  const id = save(false, false);
-  let succeeded = false;
   try {
-    print(...lock.notes);
     await applyFileSteps(steps, nodes, { onStart, onEnd });
-    succeeded = true;
   } finally {
     record.add(endEntry({ blockers: [], reasons: [], findings: [], plan: [] }));
-    save(succeeded, true, id);
-    log.close();
-    lock.release();
   }
 }

@@ -1,6 +1,5 @@
 // Implements `quorate undo`: shows what would be restored, asks for confirmation, restores it and records the run in the history.
 
-import { systemClock } from "../../adapters/system-clock";
 import type { ConvergeResult } from "../../control-plane/converge/round";
 import { plannedSteps } from "../../control-plane/plan/planned-steps";
 import { findingsOf } from "../../control-plane/text/findings";
@@ -9,18 +8,17 @@ import type { Blocker } from "../../core/blocker";
 import { countText } from "../../core/count";
 import { nextStepLine, renderBlocker } from "../../core/finding-text";
 import { quoteWord } from "../../core/quote";
-import { takeLock } from "../../engine/lock";
 import { type OpenStack, openStack } from "../../engine/stack";
 import { isManifestDrift } from "../../nodes/drift";
 import { reasonsOf, unresolvedOf } from "../../provider/control-plane-outputs";
 import { eventEntry } from "../../provider/control-plane-record";
 import { repairOutcome } from "../../provider/resource";
-import { endEntry, openRecorder, openRun, runDirectoryVariable } from "../../provider/run-recorder";
+import { endEntry } from "../../provider/run-recorder";
 import { runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
 import { type CommandContext, commandName, confirm, listenForInterrupts, locate, renderResult } from "../context";
-import { findRun, saveRun } from "../engine/run-history";
-import { RunLog } from "../engine/run-log";
+import { type RecordedRun, withRecordedRun } from "../engine/recorded-run";
+import { findRun } from "../engine/run-history";
 import type { UndoOptions } from "./options";
 import { chooseManifests } from "./replaced-manifests";
 import { applyManifestRollback, type ManifestRollback, planManifestRollback } from "./rollback";
@@ -97,48 +95,39 @@ async function restoreAll(
   notify: (note: string) => void,
   print: (line: string) => void,
 ): Promise<UndoOutcome> {
-  const lock = takeLock(stack.backend, stack.project.name, stack.name);
-  lock.notes.forEach(notify);
-  const log = new RunLog(`${stack.name} of ${stack.project.name}`);
   const { signal, stop } = listenForInterrupts(context);
-  const failures: string[] = [];
-  const refused: Blocker[] = [];
-  let hasChanged = false;
-  const result = () => ({ succeeded: failures.length === 0, isCancelled: signal.aborted });
-  // Record the run before the first change, so that it is in the history even if the process is killed.
-  const id = saveRun(stack, "undo", log.read({ succeeded: false, isCancelled: false }), false);
-  try {
+  const run = async (recorded: RecordedRun): Promise<UndoOutcome> => {
+    const failures: string[] = [];
+    const refused: Blocker[] = [];
+    let hasChanged = false;
     for (const rollback of rollbacks) {
-      const { reasons, plan, applied } = await restoreControlPlane(rollback, log, notify, print, () => signal.aborted);
+      const { reasons, plan, applied } = await restoreControlPlane(
+        rollback,
+        recorded,
+        notify,
+        print,
+        () => signal.aborted,
+      );
       failures.push(...reasons);
       refused.push(...plan.blockers);
       hasChanged ||= applied.length > 0;
     }
-    return { id, failures, blockers: hasChanged ? [] : refused };
-  } catch (error) {
-    log.recordFailure(error);
-    failures.push("the undo did not finish");
-    throw error;
-  } finally {
-    saveRun(stack, "undo", log.read(result()), true, id);
-    log.close();
-    stop();
-    lock.release();
-  }
+    return { id: recorded.id, failures, blockers: hasChanged ? [] : refused };
+  };
+  const hasSucceeded = ({ failures }: UndoOutcome): boolean => failures.length === 0;
+  return withRecordedRun(context, stack, { command: "undo", signal, run, hasSucceeded }).finally(stop);
 }
 
 /** Restores one control plane's manifests. `reasons` has one sentence for each remaining problem. */
 async function restoreControlPlane(
   rollback: ManifestRollback,
-  log: RunLog,
+  run: RecordedRun,
   notify: (note: string) => void,
   print: (line: string) => void,
   isCancelled: () => boolean,
 ): Promise<ConvergeResult & { readonly reasons: readonly string[] }> {
   const { resource, controlPlane, secrets, mask } = rollback;
-  const [type = "", name = ""] = resource.split(" ");
-  const began = { urn: resource, type, name, phase: "converge" } as const;
-  const record = openRecorder(openRun(log.environment[runDirectoryVariable] ?? ""), began, systemClock(), mask);
+  const record = run.openRecord(resource, mask);
   const result = await applyManifestRollback(rollback, notify, isCancelled, (event) => {
     record.add(eventEntry(event, controlPlane, secrets));
     if (event.kind === "step-started") print(renderStepLine(event.step));

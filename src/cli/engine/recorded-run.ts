@@ -1,0 +1,63 @@
+// Runs a change that does not go through the engine, such as an undo, under the stack's lock, and records it in the stack's history.
+
+import { systemClock } from "../../adapters/system-clock";
+import { takeLock } from "../../engine/lock";
+import type { FoundStack } from "../../engine/stack";
+import { openRecorder, openRun, runDirectoryVariable } from "../../provider/run-recorder";
+import type { CommandContext } from "../context";
+import { saveRun } from "./run-history";
+import { RunLog } from "./run-log";
+
+export interface RecordedRun {
+  /** The run's ID in the history. */
+  readonly id: string;
+  /** Opens the record of a resource, given as its type and name. */
+  openRecord(resource: string, mask: (text: string) => string): ReturnType<typeof openRecorder>;
+  /** Saves what has been recorded so far. */
+  save(): void;
+}
+
+interface RunRequest<Result> {
+  readonly command: Parameters<typeof saveRun>[1];
+  readonly signal?: AbortSignal;
+  readonly run: (run: RecordedRun) => Promise<Result>;
+  /** Default: the run has succeeded unless it throws. */
+  readonly hasSucceeded?: (result: Result) => boolean;
+}
+
+/** @throws RecoveryError "locked" if another command is changing the stack. */
+export async function withRecordedRun<Result>(
+  context: Pick<CommandContext, "stderr">,
+  stack: FoundStack,
+  { command, signal, run, hasSucceeded = () => true }: RunRequest<Result>,
+): Promise<Result> {
+  const lock = takeLock(stack.backend, stack.project.name, stack.name);
+  for (const note of lock.notes) context.stderr.write(`${note}\n`);
+  const log = new RunLog(`${stack.name} of ${stack.project.name}`);
+  let succeeded = false;
+  let id: string | undefined;
+  const save = (isOver: boolean): string =>
+    saveRun(stack, command, log.read({ succeeded, isCancelled: signal?.aborted === true }), isOver, id);
+  const openRecord: RecordedRun["openRecord"] = (resource, mask) => {
+    const [type = "", name = ""] = resource.split(" ");
+    const began = { urn: resource, type, name, phase: "converge" } as const;
+    return openRecorder(openRun(log.environment[runDirectoryVariable] ?? ""), began, systemClock(), mask);
+  };
+  try {
+    // Saved before the first change, so that the run is in the history even if the process is killed.
+    id = save(false);
+    const result = await run({ id, openRecord, save: () => void save(false) });
+    succeeded = hasSucceeded(result);
+    return result;
+  } catch (error) {
+    log.recordFailure(error);
+    throw error;
+  } finally {
+    try {
+      if (id !== undefined) save(true);
+    } finally {
+      log.close();
+      lock.release();
+    }
+  }
+}
