@@ -2,14 +2,13 @@
 
 import { createReadStream } from "node:fs";
 import { posix } from "node:path";
-import { pipeline } from "node:stream/promises";
-import { extract } from "tar-stream";
 import { inputError } from "../../core/errors";
 import type { JsonObject } from "../../core/json";
 import { encryptionFlag } from "../../nodes/encryption";
 import { parseManifest } from "../../nodes/manifest-reader";
 import { commandLineOf, containersIn, flagOf, hostPathOf } from "../../nodes/pod";
 import { type EncryptionKeys, isEncryptionConfig, parseEncryptionConfig } from "../../objects/encryption";
+import { readTarEntries } from "./tar-entries";
 
 /** Absolute path on the node -> content. */
 export type ArchivedFiles = ReadonlyMap<string, Buffer>;
@@ -25,23 +24,14 @@ const linkDepthMax = 8;
 export async function readArchive(tarFile: string): Promise<ArchivedFiles> {
   const files = new Map<string, Buffer>();
   const links = new Map<string, string>();
-  const reader = extract();
-  reader.on("entry", ({ name, type, linkname, size = 0 }, content, next) => {
-    const path = posix.resolve("/", name);
-    if (type === "symlink") links.set(path, posix.resolve(posix.dirname(path), linkname ?? ""));
-    if (type === "link") links.set(path, posix.resolve("/", linkname ?? ""));
-    const isWanted = type === "file" && size <= fileBytesMax;
-    const chunks: Buffer[] = [];
-    content.on("data", (chunk) => isWanted && chunks.push(chunk as Buffer));
-    // The pipeline reports the same error.
-    content.on("error", () => undefined);
-    content.on("end", () => {
-      if (isWanted) files.set(path, Buffer.concat(chunks));
-      next();
-    });
-  });
   try {
-    await pipeline(createReadStream(tarFile), reader);
+    await readTarEntries(createReadStream(tarFile), (path, { type, linkname, size = 0 }) => {
+      if (type === "symlink") links.set(path, posix.resolve(posix.dirname(path), linkname ?? ""));
+      if (type === "link") links.set(path, posix.resolve("/", linkname ?? ""));
+      if (type !== "file" || size > fileBytesMax) return {};
+      const chunks: Buffer[] = [];
+      return { onData: (chunk) => chunks.push(chunk), onEnd: () => files.set(path, Buffer.concat(chunks)) };
+    });
   } catch (cause) {
     throw inputError(`cannot read the archive ${posix.basename(tarFile)}: ${(cause as Error).message}`, {
       cause,

@@ -1,15 +1,15 @@
 // Downloads the archive of one node's files, and reads what a backup's record needs to know about it.
 
 import { createReadStream, createWriteStream } from "node:fs";
-import { join, posix } from "node:path";
+import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
-import { extract } from "tar-stream";
 import type { CollectPkiStep } from "../../certificates/steps/collect-pki";
 import type { NodeAccess } from "../../control-plane/node-access";
 import type { EncryptionKeys } from "../../objects/encryption";
 import { outermostPaths } from "../plan/files";
 import { encryptionKeysIn, readArchive } from "./file-archive";
+import { readTarEntries } from "./tar-entries";
 
 export type NodeArchive =
   | {
@@ -45,10 +45,6 @@ export async function archiveNode(nodes: NodeAccess, step: CollectPkiStep, direc
 
 async function entriesOf(tarFile: string): Promise<readonly string[]> {
   const paths: string[] = [];
-  const reader = extract().on("entry", ({ name }, content, next) => {
-    paths.push(posix.resolve("/", name));
-    content.on("end", next).resume();
-  });
-  await pipeline(createReadStream(tarFile), reader);
+  await readTarEntries(createReadStream(tarFile), (path) => ({ onEnd: () => paths.push(path) }));
   return paths;
 }
