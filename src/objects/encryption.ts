@@ -4,7 +4,7 @@ import { createDecipheriv } from "node:crypto";
 import { inputError } from "../core/errors";
 import { isJsonObject, type JsonObject, objectsAt, textAt } from "../core/json";
 import { parseYamlText } from "../core/yaml-text";
-import type { KeySpace } from "../etcd-data/key-space";
+import type { KeySpace, KeyValue } from "../etcd-data/key-space";
 import { decodeObject, startsWith } from "./decode";
 
 const providers = ["aescbc", "aesgcm", "secretbox"] as const;
@@ -99,26 +99,40 @@ interface Sample {
   readonly value: Buffer;
 }
 
-/** Groups the encrypted values by prefix, in one pass. */
-export function surveyEncryption(keySpace: KeySpace): readonly EncryptedValues[] {
-  const found = new Map<string, { values: number; oldest: Omit<Sample, "value">; newest: Omit<Sample, "value"> }>();
-  for (const { key, modRevision, value } of keySpace.entries()) {
+type Place = Omit<Sample, "value">;
+
+/** Groups the encrypted values of a key space by prefix. */
+export class EncryptionSurvey {
+  private readonly found = new Map<string, { values: number; oldest: Place; newest: Place }>();
+
+  constructor(private readonly keySpace: KeySpace) {}
+
+  add({ key, modRevision, value }: KeyValue): void {
     const prefix = encryptionPrefixOf(value);
-    if (prefix === undefined) continue;
+    if (prefix === undefined) return;
     const place = { key, modRevision };
-    const group = found.get(prefix) ?? { values: 0, oldest: place, newest: place };
+    const group = this.found.get(prefix) ?? { values: 0, oldest: place, newest: place };
     group.values += 1;
     if (modRevision < group.oldest.modRevision) group.oldest = place;
     if (modRevision > group.newest.modRevision) group.newest = place;
-    found.set(prefix, group);
+    this.found.set(prefix, group);
   }
-  const sampleAt = (place: Omit<Sample, "value">): Sample => ({
-    ...place,
-    value: Buffer.from(keySpace.get(place.key)?.value ?? []),
-  });
-  return [...found]
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([prefix, { values, oldest, newest }]) => ({ prefix, values, samples: [oldest, newest].map(sampleAt) }));
+
+  groups(): readonly EncryptedValues[] {
+    const sampleAt = (place: Place): Sample => ({
+      ...place,
+      value: Buffer.from(this.keySpace.get(place.key)?.value ?? []),
+    });
+    return [...this.found]
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .map(([prefix, { values, oldest, newest }]) => ({ prefix, values, samples: [oldest, newest].map(sampleAt) }));
+  }
+}
+
+export function surveyEncryption(keySpace: KeySpace): readonly EncryptedValues[] {
+  const survey = new EncryptionSurvey(keySpace);
+  for (const entry of keySpace.entries()) survey.add(entry);
+  return survey.groups();
 }
 
 /** Says where the key for a group of values is. A key that has the right name but does not decrypt the samples is missing. */

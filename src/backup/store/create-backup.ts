@@ -12,9 +12,8 @@ import type { NodeAccess } from "../../control-plane/node-access";
 import type { Clock } from "../../core/clock";
 import { inputError, invariantError, isRecoveryError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
-import { openSnapshot } from "../../etcd-data/snapshot";
 import { type NodeObservation, valueIn } from "../../nodes/observation";
-import { type EncryptionKeys, keyStatus, surveyEncryption } from "../../objects/encryption";
+import { keyStatus } from "../../objects/encryption";
 import type { ObjectStore } from "../object-store";
 import { isFromFuture } from "../plan/backup";
 import type { ClusterPoint } from "../plan/backup-source";
@@ -25,6 +24,7 @@ import { type LiveSnapshot, realEtcdOf, saveLiveSnapshot, throwIfCancelled } fro
 import { archiveNode, type NodeArchive } from "./node-archive";
 import { pruneBackups } from "./prune";
 import { backupKey, findStoredDamage, listPolicyBackups, putBackupFile, putRecord } from "./repository";
+import { scanSnapshot } from "./scan-snapshot";
 
 export interface BackupRequest {
   readonly controlPlane: ControlPlaneDeclaration;
@@ -142,6 +142,7 @@ async function storeFiles(
   onProgress?.(`${recipients.length === 0 ? "compress" : "compress, encrypt"} and store in ${store.location}`);
   const { clusterId, etcdVersion, file, upload } = snapshot;
   const { id } = upload;
+  const { revision, totalKeys, encrypted } = await scanSnapshot(file);
   const stored = await upload.stored;
   if (stored.dataSha256 !== snapshot.sha256)
     throw inputError(`${file} changed after it was saved`, { hint: "check this machine's disk, then retry" });
@@ -156,7 +157,12 @@ async function storeFiles(
   const missingNodes = failuresOf(archives).map(({ node }) => node);
   const takenAt = new Date(snapshot.takenAtMs).toISOString();
   const header = { version: policyRecordVersion, id, takenAt, clusterId, etcdVersion } as const;
-  return { ...header, ...describeSnapshot(file, keys), recipients, files, missingNodes };
+  const encryption = encrypted.map((group) => ({
+    prefix: group.prefix,
+    values: group.values,
+    key: keyStatus(keys, group),
+  }));
+  return { ...header, revision, totalKeys, encryption, recipients, files, missingNodes };
 }
 
 /** Reads the stored files back, and adds the guide. */
@@ -167,38 +173,6 @@ async function checkStored({ store, onProgress, signal }: BackupRequest, record:
     throw inputError(`${store.location} did not keep the backup`, { problems, hint: "check the store, then retry" });
   await store.put(backupKey(record.id, "HOW-TO-OPEN.txt"), Buffer.from(renderPolicyGuide(record)));
   throwIfCancelled(signal);
-}
-
-function describeSnapshot(
-  file: string,
-  keys: EncryptionKeys,
-): Pick<PolicyRecord, "revision" | "totalKeys" | "encryption"> {
-  const snapshot = openSnapshot(file);
-  try {
-    let totalKeys = 0;
-    // Counts during the survey, so that the file is read once.
-    function* entries() {
-      for (const entry of snapshot.entries()) {
-        totalKeys += 1;
-        yield entry;
-      }
-    }
-    const { revision } = snapshot;
-    const groups = surveyEncryption({
-      revision,
-      entries,
-      get: (key) => snapshot.get(key),
-      close: () => snapshot.close(),
-    });
-    const encryption = groups.map((group) => ({
-      prefix: group.prefix,
-      values: group.values,
-      key: keyStatus(keys, group),
-    }));
-    return { revision, totalKeys, encryption };
-  } finally {
-    snapshot.close();
-  }
 }
 
 /** Stops an upload and removes the backup's files at once, which matters in a full store. */
