@@ -9,9 +9,9 @@ import { createPrng } from "../../../src/core/prng";
 import { chooseCases, testSeed } from "../../matrix";
 import { expectExit } from "../lab/project";
 import { useS3 } from "./s3-server";
-import { type StreamProcess, StreamSite } from "./stream-site";
+import { type StreamProcess, StreamSite, untilReached } from "./stream-site";
 import { useEtcd } from "./use-etcd";
-import { base64, callEtcd, contentInEtcd, contentOf, WriteLoad } from "./write-load";
+import { base64, callEtcd, contentInEtcd, contentOf, gatewayOf, WriteLoad } from "./write-load";
 
 const versions = (["3.4", "3.5", "3.6", "3.7"] as const).map((name) => ({ name }));
 
@@ -30,11 +30,11 @@ for (const { name: minor } of chooseCases("backup stream with faults", versions,
 
     /** Compares the latest state in the store with etcd's own history. Returns the backup that the state is built on. */
     async function expectRestorable(): Promise<string> {
-      await site.untilReached();
+      await untilReached(site.store);
       const point = await openPoint(site.store, { kind: "latest" }, [site.identity]);
       try {
         expect(point.warnings).to.deep.equal([]);
-        expect(contentOf(point.keys)).to.deep.equal(await contentInEtcd(site.cluster, point.keys.revision));
+        expect(contentOf(point.keys)).to.deep.equal(await contentInEtcd(gatewayOf(site.cluster), point.keys.revision));
         return point.record.id;
       } finally {
         point.close();
@@ -48,7 +48,7 @@ for (const { name: minor } of chooseCases("backup stream with faults", versions,
 
     before(async () => {
       site = await StreamSite.open(etcd(), await s3().newBucket());
-      load = new WriteLoad(site.cluster, prng.fork("load"), 50);
+      load = new WriteLoad(gatewayOf(site.cluster), prng.fork("load"), 50);
       await load.untilMore(20);
       stream = site.stream();
       await stream.until("backup");
@@ -142,7 +142,7 @@ for (const { name: minor } of chooseCases("backup stream with faults", versions,
         point.writeSnapshot(file);
         point.close();
         await load.untilMore(20);
-        await site.untilReached();
+        await untilReached(site.store);
         const seen = stream.lines.length;
         await site.destroyMembers();
         await site.restoreMembers(file, token);

@@ -6,6 +6,7 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { generateIdentity, identityToRecipient } from "age-encryption";
 import { stringify } from "yaml";
+import type { ObjectStore } from "../../../src/backup/object-store";
 import { journalReach } from "../../../src/backup/store/journal-reach";
 import { openStore } from "../../../src/backup/store/open-store";
 import type { StoreDeclaration } from "../../../src/control-plane/backup-policy";
@@ -60,6 +61,14 @@ export class StreamProcess {
   }
 }
 
+/** Waits until the store can restore the time of this call, or a later one. */
+export async function untilReached(store: ObjectStore): Promise<void> {
+  const nowMs = Date.now();
+  await waitUntil("the journal reaches the present", async () =>
+    (await journalReach(store)).ranges.some(({ untilMs }) => untilMs >= nowMs),
+  );
+}
+
 export class StreamSite {
   readonly project = new Project("site");
   readonly metricsFile = join(this.project.folder, "journal.prom");
@@ -110,14 +119,6 @@ export class StreamSite {
     const stream = new StreamProcess(this.project.start(all).child);
     this.streams.push(stream);
     return stream;
-  }
-
-  /** Waits until the store can restore the time of this call, or a later one. */
-  async untilReached(): Promise<void> {
-    const nowMs = Date.now();
-    await waitUntil("the journal reaches the present", async () =>
-      (await journalReach(this.store)).ranges.some(({ untilMs }) => untilMs >= nowMs),
-    );
   }
 
   /** Kills all members at once, and deletes their data. */

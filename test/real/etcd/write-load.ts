@@ -28,15 +28,23 @@ export async function callEtcd(cluster: LoopbackCluster, path: string, request: 
   return JSON.parse(text);
 }
 
-/** Returns etcd's own view of all keys. Revision 0 is the newest. */
-export async function contentInEtcd(cluster: LoopbackCluster, revision = 0): Promise<Record<string, string>> {
-  const { kvs = [] } = await callEtcd(cluster, "kv/range", { key: base64("\0"), range_end: base64("\0"), revision });
+/** Sends a request to etcd's JSON gateway, and returns the response. */
+export type EtcdGateway = (path: string, request: object) => ReturnType<typeof callEtcd>;
+
+export function gatewayOf(cluster: LoopbackCluster): EtcdGateway {
+  return (path, request) => callEtcd(cluster, path, request);
+}
+
+/** Returns etcd's own view of the keys with a prefix that ends in a slash, or of all keys. Revision 0 is the newest. */
+export async function contentInEtcd(gateway: EtcdGateway, revision = 0, prefix = ""): Promise<Record<string, string>> {
+  const [key, end] = prefix === "" ? ["\0", "\0"] : [prefix, `${prefix.slice(0, -1)}0`];
+  const { kvs = [] } = await gateway("kv/range", { key: base64(key), range_end: base64(end), revision });
   return Object.fromEntries(kvs.map(({ key, value }: Record<string, string>) => [decode(key), decode(value)]));
 }
 
-export function contentOf(keys: KeySpace): Record<string, string> {
+export function contentOf(keys: KeySpace, prefix = ""): Record<string, string> {
   const content: Record<string, string> = {};
-  for (const { key, value } of keys.entries()) content[key] = value.toString();
+  for (const { key, value } of keys.entries(prefix)) content[key] = value.toString();
   return content;
 }
 
@@ -46,9 +54,10 @@ export class WriteLoad {
   private isStopped = false;
 
   constructor(
-    private readonly cluster: LoopbackCluster,
+    private readonly gateway: EtcdGateway,
     private readonly prng: Prng,
     perSecond: number,
+    readonly prefix = "/registry/configmaps/shop/",
   ) {
     this.running = this.run(perSecond);
   }
@@ -90,12 +99,12 @@ export class WriteLoad {
   }
 
   private async write(index: number): Promise<void> {
-    const key = `/registry/configmaps/shop/c${this.prng.integer(1, 500)}`;
+    const key = `${this.prefix}c${this.prng.integer(1, 500)}`;
     const value = this.prng.chance(15, 100) ? undefined : `${index} `.repeat(this.prng.integer(1, 200));
     const sentAtMs = Date.now();
     const { header, deleted } = await (value === undefined
-      ? callEtcd(this.cluster, "kv/deleterange", { key: base64(key) })
-      : callEtcd(this.cluster, "kv/put", { key: base64(key), value: base64(value) }));
+      ? this.gateway("kv/deleterange", { key: base64(key) })
+      : this.gateway("kv/put", { key: base64(key), value: base64(value) }));
     if (value !== undefined || deleted !== undefined)
       this.writes.push({ revision: Number(header.revision), sentAtMs, acknowledgedAtMs: Date.now(), key, value });
   }
