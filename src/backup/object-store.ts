@@ -11,8 +11,6 @@ export interface StoredObject {
 export interface PutOptions {
   /** Only one of several writers succeeds, and the others get "exists". */
   readonly onlyIfAbsent?: boolean;
-  /** Leaves out the policy's object lock, for an object that holds no backup data. */
-  readonly withoutLock?: boolean;
 }
 
 /** Methods retry temporary failures, and then throw a RecoveryError that names the store and a next step. */

@@ -42,7 +42,9 @@ const interruptSignals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /** Returns the name of the command if the arguments ask for JSON. */
 export function jsonCommandOf(args: readonly string[]): string | undefined {
-  return args.some((arg) => arg === "--json" || arg === "-j") ? args[0] : undefined;
+  if (!args.some((arg) => arg === "--json" || arg === "-j")) return undefined;
+  // The results of the backup commands name the subcommand.
+  return args[0] === "backup" && /^[a-z]+$/.test(args[1] ?? "") ? `backup ${args[1]}` : args[0];
 }
 
 /** Returns the context of the current process. */

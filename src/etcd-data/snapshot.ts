@@ -26,8 +26,6 @@ export interface Snapshot extends KeySpace {
   readonly members: readonly StoredMember[];
   /** In hex, as etcd stores them. */
   readonly removedMemberIds: readonly string[];
-  /** Such as "3.5.0". Undefined until the members have agreed on a version. */
-  readonly clusterVersion: string | undefined;
   /**
    * Yields the writes after a revision and up to `revision`, oldest first.
    * @throws RecoveryError "input" if `afterRevision` is less than `compactedRevision`, because some writes would be missing.
@@ -85,9 +83,6 @@ function readSnapshot(file: BoltFile, wanted: number | undefined): Snapshot {
     compactedRevision,
     members: pairsIn("members").map((pair) => parseMember(file, pair)),
     removedMemberIds: pairsIn("members_removed").map(nameOf),
-    clusterVersion: pairsIn("cluster")
-      .find((pair) => nameOf(pair) === "clusterVersion")
-      ?.value.toString("latin1"),
     entries: (prefix) => history.entries(prefix),
     get: (key) => history.get(key),
     events: (afterRevision) => {

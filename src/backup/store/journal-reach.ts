@@ -3,7 +3,7 @@
 import { type ChainReason, chainReasons, isBaseOf, type SegmentHeader } from "../journal";
 import type { ObjectStore } from "../object-store";
 import type { PolicyRecord } from "../policy-record";
-import { listSequences, readHeader } from "./journal-segment";
+import { listSequences, readHeader, segmentKey } from "./journal-segment";
 import { listPolicyBackups } from "./repository";
 
 export interface TimeRange {
@@ -89,6 +89,8 @@ export interface JournalReach {
   readonly ranges: readonly TimeRange[];
   /** What lies between the ranges, oldest first. */
   readonly gaps: readonly JournalGap[];
+  /** The key of the newest segment, if it is damaged. */
+  readonly damagedLastSegment: string | undefined;
   /** The end of the journal. Undefined if it is empty. */
   readonly newest:
     | {
@@ -108,7 +110,15 @@ const gapExplanations = {
   "segments-missing": "journal segments are missing or damaged",
 } as const;
 
-export function reachOf({ runs }: JournalIndex): JournalReach {
+/** Returns the key of the newest segment, if it is damaged. */
+export function damagedLastSegment({ runs, lastSequence }: JournalIndex): string | undefined {
+  return lastSequence === undefined || lastSequence === runs.at(-1)?.last.sequence
+    ? undefined
+    : segmentKey(lastSequence);
+}
+
+export function reachOf(journal: JournalIndex): JournalReach {
+  const { runs } = journal;
   const parts = runs.flatMap((run) => run.ranges.map((range) => ({ run, range })));
   const gaps: JournalGap[] = [];
   for (const [index, { run, range }] of parts.entries()) {
@@ -126,7 +136,7 @@ export function reachOf({ runs }: JournalIndex): JournalReach {
     hasBase: end.bases.length > 0,
     isStopped: end.last.isLast,
   };
-  return { ranges: parts.map(({ range }) => range), gaps, newest };
+  return { ranges: parts.map(({ range }) => range), gaps, newest, damagedLastSegment: damagedLastSegment(journal) };
 }
 
 /** Pass `records` if the backups have already been listed. */

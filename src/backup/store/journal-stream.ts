@@ -201,7 +201,12 @@ class JournalStream {
     }
     await following.catch(() => undefined);
     if (this.hasFollowed) recorder.cut(true);
-    await writer.drain(recorder.queue);
+    await writer.drain(recorder.queue).catch((error: unknown) => {
+      const { stored } = writer;
+      const end = stored && `ends at revision ${stored.revision}, ${new Date(stored.observedAtMs).toISOString()}`;
+      this.notify("store-failed", `could not store the last writes; the journal ${end ?? "is empty"}`);
+      throw error;
+    });
   }
 
   /** Checks whether the stored segments have writes, or a backup, that no stored time range reaches yet. */

@@ -12,9 +12,8 @@ import { encryptionPrefixOf } from "../../objects/encryption";
 import type { PointRequest } from "../journal-point";
 import type { ObjectStore } from "../object-store";
 import type { PolicyRecord } from "../policy-record";
-import { type JournalIndex, type JournalRun, reachOf, readJournalIndex } from "./journal-reach";
+import { damagedLastSegment, type JournalIndex, type JournalRun, reachOf, readJournalIndex } from "./journal-reach";
 import { foldJournal, type JournalSource, revisionAt } from "./journal-replay";
-import { segmentKey } from "./journal-segment";
 import { fetchBackupFile, listPolicyBackups, type PolicyBackups } from "./repository";
 
 export type { PointRequest };
@@ -89,12 +88,12 @@ function namedBackup(store: ObjectStore, { records, unreadable }: PolicyBackups,
 
 /** Describes what the store holds after the latest state that can be opened. */
 function unusedData(
-  { runs, lastSequence }: JournalIndex,
+  journal: JournalIndex,
   { unreadable }: PolicyBackups,
   used: JournalRun | undefined,
   { atMs, record }: OpenedPoint,
 ): readonly string[] {
-  const end = runs.at(-1);
+  const end = journal.runs.at(-1);
   const warnings = unreadable
     .filter(({ id }) => id > record.id)
     .map(({ id, reason }) => `the newer backup ${id} is unreadable: ${reason}`);
@@ -102,8 +101,8 @@ function unusedData(
     warnings.push(
       `the journal has a gap after ${iso(atMs)} and no backup since, so its writes up to ${iso(end.last.observedAtMs)} cannot be used`,
     );
-  if (lastSequence !== undefined && lastSequence !== end?.last.sequence)
-    warnings.push(`${segmentKey(lastSequence)} is damaged, so writes after ${iso(atMs)} may be missing`);
+  const damaged = damagedLastSegment(journal);
+  if (damaged !== undefined) warnings.push(`${damaged} is damaged, so writes after ${iso(atMs)} may be missing`);
   return warnings;
 }
 

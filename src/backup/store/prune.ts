@@ -12,8 +12,8 @@ import {
   findStoredDamage,
   listPolicyBackups,
   type PolicyBackups,
-  recordedIds,
   recordName,
+  unrecordedIds,
 } from "./repository";
 
 const hourMs = 3_600_000;
@@ -31,9 +31,7 @@ export interface PruneResult {
 
 /** Returns the IDs of old directories without a record. Directories that are not named like a backup are left alone. */
 function abandonedIds({ objects }: PolicyBackups, beforeMs: number): readonly string[] {
-  const recorded = new Set(recordedIds(objects));
-  const ids = new Set(objects.map(({ key }) => key.split("/")[1] ?? ""));
-  return [...ids].filter((id) => !recorded.has(id) && timeOfBackupId(id) < beforeMs);
+  return unrecordedIds(objects).filter((id) => timeOfBackupId(id) < beforeMs);
 }
 
 /** Returns the first backup of each part of the journal. After a gap, that backup is not always the first of its hour. */

@@ -81,11 +81,17 @@ async function readRecord(store: ObjectStore, id: string): Promise<PolicyRecord 
 }
 
 /** Returns the names of the directories that have a record, in the order of the listing. */
-export function recordedIds(objects: readonly StoredObject[]): readonly string[] {
+function recordedIds(objects: readonly StoredObject[]): readonly string[] {
   return objects
     .map(({ key }) => key.split("/"))
     .filter((segments) => segments.length === 3 && segments[2] === recordName)
     .map(([, id = ""]) => id);
+}
+
+/** Returns the names of the directories that have no record. */
+export function unrecordedIds(objects: readonly StoredObject[]): readonly string[] {
+  const recorded = new Set(recordedIds(objects));
+  return [...new Set(objects.map(({ key }) => key.split("/")[1] ?? ""))].filter((id) => !recorded.has(id));
 }
 
 export async function listPolicyBackups(store: ObjectStore): Promise<PolicyBackups> {

@@ -55,7 +55,7 @@ export async function verifyBackup(request: VerifyRequest): Promise<Verification
   const hasFiles = (node: string) => record.files.some((file) => file.role === "files" && file.node === node);
   const unlisted = record.files.map(({ node }) => node).filter((node) => !hasFiles(node));
   const recorded = [...new Set([...record.missingNodes, ...unlisted])].map((node) =>
-    fault("backup-files-missing", record.id, `has no files of ${node}`, {
+    fault("backup-files-missing", record.id, `files of ${node} are missing`, {
       nextStep: `repair the node, then ${newBackup}`,
     }),
   );

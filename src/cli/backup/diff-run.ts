@@ -3,16 +3,17 @@
 import { resolve } from "node:path";
 import { countText } from "../../core/count";
 import { note } from "../../core/finding";
-import { diffKeySpaces, type ObjectChange, type ObjectDiff } from "../../objects/diff";
+import { diffKeySpaces, type ObjectDiff } from "../../objects/diff";
 import { groupChanges } from "../../objects/diff-summary";
 import { keyText } from "../../objects/identify";
-import { isCore, matches, parseSelection, type Selection } from "../../objects/plan/selection";
+import type { Selection } from "../../objects/plan/selection";
 import { changeLines, changeTotals, groupLines } from "../../objects/text/diff-text";
 import { runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
 import { type CommandContext, renderResult } from "../context";
 import type { DeclaredControlPlane } from "../declared-control-planes";
 import { writeData } from "../screen";
+import { checkFilter, isSelected, parseFilter } from "./diff-filter";
 import { openSide, parseSide, type Side } from "./diff-side";
 import { type IdentityOptions, readIdentities } from "./identity";
 import { findSite, type SiteOptions } from "./site";
@@ -36,7 +37,7 @@ export async function diff(
   const cwd = resolve(context.cwd, options.cwd ?? ".");
   const fromRequest = parseSide(fromText, cwd, startMs);
   const toRequest = parseSide(toText, cwd, startMs);
-  const selection = selectionOf(options);
+  const selection = parseFilter(options.kind, options.namespace);
   let site: Promise<DeclaredControlPlane> | undefined;
   const identities = readIdentities(context, options);
   const sources = { context, identities, site: () => (site ??= findSite(context, options)) };
@@ -44,6 +45,7 @@ export async function diff(
   let to: Side | undefined;
   try {
     to = await openSide(toRequest, sources);
+    if (selection !== undefined) checkFilter(selection, [from.keySpace, to.keySpace]);
     const found = diffKeySpaces(from.keySpace, to.keySpace, [...from.encryptionKeys, ...to.encryptionKeys]);
     return report(context, { from, to, found, selection, seconds: (Date.now() - startMs) / 1000 }, options);
   } finally {
@@ -59,22 +61,6 @@ interface Comparison {
   /** Undefined selects everything. */
   readonly selection: Selection | undefined;
   readonly seconds: number;
-}
-
-/** Parses each option on its own, because undelete refuses some combinations that a filter allows. */
-function selectionOf({ kind: kinds = [], namespace: namespaces = [] }: DiffOptions): Selection | undefined {
-  if (kinds.length === 0) return namespaces.length === 0 ? undefined : parseSelection([], namespaces, []);
-  const checked = namespaces.length === 0 ? [] : parseSelection([], namespaces, []).namespaces;
-  return { ...parseSelection(kinds, [], []), namespaces: checked };
-}
-
-function isSelected({ object }: ObjectChange, selection: Selection | undefined): boolean {
-  if (selection === undefined) return true;
-  if (object === undefined) return false;
-  const { namespaces, selectors } = selection;
-  const namespace = isCore(object, "Namespace") ? object.name : object.namespace;
-  if (namespaces.length > 0 && !namespaces.includes(namespace)) return false;
-  return selectors.length === 0 || selectors.some((selector) => matches(selector, object));
 }
 
 function report(

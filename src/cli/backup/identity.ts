@@ -12,10 +12,20 @@ export interface IdentityOptions {
 }
 
 export function withIdentity(command: Command): Command {
-  return command.option(
-    "--identity <file>",
-    "file with the age private key of encrypted backups; defaults to QUORATE_AGE_IDENTITY_FILE",
-  );
+  return command
+    .option(
+      "--identity <file>",
+      "file with the age private key of encrypted backups; defaults to QUORATE_AGE_IDENTITY_FILE",
+    )
+    .hook("preAction", () => refusePrivateKey(JSON.stringify([command.args, command.opts()])));
+}
+
+/** An error about an invalid argument would quote the key. */
+function refusePrivateKey(given: string): void {
+  if (!/AGE-SECRET-KEY-/i.test(given)) return;
+  throw inputError("an age private key was given instead of a file name or another argument", {
+    hint: "save the key to a file that only you can read, and pass that file with --identity",
+  });
 }
 
 /** Returns the private keys in the file, or none if no file is given. Errors never quote the file, because it is secret. */
@@ -25,10 +35,7 @@ export function readIdentities(
 ): readonly string[] {
   const given = options.identity ?? context.env.QUORATE_AGE_IDENTITY_FILE;
   if (given === undefined || given === "") return [];
-  if (/AGE-SECRET-KEY-/i.test(given))
-    throw inputError("--identity and QUORATE_AGE_IDENTITY_FILE take a file name, not the key itself", {
-      hint: "save the key to a file that only you can read, and pass that file",
-    });
+  refusePrivateKey(given);
   const path = resolve(context.cwd, options.cwd ?? ".", given);
   const lines = readUserText(path)
     .split("\n")

@@ -16,6 +16,7 @@ import { exitCodes } from "../../reports/text/verdict";
 import { type CommandContext, renderResult } from "../context";
 import { zonedTimeText } from "./point-option";
 import { findSite, policyOf, type SiteOptions } from "./site";
+import { unfinishedFindings } from "./unfinished-backups";
 
 /** A running stream writes more often than this, even if the cluster is idle. */
 const silentStreamMs = 120_000;
@@ -38,7 +39,11 @@ export async function list(
   const journal = await journalReach(store, stored.records);
   const nowMs = Date.now();
   const backups = stored.records.map((record) => withStatus(record, stored));
-  const findings = [...backupFindings(backups, stored), ...journalFindings(journal, nowMs)];
+  const findings = [
+    ...backupFindings(backups, stored),
+    ...unfinishedFindings(stored),
+    ...journalFindings(journal, nowMs),
+  ];
   const exitCode = hasFault(findings) ? exitCodes.findings : exitCodes.asWanted;
   const verdict = `${countText(backups.length, "backup")} in ${store.location}.`;
   if (options.json === true) {
@@ -61,7 +66,7 @@ function withStatus(record: PolicyRecord, { objects }: PolicyBackups): ListedBac
   const lost = filesNotListed(record, objects).map((name) => `${name} is missing or has the wrong size`);
   if (lost.length > 0) return { ...record, status: "damaged", problems: lost };
   const problems = [
-    ...record.missingNodes.map((node) => `it has no files of ${oneLine(node)}`),
+    ...record.missingNodes.map((node) => `files of ${oneLine(node)} are missing`),
     ...record.encryption
       .filter(({ key }) => key === "missing")
       .map(({ prefix }) => `it has no key for ${oneLine(prefix)}`),
@@ -91,7 +96,12 @@ function backupFindings(backups: readonly ListedBackup[], { unreadable }: Policy
   return findings;
 }
 
-function journalFindings({ newest }: JournalReach, nowMs: number): readonly Finding[] {
+function journalFindings({ newest, damagedLastSegment }: JournalReach, nowMs: number): readonly Finding[] {
+  if (damagedLastSegment !== undefined) {
+    const cause = `${damagedLastSegment} is damaged, so the newest writes cannot be restored`;
+    const nextStep = "run `quorate backup stream`, which begins a new chain with a new backup";
+    return [fault("backup-damaged", "journal", cause, { nextStep })];
+  }
   if (newest === undefined) return [];
   if (!newest.hasBase) {
     const cause = "the newest writes in the journal cannot be restored until there is a newer backup";
@@ -127,8 +137,8 @@ function backupLines(backups: readonly ListedBackup[], nowMs: number): readonly 
   return tableLines([["ID", "AGE", "CLUSTER", "REVISION", "KEYS", "SIZE", "ENCRYPTED", "STATUS"], ...rows]);
 }
 
-function journalLines({ ranges, gaps, newest }: JournalReach): readonly string[] {
-  if (newest === undefined)
+function journalLines({ ranges, gaps, newest, damagedLastSegment }: JournalReach): readonly string[] {
+  if (newest === undefined && damagedLastSegment === undefined)
     return ["There is no journal, so only these backups can be restored. `quorate backup stream` records one."];
   if (ranges.length === 0) return ["The journal cannot restore any time yet."];
   const rows = ranges.flatMap(({ fromMs, untilMs }, index) => {

@@ -14,6 +14,7 @@ import { type CommandContext, renderResult } from "../context";
 import { writeData } from "../screen";
 import { type IdentityOptions, readIdentities } from "./identity";
 import { findSite, policyOf, type SiteOptions } from "./site";
+import { unfinishedFindings } from "./unfinished-backups";
 import { findingsText, verdictOf, verificationText } from "./verify-text";
 
 export type VerifyOptions = SiteOptions &
@@ -43,7 +44,8 @@ export async function verify(context: CommandContext, id: string | undefined, op
   const print = (text: string) => options.json === true || context.stdout.write(text);
   const nextStep = "do not rely on this backup; take a new backup with `quorate backup create`";
   const broken = unreadable.map((backup) => fault("backup-damaged", backup.id, backup.reason, { nextStep }));
-  if (broken.length > 0) print(`${findingsText(broken)}\n`);
+  const early = [...broken, ...(id === undefined || id === "latest" ? unfinishedFindings(backups) : [])];
+  if (early.length > 0) print(`${findingsText(early)}\n`);
   const results: Verification[] = [];
   for (const record of records) {
     const onProgress = (text: string) => context.stderr.isTTY && context.stderr.write(`${record.id}: ${text}\n`);
@@ -57,7 +59,7 @@ export async function verify(context: CommandContext, id: string | undefined, op
     journal?.isGood === false ? [fault("backup-damaged", "journal", journal.summary, { nextStep: journalStep })] : [];
   if (journal !== undefined)
     print(journal.isGood ? `Journal: ${journal.summary}\n\n` : `${findingsText(journalFaults)}\n`);
-  const findings = [...broken, ...results.flatMap((result) => result.findings), ...journalFaults];
+  const findings = [...early, ...results.flatMap((result) => result.findings), ...journalFaults];
   const exitCode = hasFault(findings) ? exitCodes.findings : exitCodes.asWanted;
   const verdict = journalFaults.length > 0 ? "The journal failed verification." : verdictOf(results, broken.length);
   print(`${verdict}\n`);

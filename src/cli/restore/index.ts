@@ -4,7 +4,7 @@ import { type Command, Option } from "commander";
 import { inputError } from "../../core/errors";
 import { withIdentity } from "../backup/identity";
 import { withSite } from "../backup/site";
-import { type CommandContext, requireConsent, runCommand } from "../context";
+import { type CommandContext, runCommand } from "../context";
 import { probeTimeoutOption } from "../probe-timeout-option";
 import type { RestoreOptions } from "./options";
 
@@ -43,7 +43,6 @@ export function register(parent: Command, context: CommandContext): void {
       runCommand(context, async () => {
         const options = { ...given, backup };
         checkCombination(options);
-        if (options.previewOnly !== true) requireConsent(context, options, "restore");
         const { restore } = require("./run") as typeof import("./run");
         return restore(context, options);
       }),

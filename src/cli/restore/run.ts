@@ -28,7 +28,7 @@ import { openNodes } from "../../provider/open-nodes";
 import { type RunResult, runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
 import { findSite } from "../backup/site";
-import { type CommandContext, confirm, locate, renderResult } from "../context";
+import { type CommandContext, confirm, locate, renderResult, requireConsent } from "../context";
 import { checkWritable } from "../engine/run-log";
 import { resultOfError } from "../error-result";
 import { writeData } from "../screen";
@@ -39,12 +39,14 @@ import { nameRestore } from "./pending";
 import { putFiles } from "./put-files";
 import { declined, restoreEtcd } from "./restore-etcd";
 import type { ObservedSession, RestoreSession } from "./session";
-import { openSource, type RestoreData } from "./source";
+import { openSource, type RestoreData, requestedPoint } from "./source";
 
 /** Returns the exit code. */
 export async function restore(given: CommandContext, options: RestoreOptions): Promise<number> {
   if (options.report !== undefined) checkWritable(resolve(given.cwd, options.report));
+  const point = requestedPoint(options, Date.now());
   const stack = findStack(locate(given, options));
+  if (options.previewOnly !== true) requireConsent(given, options, "restore");
   const passphrase = await passphraseFor(locate(given, options));
   const context = { ...given, env: { ...given.env, PULUMI_CONFIG_PASSPHRASE: passphrase } };
   const notify = (note: string): void => void context.stderr.write(`${note}\n`);
@@ -70,7 +72,7 @@ export async function restore(given: CommandContext, options: RestoreOptions): P
   let source: RestoreData | undefined;
   try {
     const session = { context, options, stack, site, etcd, nodes, directory: directory.path, print };
-    source = await openSource(session);
+    source = await openSource(session, point);
     result = await restoreFrom(session, source);
   } catch (error) {
     if (!isRecoveryError(error) || error.code !== "blocked") throw error;

@@ -4,7 +4,7 @@ import { join, resolve } from "node:path";
 import type { ObjectStore } from "../../backup/object-store";
 import type { PolicyRecord } from "../../backup/policy-record";
 import { openStore } from "../../backup/store/open-store";
-import { openPoint } from "../../backup/store/point-in-time";
+import { openPoint, type PointRequest } from "../../backup/store/point-in-time";
 import { readSnapshotMembers } from "../../backup/store/snapshot-members";
 import { originOf } from "../../backup/store/snapshot-origin";
 import { blockedError, inputError, unsupportedError } from "../../core/errors";
@@ -14,6 +14,7 @@ import { readIdentities } from "../backup/identity";
 import { parsePoint, parseTime, zonedTimeText } from "../backup/point-option";
 import { policyOf } from "../backup/site";
 import { locate } from "../context";
+import type { RestoreOptions } from "./options";
 import type { RestoreSession } from "./session";
 
 export interface OpenedStore {
@@ -40,8 +41,13 @@ export interface SnapshotData extends Described {
 
 export type RestoreData = SnapshotData | (Described & { readonly kind: "survivor"; readonly node: string });
 
+/** Returns the point to restore if the source is the store. @throws RecoveryError if the time or the ID is invalid. */
+export function requestedPoint({ at, backup = "latest" }: RestoreOptions, nowMs: number): PointRequest {
+  return at === undefined ? parsePoint(backup, nowMs) : { kind: "time", atMs: parseTime(at, nowMs) };
+}
+
 /** @throws RecoveryError if the source is missing, damaged or from another cluster. */
-export async function openSource(session: RestoreSession): Promise<RestoreData> {
+export async function openSource(session: RestoreSession, point: PointRequest): Promise<RestoreData> {
   const { options, etcd, site } = session;
   const node = options.survivor;
   if (node !== undefined) {
@@ -55,7 +61,7 @@ export async function openSource(session: RestoreSession): Promise<RestoreData> 
     throw unsupportedError("cannot restore a backup or a snapshot file: simulated nodes have no etcd data", {
       hint: "select a stack with real nodes, or practice with `quorate drill lost-all-masters`",
     });
-  const data = options.snapshot === undefined ? await openBackup(session) : openFile(session, options.snapshot);
+  const data = options.snapshot === undefined ? await openBackup(session, point) : openFile(session, options.snapshot);
   if (options.otherCluster !== true) requireOwnCluster(session, data);
   return data;
 }
@@ -78,11 +84,7 @@ function openFile({ context, options }: RestoreSession, given: string): Snapshot
   return { kind: "snapshot", file, sha256, keys, title, key: `snapshot ${sha256}` };
 }
 
-async function openBackup(session: RestoreSession): Promise<SnapshotData> {
-  const { at, backup = "latest" } = session.options;
-  const nowMs = Date.now();
-  const request =
-    at === undefined ? parsePoint(backup, nowMs) : ({ kind: "time", atMs: parseTime(at, nowMs) } as const);
+async function openBackup(session: RestoreSession, request: PointRequest): Promise<SnapshotData> {
   const opened = openPolicyStore(session);
   const point = await openPoint(opened.store, request, opened.identities);
   try {

@@ -58,7 +58,10 @@ export async function readCluster(workspace: Workspace, request: UndeleteRequest
 
 /** Downloads only the encryption configuration. Every node is asked, because they differ during a key rotation. */
 async function encryptionKeysOn(workspace: Workspace, { node, manifests }: ObservedNode): Promise<EncryptionKeys> {
-  const pods = (valueIn(manifests) ?? []).flatMap(({ content }) => (content.kind === "pod" ? [content.pod] : []));
+  const known = valueIn(manifests);
+  if (known === undefined)
+    workspace.notify(safeLine(`warning: could not read the manifests on ${node}, so its encryption keys are unknown`));
+  const pods = (known ?? []).flatMap(({ content }) => (content.kind === "pod" ? [content.pod] : []));
   const paths = pods.flatMap((pod) => {
     const inPod = containerFlag(pod, encryptionFlag);
     return inPod === undefined ? [] : (hostPathOf(pod, inPod) ?? []);

@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 import { withIdentity } from "../backup/identity";
 import { withSite } from "../backup/site";
-import { type CommandContext, collect, requireConsent, runCommand } from "../context";
+import { type CommandContext, collect, runCommand } from "../context";
 import type { UndeleteOptions } from "./options";
 
 export function register(program: Command, context: CommandContext): void {
@@ -37,7 +37,6 @@ export function register(program: Command, context: CommandContext): void {
     )
     .action((objects: readonly string[], options: UndeleteOptions) =>
       runCommand(context, async () => {
-        if (options.previewOnly !== true) requireConsent(context, options, "undelete");
         const { undelete } = require("./run") as typeof import("./run");
         return undelete(context, objects, options);
       }),

@@ -19,7 +19,7 @@ import { openNodes } from "../../provider/open-nodes";
 import { runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
 import { findSite } from "../backup/site";
-import { type CommandContext, commandName, confirm, locate, renderResult } from "../context";
+import { type CommandContext, commandName, confirm, locate, renderResult, requireConsent } from "../context";
 import type { DeclaredControlPlane } from "../declared-control-planes";
 import { connectApi, readCluster, type Workspace } from "./cluster";
 import { findPlan, type SourcedPlan } from "./find-plan";
@@ -37,6 +37,7 @@ export async function undelete(
   const site = await findSite(context, options);
   const { controlPlane } = site;
   realEtcdOf(controlPlane);
+  if (options.previewOnly !== true) requireConsent(context, options, "undelete");
   const notify = (note: string) => void context.stderr.write(`${note}\n`);
   const { nodes } = await openNodes(controlPlane, notify);
   const directory = privateDirectory();

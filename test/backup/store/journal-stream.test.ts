@@ -110,6 +110,22 @@ describe("the journal's stream", () => {
     expect(await stream.stop()).to.include({ gaps: 0 });
   });
 
+  it("says where the journal ends if it is stopped while the store is down", async () => {
+    const [etcd, store] = [new MemoryEtcd(), newStore()];
+    let isDown = false;
+    const put: ObjectStore["put"] = (key, data, options) =>
+      isDown ? Promise.reject(inputError("the store is full")) : store.put(key, data, options);
+    const stream = start(etcd, { ...store, put });
+    await stream.until("backup");
+    await expectLatest(store, etcd);
+    const { revision } = etcd;
+    isDown = true;
+    etcd.write({ a: "1" });
+    await stream.until("store-failed");
+    await expectRejection(stream.stop(), "input");
+    expect((await stream.until("store-failed", 2)).message).to.contain(`the journal ends at revision ${revision},`);
+  });
+
   it("stops one of two streams that start at once", async () => {
     const [etcd, store] = [new MemoryEtcd(), newStore()];
     // Segments name their process, and these two share one. So only the cluster ID tells them apart.

@@ -54,7 +54,34 @@ describe("backup diff", () => {
 
   it("filters by namespace and kind, and says how much it left out", async () => {
     const inShop = await diffFiles("--namespace", "shop", "--kind", "ns", "--kind", "Pod", "--exit-code");
-    expectWording([expectExit(inShop, 2), expectExit(await diffFiles("--namespace", "none", "--exit-code"), 0)]);
+    expectWording([
+      expectExit(inShop, 2),
+      expectExit(await diffFiles("--namespace", "blog", "--kind", "svc", "--exit-code"), 0),
+    ]);
+  });
+
+  it("rejects a kind or a namespace that neither side has", async () => {
+    const filters = [
+      ["--kind", "Secrte"],
+      ["--kind", "widgets.example.com"],
+      ["--namespace", "shopp"],
+    ];
+    for (const filter of filters) expectWording(expectExit(await diffFiles(...filter, "--exit-code"), 1));
+  });
+
+  it("does not print a private key that is given in the wrong place", async () => {
+    const privateKey = `AGE-SECRET-KEY-1${"Q".repeat(58)}`;
+    const commands = [
+      ["backup", "diff", privateKey],
+      ["backup", "verify", privateKey],
+      ["restore", "--at", privateKey],
+      ["undelete", "secrets", "--from", privateKey],
+      ["salvage", "copy", "--backup", privateKey],
+    ];
+    for (const args of commands)
+      expect(expectExit(await project.run(...args), 1))
+        .to.contain("--identity")
+        .and.not.to.contain("QQQ");
   });
 
   it("rejects a truncated file, a missing file and an invalid point", async () => {
@@ -66,7 +93,7 @@ describe("backup diff", () => {
   });
 
   it("refuses to compare with simulated nodes", async () => {
-    const { error } = JSON.parse(expectExit(await project.backup("diff", "./old.db", "--json"), 1));
-    expect(error.code).to.equal("unsupported");
+    const { command, error } = JSON.parse(expectExit(await project.backup("diff", "./old.db", "--json"), 1));
+    expect([command, error.code]).to.deep.equal(["backup diff", "unsupported"]);
   });
 });

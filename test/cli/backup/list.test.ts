@@ -1,4 +1,4 @@
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
 import { openStore } from "../../../src/backup/store/open-store";
@@ -55,6 +55,26 @@ describe("quorate backup list", () => {
       encryption: [{ prefix: "k8s:enc:kms:v2:a", values: 1, key: "kms" }],
     });
     expectWording(masked(expectExit(await list(), 0)));
+  });
+
+  it("reports a truncated last segment", async () => {
+    await storeChain(store(), 0, "2020-03-09T14:00Z", "2020-03-09T14:10Z", "first");
+    await storeBackup(store(), "2020-03-09T14:00:00.200Z");
+    truncateSync(path("journal", readdirSync(path("journal")).toSorted().at(-1) ?? ""), 40);
+    expectWording(masked(expectExit(await list(), 2)));
+  });
+
+  it("points out a newest backup whose record was deleted, as verify does", async () => {
+    const ids = [];
+    for (const day of [1, 2, 3]) ids.push((await storeBackup(store(), `2020-03-0${day}`)).id);
+    for (const id of [ids[0], ids[2]]) rmSync(path("snapshots", id, "backup.json"));
+    for (const command of ["list", "verify"]) {
+      const { output } = await project.run("backup", command, "--stack", "prod", "--json");
+      const unfinished = runResultSchema
+        .parse(JSON.parse(output))
+        .findings.filter(({ kind }) => kind === "backup-unfinished");
+      expect(unfinished.map(({ where }) => where)).to.deep.equal([ids[2]]);
+    }
   });
 
   it("reports damaged backups and an incomplete newest one as JSON", async () => {

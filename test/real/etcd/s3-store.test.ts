@@ -94,8 +94,6 @@ for (const kind of ["seaweedfs", "minio"] as const) {
         expect(result).to.deep.equal({ removed: [], locked: [old.id] });
         expect(await store.remove(`snapshots/${old.id}/snapshot.db.gz`)).to.equal("locked");
         expect(await findStoredDamage(store, old)).to.deep.equal([]);
-        await store.put("lease", Buffer.from("."), { withoutLock: true });
-        expect(await store.remove("lease")).to.equal("removed");
       });
     }
 

@@ -109,7 +109,7 @@ for (const minor of ["3.4", "3.5", "3.6", "3.7"] as const)
       verifySnapshotHash(file);
       for (const revision of [compacted, random.integer(compacted, last), last]) await expectSameAsLive(file, revision);
       withSnapshot(file, (snapshot) => {
-        expect(snapshot).to.include({ compactedRevision: compacted, clusterVersion: `${minor}.0` });
+        expect(snapshot.compactedRevision).to.equal(compacted);
         const changes = foldEvents(snapshot.events(compacted));
         const folded = withSnapshot(
           file,

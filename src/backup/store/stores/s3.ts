@@ -71,7 +71,7 @@ export function s3Store(declaration: S3Declaration, env: NodeJS.ProcessEnv, timi
     result.catch((cause: unknown) => Promise.reject(failure(action, cause)));
 
   async function put(key: string, data: Readable | Buffer, options: PutOptions = {}) {
-    const headers = options.withoutLock === true ? {} : lockHeaders(declaration);
+    const headers = lockHeaders(declaration);
     let sourceError: unknown;
     if (!Buffer.isBuffer(data))
       data.on("error", (error) => {
