@@ -2,15 +2,16 @@
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { InProcessProject } from "../cli/in-process";
+import { policyProject } from "../cli/backup/policy-project";
+import type { InProcessProject } from "../cli/in-process";
 import { expectExit } from "../real/lab/project";
 import { expectWording } from "../wording";
 
 describe("quorate undelete", function () {
   this.timeout(120_000);
   let project: InProcessProject;
-  before(() => {
-    project = new InProcessProject("demo");
+  before(async () => {
+    project = await policyProject((folder) => ({ kind: "directory", path: join(folder, "store") }));
     writeFileSync(join(project.folder, "other.db"), "not a snapshot");
   });
   after(() => project.remove());
@@ -19,7 +20,7 @@ describe("quorate undelete", function () {
     "no consent": [],
     "an unknown source": ["--yes", "--from", "yesterday"],
     "a time with the log": ["--yes", "--from", "wal", "--at", "5m ago"],
-    "an invalid time": ["--yes", "--at", "noon"],
+    "an invalid time": ["--at", "noon"],
     "two sources": ["--yes", "--from", "wal", "--snapshot", "other.db"],
     "a file that is not a snapshot": ["--yes", "--snapshot", "other.db"],
     "a file that is not an encryption configuration": ["--yes", "--encryption-config", "other.db"],

@@ -61,6 +61,21 @@ describe("the plan of an undelete", () => {
     expect(found.unmatched).to.deep.equal(["deploy/typo"]);
   });
 
+  it("refuses a typo that would bring back more than was meant", () => {
+    const refused = [
+      { exclude: ["secert/generated"] },
+      { exclude: ["secret/generatd"] },
+      { exclude: ["wigdet"] },
+      { objects: ["secret", "db"] },
+    ].map((selection) => plan(shop, [], selection));
+    expect(refused.flatMap(({ steps }) => steps)).to.deep.equal([]);
+    expectWording(
+      refused.flatMap(({ blockers }) => blockers.map(({ message, nextStep }) => `${message}; ${nextStep}`)),
+    );
+    for (const selection of [{ exclude: ["cronjob", "widgets"] }, { objects: ["secret", "cronjob", "widget"] }])
+      expect(plan(shop, [], selection).blockers).to.deep.equal([]);
+  });
+
   it("brings back a left-out object that is named, without an owner that is gone", () => {
     const found = plan(shop, [namespace], { objects: ["pod/web-1-a"] });
     expect(valueAt(created(found, "web-1-a"), "metadata", "ownerReferences")).to.equal(undefined);

@@ -9,7 +9,6 @@ import { isRecoveryError } from "../../core/errors";
 import { type Finding, fault, hasFault, note } from "../../core/finding";
 import { errorText, findingLines } from "../../core/finding-text";
 import { oneLine } from "../../core/printable";
-import { formatMegabytes } from "../../etcd/database-size";
 import { encryptionFlag } from "../../nodes/encryption";
 import { openNodes } from "../../provider/open-nodes";
 import { runResult } from "../../reports/run-result";
@@ -18,6 +17,7 @@ import { type CommandContext, listenForInterrupts, renderResult } from "../conte
 import type { DeclaredControlPlane } from "../declared-control-planes";
 import { resultOfError } from "../error-result";
 import { findSite, policyOf, type SiteOptions } from "./site";
+import { storedSizeText } from "./stored-size";
 
 const command = "backup create";
 
@@ -72,7 +72,6 @@ export function recordedPoint(site: DeclaredControlPlane) {
 
 function summaryLines({ record, pruned }: CreatedBackup, location: string): readonly string[] {
   const { files, recipients } = record;
-  const bytes = files.reduce((sum, file) => sum + file.storedBytes, 0);
   const nodesWith = (role: string): string =>
     files
       .filter((file) => file.role === role)
@@ -81,7 +80,7 @@ function summaryLines({ record, pruned }: CreatedBackup, location: string): read
   const included = record.encryption.filter(({ key }) => key === "included").map(({ prefix }) => oneLine(prefix));
   const sealing = recipients.length === 0 ? "not encrypted" : `encrypted to ${countText(recipients.length, "age key")}`;
   return [
-    `  store:    ${location} (${formatMegabytes(bytes)}, ${sealing})`,
+    `  store:    ${location} (${storedSizeText(record)}, ${sealing})`,
     `  snapshot: from ${nodesWith("snapshot")}, cluster ${record.clusterId}, revision ${record.revision}, ${countText(record.totalKeys, "key")}`,
     `  files:    ${nodesWith("files") || "none"}`,
     ...(included.length === 0 ? [] : [`  keys for: ${included.join(", ")}`]),

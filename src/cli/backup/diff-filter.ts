@@ -6,7 +6,7 @@ import type { KeySpace } from "../../etcd-data/key-space";
 import { builtInResources } from "../../objects/built-in-resources";
 import type { ObjectChange } from "../../objects/diff";
 import { identifyObject, type ObjectIdentity } from "../../objects/identify";
-import { isCore, matches, parseSelection, type Selection } from "../../objects/plan/selection";
+import { isCore, matches, matchesType, parseSelection, type Selection } from "../../objects/plan/selection";
 
 /** Returns undefined without a filter. Parses each option on its own, because undelete refuses some combinations that a filter allows. */
 export function parseFilter(kinds: readonly string[] = [], namespaces: readonly string[] = []): Selection | undefined {
@@ -40,9 +40,9 @@ export function checkFilter({ namespaces, selectors }: Selection, sides: readonl
     }
   }
   const known = [...types.values()];
-  for (const { text, type } of selectors) {
-    if (known.some((other) => matches({ text, type, name: undefined }, { ...other, namespace: "", name: "" })))
-      continue;
+  for (const selector of selectors) {
+    if (known.some((other) => matchesType(selector, other))) continue;
+    const { text, type } = selector;
     const names = new Set(known.flatMap(({ kind, resource }) => [kind.toLowerCase(), resource]));
     throw inputError(`--kind ${text}: this kind is not built in, and neither side has such an object`, {
       hint: didYouMean(type, [...names]) ?? "use --summary without --kind to see the kinds that differ",

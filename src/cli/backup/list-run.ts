@@ -10,12 +10,12 @@ import { type Finding, fault, hasFault, note } from "../../core/finding";
 import { findingLines } from "../../core/finding-text";
 import { oneLine } from "../../core/printable";
 import { tableLines } from "../../core/table";
-import { formatMegabytes } from "../../etcd/database-size";
 import { runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
 import { type CommandContext, renderResult } from "../context";
 import { zonedTimeText } from "./point-option";
 import { findSite, policyOf, type SiteOptions } from "./site";
+import { storedSizeText } from "./stored-size";
 import { unfinishedFindings } from "./unfinished-backups";
 
 /** A running stream writes more often than this, even if the cluster is idle. */
@@ -130,7 +130,7 @@ function backupLines(backups: readonly ListedBackup[], nowMs: number): readonly 
     oneLine(backup.clusterId),
     String(backup.revision),
     String(backup.totalKeys),
-    formatMegabytes(backup.files.reduce((sum, file) => sum + file.storedBytes, 0)),
+    storedSizeText(backup),
     backup.recipients.length === 0 ? "no" : "yes",
     backup.encryption.some(({ key }) => key === "kms") ? `${backup.status}, needs KMS` : backup.status,
   ]);

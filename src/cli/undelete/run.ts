@@ -36,8 +36,8 @@ export async function undelete(
   const request = readRequest(context, objects, options, systemClock().nowMs());
   const site = await findSite(context, options);
   const { controlPlane } = site;
-  realEtcdOf(controlPlane);
   if (options.previewOnly !== true) requireConsent(context, options, "undelete");
+  realEtcdOf(controlPlane);
   const notify = (note: string) => void context.stderr.write(`${note}\n`);
   const { nodes } = await openNodes(controlPlane, notify);
   const directory = privateDirectory();
@@ -91,7 +91,7 @@ async function previewAndApply(
   if (plan.steps.length === 0) {
     const isFound = plan.existing.length > 0;
     return finish(isFound ? usualCode : exitCodes.findings, "Nothing to bring back from this source.", [
-      ...(isFound && !isPartial ? [] : [otherSources[source.kind]]),
+      ...(isFound && !isPartial ? [] : [otherSources[source.kind], ...keepHistory]),
     ]);
   }
   const objects = countText(creationCount(plan.steps), "object");
@@ -105,6 +105,10 @@ async function previewAndApply(
   const show = `${commandName()} show ${run.id} --stack ${stack.name}`;
   const unfinished = run.results.filter(isUnfinished).length;
   if (unfinished === 0) return finish(usualCode, `Brought back ${countText(created, "object")}.`, [show], run);
+  if (!run.results.some(({ outcome }) => outcome === "failed")) {
+    const cancelled = `Cancelled after bringing back ${created} of ${objects}.`;
+    return finish(exitCodes.error, cancelled, ["run the same command again to finish", ...keepHistory], run);
+  }
   const verdict = `Brought back ${created} of ${objects}; ${countText(unfinished, "step")} failed or did not run.`;
   const retry = "fix the cause and run the same command again, or leave an object out with --exclude";
   return finish(exitCodes.error, verdict, [retry, ...keepHistory], run);
@@ -117,7 +121,7 @@ function keepHistoryStep(kept: string | undefined): string {
 }
 
 const otherSources = {
-  history: "check the names, or try an earlier --at, --from backup, or as a last resort --from wal",
+  history: "check the names; for an older deletion, try --from backup, --snapshot FILE, or as a last resort --from wal",
   backup:
     "check the names, or try --at with a time before the deletion, another backup, or as a last resort --from wal",
   snapshot: "check the names, or try another source with --from",

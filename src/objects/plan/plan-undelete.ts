@@ -10,6 +10,7 @@ import { addressOf, planLinks, type Target } from "./links";
 import { inOrder } from "./order";
 import { planCreation } from "./prepare";
 import { isCore, isDefinition, objectText, type Selection, selectorText } from "./selection";
+import { typoBlockers } from "./typos";
 import type { LinkStep, Note, UndeletePlan } from "./undelete-plan";
 
 type Blockers = UndeletePlan["blockers"];
@@ -32,7 +33,13 @@ export function planUndelete(source: ObjectIndex, live: ObjectIndex, selection: 
   const { missing, existing, leftOut, unmatched } = choice;
   const target = { live, missing };
   const creations = [...missing.values()].map((chosen) => planCreation(chosen, target));
-  const blockers = [...terminatingBlockers(choice, live), ...unreadableBlockers(choice)];
+  const known = [...source.values(), ...live.values()].map(({ identity }) => identity);
+  const typos = typoBlockers(
+    selection,
+    known,
+    [...missing.values()].map(({ object }) => object),
+  );
+  const blockers = [...typos, ...terminatingBlockers(choice, live), ...unreadableBlockers(choice)];
   const steps = [...creations.flatMap((creation) => creation.steps), ...unfinishedLinks(source, existing, target)];
   const notes = [
     ...creations.flatMap((creation) => creation.notes),
@@ -72,7 +79,7 @@ function noteOnExisting(object: ObjectIdentity, source: ObjectIndex, live: Objec
   if (isTerminating(current))
     return { code: "still-terminating", object, text: "is still being deleted; run undelete again when it is gone" };
   if (uidOf(former) === uidOf(current) || pendingUidOf(current.json) !== undefined) return undefined;
-  return { code: "replaced", object, text: "was created again after its deletion, and keeps its present content" };
+  return { code: "replaced", object, text: "already exists again, and keeps its present content" };
 }
 
 function terminatingBlockers({ missing, existing }: Choice, live: ObjectIndex): Blockers {

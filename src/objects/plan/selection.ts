@@ -1,6 +1,7 @@
 // Parses and matches the objects that an operator names: TYPE or TYPE/NAME, as in kubectl.
 
 import { inputError } from "../../core/errors";
+import { builtInResources, type ResourceType } from "../built-in-resources";
 import { type ObjectIdentity, typeName } from "../identify";
 
 export interface Selector {
@@ -76,9 +77,16 @@ function parseSelector(text: string): Selector {
   return { text, type: shortNames.get(type.toLowerCase()) ?? type.toLowerCase(), name };
 }
 
-export function matches({ type, name }: Selector, object: ObjectIdentity): boolean {
-  if (name !== undefined && name !== object.name) return false;
-  return [object.kind.toLowerCase(), object.resource].some((own) => type === own || type === `${own}.${object.group}`);
+export function matchesType({ type }: Selector, { group, resource, kind }: ResourceType): boolean {
+  return [kind.toLowerCase(), resource].some((own) => type === own || type === `${own}.${group}`);
+}
+
+export function matches(selector: Selector, object: ObjectIdentity): boolean {
+  return (selector.name === undefined || selector.name === object.name) && matchesType(selector, object);
+}
+
+export function isBuiltInType(selector: Selector): boolean {
+  return [...builtInResources.values()].some((type) => matchesType(selector, type));
 }
 
 /** Returns an object's name for output, such as "Secret shop/db". The result is not yet safe for a terminal. */

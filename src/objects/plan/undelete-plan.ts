@@ -90,6 +90,11 @@ export const undeleteReasons = {
     cause: "It is encrypted with a KMS key, or with a key that is neither on the nodes nor in the backup.",
     act: "Pass the configuration that has the key with `--encryption-config FILE`. Or create the object by hand, or leave it out with `--exclude`.",
   },
+  "undelete-unknown-name": {
+    meaning: "An argument matches nothing, so more objects could come back than you meant.",
+    cause: "An `--exclude` has a typo, or a type and a name are separated by a space instead of a slash.",
+    act: "Write objects as TYPE/NAME. Run the command with `--preview-only` and without the argument to see their names.",
+  },
   "undelete-other-cluster": {
     meaning: "The source holds the objects of another cluster.",
     cause:
