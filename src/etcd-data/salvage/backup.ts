@@ -77,8 +77,8 @@ export function checkOrigin(
     throw refuse(`it has no member with the ID ${memberIds.join(" or ")}`);
   const savedRevisions = new Set([...saved.keys.values()].map(({ modRevision }) => modRevision));
   let [same, different] = [0, 0];
-  for (const [key, { modRevision, value, isUnlinked, zeros }] of database.records) {
-    if (modRevision > saved.revision || value === undefined || isUnlinked || zeros !== "none") continue;
+  for (const [key, { modRevision, value, isUnlinked, damage }] of database.records) {
+    if (modRevision > saved.revision || value === undefined || isUnlinked || damage !== "none") continue;
     const state = saved.keys.get(key);
     // The backup can have a later write of this key that is unreadable in the database. But it cannot use the revision for another key.
     const mayBeReplaced = (state?.modRevision ?? Infinity) > modRevision && !savedRevisions.has(modRevision);

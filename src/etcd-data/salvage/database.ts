@@ -35,25 +35,21 @@ interface ReadOptions {
 }
 
 /** A missing file counts as a destroyed one. */
-export function readDatabase(
-  path: string,
-  values: FileValues,
-  { canContinueFrom, isBehind = false }: ReadOptions,
-): Database {
+export function readDatabase(path: string, values: FileValues, options: ReadOptions): Database {
   if (!existsSync(path)) return destroyed("the file is missing");
   const file = openBoltFile(path);
   try {
     if (file.bytes === 0) return destroyed("the file is empty");
     const [newestMeta, olderMeta] = file.metas;
     const newest = readTransaction(file, newestMeta, values);
-    if (newest.records.holes.length === 0 && newest.problems.length === 0) return finish(file, newest, isBehind);
+    if (newest.records.holes.length === 0 && newest.problems.length === 0) return finish(file, newest, options, false);
     const older = olderMeta && readTransaction(file, olderMeta, values);
     const index = older && appliedIndexIn(older.buckets);
     const isOlderBetter = older !== undefined && damageOf(older) < damageOf(newest);
     // Without the WAL entries in between, the older transaction only helps if nothing of the newest one is readable.
-    const canUseOlder = (index !== undefined && canContinueFrom(index)) || newest.records.newest.size === 0;
-    if (!isOlderBetter || !canUseOlder) return finish(file, newest, isBehind);
-    const database = finish(file, older, isBehind);
+    const canUseOlder = (index !== undefined && options.canContinueFrom(index)) || newest.records.newest.size === 0;
+    if (!isOlderBetter || !canUseOlder) return finish(file, newest, options, true);
+    const database = finish(file, older, options, true);
     const problems = [...new Set([...newest.problems, ...newest.records.problems, ...database.problems])];
     return { ...database, problems, usesOlderTransaction: true };
   } finally {
@@ -91,8 +87,17 @@ function readTransaction(file: BoltFile, meta: Meta | undefined, values: FileVal
   return { records, buckets, problems };
 }
 
-function finish(file: BoltFile, { records, buckets, problems }: Transaction, isBehind: boolean): Database {
-  if (isBehind) records.distrustRoot();
+function finish(
+  file: BoltFile,
+  { records, buckets, problems }: Transaction,
+  { canContinueFrom, isBehind }: ReadOptions,
+  isDamaged: boolean,
+): Database {
+  const index = appliedIndexIn(buckets);
+  if (isBehind === true) records.distrustRoot("the database lacks writes that it records as applied");
+  // Only the WAL can show that the root page is current. Without it, any sign of a lost write puts the root in doubt.
+  else if ((index === undefined || !canContinueFrom(index)) && (isDamaged || records.hasNewerPage()))
+    records.distrustStart();
   records.readUnlinkedPages();
   const compacted = compactionIn(buckets);
   return {
@@ -100,7 +105,7 @@ function finish(file: BoltFile, { records, buckets, problems }: Transaction, isB
     holes: records.holes,
     revision: Math.max(records.revision, compacted ?? 0),
     compactedRevision: compacted ?? Infinity,
-    index: appliedIndexIn(buckets),
+    index,
     buckets,
     problems: [...(file.metas.length === 1 ? ["one meta page is invalid"] : []), ...problems, ...records.problems],
     usesOlderTransaction: false,

@@ -7,20 +7,15 @@ import { type KeyRecord, parseRevision, recordAt } from "../key-record";
 import type { FileValues } from "../wal/file-values";
 import type { KeyState } from "../wal/key-state";
 import { isInRanges, joinRanges } from "./ranges";
+import { PageDamage, type ValueDamage } from "./record-damage";
 import type { RevisionRange } from "./report";
 
 export interface DatabaseRecord extends KeyState {
   readonly sub: number;
   /** True if the page is in no readable tree. It may be a free page with records that a compaction has removed. */
   readonly isUnlinked: boolean;
-  /** "destroyed" if this kind of value cannot contain a sector of zeros. */
-  readonly zeros: "none" | "suspect" | "destroyed";
+  readonly damage: ValueDamage;
 }
-
-const sectorBytes = 512;
-const zeroSector = Buffer.alloc(sectorBytes);
-/** An intact value can end with a few zero bytes, followed by the unused rest of its page. */
-const zeroBytesMin = 4;
 
 export class KeyRecords {
   /** Includes deletions. `modRevision` is the record's revision. */
@@ -61,54 +56,79 @@ export class KeyRecords {
       this.addHole(isPlausible ? first : previous.revision, explainedUpTo, problem);
     };
     for (const page of leavesOf(this.file, tree, { onDamage })) {
+      const damage = new PageDamage(page);
       for (let element = 0; element < page.count; element += 1) {
-        const record = recordAt(page, element);
+        const record = intactRecordAt(page, element, damage);
         if (record === undefined || (record.revision - previous.revision || record.sub - previous.sub) <= 0) {
           openProblem = `page ${page.id} has an invalid key record`;
           continue;
         }
         const expected = Math.max(previous.revision, compacted, explainedUpTo) + 1;
         if (openProblem !== undefined) this.addHole(previous.revision, record.revision, openProblem);
+        // The page before may be an older copy, so the hole can start before the compaction.
         else if (record.revision > expected && record.kind !== "marker")
-          this.addHole(expected - 1, record.revision - 1, `revisions are missing before page ${page.id}`);
+          this.addHole(previous.revision, record.revision - 1, `revisions are missing before page ${page.id}`);
         openProblem = undefined;
         previous = record;
-        this.add(page, record, false);
+        this.add(page, record, damage, false);
       }
     }
     if (openProblem !== undefined) this.addHole(previous.revision, Infinity, openProblem);
+    // etcd cannot compact a revision that it has not reached. The root is then from a transaction before the compaction.
+    if (Number.isFinite(compacted) && Math.max(previous.revision, explainedUpTo) < compacted)
+      this.distrustRoot(`the records end before the compaction at revision ${compacted}`);
   }
 
   /** Treats everything outside the tree's records as unreadable. No parent page shows whether the root is from an older transaction. */
-  distrustRoot(): void {
-    this.addHole(1, this.firstRevision - 1, "the database lacks writes that it records as applied");
-    this.addHole(this.revision, Infinity);
+  distrustRoot(problem: string): void {
+    this.distrustStart();
+    this.addHole(this.revision, Infinity, problem);
+  }
+
+  /** Treats the revisions before the first record as unreadable. The root can be a page that was once only a part of the tree. */
+  distrustStart(): void {
+    // Revision 1 has no record.
+    this.addHole(2, this.firstRevision - 1);
+  }
+
+  /** Checks whether any page of the file has a record that is newer than all records so far. */
+  hasNewerPage(): boolean {
+    for (const page of this.allLeaves())
+      if (page.count > 0 && (recordAt(page, page.count - 1)?.revision ?? 0) > this.revision) return true;
+    return false;
   }
 
   /** Reads every page of the file, to find the records of the holes in pages whose parent is lost, and in older copies of a page. */
   readUnlinkedPages(): void {
     const { holes } = this;
-    for (let id = 2; id < this.file.pageCount && holes.length > 0; id += 1) {
-      const page = this.file.readPage(id);
-      if (typeof page === "string" || page.kind !== "leaf") continue;
+    if (holes.length === 0) return;
+    for (const page of this.allLeaves()) {
+      const damage = new PageDamage(page);
       for (let element = 0; element < page.count; element += 1) {
-        const record = recordAt(page, element);
-        if (record !== undefined && isInRanges(holes, record.revision)) this.add(page, record, true);
+        const record = intactRecordAt(page, element, damage);
+        if (record !== undefined && isInRanges(holes, record.revision)) this.add(page, record, damage, true);
       }
     }
   }
 
-  private add(page: Page, record: KeyRecord, isUnlinked: boolean): void {
+  private *allLeaves(): Iterable<Page> {
+    for (let id = 2; id < this.file.pageCount; id += 1) {
+      const page = this.file.readPage(id);
+      if (typeof page !== "string" && page.kind === "leaf") yield page;
+    }
+  }
+
+  private add(page: Page, record: KeyRecord, pageDamage: PageDamage, isUnlinked: boolean): void {
     const { revision, sub, createRevision, version, lease, valueStart, valueEnd } = record;
     this.revision = Math.max(this.revision, revision);
     this.firstRevision = Math.min(this.firstRevision, revision);
     if (record.kind === "marker") return;
     const key = record.bytes.toString("latin1", record.keyStart, record.keyEnd);
-    const zeros = zerosIn(page, record, key);
+    const damage = pageDamage.ofValue(record, key);
     const known = this.newest.get(key);
     const order = known === undefined ? 1 : revision - known.modRevision || sub - known.sub;
-    const isBetterCopy = order === 0 && known?.zeros === "destroyed" && zeros === "none";
-    if (zeros === "destroyed" && !isUnlinked) this.problems.push(`page ${page.id} has a sector of zeros in a value`);
+    const isBetterCopy = order === 0 && known?.damage === "destroyed" && damage === "none";
+    if (damage === "destroyed" && !isUnlinked) this.problems.push(`page ${page.id} has a damaged value`);
     if (order <= 0 && !isBetterCopy) return;
     this.newest.set(key, {
       value:
@@ -124,20 +144,12 @@ export class KeyRecords {
       index: 0,
       sub,
       isUnlinked,
-      zeros,
+      damage,
     });
   }
 }
 
-/** bbolt has no checksums for data. A sector that was never written usually reads as zeros. */
-function zerosIn({ position, bytes }: Page, { valueStart, valueEnd }: KeyRecord, key: string): DatabaseRecord["zeros"] {
-  const firstSector = Math.ceil((position + valueStart) / sectorBytes) * sectorBytes - position;
-  for (let at = firstSector; at + zeroBytesMin <= valueEnd && at + sectorBytes <= bytes.length; at += sectorBytes) {
-    if (bytes[at] !== 0 || zeroSector.compare(bytes, at, at + sectorBytes) !== 0) continue;
-    const head = bytes.toString("latin1", valueStart, Math.min(valueEnd, valueStart + 8));
-    const mayBeBinary = /\/(configmaps|secrets)\//.test(key);
-    const cannotHaveZeros = head === "k8s:enc:" || head.startsWith('{"') || (head.startsWith("k8s\0") && !mayBeBinary);
-    return cannotHaveZeros ? "destroyed" : "suspect";
-  }
-  return "none";
+function intactRecordAt(page: Page, element: number, damage: PageDamage): KeyRecord | undefined {
+  const record = recordAt(page, element);
+  return record === undefined || damage.hasDamagedEnd(record, element) ? undefined : record;
 }

@@ -22,14 +22,14 @@ export function mergeBackup(database: Database, backup: BackupKeys): Candidates 
   const keys = new Map<string, Candidate>();
   const found: RevisionRange[] = [];
   for (const [key, record] of database.records) {
-    const { modRevision, zeros, isUnlinked, value } = record;
+    const { modRevision, damage, isUnlinked, value } = record;
     // Up to its own revision the backup decides, because it has a checksum and is complete.
     if (modRevision <= backup.revision) {
       // If the backup does not have this record, the damage may be in the key's name. The real key is then missing.
       const isUnexpected = value !== undefined && !isUnlinked && backup.keys.get(key)?.modRevision !== modRevision;
       if (isUnexpected) found.push({ first: modRevision, last: modRevision });
-    } else if (zeros === "destroyed") keys.set(key, { state: record, doubt: "lost" });
-    else if (zeros === "suspect") keys.set(key, { state: record, doubt: "zeroed-sector" });
+    } else if (damage === "destroyed") keys.set(key, { state: record, doubt: "lost" });
+    else if (damage === "suspect") keys.set(key, { state: record, doubt: "zeroed-sector" });
     else {
       const mayBeRemoved = isUnlinked && value !== undefined && modRevision <= database.compactedRevision;
       keys.set(key, { state: record, doubt: mayBeRemoved ? "from-unlinked-page" : undefined });

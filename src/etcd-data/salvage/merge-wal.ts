@@ -15,6 +15,8 @@ import type { RevisionRange } from "./report";
 export interface Merged {
   readonly keys: ReadonlyMap<string, Candidate>;
   readonly lostRevisions: readonly RevisionRange[];
+  /** The WAL has every write after this revision. */
+  readonly coveredAfter: number;
   /** True if the WAL shows writes that the database lacks although it records them as applied. */
   readonly isDatabaseBehind: boolean;
   /** True if the last applied writes are among them. */
@@ -89,7 +91,7 @@ export function mergeSources(database: Database, backup: BackupKeys, inference: 
     if (doubt === "deleted-or-lost" && !facts.hasLostRevisions) keys.delete(key);
     else if (doubt === "lost" && older !== undefined) keys.set(key, { state: older, doubt: "from-backup" });
   }
-  return { keys, lostRevisions, isDatabaseBehind, lacksLastWrites };
+  return { keys, lostRevisions, coveredAfter, isDatabaseBehind, lacksLastWrites };
 }
 
 /** Returns the state of a candidate that the database or backup claims to exist. */

@@ -1,13 +1,14 @@
 // Chooses how to rebuild a member's keys. It tries the exact methods first, and merges the sources key by key if none applies.
 
 import type { FileValues } from "../wal/file-values";
-import type { KeyState } from "../wal/key-state";
+import { absent, type KeyState } from "../wal/key-state";
 import type { Wal } from "../wal/log";
-import type { Replay } from "../wal/replay";
+import { Attempts } from "./attempts";
+import { auditMerge } from "./audit";
 import { type BackupKeys, checkOrigin, indexBackup, noBackup, type SalvageBackup } from "./backup";
 import { alarmsIn, appliedIndexIn, leasesIn, memberIdsIn } from "./buckets";
 import type { Database } from "./database";
-import { continuesFrom, exactStart, replayExactly } from "./exact-replay";
+import { continuesFrom, exactStart, type Replayed, replayExactly } from "./exact-replay";
 import { Inference } from "./inference";
 import type { Candidate } from "./merge-backup";
 import { mergeSources } from "./merge-wal";
@@ -62,7 +63,7 @@ export function rebuild(sources: Sources, readAgain: () => Database): Rebuilt {
 
 /** Infers the results of the rest of the WAL, and decides each key on its own. */
 function merge(
-  { database, wal, backup }: Sources,
+  { database, wal, backup, values }: Sources,
   saved: BackupKeys,
   inference: Inference,
   known: readonly Caveat[],
@@ -74,12 +75,8 @@ function merge(
   const limit = inference.revisionLimit();
   const isWalCut = wal === undefined || endsEarly(wal, database) || knownRevision > limit;
   if (isWalCut) replay.skipTo(lastIndex + 1);
-  const { keys, lostRevisions: uncovered } = mergeSources(database, saved, inference);
-  // The result of a transaction depends on earlier writes. So if writes are lost in a gap of the WAL, no later result is certain.
-  const hasGap = (wal?.ranges.length ?? 0) > 1;
-  const lostRevisions = uncovered.map((range) =>
-    hasGap && range === uncovered.at(-1) ? { ...range, last: Infinity } : range,
-  );
+  const merged = mergeSources(database, saved, inference);
+  const keys = auditMerge(merged, database, saved, new Attempts(wal, isWalCut, database, values));
   const storedLeases = leasesIn(
     database.buckets.has("lease") ? database.buckets : (backup?.snapshot.otherBuckets() ?? new Map()),
   );
@@ -92,7 +89,7 @@ function merge(
     keys,
     revision: Math.max(knownRevision, highest),
     leases: new Map([...storedLeases, ...replay.leases].filter(([id]) => !replay.revoked.has(id))),
-    lostRevisions,
+    lostRevisions: merged.lostRevisions,
     caveats: isWalCut ? [...known, "wal-ends-early"] : known,
     hasAuthChanges: replay.hasAuthChanges,
   };
@@ -135,13 +132,15 @@ function advanceToDatabase(inference: Inference, database: Database, index: numb
   const olderAlarms = alarmsIn(database.buckets).filter((name) => !replay.alarms.has(name));
   if (olderAlarms.length > 0) replay.discardWrites();
   for (const name of olderAlarms) replay.alarms.add(name);
+  // A missing entry can have granted a revoked lease again.
+  for (const lease of leasesIn(database.buckets).keys()) replay.revoked.delete(lease);
 }
 
 /** A key keeps its doubt from `before` unless the replay has written it. */
 function resultOf(
   method: Rebuilt["method"],
   database: Database,
-  replay: Replay,
+  { replay, undecidedKeys, revision }: Replayed,
   before?: ReadonlyMap<string, Candidate>,
 ): Rebuilt {
   const candidateOf = (key: string, state: KeyState): Candidate => {
@@ -149,6 +148,7 @@ function resultOf(
     return candidate?.state === state ? candidate : { state };
   };
   const keys = new Map([...replay.keys].map(([key, state]) => [key, candidateOf(key, state)]));
-  const { revision, leases, hasAuthChanges } = replay;
+  for (const key of undecidedKeys) keys.set(key, { state: replay.keys.get(key) ?? absent, doubt: "unconfirmed-write" });
+  const { leases, hasAuthChanges } = replay;
   return { method, database, keys, revision, leases, hasAuthChanges, lostRevisions: [], caveats: [] };
 }

@@ -3,7 +3,16 @@
 
 import { absent, evaluate, type KeyState, type Outcome, type StoredValue, swappedField } from "./key-state";
 import type { WalEntry } from "./log";
-import { type Compare, decodeRequest, isInRange, type KeyRange, type Operation, type Put } from "./request";
+import {
+  type Compare,
+  decodeRequest,
+  isInRange,
+  type KeyRange,
+  type Operation,
+  type Put,
+  type Step,
+  stepsOf,
+} from "./request";
 
 /** The state of a member after it has applied the raft index `index`. */
 export interface ReplayStart {
@@ -17,6 +26,8 @@ export interface ReplayStart {
   readonly alarms: readonly string[];
   /** True if no key or lease is missing, and all revisions are exact. */
   readonly isExact: boolean;
+  /** During a NOSPACE alarm, etcd rejects a put in a nested transaction since 3.5.33, 3.6.14 and 3.7.1. Earlier releases apply it. */
+  readonly rejectsNestedPuts?: boolean;
 }
 
 export interface Write {
@@ -38,8 +49,6 @@ const corrupt = 2;
 
 export const alarmName = (alarm: number, memberId: bigint): string => `${alarm}/${BigInt.asUintN(64, memberId)}`;
 
-type Step = Exclude<Operation, { kind: "txn" }>;
-
 export class Replay {
   /** Includes deleted keys. */
   readonly keys = new Map<string, KeyState>();
@@ -51,6 +60,8 @@ export class Replay {
   /** The number of comparisons with a revision that the key has not reached. The API server never sends one, so the start is wrong. */
   contradictions = 0;
   hasAuthChanges = false;
+  /** True once the result depends on `rejectsNestedPuts`. */
+  dependsOnRelease = false;
   /** The last index that is missing from the log. Any key may have changed up to there. */
   lastMissingIndex = 0;
   readonly revoked = new Set<bigint>();
@@ -60,7 +71,7 @@ export class Replay {
 
   /** `store` converts a part of an entry's data to a value that outlives the entry. */
   constructor(
-    start: ReplayStart,
+    private readonly start: ReplayStart,
     private readonly store: (entry: WalEntry, value: Buffer) => StoredValue,
   ) {
     this.index = start.index;
@@ -93,6 +104,8 @@ export class Replay {
     this.lastMissingIndex = index;
     this.isExact = false;
     this.deletedRanges = [];
+    // A missing entry may have ended an alarm. As at the start of the log, a later entry or the database can show that it has not.
+    this.alarms.clear();
   }
 
   /** Discards all results so far, because an alarm from before the start of the log made etcd reject the writes. */
@@ -115,6 +128,10 @@ export class Replay {
   private run(entry: WalEntry, operation: Operation): readonly Write[] {
     const direct = operation.kind === "txn" ? [...operation.success, ...operation.failure] : [operation];
     if (this.hasAlarm(noSpace) && direct.some(({ kind }) => kind === "put")) return [];
+    if (this.hasAlarm(noSpace) && stepsOf(operation).some(({ kind }) => kind === "put")) {
+      this.dependsOnRelease = true;
+      if (this.start.rejectsNestedPuts === true) return [];
+    }
     const steps: Step[] = [];
     const passed: Compare[] = [];
     const isGuess = this.choose(operation, steps, passed);

@@ -36,6 +36,8 @@ export interface Txn {
 
 export type Operation = Put | ({ readonly kind: "delete" } & KeyRange) | Txn;
 
+export type Step = Exclude<Operation, Txn>;
+
 export type WalRequest =
   | Operation
   | { readonly kind: "grant"; readonly lease: bigint; readonly ttlSeconds: number }
@@ -142,6 +144,11 @@ function decodeCompare(compare: Message): Compare {
     number: compare.integer(4 + compareTargets.indexOf(target)),
     value: compare.bytes(7),
   };
+}
+
+/** Returns the puts and deletes in all branches of an operation. */
+export function stepsOf(operation: Operation): readonly Step[] {
+  return operation.kind === "txn" ? [...operation.success, ...operation.failure].flatMap(stepsOf) : [operation];
 }
 
 export function isInRange({ key, end }: KeyRange, candidate: string): boolean {

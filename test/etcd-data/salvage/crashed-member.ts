@@ -64,7 +64,7 @@ export interface Outcome {
   readonly entries: readonly KeyValue[];
   /** The keys whose existence, value or lease differs from the truth. */
   readonly wrong: readonly string[];
-  /** The wrong keys that the report neither lists nor covers with a range of lost revisions, although it could. */
+  /** The wrong keys that the report neither lists nor covers with a range of lost revisions. */
   readonly unreported: readonly string[];
 }
 
@@ -85,7 +85,11 @@ export function salvageMember(directory: string, member: CrashedMember, damaged:
   }
 }
 
-export function judge(member: CrashedMember, report: SalvageReport, entries: readonly KeyValue[]): Outcome {
+export function judge(
+  member: Pick<CrashedMember, "entries" | "writtenAt">,
+  report: SalvageReport,
+  entries: readonly KeyValue[],
+): Outcome {
   const contentOf = (list: readonly KeyValue[]) =>
     new Map(list.map(({ key, value, lease }) => [key, `${lease} ${value.toString("latin1")}`]));
   const [found, truth] = [contentOf(entries), contentOf(member.entries)];
@@ -93,14 +97,6 @@ export function judge(member: CrashedMember, report: SalvageReport, entries: rea
   const listed = new Set(report.doubtfulKeys.map(({ key }) => key));
   const isInLostRange = (revision = 0) =>
     report.lostRevisions.some(({ first, last }) => first <= revision && revision <= last);
-  // The later pages of a long value have no header. If one is outdated and the WAL does not have the write, nothing shows it.
-  const hasOutdatedPage = (key: string): boolean => {
-    const [value = "", expected = ""] = [found.get(key), truth.get(key)];
-    const first = [...value].findIndex((character, at) => character !== expected[at]);
-    return value.length === expected.length && first > 64 && !value.includes("\0".repeat(512));
-  };
-  const unreported = wrong.filter(
-    (key) => !listed.has(key) && !isInLostRange(member.writtenAt.get(key)) && !hasOutdatedPage(key),
-  );
+  const unreported = wrong.filter((key) => !listed.has(key) && !isInLostRange(member.writtenAt.get(key)));
   return { report, entries, wrong, unreported };
 }

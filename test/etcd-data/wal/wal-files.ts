@@ -23,14 +23,20 @@ function message(...fields: readonly Field[]): Buffer {
 const request = (number: number, body: Buffer) => message([number, body], [100, message([1, 1])]);
 
 export const put = (key: string, value: string, lease = 0) => request(4, message([1, key], [2, value], [3, lease]));
+export const grant = (lease: number) => request(8, message([1, 60], [2, lease]));
 export const revoke = (lease: number) => request(9, message([1, lease]));
 export const noSpaceAlarm = (isActive: boolean) => request(10, message([1, isActive ? 1 : 2], [2, 7], [3, 1]));
 
 /** A transaction as the API server sends it. Without a value, it deletes the key. */
-export function swap(key: string, revision: number, value?: string): Buffer {
-  const operation = value === undefined ? message([3, message([1, key])]) : message([2, message([1, key], [2, value])]);
+export function swap(key: string, revision: number, value?: string, lease = 0): Buffer {
+  const operation =
+    value === undefined ? message([3, message([1, key])]) : message([2, message([1, key], [2, value], [3, lease])]);
   return request(6, message([1, message([2, 2], [3, key], [6, revision])], [2, operation]));
 }
+
+/** A put inside a transaction inside a transaction. */
+export const nestedPut = (key: string, value: string) =>
+  request(6, message([2, message([4, message([2, message([2, message([1, key], [2, value])])])])]));
 
 export class WalWriter {
   /** The file offset of each entry, by index. */

@@ -80,9 +80,11 @@ for (const { name: minor } of chooseCases("salvage", versions, (version) => (ver
       return lab.member(name).clientUrl;
     }
 
-    function salvageWithoutDatabase() {
+    const salvageWithoutDatabase = () => salvageDataDirectory(join(lab.folder, "missing"));
+
+    function salvageDataDirectory(databaseFile = join(lab.member(name).dataDirectory, "member/snap/db")) {
       const walDirectory = join(lab.member(name).dataDirectory, "member/wal");
-      const salvaged = salvage({ databaseFile: join(lab.folder, "missing"), walDirectory });
+      const salvaged = salvage({ databaseFile, walDirectory });
       const entries = sortedEntries(salvaged.entries());
       salvaged.close();
       return { report: salvaged.report, keys: { revision: salvaged.revision, entries } };
@@ -205,8 +207,6 @@ for (const { name: minor } of chooseCases("salvage", versions, (version) => (ver
         askGateway(url, "maintenance/alarm", { action, memberID: 1, alarm: "NOSPACE" });
       for (let count = 0; count < 800; count += 1) {
         if (count === 300 || count === 340) await raiseAlarm(count === 300 ? "ACTIVATE" : "DEACTIVATE");
-        // During the alarm, etcd 3.7 also rejects nested puts. The replay does not; docs/how-to/salvage.md lists this limit.
-        const canNest = minor !== "3.7" || count < 300 || count >= 340;
         const leaseCall = random.pick(["lease/grant", "lease/grant", "lease/revoke"]);
         const request =
           count % 10 === 0
@@ -214,7 +214,7 @@ for (const { name: minor } of chooseCases("salvage", versions, (version) => (ver
                 ID: random.integer(1, 2),
                 ...(leaseCall === "lease/grant" && { TTL: 3600 }),
               })
-            : askGateway(url, "kv/txn", txn(canNest ? 0 : 2));
+            : askGateway(url, "kv/txn", txn(0));
         // Some requests are invalid on purpose.
         await request.catch(() => undefined);
         // Sent alone: in a transaction, an earlier step could delete the key, which etcd does not handle.
@@ -222,11 +222,21 @@ for (const { name: minor } of chooseCases("salvage", versions, (version) => (ver
         if (count % 5 === 0) await askGateway(url, "kv/put", partialPut).catch(() => undefined);
       }
       const live = await readAllKeys(url);
+      // etcd commits its database before it computes the hash.
+      await askGateway(url, "maintenance/hash", {});
       await lab.stop(name);
-      const salvaged = salvageWithoutDatabase();
+      // The patch release decides whether an alarm stops a nested put, and only the database shows the result.
+      const salvaged = salvageDataDirectory();
       expect(live.revision).to.be.above(100);
       expect(salvaged.report.method).to.equal("replay-from-creation");
+      expect(isWhole(salvaged.report)).to.equal(true);
       deepStrictEqual(salvaged.keys, live);
+      const { report, keys: alone } = salvageWithoutDatabase();
+      expect(report.method).to.equal("replay-from-creation");
+      expect(alone.revision).to.be.at.least(live.revision);
+      expect(judge({ entries: live.entries, writtenAt: new Map() }, report, alone.entries).unreported).to.deep.equal(
+        [],
+      );
     });
 
     it("does not take the WAL of a restored member for a complete history", async () => {
