@@ -1,7 +1,7 @@
 // Lists the writes that a WAL asks for, by key. Unlike a replay, it does not decide which of them succeeded.
 
 import type { FileValues } from "../wal/file-values";
-import type { StoredValue } from "../wal/key-state";
+import type { KeyState, StoredValue } from "../wal/key-state";
 import type { Wal, WalEntry } from "../wal/log";
 import { alarmName } from "../wal/replay";
 import { decodeRequest, isInRange, type KeyRange, type Operation, stepsOf, type WalRequest } from "../wal/request";
@@ -59,10 +59,8 @@ export class Attempts {
   private run = new Run(0);
   private now: Moment = { index: 0, revisionFloor: 0, lastMissingIndex: 0, lastRevokeIndex: 0 };
 
-  /** `isCut` means that entries are missing at the end. */
   constructor(
     wal: Wal | undefined,
-    isCut: boolean,
     private readonly database: Database,
     private readonly values: FileValues,
   ) {
@@ -73,13 +71,21 @@ export class Attempts {
       if (request !== undefined) this.add(entry, request);
       if (entry.index === database.index) this.compareAlarms();
     }
-    if (isCut) this.startRun(this.now.index + 2);
     this.finishRun();
   }
 
-  /** The position after the last entry. */
-  get end(): Moment {
-    return { ...this.now, index: Infinity };
+  /** Returns the position after the last entry. `isCut` means that more entries are missing there. */
+  end(isCut: boolean): Moment {
+    return { ...this.now, index: Infinity, lastMissingIndex: isCut ? this.now.index + 1 : this.now.lastMissingIndex };
+  }
+
+  /** Checks whether any request puts the value of `state` in the key. */
+  hasValue(key: string, state: KeyState): boolean {
+    const bytes = state.value?.read();
+    if (bytes === undefined) return false;
+    return (this.byKey.get(key) ?? []).some(
+      ({ effect }) => effect.kind === "put" && effect.value?.read().equals(bytes),
+    );
   }
 
   keys(): Iterable<string> {

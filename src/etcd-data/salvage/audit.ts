@@ -15,6 +15,7 @@ export function auditMerge(
   database: Database,
   backup: BackupKeys,
   attempts: Attempts,
+  isWalCut: boolean,
 ): ReadonlyMap<string, Candidate> {
   const { keys: candidates, holes } = mergeBackup(database, backup);
   const { index, revision } = database;
@@ -26,13 +27,13 @@ export function auditMerge(
     compactedRevision: Math.min(database.compactedRevision, revision),
     coveredAfter: merged.coveredAfter,
     databaseEnd: hasKnownEnd ? { index, revision } : undefined,
-    end: attempts.end,
+    end: attempts.end(isWalCut),
   };
   const keys = new Map(merged.keys);
   for (const key of new Set([...keys.keys(), ...candidates.keys(), ...attempts.keys()])) {
     const { state, doubt } = keys.get(key) ?? { state: absent };
     if (doubt !== undefined) continue;
-    const stored = storedState(candidates.get(key), database.records.get(key), state);
+    const stored = storedState(candidates.get(key), database.records.get(key));
     const possible = possibleStates(stored, attempts.of(key, stored.state.lease), evidence);
     // The report already covers a last write in the lost revisions.
     const isProven = possible.length > 0 && possible.every((other) => other.origin === "lost" || isSame(other, state));
@@ -41,12 +42,11 @@ export function auditMerge(
   return keys;
 }
 
-function storedState(candidate: Candidate | undefined, record: DatabaseRecord | undefined, chosen: KeyState): Stored {
+function storedState(candidate: Candidate | undefined, record: DatabaseRecord | undefined): Stored {
   if (candidate === undefined) return neverStored;
   const { state, doubt } = candidate;
-  const isRepaired = chosen.hasExactRevisions && chosen.modRevision === state.modRevision;
   return {
-    state: isRepaired ? chosen : state,
+    state,
     isLinked: record?.modRevision === state.modRevision && !record.isUnlinked,
     isReplaced: doubt === "deleted-or-lost",
   };

@@ -5,6 +5,7 @@
 
 import { absent, type KeyState } from "../wal/key-state";
 import type { Replay } from "../wal/replay";
+import type { Attempts } from "./attempts";
 import { type BackupKeys, isFromBackup } from "./backup";
 import type { Database } from "./database";
 import type { Inference } from "./inference";
@@ -29,10 +30,12 @@ interface Facts {
   readonly appliedIndex: number;
   readonly hasHoles: boolean;
   readonly hasLostRevisions: boolean;
+  /** Checks whether a record is from a revision that the WAL covers, but no request has its value. */
+  readonly isAltered: (key: string, stored: KeyState) => boolean;
 }
 
 /** Merges the sources at the index that `inference` has reached. */
-export function mergeSources(database: Database, backup: BackupKeys, inference: Inference): Merged {
+export function mergeSources(database: Database, backup: BackupKeys, inference: Inference, attempts: Attempts): Merged {
   const { replay } = inference;
   const { keys, holes } = mergeBackup(database, backup);
   const { agreeing, lastAgreedIndex, firstAgreedRevision } = findAgreement(keys, replay);
@@ -62,6 +65,7 @@ export function mergeSources(database: Database, backup: BackupKeys, inference: 
     appliedIndex: isDatabaseBehind ? 0 : recordedIndex,
     hasHoles: holes.length > 0,
     hasLostRevisions: lostRevisions.length > 0,
+    isAltered: (key, stored) => stored.modRevision > coveredAfter && !attempts.hasValue(key, stored),
   };
 
   // A compaction removes the records of deletions. One between the backup and the WAL can hide that a key was deleted.
@@ -76,7 +80,7 @@ export function mergeSources(database: Database, backup: BackupKeys, inference: 
   for (const [key, logged] of replay.keys) {
     const stored = keys.get(key);
     const isCurrent = logged.index > replay.lastMissingIndex;
-    if (!agreeing.has(key)) keys.set(key, decide(stored, logged, facts));
+    if (!agreeing.has(key)) keys.set(key, decide(key, stored, logged, facts));
     else if (
       logged.isContested &&
       (!isCurrent || logged.value === undefined) &&
@@ -126,20 +130,22 @@ function findAgreement(keys: ReadonlyMap<string, Candidate>, replay: Replay) {
 }
 
 /** Decides a key whose last request in the WAL differs from what is stored. */
-function decide(candidate: Candidate | undefined, logged: KeyState, facts: Facts): Candidate {
+function decide(key: string, candidate: Candidate | undefined, logged: KeyState, facts: Facts): Candidate {
   const { replay, appliedIndex, hasHoles, hasLostRevisions } = facts;
   const stored = existing(candidate);
   const kept = candidate ?? { state: absent };
   const isAfterDatabase = logged.index > appliedIndex;
   const mayBeMissing = hasHoles || isAfterDatabase;
   const repaired = stored && repair(stored, logged);
+  const isDamaged = candidate?.doubt === "lost" || candidate?.doubt === "zeroed-sector";
   if (!replay.isDoubtful(logged)) {
     if (mayBeMissing) return { state: logged };
-    if (repaired !== undefined) return { state: repaired };
+    // The inference can be wrong, so it never replaces a record that may be intact.
+    if (stored !== undefined && repaired !== undefined && (isDamaged || facts.isAltered(key, stored)))
+      return { state: repaired, doubt: "unconfirmed-write" };
     return { state: stored ?? absent, doubt: candidate?.doubt === "lost" ? "lost" : "conflict" };
   }
   // The request may have failed, or a missing entry may have replaced its result.
-  const isDamaged = candidate?.doubt === "lost" || candidate?.doubt === "zeroed-sector";
   if (repaired !== undefined && isDamaged) return { state: repaired, doubt: "unconfirmed-write" };
   // The same length suggests the same write with a damaged value. But a rejected request can have that length too.
   if (repaired !== undefined && hasHoles && stored !== undefined && !isFromBackup(stored))

@@ -43,29 +43,32 @@ export function rebuild(sources: Sources, readAgain: () => Database): Rebuilt {
   if (replayed !== undefined && replayed.revision >= saved.revision) return replayed;
 
   const inference = new Inference(wal, values);
+  const attempts = new Attempts(wal, database, values);
   const { index } = database;
-  if (index === undefined) return merge(sources, saved, inference, []);
+  if (index === undefined) return merge(sources, saved, inference, attempts, []);
   advanceToDatabase(inference, database, index);
-  const { keys, isDatabaseBehind, lacksLastWrites } = mergeSources(database, saved, inference);
-  if (lacksLastWrites) return merge({ ...sources, database: readAgain() }, saved, inference, []);
+  const { keys, isDatabaseBehind, lacksLastWrites } = mergeSources(database, saved, inference, attempts);
+  if (lacksLastWrites) return merge({ ...sources, database: readAgain() }, saved, inference, attempts, []);
   const isIntact = !isDatabaseBehind && database.holes.length === 0 && database.buckets.has("lease");
   if (!isIntact || !isWalWhole || !continuesFrom(wal, index) || saved.revision > database.revision)
-    return merge(sources, saved, inference, []);
+    return merge(sources, saved, inference, attempts, []);
   const states = new Map<string, KeyState>();
   for (const [key, { state, doubt }] of keys)
     if (state.value !== undefined || (doubt !== undefined && state.hasExactRevisions)) states.set(key, state);
-  if ([...states.values()].some((state) => !state.hasExactRevisions)) return merge(sources, saved, inference, []);
+  if ([...states.values()].some((state) => !state.hasExactRevisions))
+    return merge(sources, saved, inference, attempts, []);
   const replay = replayExactly(exactStart(index, database.revision, states, database.buckets), wal, database, values);
   if (replay === undefined)
-    return merge({ ...sources, database: readAgain() }, saved, inference, ["wal-contradicts-database"]);
+    return merge({ ...sources, database: readAgain() }, saved, inference, attempts, ["wal-contradicts-database"]);
   return resultOf("database-and-wal", database, replay, keys);
 }
 
 /** Infers the results of the rest of the WAL, and decides each key on its own. */
 function merge(
-  { database, wal, backup, values }: Sources,
+  { database, wal, backup }: Sources,
   saved: BackupKeys,
   inference: Inference,
+  attempts: Attempts,
   known: readonly Caveat[],
 ): Rebuilt {
   const { replay } = inference;
@@ -75,8 +78,8 @@ function merge(
   const limit = inference.revisionLimit();
   const isWalCut = wal === undefined || endsEarly(wal, database) || knownRevision > limit;
   if (isWalCut) replay.skipTo(lastIndex + 1);
-  const merged = mergeSources(database, saved, inference);
-  const keys = auditMerge(merged, database, saved, new Attempts(wal, isWalCut, database, values));
+  const merged = mergeSources(database, saved, inference, attempts);
+  const keys = auditMerge(merged, database, saved, attempts, isWalCut);
   const storedLeases = leasesIn(
     database.buckets.has("lease") ? database.buckets : (backup?.snapshot.otherBuckets() ?? new Map()),
   );

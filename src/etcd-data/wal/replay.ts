@@ -112,6 +112,7 @@ export class Replay {
   discardWrites(): void {
     this.keys.clear();
     this.keysOfLease.clear();
+    this.deletedRanges = [];
     this.lastMissingIndex = this.index;
   }
 

@@ -63,6 +63,18 @@ describe("salvage of constructed files", () => {
     return { values, doubts, lostRevisions, revision };
   }
 
+  it("keeps an intact record if outdated requests suggest another value of the same length", () => {
+    writeDatabase(
+      [
+        [30, "/a", "new"],
+        [34, "/beat", "beat 3"],
+      ],
+      34,
+    );
+    const { values } = run(94, [swap("/a", 10, "one"), swap("/a", 20, "two"), ...heartbeats(30)]);
+    expect(values).to.deep.equal({ "/a": "new", "/beat": "beat 3" });
+  });
+
   describe("with a gap in the WAL", () => {
     beforeEach(() => writeDatabase([[2, "/a", "stored"]]));
 

@@ -111,13 +111,17 @@ function drawDatabase(history: History, random: Prng): Database {
   );
   const hasRoot = random.chance(4, 5);
   const unreadable = hasRoot ? holes : [{ first: 1, last: Infinity }];
+  const unlinkedShare = random.pick([0, 0, 1, 3]);
   const records = new Map<string, DatabaseRecord>();
   for (const write of history.writes) {
-    if (write.revision > revision || (write.revision <= compacted && !kept.has(write))) continue;
-    if (isInRanges(unreadable, write.revision)) continue;
+    if (write.revision > revision) continue;
+    // Free pages can have a copy of any record in a hole, also of one that the compaction has removed.
+    const isUnlinked = isInRanges(unreadable, write.revision);
+    const isCompacted = write.revision <= compacted && !kept.has(write);
+    if (isUnlinked ? !random.chance(unlinkedShare, 4) : isCompacted) continue;
     const { value, ...rest } = entryOf(history, write);
     const stored = write.value === undefined ? undefined : { read: () => value };
-    records.set(write.key, { ...absent, ...rest, value: stored, sub: 0, isUnlinked: false, damage: "none" });
+    records.set(write.key, { ...absent, ...rest, value: stored, sub: 0, isUnlinked, damage: "none" });
   }
   const alarm = { key: Buffer.from([0x08, 7, 0x10, 1]), value: Buffer.alloc(0) };
   const buckets = { lease: leases.map((id) => leasePair(BigInt(id), 60)), alarm: hasAlarm ? [alarm] : [] };
@@ -140,12 +144,13 @@ function entryOf(history: History, { key, revision, value, lease }: Write): KeyV
   return { key, createRevision, modRevision: revision, version, lease: BigInt(lease), value: Buffer.from(value ?? "") };
 }
 
-/** Leaves out the start of the log and up to two gaps. The last entry stays, because its loss can leave no trace. */
+/** Leaves out the start of the log and up to two gaps. A lost end leaves a trace in the commit index. */
 function drawWal({ requests }: History, random: Prng) {
   const gaps = Array.from({ length: random.integer(0, 2) }, () => random.integer(1, requests.length));
   const missing = joinRanges([
     { first: 1, last: random.integer(1, Math.floor(requests.length / 2)) },
     ...gaps.map((first) => ({ first, last: Math.min(first + random.integer(0, 8), requests.length - 1) })),
+    { first: requests.length - random.pick([-1, -1, -1, 0, 10]), last: Infinity },
   ]);
   const entries = requests
     .map((data, position) => ({ index: position + 1, data }))
