@@ -253,7 +253,7 @@ describe("etcd's damaged data", () => {
 
   it("leads to a restore, and to no deletion, if there is no other member", () => {
     const loggedMembers = [memberOf("cp-0")];
-    expect(nextStepOf(alone({ loggedMembers }))).to.match(/restore a snapshot.*delete nothing/);
+    expect(nextStepOf(alone({ loggedMembers }))).to.match(/quorate salvage.*restore a backup.*delete nothing/);
     expect(nextStepOf(alone({ loggedMembers: cluster.members }))).to.match(/^replace the member/);
   });
 

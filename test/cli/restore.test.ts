@@ -24,6 +24,7 @@ describe("quorate restore on simulated nodes", function () {
   it("rejects invalid usage with a next step", async () => {
     const cases = [
       [["--survivor", "cp-0"], "--yes"],
+      [["--files-from", "latest", "--yes"], "needs --snapshot"],
       [["--at", "25:99"], "invalid time"],
       [["latest", "--at", "14:02", "--yes"], "only one source"],
       [["--survivor", "cp-0", "--roll-back", "--yes"], "remove --roll-back"],

@@ -69,6 +69,16 @@ describe("quorate salvage", () => {
     expect(out).to.include("  /a\\u001b[2J\\u000ab\n");
   });
 
+  it("does not offer to restore the few keys of a WAL, and lists Events last", async () => {
+    writeMember(pathOf("copy"), member, { database: null, wal: null });
+    const keys = ["/registry/events/kube-system/a", "/registry/secrets/shop/db"];
+    new WalWriter(100).add(keys.map((key, index) => swap(key, 50 + index, "value"))).save(pathOf("log"));
+    const { code, out } = await run("copy", "--wal-dir", "log", "--out", "few.db");
+    expect(code).to.equal(2);
+    expectWording(out.replace(verifySnapshotHash(pathOf("few.db")).sha256, "<hash>"));
+    expect(out).not.to.contain("To restore it");
+  });
+
   it("decrypts the newest backup from the stack's store, and needs the key for that", async () => {
     writeMember(pathOf("copy"), member, { database: null, backup: member.recentBackup });
     const project = await BackedUpProject.create();

@@ -141,7 +141,7 @@ export function snapshotSources(planning: Planning): SnapshotSources {
   return {
     kind: "blocked",
     message: `cannot take a snapshot: no healthy etcd member is part of a quorum (${clusterState.summary})`,
-    nextStep: "repair etcd first; existing backups are kept",
+    nextStep: "run `quorate doctor`, and repair etcd first",
   };
 }
 

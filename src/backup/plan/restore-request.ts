@@ -34,11 +34,12 @@ export function newestResponder(views: readonly EtcdNodeView[]): string | undefi
 export function whyNotRestored({ etcd }: Plan): string | undefined {
   if (etcd === undefined) return undefined;
   const { quorum, clusterState } = etcd.assessment;
-  if (quorum !== undefined)
-    return quorum.isRestored ? undefined : `etcd has a quorum, and is at revision ${quorum.revision}`;
+  if (quorum !== undefined) return quorum.isRestored ? undefined : "etcd has a quorum";
   if (clusterState.kind !== "quorum-lost" || !clusterState.canBeStarted) return undefined;
   const restores = etcd.chain.some(({ kind }) => kind === "etcdRestoreSnapshot");
   // The planner may have to stop a member and read its revision before it can plan the rest.
   const readsFirst = etcd.chain.length > 0 && etcd.chain.every(({ kind }) => kind === "etcdStopMember");
-  return restores || readsFirst ? undefined : "enough members still have their data to regain the quorum";
+  return restores || readsFirst
+    ? undefined
+    : "enough members still have their data to regain the quorum, and no damage was found in it";
 }

@@ -46,12 +46,7 @@ export async function openPoint(
   const backups = await listPolicyBackups(store);
   const { records } = backups;
   if (request.kind === "backup") return openBackup(store, namedBackup(store, backups, request.id), identities);
-  const [newest] = records;
-  if (newest === undefined)
-    throw inputError(`${store.location} has no readable backup`, {
-      problems: backups.unreadable.map(({ id, reason }) => `${id}: ${reason}`),
-      hint: "check the store in the backup policy, or take a backup with `quorate backup create`",
-    });
+  const newest = namedBackup(store, backups, "latest");
   const index = await readJournalIndex(store, records);
   if (request.kind === "latest") {
     const run = index.runs.findLast(({ bases }) => bases.length > 0);
@@ -77,9 +72,15 @@ export async function openPoint(
   return openBackup(store, exact, identities);
 }
 
-function namedBackup(store: ObjectStore, { records, unreadable }: PolicyBackups, id: string): PolicyRecord {
-  const record = records.find((candidate) => candidate.id === id);
+/** `id` may be "latest". @throws RecoveryError if there is no such backup. */
+export function namedBackup(store: ObjectStore, { records, unreadable }: PolicyBackups, id: string): PolicyRecord {
+  const record = records.find((candidate) => id === "latest" || candidate.id === id);
   if (record !== undefined) return record;
+  if (id === "latest")
+    throw inputError(`${store.location} has no readable backup`, {
+      problems: unreadable.map((backup) => `${backup.id}: ${backup.reason}`),
+      hint: "check that the backup policy names the right store, and that a directory store is mounted",
+    });
   const reason = unreadable.find((backup) => backup.id === id)?.reason;
   const message =
     reason === undefined ? `${store.location} has no backup ${id}` : `backup ${id} is unreadable: ${reason}`;
@@ -115,8 +116,11 @@ function outOfReachError(index: JournalIndex, records: readonly PolicyRecord[], 
     .map(iso);
   const gap = gaps.find(({ fromMs, untilMs }) => fromMs < atMs && atMs < untilMs);
   const reason = ranges.length === 0 ? "there is no journal for that time" : "the journal does not reach that time";
+  const zone = sorted.every((time) => time > atMs)
+    ? "a time without a zone is in this machine's zone, and one without a date can mean yesterday; "
+    : "";
   return inputError(`the state at ${iso(atMs)} is not in the store: ${gap?.explanation ?? reason}`, {
-    hint: `the nearest ${nearest.length === 1 ? "time is" : "times are"} ${nearest.join(" and ")}; ${listHint}`,
+    hint: `${zone}the nearest ${nearest.length === 1 ? "time is" : "times are"} ${nearest.join(" and ")}; ${listHint}`,
   });
 }
 

@@ -10,7 +10,7 @@ export const etcdDataDamaged: Cause = {
   explanation: {
     meaning: "An etcd member cannot start, because it cannot read its data.",
     cause: "A power loss, a failing disk, or files that were copied while etcd was running.",
-    act: "If the other members have quorum, run `quorate up` to replace this member. The old data is kept. If it is the only member, restore a snapshot.",
+    act: "If the other members have quorum, run `quorate up` to replace this member. The old data is kept. If it is the only member, recover its data with `quorate salvage`, or restore a backup.",
     avoid:
       "Do not delete files in `wal` or `snap` to make the member start: it would come back as a voter with outdated state.",
   },
@@ -26,7 +26,7 @@ export const etcdDataDamaged: Cause = {
         cause: `the etcd member's data is damaged: ${damage.slice(0, 200)}`,
         evidence: logged?.line ?? damage,
         nextStep: isOnlyMember(node, peers)
-          ? `no other member has the data, so restore a snapshot (\`quorate preview\` shows how); delete nothing in ${dataDirectoryOf(node)}, because it is the only current copy`
+          ? `no other member has the data, so recover it with \`quorate salvage\`, or restore a backup; delete nothing in ${dataDirectoryOf(node)}, because it is the only current copy`
           : "replace the member if the others have quorum, or else restore the cluster; run `quorate preview` to see how",
       },
     ];

@@ -6,7 +6,9 @@ import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { newestResponder } from "../../backup/plan/restore-request";
 import { saveLiveSnapshot } from "../../backup/store/live-snapshot";
+import { openStore } from "../../backup/store/open-store";
 import { openPoint } from "../../backup/store/point-in-time";
+import { listPolicyBackups } from "../../backup/store/repository";
 import { isRecoveryError } from "../../core/errors";
 import { observedViews } from "../../etcd/assessment";
 import { snapshotError } from "../../etcd/connection";
@@ -27,6 +29,7 @@ export interface RestoreCost {
   readonly currentFile?: string;
 }
 
+const optionalStoreMs = 10_000;
 const noKeys: KeySpace = { revision: 0, entries: () => [], get: () => undefined, close: () => undefined };
 
 export async function costOfSnapshot(
@@ -63,7 +66,33 @@ export async function costOfSnapshot(
     });
     if (cost !== undefined) return cost;
   }
-  return compare(noKeys, "No newer data could be read, so later changes are lost and cannot be listed.");
+  return compare(
+    noKeys,
+    "No newer data could be read, so every object is listed as coming back, and later changes cannot be listed.",
+  );
+}
+
+/** A damaged member's files can hold writes that no backup has. A snapshot file may already be the result of a salvage. */
+export function salvageAdvice({ views, options }: ObservedSession): readonly string[] {
+  if (options.snapshot !== undefined || newestResponder(views) !== undefined) return [];
+  const holders = observedViews(views).filter(
+    ({ etcd: { data } }) => data.state === "present" || data.identity !== undefined,
+  );
+  if (holders.length === 0) return [];
+  const nodes = holders.map(({ node }) => node).join(", ");
+  return [
+    `etcd's files on ${nodes} may have newer writes. If they are damaged, \`quorate salvage\` can recover those writes from a copy.`,
+  ];
+}
+
+/** Returns the highest revision in the store's records, or 0. A record tells it even if its snapshot is damaged or its key is missing. */
+export async function highestStoredRevision({ site, context, options }: ObservedSession): Promise<number> {
+  const policy = site.controlPlane.backupPolicy;
+  if (policy === undefined) return 0;
+  // A snapshot file must be restorable without the store.
+  const signal = options.snapshot === undefined ? undefined : AbortSignal.timeout(optionalStoreMs);
+  const backups = await orNote([], "", () => listPolicyBackups(openStore(policy.store, context.env, signal)));
+  return Math.max(0, ...(backups?.records ?? []).map(({ revision }) => revision));
 }
 
 /** The planner refuses a survivor if another member has newer data, so only the store can show what the survivor lacks. */

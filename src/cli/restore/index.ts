@@ -33,6 +33,7 @@ export function register(parent: Command, context: CommandContext): void {
         .choices(["missing", "replace", "none"])
         .default("missing"),
     )
+    .option("--files-from <backup>", 'with --snapshot, take these files from a backup: its ID, or "latest"')
     .option("--preview-only", "show what the restore would do and exit")
     .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
     .option("-j, --json", "print the result as JSON; requires --yes or --preview-only")
@@ -56,9 +57,13 @@ function checkCombination({ backup, at, survivor, snapshot, ...options }: Restor
     throw inputError("--roll-back cannot be combined with --survivor", {
       hint: "remove --roll-back; if another member has newer data, the preview says how to discard it",
     });
-  if ((survivor ?? snapshot) !== undefined && options.files === "replace")
+  if (options.filesFrom !== undefined && (snapshot === undefined || options.files === "none"))
+    throw inputError("--files-from needs --snapshot, and cannot be combined with --files none", {
+      hint: "remove --files-from; a restore from the store uses the files of its own backup",
+    });
+  if ((survivor ?? snapshot) !== undefined && options.files === "replace" && options.filesFrom === undefined)
     throw inputError("--files replace needs a backup: a survivor or a snapshot file has only etcd's data", {
-      hint: "remove --files",
+      hint: snapshot === undefined ? "remove --files" : "add --files-from latest, or remove --files",
     });
   if (options.previewOnly === true && options.report !== undefined)
     throw inputError("--report cannot be used with a preview: a report lists the changes that were made", {

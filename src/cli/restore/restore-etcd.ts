@@ -53,15 +53,26 @@ export async function restoreEtcd(
     const mayRollBack = restore.source.kind === "snapshot" && options.rollBack !== true;
     if (mayRollBack && blockers.some(({ reason }) => reason === "etcd-restore-source"))
       print(nextStepLine("to discard the data on the nodes instead, run the same command with --roll-back"));
+    const mayUseFiles =
+      options.snapshot !== undefined && options.filesFrom === undefined && site.controlPlane.backupPolicy !== undefined;
+    if (mayUseFiles && blockers.some(({ reason }) => reason === "etcd-certificates"))
+      print(
+        nextStepLine(
+          "if a node has lost its certificates, add --files-from latest to take them from the newest backup",
+        ),
+      );
     if (!before.deployment.succeeded || isRefused || options.previewOnly === true) return before.result;
     if (options.yes !== true && !(await confirm(context, "Do you want to perform this restore?")))
       return declined(session);
-    const replacedData = currentFile && keepReplacedData(session, restore, currentFile);
+    const replacedData = keepReplacedData(session, restore, currentFile);
+    if (replacedData !== undefined) print(`The data from before the restore is saved in ${replacedData}`);
     named.remember();
     const { result } = await runAndRecord(context, deployOptions, "up", signal, before, plugins);
     const isRestored = await isRecorded(session, restore);
     if (isRestored) named.forget();
-    print(...closingLines(session, isRestored, result, replacedData));
+    print(
+      ...(!isRestored && signal.aborted ? [cancelledLine] : closingLines(session, isRestored, result, replacedData)),
+    );
     const details = { isRestored, replacedData };
     if (isRestored || result.exitCode !== exitCodes.asWanted) return { ...result, details };
     return { ...result, details, verdict: keptOwnData, exitCode: exitCodes.blocked };
@@ -88,6 +99,9 @@ function asRestorePreview({ options, etcd }: RestoreSession, result: RunResult):
   return { ...shown, verdict: `The restore would start with ${countText(result.plan.length, "step")}${joins}.` };
 }
 
+const cancelledLine = nextStepLine(
+  "run the same command again to finish the restore; until then, etcd and the API servers may stay down",
+);
 const keptOwnData = "Nothing was restored: the cluster has a quorum with its own data.";
 
 export function declined({ context, stack }: RestoreSession): RunResult {
@@ -95,12 +109,20 @@ export function declined({ context, stack }: RestoreSession): RunResult {
   return runResult({ command: "restore", about: stack.name, verdict: "Not confirmed.", exitCode: exitCodes.error });
 }
 
-/** Copies the snapshot to a subdirectory, where the planner does not take it for a revision that the restored cluster must reach. */
-function keepReplacedData({ etcd, stack }: RestoreSession, { name }: EtcdRestore, currentFile: string): string {
+/**
+ * Copies the snapshot to a subdirectory, where the planner does not take it for a revision that the restored cluster must reach. A resumed
+ * restore returns the copy of its first run.
+ */
+function keepReplacedData(
+  { etcd, stack }: RestoreSession,
+  { name }: EtcdRestore,
+  currentFile: string | undefined,
+): string | undefined {
   const directory = storedSnapshotsDirectory(etcd);
   const base = directory.startsWith("/") ? directory : join(stack.project.programDirectory, directory);
   const file = join(base, `before-${name}`, "snapshot.db");
   if (existsSync(file)) return file;
+  if (currentFile === undefined) return undefined;
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
   copyFileSync(currentFile, `${file}.part`, constants.COPYFILE_FICLONE);
   syncPath(`${file}.part`);

@@ -32,7 +32,7 @@ import { type CommandContext, confirm, locate, renderResult, requireConsent } fr
 import { checkWritable } from "../engine/run-log";
 import { resultOfError } from "../error-result";
 import { writeData } from "../screen";
-import { costOfSnapshot, costOfSurvivor, type RestoreCost } from "./cost";
+import { costOfSnapshot, costOfSurvivor, highestStoredRevision, type RestoreCost, salvageAdvice } from "./cost";
 import { compareFiles, fileLines, noFiles } from "./files";
 import type { RestoreOptions } from "./options";
 import { nameRestore } from "./pending";
@@ -104,8 +104,11 @@ async function restoreFrom(opened: RestoreSession, source: RestoreData): Promise
   if (!isUnderWay && source.kind === "survivor") cost = await costOfSurvivor(session, source.node);
   if (!isUnderWay && source.kind === "snapshot") cost = await costOfSnapshot(session, source, files.encryptionKeys);
   print("", ...cost.notes, ...(cost.diff === undefined ? [] : [renderRestoreCost(cost.diff)]), "");
+  const advice = isUnderWay || source.kind === "survivor" ? [] : salvageAdvice(session);
+  if (advice.length > 0) print(...advice, "");
 
-  const declared = declare(session, named.name, source, cost.diff?.fromRevision);
+  const stored = source.kind === "snapshot" ? await highestStoredRevision(session) : 0;
+  const declared = declare(session, named.name, source, Math.max(stored, cost.diff?.fromRevision ?? 0));
   const plan = planOnce({
     controlPlane: withRestore(site.controlPlane, declared),
     observations,
@@ -114,8 +117,12 @@ async function restoreFrom(opened: RestoreSession, source: RestoreData): Promise
   const needless = isUnderWay ? undefined : whyNotRestored(plan);
   if (needless !== undefined) {
     const rollBack = source.kind === "snapshot" ? "; to discard the current data, add --roll-back" : "";
+    const hasDeleted =
+      plan.etcd?.assessment.quorum !== undefined &&
+      cost.diff?.changes.some(({ change }) => change === "added") === true;
+    const undelete = hasDeleted ? ", or `quorate undelete` to bring back deleted objects" : "";
     throw blockedError(`a restore is not needed: ${needless}`, [], {
-      hint: `run \`quorate up\` to repair the cluster without losing data${rollBack}`,
+      hint: `run \`quorate up\` to repair the cluster without losing data${undelete}${rollBack}`,
     });
   }
   if (options.rollBack === true && !isUnderWay) requireCopy(session, cost);
@@ -124,7 +131,7 @@ async function restoreFrom(opened: RestoreSession, source: RestoreData): Promise
     restore: { name: named.name, source: source.title, isResumed: named.isResumed },
     cost: { notes: cost.notes, groups: groupChanges(cost.diff?.changes ?? []) },
     files: files.nodes.map(({ step: _step, ...node }) => node),
-    warnings: [...warnings, ...files.warnings],
+    warnings: [...warnings, ...advice, ...files.warnings],
   };
   const changed = files.nodes.flatMap(({ step }) => step ?? []);
   const pauses = changed.flatMap(({ node }) => pauseBeforeFiles(plan, session.views, node) ?? []);
@@ -150,12 +157,12 @@ async function restoreFrom(opened: RestoreSession, source: RestoreData): Promise
   return { ...result, details: { ...details, ...result.details } };
 }
 
-/** `comparedRevision` is the revision of the newest data that the source was compared with. */
-function declare(session: ObservedSession, name: string, source: RestoreData, comparedRevision = 0): EtcdRestore {
+/** `knownRevision` is the highest revision that is known from elsewhere than the nodes. */
+function declare(session: ObservedSession, name: string, source: RestoreData, knownRevision = 0): EtcdRestore {
   if (source.kind === "survivor") return { name, source: { kind: "survivor", node: source.node } };
   const { file, sha256, keys } = source;
   const held = observedViews(session.views).map(({ etcd }) => revisionHeldBy(etcd) ?? 0);
-  const aboveRevision = Math.max(comparedRevision, ...held);
+  const aboveRevision = Math.max(knownRevision, ...held);
   const rollBack = session.options.rollBack === true && {
     replacesClusters: heldClusters(observedViews(session.views)).toSorted(),
   };

@@ -4,7 +4,8 @@ import { join, resolve } from "node:path";
 import type { ObjectStore } from "../../backup/object-store";
 import type { PolicyRecord } from "../../backup/policy-record";
 import { openStore } from "../../backup/store/open-store";
-import { openPoint, type PointRequest } from "../../backup/store/point-in-time";
+import { namedBackup, openPoint, type PointRequest } from "../../backup/store/point-in-time";
+import { listPolicyBackups } from "../../backup/store/repository";
 import { readSnapshotMembers } from "../../backup/store/snapshot-members";
 import { originOf } from "../../backup/store/snapshot-origin";
 import { blockedError, inputError, unsupportedError } from "../../core/errors";
@@ -35,7 +36,7 @@ export interface SnapshotData extends Described {
   readonly file: string;
   readonly sha256: string;
   readonly keys: KeySpace;
-  /** Undefined for a snapshot file. */
+  /** The backup that has the nodes' files. Undefined for a snapshot file without --files-from. */
   readonly backup?: OpenedStore & { readonly record: PolicyRecord; readonly isLatest: boolean };
 }
 
@@ -61,7 +62,8 @@ export async function openSource(session: RestoreSession, point: PointRequest): 
     throw unsupportedError("cannot restore a backup or a snapshot file: simulated nodes have no etcd data", {
       hint: "select a stack with real nodes, or practice with `quorate drill lost-all-masters`",
     });
-  const data = options.snapshot === undefined ? await openBackup(session, point) : openFile(session, options.snapshot);
+  const data =
+    options.snapshot === undefined ? await openBackup(session, point) : await openFile(session, options.snapshot);
   if (options.otherCluster !== true) requireOwnCluster(session, data);
   return data;
 }
@@ -70,7 +72,15 @@ export function openPolicyStore({ context, options, site }: RestoreSession): Ope
   return { store: openStore(policyOf(site).store, context.env), identities: readIdentities(context, options) };
 }
 
-function openFile({ context, options }: RestoreSession, given: string): SnapshotData {
+async function backupWithFiles(session: RestoreSession, id: string): Promise<NonNullable<SnapshotData["backup"]>> {
+  const opened = openPolicyStore(session);
+  const record = namedBackup(opened.store, await listPolicyBackups(opened.store), id);
+  return { ...opened, record, isLatest: false };
+}
+
+async function openFile(session: RestoreSession, given: string): Promise<SnapshotData> {
+  const { context, options } = session;
+  const backup = options.filesFrom === undefined ? undefined : await backupWithFiles(session, options.filesFrom);
   const file = resolve(locate(context, options).cwd, given);
   const { sha256 } = verifySnapshotHash(file);
   const keys = openSnapshot(file);
@@ -80,8 +90,9 @@ function openFile({ context, options }: RestoreSession, given: string): Snapshot
       hint: "use a snapshot from before the data was lost",
     });
   }
-  const title = `the snapshot ${file} (revision ${keys.revision})`;
-  return { kind: "snapshot", file, sha256, keys, title, key: `snapshot ${sha256}` };
+  const files = backup === undefined ? "" : `, with the files of backup ${backup.record.id}`;
+  const title = `the snapshot ${file} (revision ${keys.revision})${files}`;
+  return { kind: "snapshot", file, sha256, keys, title, key: `snapshot ${sha256}`, ...(backup && { backup }) };
 }
 
 async function openBackup(session: RestoreSession, request: PointRequest): Promise<SnapshotData> {

@@ -3,10 +3,13 @@
 import { rmSync } from "node:fs";
 import { resolve } from "node:path";
 import { inputError } from "../../core/errors";
+import { quoteWord } from "../../core/quote";
+import type { KeySpace } from "../../etcd-data/key-space";
 import { salvage } from "../../etcd-data/salvage";
 import { isWhole, type SalvageReport } from "../../etcd-data/salvage/report";
 import { writeSnapshot } from "../../etcd-data/write-snapshot";
-import { keyText } from "../../objects/identify";
+import { identifyObject, isTransient, keyText } from "../../objects/identify";
+import { objectText } from "../../objects/plan/selection";
 import { runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
 import { type CommandContext, commandName, renderResult } from "../context";
@@ -29,7 +32,9 @@ export async function runSalvage(context: CommandContext, given: string, options
     const checkUnchanged = watchForChanges(files);
     const salvaged = salvage({ ...files, backup, keepsMissing: options.keepMissing });
     let snapshot: { readonly path: string; readonly sha256: string; readonly bytes: number } | undefined;
+    let missingBasics: readonly string[];
     try {
+      missingBasics = isWhole(salvaged.report) ? [] : missingBasicsOf(salvaged);
       if (out !== undefined) snapshot = { path: out, ...writeSnapshot(out, salvaged, salvaged) };
       checkUnchanged();
     } catch (error) {
@@ -41,8 +46,11 @@ export async function runSalvage(context: CommandContext, given: string, options
     const { report } = salvaged;
     const exitCode = isWhole(report) ? exitCodes.asWanted : exitCodes.findings;
     if (options.json !== true) {
-      const stack = options.stack;
-      context.stdout.write(renderSalvage(report, { backup, snapshot, stack, command: commandName(context.env) }));
+      const restoreOptions = (["stack", "identity", "cwd"] as const)
+        .map((name) => (options[name] === undefined ? "" : ` --${name} ${quoteWord(options[name])}`))
+        .join("");
+      const command = commandName(context.env);
+      context.stdout.write(renderSalvage(report, { backup, snapshot, restoreOptions, command, missingBasics }));
       return exitCode;
     }
     const result = runResult({
@@ -51,7 +59,7 @@ export async function runSalvage(context: CommandContext, given: string, options
       verdict: verdictOf(report),
       exitCode,
       seconds: (Date.now() - startMs) / 1000,
-      findings: findingsOf(report, backup),
+      findings: findingsOf(report, backup, missingBasics),
       details: { ...detailsOf(report), backup: backup?.name, snapshot },
     });
     context.stdout.write(renderResult(result));
@@ -59,6 +67,19 @@ export async function runSalvage(context: CommandContext, given: string, options
   } finally {
     backup?.close();
   }
+}
+
+/** Returns nothing unless a Kubernetes control plane has written to this etcd. */
+function missingBasicsOf(keys: Pick<KeySpace, "entries">): readonly string[] {
+  const missing = new Set(["Namespace kube-system", "ClusterRole cluster-admin"]);
+  let isKubernetes = false;
+  for (const { key } of keys.entries()) {
+    const object = identifyObject(key);
+    if (object === undefined) continue;
+    isKubernetes ||= object.namespace === "kube-system" || isTransient(object);
+    if (missing.delete(objectText(object)) && missing.size === 0) break;
+  }
+  return isKubernetes ? [...missing] : [];
 }
 
 function detailsOf(report: SalvageReport): Record<string, unknown> {

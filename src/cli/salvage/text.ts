@@ -13,18 +13,23 @@ import {
   type SalvageReport,
 } from "../../etcd-data/salvage/report";
 import type { WalDamage } from "../../etcd-data/wal/log";
-import { keyText } from "../../objects/identify";
+import { identifyObject, isInternalKey, isTransient, keyText } from "../../objects/identify";
 
 interface BackupFacts {
   readonly name: string;
+  /** Set if the journal continues the backup. */
+  readonly newest?: unknown;
   readonly warnings: readonly string[];
 }
 
 interface Surroundings {
   readonly backup: BackupFacts | undefined;
   readonly snapshot: { readonly path: string; readonly sha256: string } | undefined;
-  readonly stack: string | undefined;
+  /** The options that the restore needs too, each with a leading space. */
+  readonly restoreOptions: string;
   readonly command: string;
+  /** Kubernetes cannot run without these, and they are not in the snapshot. */
+  readonly missingBasics: readonly string[];
 }
 
 const listedMax = 20;
@@ -62,8 +67,20 @@ export function verdictOf(report: SalvageReport): string {
   return `Salvaged ${countText(database + wal + backup, "key")}. ${outcome}`;
 }
 
-export function findingsOf(report: SalvageReport, backup: BackupFacts | undefined): readonly Finding[] {
+export function findingsOf(
+  report: SalvageReport,
+  backup: BackupFacts | undefined,
+  missingBasics: readonly string[],
+): readonly Finding[] {
   const findings: Finding[] = [];
+  if (missingBasics.length > 0) {
+    const cause = `the result is not a usable Kubernetes cluster: it lacks ${missingBasics.join(" and ")}`;
+    findings.push(
+      fault("salvage-unusable", "etcd", cause, {
+        nextStep: "do not restore it; use a backup, with --backup or on its own",
+      }),
+    );
+  }
   if (report.lostRevisions.length > 0) {
     const ranges = shortList(report.lostRevisions.map(rangeText), 5).join(", ");
     const cause = `no source has all writes of revisions ${ranges}: keys written there may be missing or outdated`;
@@ -84,32 +101,50 @@ export function findingsOf(report: SalvageReport, backup: BackupFacts | undefine
   return [...findings, ...(backup?.warnings ?? []).map((warning) => note("salvage-backup", "etcd", warning))];
 }
 
-export function renderSalvage(report: SalvageReport, { backup, snapshot, stack, command }: Surroundings): string {
+export function renderSalvage(
+  report: SalvageReport,
+  { backup, snapshot, restoreOptions, command, missingBasics }: Surroundings,
+): string {
   const { keys } = report;
   const labelled = (label: string, lines: readonly string[]) =>
     lines.map((line, index) => [index === 0 ? label : "", line]);
   const sources = tableLines([
     ...labelled("database", databaseLines(report)),
     ...labelled("WAL", walLines(report)),
-    ["backup", backup === undefined ? "none" : `${backup.name}, revision ${report.backupRevision}`],
+    [
+      "backup",
+      backup === undefined
+        ? "none"
+        : `${backup.name}${backup.newest === undefined ? "" : " and the journal"}, revision ${report.backupRevision}`,
+    ],
     ["method", methods[report.method]],
     ["keys", `${keys.database} from the database, ${keys.wal} from the WAL, ${keys.backup} from the backup`],
   ]);
-  const findings = findingsOf(report, backup).map(({ cause, variant, nextStep }) => {
-    const names = report.doubtfulKeys.filter(({ doubt }) => doubt === variant).map(({ key }) => keyLine(key));
+  const findings = findingsOf(report, backup, missingBasics).map(({ cause, variant, nextStep }) => {
+    const doubtful = report.doubtfulKeys.filter(({ doubt }) => doubt === variant).map(({ key }) => key);
+    const names = doubtful.toSorted((a, b) => Number(isUnimportant(a)) - Number(isUnimportant(b))).map(keyLine);
     const listed = shortList(names, listedMax, "; --json lists all").map((name) => `  ${name}`);
     return [cause, ...listed, ...(nextStep === undefined ? [] : [`  next: ${nextStep}`])];
   });
-  const stackOption = stack === undefined ? "" : ` --stack ${quoteWord(stack)}`;
   const end =
     snapshot === undefined
       ? ["No file was written. Pass --out FILE to write the snapshot."]
       : [
           `Wrote ${snapshot.path} (revision ${report.revision}, SHA-256 ${snapshot.sha256}).`,
-          `To restore it: ${command} restore --snapshot ${quoteWord(snapshot.path)}${stackOption}`,
+          ...(missingBasics.length > 0
+            ? []
+            : [
+                `To restore it: ${command} restore --roll-back --snapshot ${quoteWord(snapshot.path)}${restoreOptions}`,
+              ]),
         ];
   const paragraphs = [sources, ...findings, [verdictOf(report), ...end]];
   return printable(`${paragraphs.map((lines) => lines.join("\n")).join("\n\n")}\n`);
+}
+
+/** Events and Leases are many, and would hide the keys that matter. */
+function isUnimportant(key: string): boolean {
+  const object = identifyObject(key);
+  return object === undefined ? isInternalKey(key) : isTransient(object);
 }
 
 function databaseLines({ database: { problems, usesOlderTransaction } }: SalvageReport): readonly string[] {

@@ -58,14 +58,14 @@ export async function readCluster(workspace: Workspace, request: UndeleteRequest
 
 /** Downloads only the encryption configuration. Every node is asked, because they differ during a key rotation. */
 async function encryptionKeysOn(workspace: Workspace, { node, manifests }: ObservedNode): Promise<EncryptionKeys> {
-  const known = valueIn(manifests);
-  if (known === undefined)
-    workspace.notify(safeLine(`warning: could not read the manifests on ${node}, so its encryption keys are unknown`));
-  const pods = (known ?? []).flatMap(({ content }) => (content.kind === "pod" ? [content.pod] : []));
-  const paths = pods.flatMap((pod) => {
+  // The declared pods count too: a manifest may be unreadable, or may have been moved away to stop the API server.
+  const declared = Object.values(workspace.controlPlane.nodes[node]?.staticPods ?? {});
+  const observed = (valueIn(manifests) ?? []).flatMap(({ content }) => (content.kind === "pod" ? [content.pod] : []));
+  const named = [...observed, ...declared].flatMap((pod) => {
     const inPod = containerFlag(pod, encryptionFlag);
     return inPod === undefined ? [] : (hostPathOf(pod, inPod) ?? []);
   });
+  const paths = [...new Set(named)];
   if (paths.length === 0) return [];
   const directory = join(workspace.directory, "keys");
   mkdirSync(directory, { recursive: true, mode: 0o700 });
@@ -81,6 +81,7 @@ export async function connectApi(
   { nodes, own }: Workspace,
   cluster: LiveCluster,
   kubeconfigs: readonly string[],
+  urgentSteps: readonly string[],
 ): Promise<{ readonly node: string; readonly api: ApiClient }> {
   const problems: string[] = [];
   for (const node of cluster.nodeNames) {
@@ -94,7 +95,9 @@ export async function connectApi(
     code: "command-failed",
     message: "could not use the API server from any node; nothing was changed",
     problems,
-    hint: "run `quorate doctor`, or name another kubeconfig on the nodes with --node-kubeconfig",
+    hint: [...urgentSteps, "run `quorate doctor`, or name another kubeconfig on the nodes with --node-kubeconfig"].join(
+      "; then ",
+    ),
     retriable: true,
   });
 }

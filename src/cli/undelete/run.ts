@@ -96,7 +96,12 @@ async function previewAndApply(
   }
   const objects = countText(creationCount(plan.steps), "object");
   if (options.previewOnly === true) return finish(usualCode, `${objects} would come back.`, keepHistory);
-  const connection = await connectApi(workspace, cluster, request.kubeconfigs);
+  const connection = await connectApi(
+    workspace,
+    cluster,
+    request.kubeconfigs,
+    request.keepSnapshot === undefined ? keepHistory : [],
+  );
   if (options.yes !== true && !(await confirm(context, "Do you want to bring back these objects?")))
     return finish(exitCodes.error, "Nothing was changed.", keepHistory);
   print("");

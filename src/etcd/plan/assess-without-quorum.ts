@@ -86,7 +86,7 @@ export function judgeLostQuorum(
     const remaining = wholeNodes.length === 1 ? "member still has its data" : "members still have their data";
     return `only ${wholeNodes.length} declared ${remaining}${others === "" ? "" : `; undeclared voters in the member list: ${others}`}`;
   };
-  const summary = `no quorum: ${needed} voters are needed; ${describeRest()}${isConfirmed ? "" : "; the unreachable nodes may still have a quorum"}`;
+  const summary = `no quorum: ${countText(needed, "voter is", "voters are")} needed; ${describeRest()}${isConfirmed ? "" : "; the unreachable nodes may still have a quorum"}`;
   return { kind: "quorum-lost", summary, evidence, isConfirmed, canBeStarted, votesNeeded: needed, wholeNodes };
 }
 

@@ -107,7 +107,11 @@ export function adviseSources(
   if (offers.length === 0) {
     const text =
       "run `quorate restore` to restore the backup policy's newest backup, or `quorate restore --snapshot FILE`";
-    return { text, actions: [{ kind: "investigate" }] };
+    const isDamaged = planning.assessment.members.some(({ state }) => state === "damaged" || state === "crash-looping");
+    const salvage = isDamaged
+      ? "; `quorate salvage` builds such a file from a damaged member, with its newest writes"
+      : "";
+    return { text: `${text}${salvage}`, actions: [{ kind: "investigate" }] };
   }
   const blocks = offers.map(
     ({ title, settings }, index) => `# ${index === 0 ? "" : "or "}${title}:\n${toYaml(settings)}`,

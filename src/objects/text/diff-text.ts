@@ -50,9 +50,7 @@ export function groupLines(groups: readonly ChangeGroup[], headings: readonly st
   });
   const table = tableLines([["kind", "namespace", ...headings, "names"].map((text) => text.toUpperCase()), ...rows]);
   const hidden = groups.length - shown.length;
-  return hidden === 0
-    ? table
-    : [...table, `and ${countText(hidden, "more row")}; \`quorate backup diff FROM\` lists every object`];
+  return hidden === 0 ? table : [...table, `and ${countText(hidden, "more row")}; --json has all rows`];
 }
 
 /** Renders what a restore will do to the objects. Pass `diffKeySpaces(live, restored)`. The text has no final newline. */

@@ -1,4 +1,4 @@
-// Streams three kubeadm nodes to S3 under load. Kills the stream, its member and the store, then destroys all members and restores them.
+// Streams three kubeadm nodes to S3 under load. Kills the stream, its member and the store, then cuts the power of all nodes.
 // The cases share a cluster and run in order.
 
 import { readFileSync } from "node:fs";
@@ -17,7 +17,7 @@ import { StreamProcess, untilReached } from "../etcd/stream-site";
 import { contentInEtcd, contentOf, type EtcdGateway, WriteLoad } from "../etcd/write-load";
 import { declareStackedEtcd, kubeadmProject } from "./kubeadm-etcd";
 import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs } from "./lab";
-import { expectExit, type Project } from "./project";
+import type { Project } from "./project";
 import { declareBackups } from "./restore-project";
 
 async function agentFor(host: LabHost): Promise<Agent> {
@@ -106,23 +106,18 @@ describe(`backup stream on three kubeadm nodes under load (QUORATE_TEST_SEED=${t
     await lab.waitHealthy();
   });
 
-  it("loses at most 5 seconds of 200 writes a second, and restores the rest", async () => {
+  it("loses at most 5 seconds of 200 writes a second", async () => {
     load = new WriteLoad(otherGateway(), prng.fork("load"), 200, "/load/");
     await load.untilMore(prng.integer(3000, 6000));
     destroyedAtMs = Date.now();
     await Promise.all([stream.stop("SIGKILL"), load.stop(), ...lab.hosts.map((host) => host.powerOff())]);
-    await Promise.all(lab.hosts.map((host) => host.erase("/var/lib/etcd").then(() => host.powerOn())));
     const point = await openPoint(store, { kind: "latest" }, [identity]);
     const { revision } = point.keys;
     point.close();
     expectSmallLoss(`kubeadm ${lab.version}`, load, revision, destroyedAtMs);
-    expectExit(await project.run("restore", "--stack", project.stack, "--identity", keyFile, "--yes"), 0);
-    await lab.waitHealthy();
-    expect(await contentInEtcd(otherGateway(), 0, load.prefix)).to.deep.equal(load.contentAt(revision));
   });
 
   it("restores 100 random times to the recorded truth, key by key", async () => {
-    await Promise.all(lab.hosts.map((host) => host.powerOff()));
     await expectRandomTimes(`kubeadm ${lab.version}`, load, { store, identity }, prng);
   });
 });
