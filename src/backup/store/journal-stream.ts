@@ -10,7 +10,7 @@ import { type ChainReason, chainReasons, type SegmentHeader, type StreamNotice, 
 import { type BackupSettings, expected, JournalBackups } from "./journal-backups";
 import { followMember, pause } from "./journal-follow";
 import { MemberChooser } from "./journal-member";
-import { readJournalIndex } from "./journal-reach";
+import { damagedLastSegment, readJournalIndex } from "./journal-reach";
 import { JournalRecorder } from "./journal-recorder";
 import { awaitTurn, heartbeatMs, SegmentWriter } from "./journal-writer";
 import { listPolicyBackups } from "./repository";
@@ -45,10 +45,12 @@ export interface StreamRequest extends BackupSettings {
  */
 export async function streamJournal(request: StreamRequest): Promise<StreamStatus> {
   const { store, nowMs, signal, onNotice } = request;
-  const { runs, lastSequence } = await readJournalIndex(store, []);
+  const journal = await readJournalIndex(store, []);
+  const { runs, lastSequence } = journal;
+  const isEndDamaged = damagedLastSegment(journal) !== undefined;
   const run = runs.at(-1);
   const last = run?.last;
-  if (last !== undefined && last.sequence === lastSequence) {
+  if (last !== undefined && !isEndDamaged) {
     await awaitTurn(store, last, nowMs(), signal, (seconds) =>
       onNotice({
         kind: "waiting",
@@ -63,7 +65,7 @@ export async function streamJournal(request: StreamRequest): Promise<StreamStatu
   const recorder = new JournalRecorder(fixed, (lastSequence ?? 0) + 1, last);
   let broken: ChainReason | undefined;
   if (lastSequence === undefined) broken = "first";
-  else if (last?.sequence !== lastSequence) broken = "journal-damaged";
+  else if (isEndDamaged) broken = "journal-damaged";
   const current = run && { chain: run.last.chain, afterRevision: run.first.afterRevision };
   const backups = new JournalBackups(request, (await listPolicyBackups(store)).records, current);
   return new JournalStream(request, recorder, broken, backups).run(last);

@@ -6,7 +6,7 @@ import { withChanges } from "../../etcd-data/changes";
 import type { KeySpace } from "../../etcd-data/key-space";
 import type { ObjectStore } from "../object-store";
 import type { PolicyRecord } from "../policy-record";
-import { findSegment, type JournalRun, readJournalIndex } from "./journal-reach";
+import { damagedLastSegment, findSegment, type JournalRun, readJournalIndex } from "./journal-reach";
 import { foldJournal, type JournalSource } from "./journal-replay";
 import { readSegment, segmentKey } from "./journal-segment";
 import { fetchBackup } from "./point-in-time";
@@ -25,10 +25,11 @@ export async function verifyJournal(
   records: readonly PolicyRecord[],
   identities: readonly string[],
 ): Promise<JournalCheck> {
-  const { runs, lastSequence } = await readJournalIndex(store, records);
-  const run = runs.at(-1);
-  if (lastSequence === undefined) return bad("the store has no journal");
-  if (run?.last.sequence !== lastSequence) return bad(`${segmentKey(lastSequence)} is damaged`);
+  const journal = await readJournalIndex(store, records);
+  const damaged = damagedLastSegment(journal);
+  if (damaged !== undefined) return bad(`${damaged} is damaged`);
+  const run = journal.runs.at(-1);
+  if (run === undefined) return bad("the store has no journal");
   const [newest, previous] = run.bases.filter(({ revision }) => revision <= run.last.revision);
   if (newest === undefined) return bad("the journal has no backup to start from since its last gap");
   const oldest = previous ?? newest;

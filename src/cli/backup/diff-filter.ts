@@ -6,7 +6,14 @@ import type { KeySpace } from "../../etcd-data/key-space";
 import { builtInResources } from "../../objects/built-in-resources";
 import type { ObjectChange } from "../../objects/diff";
 import { identifyObject, type ObjectIdentity } from "../../objects/identify";
-import { isCore, matches, matchesType, parseSelection, type Selection } from "../../objects/plan/selection";
+import {
+  isBuiltInType,
+  isCore,
+  matches,
+  matchesType,
+  parseSelection,
+  type Selection,
+} from "../../objects/plan/selection";
 
 /** Returns undefined without a filter. Parses each option on its own, because undelete refuses some combinations that a filter allows. */
 export function parseFilter(kinds: readonly string[] = [], namespaces: readonly string[] = []): Selection | undefined {
@@ -29,6 +36,7 @@ export function isSelected({ object }: ObjectChange, filter: Selection | undefin
 
 /** A typo would otherwise look like "no differences". @throws RecoveryError "input" for a kind or namespace that neither side has. */
 export function checkFilter({ namespaces, selectors }: Selection, sides: readonly KeySpace[]): void {
+  if (namespaces.length === 0 && selectors.every(isBuiltInType)) return;
   const types = new Map([...builtInResources.values()].map((type) => [`${type.resource}.${type.group}`, type]));
   const seenNamespaces = new Set<string>();
   for (const side of sides) {

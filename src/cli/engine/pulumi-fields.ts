@@ -43,7 +43,7 @@ export class PulumiFields {
 /** Masks encrypted values, and credentials that the user left unencrypted. Nothing is decrypted. */
 function maskedConfig(config: StackConfig): Record<string, string> {
   const { values, secretKeys } = config.decrypt({ decrypt: () => masked });
-  return mapValues(values, (value, key) => {
-    return secretKeys.includes(key) || hasCredential(key.slice(key.indexOf(":") + 1), value) ? masked : value;
-  });
+  return mapValues(values, (value, key) =>
+    secretKeys.includes(key) || hasCredential(key.slice(key.indexOf(":") + 1), value) ? masked : value,
+  );
 }

@@ -18,6 +18,7 @@ export function putFiles(session: RestoreSession, steps: readonly FileStep[]): P
 
 async function applySteps({ site, nodes, print }: RestoreSession, steps: readonly FileStep[], run: RecordedRun) {
   const record = run.openRecord(site.resource, site.mask);
+  run.save();
   const onStart = (step: FileStep): void => {
     if (step.kind !== "deliverPki") {
       print(renderStepLine(step));

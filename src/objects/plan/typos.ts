@@ -8,7 +8,7 @@ import type { UndeletePlan } from "./undelete-plan";
 
 type Blockers = UndeletePlan["blockers"];
 
-/** `known` are the objects of the source and the cluster, and `returning` those that would be created. */
+/** Returns a blocker for each typo. `known` lists the objects in the source and the cluster. `returning` lists the objects to create. */
 export function typoBlockers(
   { selectors, excluded }: Selection,
   known: readonly ObjectIdentity[],

@@ -46,11 +46,9 @@ describe(`backup stream on three kubeadm nodes under load (QUORATE_TEST_SEED=${t
   let project: Project;
   let agent: Agent;
   let store: ObjectStore;
-  let keyFile: string;
   let identity: string;
   let stream: StreamProcess;
   let load: WriteLoad;
-  let destroyedAtMs: number;
   const startStream = () =>
     new StreamProcess(project.start(["backup", "stream", "--stack", project.stack, "--json"]).child);
   const otherGateway = () => gatewayOf(lab.hosts.find(({ name }) => name !== stream.followed) as LabHost, agent);
@@ -62,7 +60,7 @@ describe(`backup stream on three kubeadm nodes under load (QUORATE_TEST_SEED=${t
     declareStackedEtcd(project, lab);
     const bucket = await s3().newBucket();
     store = openStore(bucket, {});
-    keyFile = await declareBackups(project, bucket);
+    const keyFile = await declareBackups(project, bucket);
     identity = readFileSync(keyFile, "utf8").trim();
     agent = await agentFor(lab.hosts[0] as LabHost);
     stream = startStream();
@@ -109,7 +107,7 @@ describe(`backup stream on three kubeadm nodes under load (QUORATE_TEST_SEED=${t
   it("loses at most 5 seconds of 200 writes a second", async () => {
     load = new WriteLoad(otherGateway(), prng.fork("load"), 200, "/load/");
     await load.untilMore(prng.integer(3000, 6000));
-    destroyedAtMs = Date.now();
+    const destroyedAtMs = Date.now();
     await Promise.all([stream.stop("SIGKILL"), load.stop(), ...lab.hosts.map((host) => host.powerOff())]);
     const point = await openPoint(store, { kind: "latest" }, [identity]);
     const { revision } = point.keys;
