@@ -85,14 +85,23 @@ export function salvageAdvice({ views, options }: ObservedSession): readonly str
   ];
 }
 
-/** Returns the highest revision in the store's records, or 0. A record tells it even if its snapshot is damaged or its key is missing. */
-export async function highestStoredRevision({ site, context, options }: ObservedSession): Promise<number> {
+/**
+ * Returns the highest revision in the store's records, which need no key and no intact snapshot. Returns undefined if there is none, and
+ * adds a warning if the store cannot be read.
+ */
+export async function highestStoredRevision(
+  { site, context, options }: ObservedSession,
+  warnings: string[],
+): Promise<number | undefined> {
   const policy = site.controlPlane.backupPolicy;
-  if (policy === undefined) return 0;
+  if (policy === undefined) return undefined;
   // A snapshot file must be restorable without the store.
   const signal = options.snapshot === undefined ? undefined : AbortSignal.timeout(optionalStoreMs);
-  const backups = await orNote([], "", () => listPolicyBackups(openStore(policy.store, context.env, signal)));
-  return Math.max(0, ...(backups?.records ?? []).map(({ revision }) => revision));
+  const problem = "Could not read the revisions of the backups, so the restored cluster may reuse revisions";
+  const backups = await orNote(warnings, problem, () =>
+    listPolicyBackups(openStore(policy.store, context.env, signal)),
+  );
+  return backups?.records.length ? Math.max(...backups.records.map(({ revision }) => revision)) : undefined;
 }
 
 /** The planner refuses a survivor if another member has newer data, so only the store can show what the survivor lacks. */

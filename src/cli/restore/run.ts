@@ -104,11 +104,12 @@ async function restoreFrom(opened: RestoreSession, source: RestoreData): Promise
   if (!isUnderWay && source.kind === "survivor") cost = await costOfSurvivor(session, source.node);
   if (!isUnderWay && source.kind === "snapshot") cost = await costOfSnapshot(session, source, files.encryptionKeys);
   print("", ...cost.notes, ...(cost.diff === undefined ? [] : [renderRestoreCost(cost.diff)]), "");
-  const advice = isUnderWay || source.kind === "survivor" ? [] : salvageAdvice(session);
+  const advice = isUnderWay || source.kind === "survivor" ? [] : [...salvageAdvice(session)];
+  const stored = source.kind === "snapshot" ? await highestStoredRevision(session, advice) : undefined;
   if (advice.length > 0) print(...advice, "");
 
-  const stored = source.kind === "snapshot" ? await highestStoredRevision(session) : 0;
-  const declared = declare(session, named.name, source, Math.max(stored, cost.diff?.fromRevision ?? 0));
+  const knownRevisions = [stored, cost.diff?.fromRevision].filter((revision) => revision !== undefined);
+  const declared = declare(session, named.name, source, knownRevisions);
   const plan = planOnce({
     controlPlane: withRestore(site.controlPlane, declared),
     observations,
@@ -157,12 +158,17 @@ async function restoreFrom(opened: RestoreSession, source: RestoreData): Promise
   return { ...result, details: { ...details, ...result.details } };
 }
 
-/** `knownRevision` is the highest revision that is known from elsewhere than the nodes. */
-function declare(session: ObservedSession, name: string, source: RestoreData, knownRevision = 0): EtcdRestore {
+/** `knownRevisions` come from the store and from the comparison. The nodes' own revisions are added here. */
+function declare(
+  session: ObservedSession,
+  name: string,
+  source: RestoreData,
+  knownRevisions: readonly number[] = [],
+): EtcdRestore {
   if (source.kind === "survivor") return { name, source: { kind: "survivor", node: source.node } };
   const { file, sha256, keys } = source;
   const held = observedViews(session.views).map(({ etcd }) => revisionHeldBy(etcd) ?? 0);
-  const aboveRevision = Math.max(knownRevision, ...held);
+  const aboveRevision = Math.max(0, ...knownRevisions, ...held);
   const rollBack = session.options.rollBack === true && {
     replacesClusters: heldClusters(observedViews(session.views)).toSorted(),
   };

@@ -66,6 +66,8 @@ async function encryptionKeysOn(workspace: Workspace, { node, manifests }: Obser
     return inPod === undefined ? [] : (hostPathOf(pod, inPod) ?? []);
   });
   const paths = [...new Set(named)];
+  if (paths.length === 0 && valueIn(manifests) === undefined)
+    workspace.notify(safeLine(`warning: could not read the manifests on ${node}, so its encryption keys are unknown`));
   if (paths.length === 0) return [];
   const directory = join(workspace.directory, "keys");
   mkdirSync(directory, { recursive: true, mode: 0o700 });
