@@ -1,10 +1,12 @@
 import { randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import { join } from "node:path";
-import { gzipSync } from "node:zlib";
+import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { expect } from "chai";
 import * as fc from "fast-check";
 import type { PolicyRecord } from "../../../src/backup/policy-record";
+import { seal } from "../../../src/backup/store/envelope";
 import { openStore } from "../../../src/backup/store/open-store";
 import { pruneBackups } from "../../../src/backup/store/prune";
 import { fetchBackupFile, findStoredDamage, listPolicyBackups } from "../../../src/backup/store/repository";
@@ -14,6 +16,11 @@ import { newKey, storeBackup, useDirectory } from "./stored-backups";
 import { storeChain } from "./stored-journal";
 
 describe("the backups in a store", () => {
+  /** Another content with the size of a stored snapshot, so that only the checksum shows the change. */
+  let sameSize: Buffer;
+  before(async () => {
+    sameSize = await buffer(seal(Readable.from([Buffer.from("SNAPSHOT")]), []));
+  });
   const directory = useDirectory();
   const store = () => openStore({ kind: "directory", path: join(directory(), "store") }, {});
   const pathOf = ({ id }: { id: string }, name: string) => join(directory(), "store/snapshots", id, name);
@@ -45,11 +52,7 @@ describe("the backups in a store", () => {
   it("finds a replaced, truncated or missing file, and leaves no output", async () => {
     const record = await storeBackup(store(), "2026-03-01");
     const file = pathOf(record, "snapshot.db.gz");
-    const damages = [
-      () => fs.writeFileSync(file, gzipSync("SNAPSHOT")),
-      () => fs.truncateSync(file, 12),
-      () => fs.rmSync(file),
-    ];
+    const damages = [() => fs.writeFileSync(file, sameSize), () => fs.truncateSync(file, 12), () => fs.rmSync(file)];
     for (const damage of damages) {
       damage();
       expectWording(await findStoredDamage(store(), record));
@@ -95,7 +98,7 @@ describe("the backups in a store", () => {
 
   it("prunes nothing if the newest complete backup is damaged, even if an intact one is dated in the future", async () => {
     await storeBackup(store(), "2026-03-01");
-    fs.writeFileSync(pathOf(await storeBackup(store(), nowMs), "snapshot.db.gz"), gzipSync("SNAPSHOT"));
+    fs.writeFileSync(pathOf(await storeBackup(store(), nowMs), "snapshot.db.gz"), sameSize);
     await storeBackup(store(), "2030-01-01");
     expectWording((await pruneBackups(store(), nothing, nowMs)).skipped);
     expect(await ids()).to.have.length(3);
