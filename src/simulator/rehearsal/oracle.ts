@@ -64,6 +64,8 @@ export function justifiedRefusals(subject: DeclaredCluster, world: EtcdWorld): r
   const isSource = (name: string) => !cramped.some((node) => node.name === name);
   const sound = healthyVoterNames(world);
   if (cramped.some(({ name }) => !sound.includes(name))) add(reasons, "etcd-disk-full", "etcd-voter-silent");
+  // If corrupt members outnumber the others, a member with correct data is the one that differs, and its replacement needs space.
+  if (cramped.length > 0 && hasCorruptMajority(world)) reasons.add("etcd-disk-full");
   // A restore over a serving cluster writes a copy of the database to the disks of healthy voters too.
   if (cramped.length > 0 && isGivenUp(subject, world)) reasons.add("etcd-disk-full");
   // Before the last retired member is removed, a snapshot must be stored on a member that stays.
@@ -129,9 +131,18 @@ function isSourceUnfit({ etcd }: DeclaredCluster, world: EtcdWorld): boolean {
 
 /** Checks whether corrupt members make up at least half of the voting members. */
 function isCorruptUndecided(world: EtcdWorld): boolean {
+  return corruptShare(world) >= 0.5;
+}
+
+/** Checks whether most of the voting members are corrupt, but not all. */
+function hasCorruptMajority(world: EtcdWorld): boolean {
+  const share = corruptShare(world);
+  return share > 0.5 && share < 1;
+}
+
+function corruptShare(world: EtcdWorld): number {
   const voting = trueVoters(world);
-  const corrupt = voting.filter((node) => memberData(node)?.isCorrupt === true).length;
-  return corrupt > 0 && corrupt * 2 >= voting.length;
+  return voting.filter((node) => memberData(node)?.isCorrupt === true).length / Math.max(1, voting.length);
 }
 
 /** Checks whether any node belongs to a second cluster that started empty. */

@@ -51,3 +51,13 @@ for (const kind of ["etcd-data-damaged", "etcd-database-damaged", "etcd-log-dama
     });
   });
 }
+
+describe("rehearsal of three members, with little disk space on the only one that is not corrupt", () => {
+  const corrupt = (node: string): EtcdFault => ({ kind: "etcd-data-corrupt", node });
+  const tight: EtcdFault = { kind: "disk-tight", node: "cp-2" };
+
+  it("accepts a refusal for lack of space only if the corrupt members are the majority", () => {
+    expect(refusalsAfter(corrupt("cp-0"), corrupt("cp-1"), tight)).to.include("etcd-disk-full");
+    expect(refusalsAfter(corrupt("cp-0"), tight)).not.to.include("etcd-disk-full");
+  });
+});
