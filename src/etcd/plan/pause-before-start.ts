@@ -1,11 +1,12 @@
 // Pauses etcd on nodes where it is not safe to start, by moving its manifest out or disabling its unit or job. The pause must come
 // before the plan starts a service that would start etcd (the kubelet, monit or a systemd unit).
 
-import type { AssessedMember } from "../assessment";
+import type { AssessedMember, EtcdQuorum } from "../assessment";
 import type { EtcdBlocker } from "../etcd-plan";
 import { isSameId } from "../member-id";
-import { answered, isStartable } from "../observation";
-import { etcdOf, isOwnData, type Planning, runnerOf, settingsOf } from "../planning";
+import { initialCluster, isStartedAs } from "../membership";
+import { answered, type EtcdObservation, isStartable } from "../observation";
+import { etcdOf, isBlank, isOwnData, type Planning, runnerOf, settingsOf } from "../planning";
 import type { EtcdStep } from "../steps";
 import { makeMemberDirectory } from "../steps/make-member-directory";
 import { pauseMember } from "../steps/pause-member";
@@ -22,7 +23,7 @@ function isSafeToStart(planning: Planning, member: AssessedMember): boolean {
   const { quorum } = planning.assessment;
   // Whatever its state, never start a copy of a member that is running elsewhere.
   if (describeCopy(planning, member.node) !== undefined) return false;
-  if (quorum !== undefined) return isOwnData(etcd, quorum, member);
+  if (quorum !== undefined) return isOwnData(etcd, quorum, member) || canOnlyJoin(planning, member, etcd, quorum);
   // Without a quorum, the data is safe only if no other node has a different cluster id. Otherwise it might belong to a forked cluster.
   if (etcd.data.state !== "present" || etcd.data.identity === undefined) return false;
   const ids = planning.settings.flatMap(({ node }) => {
@@ -31,6 +32,16 @@ function isSafeToStart(planning: Planning, member: AssessedMember): boolean {
   });
   const own = etcd.data.identity.clusterId;
   return ids.every((id) => id === undefined || isSameId(id, own));
+}
+
+/**
+ * Checks whether the member was added, has never run, and is configured to join the current members. It cannot start a new cluster.
+ * Pausing it would undo its start, which may need a kubelet restart: a kubelet that has not reached an API server since it started stops no
+ * removed pod, and so starts no new pod of the same name. Source: kubernetes pkg/kubelet/kubelet.go deletePod.
+ */
+function canOnlyJoin(planning: Planning, member: AssessedMember, etcd: EtcdObservation, quorum: EtcdQuorum): boolean {
+  if (member.entry?.name !== "" || !isBlank(etcd) || etcd.definition.initialClusterState !== "existing") return false;
+  return isStartedAs(etcd.definition, initialCluster(quorum.members, settingsOf(planning, member.node)));
 }
 
 /** Returns why starting etcd with the node's data could let a member vote twice, or undefined if that is ruled out. */

@@ -5,10 +5,11 @@ import { converge } from "../../../src/control-plane/converge/round";
 import type { Clock } from "../../../src/core/clock";
 import type { EtcdFault } from "../../../src/etcd/simulated/etcd-fault";
 import type { NodeObservation } from "../../../src/nodes/observation";
-import { injectFault, memoryWorld, type World } from "../../../src/simulator";
+import { type Fault, injectFault, memoryWorld, type World } from "../../../src/simulator";
 import { setUpScenario } from "../../../src/simulator/rehearsal/scenario-subject";
 import { runUp } from "../../../src/simulator/rehearsal/subject";
 import { scenarioSchema } from "../../../src/simulator/scenario";
+import { etcdDeclaration, kubeadmWorld } from "../../simulator/worlds";
 import { expectWording } from "../../wording";
 
 /** Returns three members under systemd, where cp-2 has damaged data and these additional faults. */
@@ -140,6 +141,22 @@ describe("up with a new etcd member that does not start", () => {
     const scenario = scenarioWith("etcd-starts-late");
     const { failures, conditions } = await up(scenario, scenario.world);
     expect(failures).to.deep.equal([]);
+    expect(conditions).to.deep.equal(["voting", "voting", "voting"]);
+  });
+
+  it("restarts a kubelet that does not start the new pod, and leaves the manifest in place", async () => {
+    const faults: readonly Fault[] = [
+      { kind: "member-fault", node: "cp-2", fault: { kind: "etcd-data-damaged", node: "cp-2" } },
+      { kind: "kubelet-ignores", node: "cp-2", what: "starts" },
+    ];
+    const scenario = scenarioWith();
+    const subject = { ...scenario.subject, controlPlane: etcdDeclaration() };
+    const { steps, failures, conditions } = await up(
+      { ...scenario, subject },
+      faults.reduce(injectFault, kubeadmWorld()),
+    );
+    expect(failures).to.deep.equal([]);
+    expect(steps.slice(steps.indexOf("etcdStartMember cp-2") + 1, -1)).to.deep.equal(["restartService cp-2"]);
     expect(conditions).to.deep.equal(["voting", "voting", "voting"]);
   });
 

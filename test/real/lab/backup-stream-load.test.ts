@@ -1,4 +1,4 @@
-// Streams three kubeadm nodes to S3 under load. Kills the stream, its member and the store, then cuts the power of all nodes.
+// Streams three kubeadm nodes to S3 under load. Kills the stream, its member and the store, then destroys all members and restores them.
 // The cases share a cluster and run in order.
 
 import { readFileSync } from "node:fs";
@@ -17,7 +17,7 @@ import { StreamProcess, untilReached } from "../etcd/stream-site";
 import { contentInEtcd, contentOf, type EtcdGateway, WriteLoad } from "../etcd/write-load";
 import { declareStackedEtcd, kubeadmProject } from "./kubeadm-etcd";
 import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs } from "./lab";
-import type { Project } from "./project";
+import { expectExit, type Project } from "./project";
 import { declareBackups } from "./restore-project";
 
 async function agentFor(host: LabHost): Promise<Agent> {
@@ -39,16 +39,18 @@ function gatewayOf({ address }: LabHost, agent: Agent): EtcdGateway {
 }
 
 describe(`backup stream on three kubeadm nodes under load (QUORATE_TEST_SEED=${testSeed})`, function () {
-  this.timeout(6 * 60_000);
+  this.timeout(10 * 60_000);
   const s3 = useS3("minio");
   const prng = createPrng(testSeed);
   let lab: KubeadmLab;
   let project: Project;
   let agent: Agent;
   let store: ObjectStore;
+  let keyFile: string;
   let identity: string;
   let stream: StreamProcess;
   let load: WriteLoad;
+  let destroyedAtMs: number;
   const startStream = () =>
     new StreamProcess(project.start(["backup", "stream", "--stack", project.stack, "--json"]).child);
   const otherGateway = () => gatewayOf(lab.hosts.find(({ name }) => name !== stream.followed) as LabHost, agent);
@@ -60,7 +62,7 @@ describe(`backup stream on three kubeadm nodes under load (QUORATE_TEST_SEED=${t
     declareStackedEtcd(project, lab);
     const bucket = await s3().newBucket();
     store = openStore(bucket, {});
-    const keyFile = await declareBackups(project, bucket);
+    keyFile = await declareBackups(project, bucket);
     identity = readFileSync(keyFile, "utf8").trim();
     agent = await agentFor(lab.hosts[0] as LabHost);
     stream = startStream();
@@ -104,18 +106,23 @@ describe(`backup stream on three kubeadm nodes under load (QUORATE_TEST_SEED=${t
     await lab.waitHealthy();
   });
 
-  it("loses at most 5 seconds of 200 writes a second", async () => {
+  it("loses at most 5 seconds of 200 writes a second, and restores the rest", async () => {
     load = new WriteLoad(otherGateway(), prng.fork("load"), 200, "/load/");
     await load.untilMore(prng.integer(3000, 6000));
-    const destroyedAtMs = Date.now();
+    destroyedAtMs = Date.now();
     await Promise.all([stream.stop("SIGKILL"), load.stop(), ...lab.hosts.map((host) => host.powerOff())]);
+    await Promise.all(lab.hosts.map((host) => host.erase("/var/lib/etcd").then(() => host.powerOn())));
     const point = await openPoint(store, { kind: "latest" }, [identity]);
     const { revision } = point.keys;
     point.close();
     expectSmallLoss(`kubeadm ${lab.version}`, load, revision, destroyedAtMs);
+    expectExit(await project.run("restore", "--stack", project.stack, "--identity", keyFile, "--yes"), 0);
+    await lab.waitHealthy();
+    expect(await contentInEtcd(otherGateway(), 0, load.prefix)).to.deep.equal(load.contentAt(revision));
   });
 
   it("restores 100 random times to the recorded truth, key by key", async () => {
+    await Promise.all(lab.hosts.map((host) => host.powerOff()));
     await expectRandomTimes(`kubeadm ${lab.version}`, load, { store, identity }, prng);
   });
 });
