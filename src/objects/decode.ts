@@ -3,6 +3,7 @@
 import { isJsonObject, type JsonObject, objectAt, objectsAt, parsedJson, textAt } from "../core/json";
 import { listFields, type MessageType, readFields, readMessage } from "../core/protobuf";
 import { cborMagic, parseCbor } from "./cbor";
+import { metadataFromProtobuf } from "./protobuf-fields";
 
 export interface OwnerReference {
   readonly apiVersion: string;
@@ -68,25 +69,8 @@ export function startsWith(value: Buffer, start: Buffer): boolean {
   return value.length >= start.length && start.compare(value, 0, start.length) === 0;
 }
 
-// Field numbers: k8s.io/apimachinery, pkg/runtime/generated.proto and pkg/apis/meta/v1/generated.proto.
+// Field numbers: k8s.io/apimachinery, pkg/runtime/generated.proto.
 const typeMeta: MessageType = { 1: ["apiVersion", "string"], 2: ["kind", "string"] };
-const mapEntry: MessageType = { 1: ["key", "string"], 2: ["value", "string"] };
-const ownerReference: MessageType = {
-  1: ["kind", "string"],
-  3: ["name", "string"],
-  4: ["uid", "string"],
-  5: ["apiVersion", "string"],
-  6: ["controller", "bool"],
-};
-const objectMeta: MessageType = {
-  1: ["name", "string"],
-  3: ["namespace", "string"],
-  5: ["uid", "string"],
-  9: ["deletionTimestamp", {}],
-  11: ["labels", mapEntry, "repeated"],
-  12: ["annotations", mapEntry, "repeated"],
-  13: ["ownerReferences", ownerReference, "repeated"],
-};
 
 function decodeProtobuf(envelope: Buffer): DecodedObject | undefined {
   const fields = readFields(envelope);
@@ -94,13 +78,8 @@ function decodeProtobuf(envelope: Buffer): DecodedObject | undefined {
   const message = fields?.get(2);
   if (!Buffer.isBuffer(typeBytes) || !Buffer.isBuffer(message)) return undefined;
   const type = typeOf(readMessage(typeBytes, typeMeta));
-  const object = readMessage(message, { 1: ["metadata", objectMeta] });
-  if (type === undefined || !isJsonObject(object)) return undefined;
-  const metadata = objectAt(object, "metadata");
-  const mapAt = (name: string): JsonObject =>
-    Object.fromEntries(objectsAt(metadata, name).map((entry) => [textAt(entry, "key") ?? "", entry.value ?? ""]));
-  const asInJson = { ...metadata, labels: mapAt("labels"), annotations: mapAt("annotations") };
-  return { ...type, metadata: metadataOf(asInJson), format: "protobuf", message };
+  const metadata = metadataFromProtobuf(message);
+  return type && metadata && { ...type, metadata: metadataOf(metadata), format: "protobuf", message };
 }
 
 function decodeJson(json: unknown): DecodedObject | undefined {

@@ -3,11 +3,11 @@
 import { isJsonObject, type JsonObject, type JsonValue, objectAt, parsedJson, textAt, valueAt } from "../../core/json";
 import type { ApiRequest } from "../../nodes/api-client";
 import { decodeObject } from "../decode";
-import { fromProtobuf, toProtobuf } from "./protobuf-fields";
+import { fromProtobuf, toProtobuf } from "../protobuf-fields";
 
 export interface Document {
   readonly format: "json" | "protobuf";
-  /** For protobuf, only the fields of protobuf-fields.ts have names. */
+  /** For protobuf, only the fields of ../protobuf-fields.ts have names. */
   readonly json: JsonObject;
 }
 

@@ -1,8 +1,8 @@
-// Converts the few fields that undelete reads or changes between protobuf and JSON. All other fields pass through byte for byte, so
+// Converts the few fields that Quorate reads or changes between protobuf and JSON. All other fields pass through byte for byte, so
 // objects of any Kubernetes release survive without that release's schemas.
 
-import { isJsonList, isJsonObject, type JsonObject, type JsonValue, objectAt, ownValue } from "../../core/json";
-import { listFields } from "../../core/protobuf";
+import { isJsonList, isJsonObject, type JsonObject, type JsonValue, objectAt, ownValue } from "../core/json";
+import { listFields, readFields } from "../core/protobuf";
 
 /** "bytes" becomes base64, and "map" is a map of strings. */
 type FieldType = "string" | "integer" | "bool" | "bytes" | "map" | Fields;
@@ -107,6 +107,13 @@ function fieldsOf(apiVersion: string, kind: string): Fields {
 export function fromProtobuf(apiVersion: string, kind: string, message: Buffer): JsonObject | undefined {
   const object = readMessage(message, fieldsOf(apiVersion, kind));
   return object && { apiVersion, kind, ...object };
+}
+
+/** Reads only the metadata of an object's message. Returns undefined if it is damaged. */
+export function metadataFromProtobuf(message: Buffer): JsonObject | undefined {
+  const fields = readFields(message);
+  const bytes = fields?.get(1) ?? Buffer.alloc(0);
+  return fields !== undefined && Buffer.isBuffer(bytes) ? readMessage(bytes, objectMeta) : undefined;
 }
 
 /** Returns the body of a request: the magic bytes, then a runtime.Unknown with the type and the object. */
