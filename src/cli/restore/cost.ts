@@ -87,7 +87,7 @@ export function salvageAdvice({ views, options }: ObservedSession): readonly str
 
 /**
  * Returns the highest revision in the store's records, which need no key and no intact snapshot. Returns undefined if there is none, and
- * adds a warning if the store cannot be read.
+ * adds a warning if the store or a record cannot be read.
  */
 export async function highestStoredRevision(
   { site, context, options }: ObservedSession,
@@ -101,6 +101,7 @@ export async function highestStoredRevision(
   const backups = await orNote(warnings, problem, () =>
     listPolicyBackups(openStore(policy.store, context.env, signal)),
   );
+  for (const { id, reason } of backups?.unreadable ?? []) warnings.push(`${problem}: backup ${id}: ${reason}.`);
   return backups?.records.length ? Math.max(...backups.records.map(({ revision }) => revision)) : undefined;
 }
 

@@ -32,6 +32,8 @@ for (const { name: etcdVersion } of chooseCases("quorate restore", versions, () 
       Number(/"revision":(\d+)/.exec(await lab.etcdctl("endpoint status -w json", host(0)))?.[1]);
     const wipe = (member: LabHost) => member.run("systemctl stop etcd; rm -rf /var/lib/etcd/member");
     const backUp = () => project.succeed("backup", "create", "-s", project.stack);
+    const backupIds = () => fs.readdirSync(path.join(project.folder, "store/snapshots")).toSorted();
+    const snapshotFile = () => path.join(project.folder, "own.db");
 
     before(async function () {
       this.timeout(openTimeoutMs);
@@ -138,6 +140,60 @@ for (const { name: etcdVersion } of chooseCases("quorate restore", versions, () 
       await expectState("last");
       expectExit(await project.preview("--expect-no-changes"), 0);
       expect(await project.succeed("history", "-s", project.stack)).to.match(/ restore [\s\S]* restore-files /);
+    });
+
+    it("prints the way back when a cancelled rollback is resumed", async () => {
+      await put("old");
+      await backUp();
+      await put("new");
+      const cancelled = project.start(words("--yes", "--roll-back"));
+      const isRestoring = async () => /^Updating[\s\S]*node\d: add member/m.test(cancelled.output());
+      await waitUntil("a member is added", isRestoring, { deadlineMs: 180_000 });
+      cancelled.child.kill("SIGKILL");
+      const saved = /is saved in (\S+)/.exec((await cancelled.ended).output)?.[1] ?? expect.fail(cancelled.output());
+      const output = expectExit(await restore("--roll-back"), 0);
+      expect(output).to.contain("Resuming the restore").and.to.contain(`--roll-back --snapshot ${saved}`);
+      await expectState("old");
+    });
+
+    it("points to salvage if no member responds, and warns of a record or a store that it cannot read", async () => {
+      await backUp();
+      await Promise.all(lab.hosts.map((member) => member.run("systemctl stop etcd")));
+      const store = path.join(project.folder, "store");
+      const record = path.join(store, "snapshots", backupIds()[0] ?? "", "backup.json");
+      const intact = fs.readFileSync(record);
+      fs.writeFileSync(record, "{");
+      const preview = expectExit(await restore("--roll-back", "--preview-only"), 0);
+      expect(preview)
+        .to.contain("`quorate salvage`")
+        .and.to.match(/may reuse revisions: backup \S+ backup.json is not valid/);
+      fs.writeFileSync(record, intact);
+      await Promise.all(lab.hosts.map((member) => member.run("systemctl start --no-block etcd")));
+      await waitUntil("etcd takes writes", () => put("in-file"));
+      await lab.etcdctl("snapshot save /root/own.db", host(0));
+      fs.writeFileSync(snapshotFile(), Buffer.from(await host(0).run("base64 /root/own.db"), "base64"));
+      fs.renameSync(store, `${store}.away`);
+      fs.writeFileSync(store, "");
+      const unread = await restore("--roll-back", "--snapshot", snapshotFile(), "--preview-only");
+      fs.rmSync(store);
+      fs.renameSync(`${store}.away`, store);
+      expect(expectExit(unread, 0)).to.contain("Could not read the revisions of the backups");
+    });
+
+    it("restores a snapshot file with a backup's files, above the revision of a newer backup that is damaged", async () => {
+      // A rollback raises the revision by more than a restore of the older file would.
+      for (const _ of [1, 2]) expectExit(await restore("--roll-back"), 0);
+      await backUp();
+      const newest = await revision();
+      const directory = path.join(project.folder, "store/snapshots", backupIds().at(-1) ?? "");
+      fs.writeFileSync(path.join(directory, "snapshot.db.gz.age"), "foreign", { flag: "r+" });
+      await Promise.all(lab.hosts.map(wipe));
+      for (const member of lab.hosts) await member.run("rm -rf /etc/ssl/etcd /var/lib/etcd-*");
+      forgetState(project);
+      expect(expectExit(await restore("--snapshot", snapshotFile()), 3)).to.contain("add --files-from latest");
+      expectExit(await restore("--snapshot", snapshotFile(), "--files-from", "latest"), 0);
+      await expectState("in-file");
+      if (etcdVersion !== "3.4") expect(await revision()).to.be.above(newest);
     });
   });
 

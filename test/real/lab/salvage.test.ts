@@ -34,10 +34,12 @@ describe("quorate salvage on a single real kubeadm node", function () {
     zeroRootPage(path.join(data, "member/snap/db"));
     fs.cpSync(data, path.join(project.folder, "copy"), { recursive: true });
     await host.powerOn();
+    await host.run("mv /etc/kubernetes/manifests/etcd.yaml /root/");
 
-    const output = expectExit(await project.run("salvage", "copy", "--out", "salvaged.db"), 0);
+    const output = expectExit(await project.run("salvage", "copy", "--out", "salvaged.db", "-s", project.stack), 0);
     expect(output).to.contain("has an invalid header").and.not.to.contain("swordfish");
-    expectExit(await project.run("restore", "--snapshot", "salvaged.db", "-s", project.stack, "--yes"), 0);
+    const printed = /quorate (restore [^`\n]+)/.exec(output)?.[1] ?? expect.fail(output);
+    expectExit(await project.run(...printed.split(" "), "--yes"), 0);
     await lab.waitHealthy();
     const password = await lab.kubectl("get secret login -o jsonpath={.data.password}");
     expect(Buffer.from(password, "base64").toString()).to.equal("swordfish");

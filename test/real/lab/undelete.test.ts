@@ -145,6 +145,18 @@ describe("undelete on a real kubeadm node", function () {
     expect(await kubectl("-n shop get secret unsaved -o jsonpath={.data.password} | base64 -d")).to.equal(password);
   });
 
+  it("finds the encryption key through the declared manifest if the API server's has been moved away", async () => {
+    await kubectl("-n shop delete secret db");
+    const manifest = "/etc/kubernetes/manifests/kube-apiserver.yaml";
+    await host.run(`systemctl stop kubelet && mv ${manifest} /root/`);
+    try {
+      await undelete(0, "secret/db", "-n", "shop", "--from", "history", "--yes");
+    } finally {
+      await host.run(`mv /root/kube-apiserver.yaml ${manifest} && systemctl start kubelet`);
+    }
+    await expectShop(kubectl, "shop", original);
+  });
+
   it("has lost no write that was made elsewhere in the meantime", async () => {
     await (writer ?? expect.fail("no writer")).expectNoLoss(lab.etcdctl, lab.hosts);
   });
