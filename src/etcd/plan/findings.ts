@@ -117,7 +117,7 @@ const afterRestore = [
   [
     "master-leases",
     "leases of removed API servers keep stale addresses in the kubernetes service",
-    "etcdctl get --prefix --keys-only /registry/masterleases/",
+    "kubectl get endpointslice kubernetes -n default",
   ],
   [
     "leases",

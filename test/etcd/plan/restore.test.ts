@@ -184,7 +184,7 @@ describe("planEtcd with a lost quorum", () => {
       it(`restores the declared snapshot when all members are wiped (${runner}, etcd ${version})`, () => {
         const { plan } = expectRebuilt(allWiped(runner, version), { declaration: snapshot });
         expect(plan.assessment.quorum?.revision).to.equal(900 + raised(version));
-        expect(plan.notes.map(({ nextStep }) => nextStep).join()).to.contain("/registry/masterleases/");
+        expect(plan.notes.map(({ nextStep }) => nextStep).join()).to.contain("get endpointslice kubernetes");
       });
     }
 
