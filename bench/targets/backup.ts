@@ -1,4 +1,4 @@
-// Backs up an etcd database of 200 MB and of 2 GB into a directory, compressed and encrypted.
+// Backs up an etcd database of 200 MB and of 2 GB into a directory, compressed and encrypted, and the larger one also into S3.
 
 import { equal } from "node:assert/strict";
 import { randomBytes } from "node:crypto";
@@ -6,7 +6,9 @@ import { rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { quoteWord } from "../../src/core/quote";
 import { openEtcdBinaries } from "../../test/real/etcd/loopback-cluster";
+import { S3Server } from "../../test/real/etcd/s3-server";
 import { SingleMemberSite } from "../../test/real/etcd/single-member-site";
+import { freePort } from "../../test/real/free-port";
 import { installBackupTool } from "../../test/real/lab/binaries";
 import { alternate, type Bench, findProgram, measure, quorate } from "../measure";
 
@@ -72,13 +74,29 @@ export async function backup(bench: Bench): Promise<void> {
   const [theirs = [], ours = []] = peaks;
   const against = { name: "at 200 MB", theirs };
   bench.figures.push({ name: "memory of a backup at 2 GB", unit: "MB", ours, against, atMost: 1.25 });
+  await backUpToS3(bench, site, keys);
+}
+
+/** Measures memory only: the S3 server competes for the same cores, and the baseline has no upload. */
+async function backUpToS3(bench: Bench, site: SingleMemberSite, keys: number): Promise<void> {
+  const installed = await installBackupTool("minio");
+  if (installed.kind === "skipped") return void bench.skipped.push(installed.reason);
+  const server = new S3Server("minio", installed.directory, await freePort());
+  bench.defer(() => server.close());
+  await server.start();
+  const ours: number[] = [];
+  for (let run = 0; run < bench.runs; run++) {
+    site.declare({ s3: await server.newBucket() });
+    ours.push((await createBackup(site, keys)).megabytes);
+  }
+  bench.figures.push({ name: "memory during the 2 GB backup to S3, all processes", unit: "MB", ours, atMost: 250 });
 }
 
 async function createBackup({ project, storeDirectory }: SingleMemberSite, keys: number) {
   const command = [...quorate, "backup", "create", "--stack", project.stack, "--json"];
   const result = await measure(command, { cwd: project.folder, env: project.environment, samplesMemory: true });
   equal(JSON.parse(result.stdout).details.backup.totalKeys, keys);
-  rmSync(storeDirectory, { recursive: true });
+  rmSync(storeDirectory, { recursive: true, force: true });
   return result;
 }
 

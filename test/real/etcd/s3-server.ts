@@ -34,7 +34,7 @@ async function seaweedArguments(directory: string, port: number): Promise<readon
   ];
 }
 
-class S3Server {
+export class S3Server {
   readonly directory = fs.mkdtempSync(join(tmpdir(), "quorate-s3-"));
   /** A client with all permissions, for what a test does behind the product's back. */
   readonly admin: Client;

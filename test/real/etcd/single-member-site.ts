@@ -4,6 +4,7 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { generateIdentity, identityToRecipient } from "age-encryption";
 import { stringify } from "yaml";
+import type { S3Declaration } from "../../../src/backup/store/stores/s3-bucket";
 import { freePort } from "../free-port";
 import { Authority } from "../lab/certificates";
 import { Project } from "../lab/project";
@@ -59,7 +60,7 @@ export class SingleMemberSite {
   }
 
   /** Writes the stack's config. With `usesEtcdctl`, Quorate runs etcdctl on the node instead of its own client. */
-  declare({ usesEtcdctl = false } = {}): void {
+  declare({ usesEtcdctl = false, s3 }: { usesEtcdctl?: boolean; s3?: S3Declaration } = {}): void {
     const { peerUrl, dataDirectory } = this.cluster.member(name);
     const { etcdctl, etcdutl } = this.cluster.binaries;
     const config = {
@@ -80,7 +81,7 @@ export class SingleMemberSite {
         },
       },
       "quorate:backupPolicy": {
-        store: { kind: "directory", path: this.storeDirectory },
+        store: s3 ?? { kind: "directory", path: this.storeDirectory },
         recipients: [this.recipient],
         extraPaths: [this.file("authority")],
       },
