@@ -16,7 +16,8 @@ export interface ClusterPoint {
 
 /** What is known about the cluster's past. */
 export interface ClusterPast {
-  readonly newestBackup?: ClusterPoint | undefined;
+  /** Newest first. */
+  readonly backups?: readonly ClusterPoint[] | undefined;
   /** What the last `up` recorded in the stack's state. */
   readonly recorded?: ClusterPoint | undefined;
 }
@@ -41,7 +42,7 @@ export function planSnapshot(etcd: EtcdDeclaration, views: readonly EtcdNodeView
   });
   if (isEmptyStore(revision, 0))
     return refuse("etcd is empty", "if etcd has lost its data, run `quorate restore`; existing backups are kept");
-  const { newestBackup, recorded } = past;
+  const { backups: [newestBackup, ...olderBackups] = [], recorded } = past;
   if (newestBackup?.clusterId === clusterId && revision < newestBackup.revision)
     return refuse(`etcd is at revision ${revision}, but the newest backup has revision ${newestBackup.revision}`);
   if (recorded?.clusterId === clusterId && revision < recorded.revision)
@@ -49,11 +50,14 @@ export function planSnapshot(etcd: EtcdDeclaration, views: readonly EtcdNodeView
       `etcd is at revision ${revision}, but the last \`up\` recorded revision ${recorded.revision}`,
       "run `quorate preview`, which shows how to restore the data or accept the lower revision",
     );
+  if (newestBackup === undefined || revision >= newestBackup.revision) return { ...found, planning };
+  const newest = `the newest backup is from cluster ${newestBackup.clusterId} at revision ${newestBackup.revision}`;
+  // `kubeadm init` at the same address brings the first cluster ID back, which a state from before a restore still records.
+  if (olderBackups.some((backup) => backup.clusterId === clusterId))
+    return refuse(`etcd has the ID of the earlier cluster ${clusterId} and is at revision ${revision}, but ${newest}`);
   // A restore changes the cluster ID too, but it raises the revision (from etcd 3.5.10 on), and it is declared or recorded.
   const isKnown = [recorded?.clusterId, etcd.acceptCluster, ...restoredClusterIds(etcd)].includes(clusterId);
-  if (newestBackup !== undefined && revision < newestBackup.revision && members.length === 1 && !isKnown)
-    return refuse(
-      `the only member has started a new cluster ${clusterId} at revision ${revision}, but the newest backup is from cluster ${newestBackup.clusterId} at revision ${newestBackup.revision}`,
-    );
+  if (members.length === 1 && !isKnown)
+    return refuse(`the only member has started a new cluster ${clusterId} at revision ${revision}, but ${newest}`);
   return { ...found, planning };
 }

@@ -65,8 +65,8 @@ interface Upload {
 export async function createBackup(request: BackupRequest): Promise<CreatedBackup> {
   const { controlPlane, policy, nodes, store, clock, onProgress, signal, recorded } = request;
   const { records } = await listPolicyBackups(store);
-  const newestBackup = records.find((record) => !isFromFuture({ record }, clock.nowMs()));
-  const past = request.acceptsOlder === true ? {} : { newestBackup, recorded };
+  const backups = records.filter((record) => !isFromFuture({ record }, clock.nowMs()));
+  const past = request.acceptsOlder === true ? {} : { backups, recorded };
   const uploads: Upload[] = [];
   // The snapshot is compressed and stored while it is downloaded, because each takes about half of the time.
   const onData = (data: Readable, takenAtMs: number): void => {

@@ -182,6 +182,17 @@ describe("createBackup", function () {
       expect(record.clusterId).to.equal(id(2));
     });
 
+    it("refuses the ID from before a restore, even if the state still records it", async () => {
+      policy = { ...policy, keep: { hours: 0, days: 7, weeks: 0 } };
+      serve(2, 1_000_001_000);
+      await create(single);
+      serve(1, 2000);
+      const stale = { ...single, recorded: { clusterId: id(1), revision: 1000 } };
+      await expectFailure("blocked", stale);
+      await create({ ...stale, acceptsOlder: true });
+      expect((await create(stale)).record.revision).to.equal(2000);
+    });
+
     it("accepts a restored cluster, whose revision was raised", async () => {
       serve(2, 1_000_001_000);
       expect((await create(single)).record.clusterId).to.equal(id(2));
