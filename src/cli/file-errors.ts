@@ -27,7 +27,10 @@ export function toFileInputError(error: unknown): RecoveryError | undefined {
   if (reason === undefined || place === undefined || syscall === undefined || syscall.startsWith("spawn"))
     return undefined;
   return inputError(`could not access ${place} (${syscall}): ${reason}`, {
-    hint: "use a file or directory that the current user can read and write",
+    hint:
+      code === "ENOENT"
+        ? "check the path, and that its directory exists"
+        : "use a file or directory that the current user can read and write",
   });
 }
 

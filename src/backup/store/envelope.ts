@@ -31,10 +31,15 @@ export function seal(plain: Readable, recipients: readonly string[]): Readable {
   return through(plain, [parallelGzip, (source) => encrypt(source, recipients)]);
 }
 
-/** Reverses `seal`. The file is decrypted if `name` ends in .age. The result fails with a RecoveryError for damage or a wrong key. */
-export function unseal(stored: Readable, name: string, identities: readonly string[]): Readable {
+/** Reverses `seal`. The result fails with a RecoveryError for damage or a wrong key. */
+export function unseal(
+  stored: Readable,
+  name: string,
+  identities: readonly string[],
+  isEncrypted: boolean = name.endsWith(".age"),
+): Readable {
   const decompress: Stage = (source) => gunzip(source, name);
-  if (!name.endsWith(".age")) return through(stored, [decompress]);
+  if (!isEncrypted) return through(stored, [decompress]);
   return through(stored, [(source) => decrypt(source, name, identities), decompress]);
 }
 

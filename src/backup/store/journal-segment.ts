@@ -129,8 +129,8 @@ export async function readHeader(store: ObjectStore, sequence: number): Promise<
 /** @throws RecoveryError for a wrong key, or unless the segment has exactly the revisions that its header names. */
 export async function openSegment({ header, body }: StoredSegment, identities: readonly string[]): Promise<Segment> {
   const key = segmentKey(header.sequence);
-  const name = header.isEncrypted ? `${key}.age` : key;
-  const plain = body.length === 0 ? body : await readAll(unseal(Readable.from([body]), name, identities));
+  const plain =
+    body.length === 0 ? body : await readAll(unseal(Readable.from([body]), key, identities, header.isEncrypted));
   if (plain === undefined) throw damagedFileError(key, "it is too large");
   const entries: JournalEntry[] = [];
   let revision = header.afterRevision;

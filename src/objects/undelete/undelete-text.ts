@@ -54,7 +54,10 @@ export function renderUndeletePlan({ steps, existing, leftOut, notes, unmatched 
   const numbered = steps.map((step, index) => `${index + 1}. ${stepAction(step)}`);
   const missed = unmatched.map((text) => `${safeLine(text)} matches nothing in this source`);
   return [
-    ...section(`${countText(creationCount(steps), "object")} to bring back:`, numbered),
+    ...section(
+      `${countText(creationCount(steps), "object")} to bring back, in ${countText(steps.length, "step")}:`,
+      numbered,
+    ),
     ...section("Left out (name one as TYPE/NAME to bring it back anyway):", leftOutLines(leftOut)),
     ...section("Notes:", [...missed, ...noteLines(notes)]),
     "",
