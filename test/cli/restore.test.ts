@@ -3,6 +3,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
+import { requestedPoint, retryAdvice } from "../../src/cli/restore/source";
 import { expectExit } from "../real/lab/project";
 import { createSimulatedControlPlane, type SimulatedControlPlane } from "../scenarios/simulated-control-plane";
 import { etcdDeclaration } from "../simulator/worlds";
@@ -53,5 +54,15 @@ describe("quorate restore on simulated nodes", function () {
     expectExit(await site.project.preview("--expect-no-changes"), 0);
     expect(await site.project.succeed("history", "-s", "prod")).to.match(/ restore .*regained quorum/);
     expect(config()).to.equal(declared);
+  });
+});
+
+describe("the advice to repeat a restore", () => {
+  it("names a time that means the same data later, if --at was relative", () => {
+    const nowMs = Date.parse("2026-03-01T14:00:00.377Z");
+    const first = requestedPoint({ at: "88s ago" }, nowMs);
+    const [, at] = /--at (\S+)$/.exec(retryAdvice(first)) ?? [];
+    expect(requestedPoint({ at }, nowMs + 11_000)).to.deep.equal(first);
+    expect(retryAdvice({ kind: "latest" })).to.equal("run the same command again");
   });
 });

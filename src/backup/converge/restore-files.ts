@@ -4,9 +4,10 @@ import type { DeliverPkiStep } from "../../certificates/steps/deliver-pki";
 import type { NodeAccess } from "../../control-plane/node-access";
 import { RecoveryError } from "../../core/errors";
 import type { StepOutcome } from "../../core/step";
-import type { pauseBeforeFiles } from "../plan/restore-files";
+import type { ClientRestart } from "../../nodes/plan/api-health";
+import type { pauseBeforeFiles, StopStep } from "../plan/restore-files";
 
-export type FileStep = DeliverPkiStep | NonNullable<ReturnType<typeof pauseBeforeFiles>>;
+export type FileStep = DeliverPkiStep | StopStep | ClientRestart | NonNullable<ReturnType<typeof pauseBeforeFiles>>;
 
 export interface FileStepEvents {
   onStart(step: FileStep): void;

@@ -6,6 +6,11 @@ import type { DeliverPkiStep } from "../../certificates/steps/deliver-pki";
 import type { Plan } from "../../control-plane/control-plane-plan";
 import { type EtcdNodeView, observedViews } from "../../etcd/assessment";
 import { isBlank } from "../../etcd/planning";
+import type { EtcdStep } from "../../etcd/steps";
+import type { NodeDeclaration } from "../../nodes/declaration";
+import type { ObservedNode } from "../../nodes/observation";
+import { type ClientRestart, restartClient } from "../../nodes/plan/api-health";
+import { kubeletOf } from "../../nodes/plan/crash-loop";
 
 /** An entry of an archive. Two entries are equal if they have the same `kind` and `content`. */
 export interface ArchiveEntry {
@@ -45,8 +50,16 @@ export function planFiles(
     const [old, current] = [backup.get(path), onNode.get(path)];
     return current !== undefined && (current.kind !== old?.kind || current.content !== old.content);
   });
-  const isReplaced = (path: string): boolean =>
-    mode === "replace" && backup.get(path)?.kind === "file" && onNode.get(path)?.kind === "file";
+  const fits = (path: string): boolean =>
+    backup.get(path)?.kind === "file" && (onNode.get(path)?.kind ?? "file") === "file";
+  const isReplaced = (path: string): boolean => {
+    if (mode !== "replace") return false;
+    const target = linkTarget(backup, path);
+    // A link, such as the kubelet's current certificate, is changed only if the backup also has its target.
+    return target === undefined
+      ? fits(path)
+      : onNode.get(path)?.kind === "link" && paths.includes(target) && fits(target);
+  };
   return {
     missing: paths.filter((path) => !onNode.has(path)),
     replaced: differing.filter(isReplaced),
@@ -54,22 +67,65 @@ export function planFiles(
   };
 }
 
+/** Returns the absolute target if the path is a symbolic link. */
+function linkTarget(listing: ArchiveListing, path: string): string | undefined {
+  const entry = listing.get(path);
+  return entry?.kind === "link" ? posix.resolve(posix.dirname(path), entry.content) : undefined;
+}
+
+const isCaKey = (path: string): boolean => /^(.*-)?ca(\.key|-key\.pem)$/.test(posix.basename(path));
+
 /** Returns the CA keys that would stay although they differ. The restored cluster's workers and clients trust only the backup's CAs. */
 export function keptCaKeys({ kept }: FilePlan): readonly string[] {
-  return kept.filter((path) => /^(.*-)?ca(\.key|-key\.pem)$/.test(posix.basename(path)));
+  return kept.filter(isCaKey);
 }
 
 /** Returns the step that writes the files, or undefined if there are none. Replaced files are saved in `archiveDirectory`. */
 export function deliverFilesStep(
   node: string,
   { missing, replaced }: FilePlan,
+  backup: ArchiveListing,
   archive: Pick<DeliverPkiStep, "localFile" | "sha256">,
   archiveDirectory: string,
 ): DeliverPkiStep | undefined {
-  const paths = [...missing, ...replaced];
+  const links = replaced.filter((path) => linkTarget(backup, path) !== undefined);
+  const paths = [...new Set([...missing, ...replaced.map((path) => linkTarget(backup, path) ?? path)])];
   if (paths.length === 0) return undefined;
   const reason = "the control plane needs its certificates, keys and settings in order to start";
-  return { kind: "deliverPki", node, reason, paths, ...archive, ...(replaced.length > 0 && { archiveDirectory }) };
+  return {
+    kind: "deliverPki",
+    node,
+    reason,
+    paths,
+    links,
+    ...archive,
+    ...(replaced.length > 0 && { archiveDirectory }),
+  };
+}
+
+const stopKinds = ["etcdStopWriters", "etcdQuarantineData", "etcdStopMember"] as const;
+
+export type StopStep = Extract<EtcdStep, { kind: (typeof stopKinds)[number] }>;
+
+/**
+ * Returns the steps of the restore that must be taken before a CA is replaced. A running etcd keeps the CA that it started with, so it
+ * would reject Quorate's new client certificate, and the planner does not change a member that it cannot query.
+ */
+export function stopsBeforeFiles(plan: Plan, files: readonly FilePlan[]): readonly StopStep[] {
+  if (!files.some(({ replaced }) => replaced.some(isCaKey))) return [];
+  return plan.etcd?.chain.filter((step): step is StopStep => stopKinds.some((kind) => kind === step.kind)) ?? [];
+}
+
+/** Returns the steps that make a node's clients of the API server load a replaced CA. A kubelet that is not running stays so. */
+export function restartsAfterFiles(
+  declared: NodeDeclaration,
+  observed: ObservedNode,
+  { replaced }: FilePlan,
+): readonly ClientRestart[] {
+  if (!replaced.some(isCaKey) || kubeletOf(observed)?.state !== "running") return [];
+  return ["kube-controller-manager", "kube-scheduler", "kubelet"].flatMap((component) =>
+    restartClient(declared, observed.node, component, `${component} keeps the CA that it started with`),
+  );
 }
 
 /** Returns the step that keeps a member without data from starting. Missing files may be all that has kept it from serving an empty cluster. */

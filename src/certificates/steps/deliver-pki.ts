@@ -16,6 +16,8 @@ export interface DeliverPkiStep {
   readonly reason: string;
   /** Absolute paths. Other files in the archive are not installed. */
   readonly paths: readonly string[];
+  /** Existing symbolic links that get the target they have in the archive, after the files are installed. Default: none. */
+  readonly links?: readonly string[];
   /** The archive on the operator's machine. */
   readonly localFile: string;
   /** SHA-256 of the archive as it was collected, hex. */
@@ -33,5 +35,6 @@ export const deliverPki = {
     archive: `${stageDirectory}/archive.tar.gz`,
     contents: `${stageDirectory}/contents`,
     parts: step.paths.map((path) => ({ path, staged: `.${path}` })),
+    changedLinks: (step.links ?? []).map((path) => ({ path, staged: `.${path}`, temporary: `${path}.quorate-staged` })),
   }),
 } as const satisfies Partial<StepKind<DeliverPkiStep>>;

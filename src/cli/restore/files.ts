@@ -93,7 +93,7 @@ async function compareNode(
   const nodeTar = await collectFiles(session, node, paths, join(session.directory, `node-${index}.tar`));
   const onNode = await listArchive(createReadStream(nodeTar), `the files of ${node}`);
   const plan = planFiles(paths, inBackup, onNode, session.options.files);
-  const step = deliverFilesStep(node, plan, await compress(backupTar), archiveDirectory);
+  const step = deliverFilesStep(node, plan, inBackup, await compress(backupTar), archiveDirectory);
 
   const contents = await readArchive(backupTar);
   const config = encryptionConfigIn(contents);

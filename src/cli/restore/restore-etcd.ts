@@ -19,6 +19,8 @@ import { recordedControlPlane } from "../recorded-control-plane";
 import type { NamedRestore } from "./pending";
 import type { RestoreSession } from "./session";
 
+export const rollBackHint = "to discard the data on the nodes instead, run the same command with --roll-back";
+
 interface Preparation {
   /** A snapshot of the data that the restore replaces. It is kept on this machine. */
   readonly currentFile: string | undefined;
@@ -52,7 +54,7 @@ export async function restoreEtcd(
     const isRefused = blockers.length > 0 && !plan.some(({ kind }) => kind?.startsWith("etcd"));
     const mayRollBack = restore.source.kind === "snapshot" && options.rollBack !== true;
     if (mayRollBack && blockers.some(({ reason }) => reason === "etcd-restore-source"))
-      print(nextStepLine("to discard the data on the nodes instead, run the same command with --roll-back"));
+      print(nextStepLine(rollBackHint));
     const mayUseFiles =
       options.snapshot !== undefined && options.filesFrom === undefined && site.controlPlane.backupPolicy !== undefined;
     if (mayUseFiles && blockers.some(({ reason }) => reason === "etcd-certificates"))
@@ -71,7 +73,9 @@ export async function restoreEtcd(
     const isRestored = await isRecorded(session, restore);
     if (isRestored) named.forget();
     print(
-      ...(!isRestored && signal.aborted ? [cancelledLine] : closingLines(session, isRestored, result, replacedData)),
+      ...(!isRestored && signal.aborted
+        ? [cancelledLine(session)]
+        : closingLines(session, isRestored, result, replacedData)),
     );
     const details = { isRestored, replacedData };
     if (isRestored || result.exitCode !== exitCodes.asWanted) return { ...result, details };
@@ -99,9 +103,10 @@ function asRestorePreview({ options, etcd }: RestoreSession, result: RunResult):
   return { ...shown, verdict: `The restore would start with ${countText(result.plan.length, "step")}${joins}.` };
 }
 
-const cancelledLine = nextStepLine(
-  "run the same command again to finish the restore; until then, etcd and the API servers may stay down",
-);
+function cancelledLine({ retry }: RestoreSession): string {
+  return nextStepLine(`${retry} to finish the restore; until then, etcd and the API servers may stay down`);
+}
+
 const keptOwnData = "Nothing was restored: the cluster has a quorum with its own data.";
 
 export function declined({ context, stack }: RestoreSession): RunResult {
@@ -113,7 +118,7 @@ export function declined({ context, stack }: RestoreSession): RunResult {
  * Copies the snapshot to a subdirectory, where the planner does not take it for a revision that the restored cluster must reach. A resumed
  * restore returns the copy of its first run.
  */
-function keepReplacedData(
+export function keepReplacedData(
   { etcd, stack }: RestoreSession,
   { name }: EtcdRestore,
   currentFile: string | undefined,
@@ -138,14 +143,13 @@ async function isRecorded({ context, options, site, etcd }: RestoreSession, { na
 }
 
 function closingLines(
-  { stack, site }: RestoreSession,
+  { stack, site, retry }: RestoreSession,
   isRestored: boolean,
   { exitCode }: RunResult,
   replacedData: string | undefined,
 ): readonly string[] {
   const isHealthy = exitCode === exitCodes.asWanted;
-  if (!isRestored)
-    return [isHealthy ? keptOwnData : nextStepLine("fix the error above, then run the same command again")];
+  if (!isRestored) return [isHealthy ? keptOwnData : nextStepLine(`fix the error above, then ${retry}`)];
   const command = (words: string): string => `${commandName()} ${words} --stack ${stack.name}`;
   const undo = replacedData && command(`restore --roll-back --snapshot ${quoteWord(replacedData)}`);
   const lines = ["etcd was restored.", ...(undo ? [`to return to the data from before the restore: ${undo}`] : [])];

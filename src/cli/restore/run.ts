@@ -4,9 +4,10 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { privateDirectory } from "../../adapters/private-directory";
-import { pauseBeforeFiles } from "../../backup/plan/restore-files";
+import { pauseBeforeFiles, restartsAfterFiles, stopsBeforeFiles } from "../../backup/plan/restore-files";
 import { hasRestoredData, whyNotRestored, withRestore } from "../../backup/plan/restore-request";
 import { withRetiredNodes } from "../../control-plane/change-members";
+import type { Plan } from "../../control-plane/control-plane-plan";
 import { observeSkippingHashes } from "../../control-plane/converge/round";
 import { overrideProbeTimeout } from "../../control-plane/declaration";
 import { planOnce } from "../../control-plane/plan/planner";
@@ -22,6 +23,7 @@ import type { EtcdRestore } from "../../etcd/declaration";
 import { revisionHeldBy } from "../../etcd/observation";
 import { heldClusters } from "../../etcd/plan/cluster-identity";
 import { viewOf } from "../../etcd/plan/views";
+import { observedNode } from "../../nodes/observation";
 import { groupChanges } from "../../objects/diff-summary";
 import { renderRestoreCost } from "../../objects/text/diff-text";
 import { openNodes } from "../../provider/open-nodes";
@@ -37,9 +39,9 @@ import { compareFiles, fileLines, noFiles } from "./files";
 import type { RestoreOptions } from "./options";
 import { nameRestore } from "./pending";
 import { putFiles } from "./put-files";
-import { declined, restoreEtcd } from "./restore-etcd";
+import { declined, keepReplacedData, restoreEtcd, rollBackHint } from "./restore-etcd";
 import type { ObservedSession, RestoreSession } from "./session";
-import { openSource, type RestoreData, requestedPoint } from "./source";
+import { openSource, type RestoreData, requestedPoint, retryAdvice } from "./source";
 
 /** Returns the exit code. */
 export async function restore(given: CommandContext, options: RestoreOptions): Promise<number> {
@@ -71,7 +73,17 @@ export async function restore(given: CommandContext, options: RestoreOptions): P
   let result: RunResult;
   let source: RestoreData | undefined;
   try {
-    const session = { context, options, stack, site, etcd, nodes, directory: directory.path, print };
+    const session = {
+      context,
+      options,
+      stack,
+      site,
+      etcd,
+      nodes,
+      directory: directory.path,
+      retry: retryAdvice(point),
+      print,
+    };
     source = await openSource(session, point);
     result = await restoreFrom(session, source);
   } catch (error) {
@@ -127,6 +139,7 @@ async function restoreFrom(opened: RestoreSession, source: RestoreData): Promise
     });
   }
   if (options.rollBack === true && !isUnderWay) requireCopy(session, cost);
+  if (files.nodes.some(({ replaced }) => replaced.length > 0)) requireAcceptedSource(plan);
 
   const details = {
     restore: { name: named.name, source: source.title, isResumed: named.isResumed },
@@ -135,8 +148,15 @@ async function restoreFrom(opened: RestoreSession, source: RestoreData): Promise
     warnings: [...warnings, ...advice, ...files.warnings],
   };
   const changed = files.nodes.flatMap(({ step }) => step ?? []);
-  const pauses = changed.flatMap(({ node }) => pauseBeforeFiles(plan, session.views, node) ?? []);
-  const lines = [...pauses.map((step) => renderStepLine(step)), ...fileLines(files)];
+  const stops = stopsBeforeFiles(plan, files.nodes);
+  const pauses = changed
+    .filter(({ node }) => !stops.some((stop) => stop.node === node && stop.kind === "etcdStopMember"))
+    .flatMap(({ node }) => pauseBeforeFiles(plan, session.views, node) ?? []);
+  const restarts = files.nodes.flatMap((nodeFiles) => {
+    const [own, observed] = [site.controlPlane.nodes[nodeFiles.node], observedNode(observations, nodeFiles.node)];
+    return own && observed ? restartsAfterFiles(own, observed, nodeFiles) : [];
+  });
+  const lines = [...[...stops, ...pauses].map(renderStepLine), ...fileLines(files), ...restarts.map(renderStepLine)];
   if (lines.length > 0) print(...lines, "");
   if (changed.length > 0) {
     const about = `${stack.name} of ${stack.project.name}`;
@@ -148,7 +168,9 @@ async function restoreFrom(opened: RestoreSession, source: RestoreData): Promise
     }
     if (options.yes !== true && !(await confirm(context, "Do you want to write these files? etcd is restored next.")))
       return declined(session);
-    await putFiles(session, [...pauses, ...changed]);
+    // A stopped member sends no snapshot, so a second attempt needs this one.
+    if (stops.length > 0 && keepReplacedData(session, declared, cost.currentFile) !== undefined) named.remember();
+    await putFiles(session, [...stops, ...pauses, ...changed, ...restarts]);
     print("");
   }
   // The engine opens its own connections.
@@ -173,6 +195,13 @@ function declare(
     replacesClusters: heldClusters(observedViews(session.views)).toSorted(),
   };
   return { name, source: { kind: "snapshot", file, sha256, revision: keys.revision, aboveRevision, ...rollBack } };
+}
+
+/** Refuses to replace files for a restore that would then be refused. The nodes' own data needs their own files. */
+function requireAcceptedSource({ blockers }: Plan): void {
+  const problems = blockers.filter(({ reason }) => reason === "etcd-restore-source").map(({ message }) => message);
+  if (problems.length === 0) return;
+  throw blockedError("the restore would discard data; no file was replaced", problems, { hint: rollBackHint });
 }
 
 /** Refuses to discard a serving cluster of which there is no copy on this machine. */

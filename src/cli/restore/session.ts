@@ -17,6 +17,8 @@ export interface RestoreSession {
   readonly nodes: NodeAccess;
   /** A private directory for decrypted data. It is removed when the command exits. */
   readonly directory: string;
+  /** The advice that repeats this restore, such as "run the same command again". */
+  readonly retry: string;
   /** Prints lines, unless the output is JSON. */
   print(...lines: readonly string[]): void;
 }

@@ -47,6 +47,11 @@ export function requestedPoint({ at, backup = "latest" }: RestoreOptions, nowMs:
   return at === undefined ? parsePoint(backup, nowMs) : { kind: "time", atMs: parseTime(at, nowMs) };
 }
 
+/** Names the exact time, because a time such as "10m ago" means other data in the next run. */
+export function retryAdvice(point: PointRequest): string {
+  return `run the same command again${point.kind === "time" ? ` with --at ${zonedTimeText(point.atMs)}` : ""}`;
+}
+
 /** @throws RecoveryError if the source is missing, damaged or from another cluster. */
 export async function openSource(session: RestoreSession, point: PointRequest): Promise<RestoreData> {
   const { options, etcd, site } = session;

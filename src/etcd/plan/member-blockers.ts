@@ -5,7 +5,7 @@ import { timeoutAdvice } from "../../core/probe-timeout";
 import { type AssessedMember, type EtcdMemberState, observedViews } from "../assessment";
 import type { EtcdBlocker, EtcdBlockerReason } from "../etcd-plan";
 import { isSameId } from "../member-id";
-import { etcdOf, type Planning, runnerOf, settingsOf } from "../planning";
+import { etcdOf, isBlank, type Planning, runnerOf, settingsOf } from "../planning";
 import { foreignCaFaults } from "./foreign-ca";
 import { blocker } from "./plan-part";
 import { isTimedOut } from "./timeouts";
@@ -55,7 +55,8 @@ const refusals: Readonly<Partial<Record<EtcdMemberState, BlockerTemplate>>> = {
   certificates: {
     reason: "etcd-certificates",
     what: (node) => `the member on ${node} has certificate errors; its data is left unchanged`,
-    next: (node, planning) => foreignCaAdvice(node, planning) ?? certificateAdvice(planning),
+    next: (node, planning) =>
+      lostEverythingAdvice(planning) ?? foreignCaAdvice(node, planning) ?? certificateAdvice(planning),
   },
   "tool-failure": {
     reason: "etcd-tool-failure",
@@ -64,6 +65,14 @@ const refusals: Readonly<Partial<Record<EtcdMemberState, BlockerTemplate>>> = {
       "install a working etcdctl of the server's version on the node (see client.command), then run `quorate preview`",
   },
 };
+
+/** New certificates do not help if no node has any data. */
+function lostEverythingAdvice({ input: { etcd, views } }: Planning): string | undefined {
+  const isLost = etcd.restore === undefined && views.every((view) => view.kind === "observed" && isBlank(view.etcd));
+  return isLost
+    ? "no node has etcd's data: run `quorate restore`, which also puts missing certificates back from the backup"
+    : undefined;
+}
 
 /** Checks whether a member in this state is left unchanged. */
 export function isRefused(state: EtcdMemberState): boolean {

@@ -40,9 +40,21 @@ export function planClientRestarts(declared: NodeDeclaration, drifts: readonly N
     if (drift.kind !== "credentials-not-loaded") return [];
     const { node, component } = drift;
     const reason = `${component} has not loaded the new credentials in ${drift.kubeconfig}`;
-    if (Object.hasOwn(declared.staticPods, component)) return [{ kind: "restartPod", node, pod: component, reason }];
-    return Object.entries(declared.services)
-      .filter(([service]) => isKubelet(service) && isKubelet(component))
-      .map(([service, { manager }]) => ({ kind: "restartService", node, service, manager, reason }));
+    return restartClient(declared, node, component, reason);
   });
+}
+
+export type ClientRestart = Extract<NodeStep, { kind: "restartPod" | "restartService" }>;
+
+/** Returns the step that restarts the kubelet or a static pod, or none if the component is not declared. */
+export function restartClient(
+  declared: NodeDeclaration,
+  node: string,
+  component: string,
+  reason: string,
+): readonly ClientRestart[] {
+  if (Object.hasOwn(declared.staticPods, component)) return [{ kind: "restartPod", node, pod: component, reason }];
+  return Object.entries(declared.services)
+    .filter(([service]) => isKubelet(service) && isKubelet(component))
+    .map(([service, { manager }]) => ({ kind: "restartService", node, service, manager, reason }));
 }

@@ -5,7 +5,13 @@ import { buffer } from "node:stream/consumers";
 import { expect } from "chai";
 import * as fc from "fast-check";
 import { pack } from "tar-stream";
-import { deliverFilesStep, keptCaKeys, planFiles, restorablePaths } from "../../../src/backup/plan/restore-files";
+import {
+  deliverFilesStep,
+  type FilePlan,
+  keptCaKeys,
+  planFiles,
+  restorablePaths,
+} from "../../../src/backup/plan/restore-files";
 import { listArchive } from "../../../src/backup/store/restore-archive";
 import { isRecoveryError } from "../../../src/core/errors";
 import { propertyParameters } from "../../property/parameters";
@@ -46,27 +52,42 @@ async function plan(mode: "missing" | "replace", node: Readonly<Record<string, C
 }
 
 describe("the files of a restore", () => {
-  const archive = { localFile: "files.tar.gz", sha256: "0" };
+  const stepOf = async (files: FilePlan, backup: Readonly<Record<string, Content>> = inBackup) =>
+    deliverFilesStep("cp-0", files, await list(backup), { localFile: "files.tar.gz", sha256: "0" }, "/archive");
 
   it("writes only missing files, never a manifest, and reports a different CA key", async () => {
     const files = await plan("missing");
     const kept = ["/etc/k8s/ca.key", "/etc/k8s/current.pem"];
     expect(files).to.eql({ missing: ["/etc/k8s/lost.conf"], replaced: [], kept });
     expect(keptCaKeys(files)).to.eql(["/etc/k8s/ca.key"]);
-    expect(deliverFilesStep("cp-0", files, archive, "/archive")).to.not.have.property("archiveDirectory");
+    expect(await stepOf(files)).to.not.have.property("archiveDirectory");
   });
 
-  it("archives and replaces regular files if asked, but keeps links", async () => {
+  it("archives and replaces regular files if asked, but keeps a link whose target the backup lacks", async () => {
     const files = await plan("replace");
     expect(files).to.deep.include({ replaced: ["/etc/k8s/ca.key"], kept: ["/etc/k8s/current.pem"] });
-    expect(deliverFilesStep("cp-0", files, archive, "/archive")).to.deep.include({
+    expect(await stepOf(files)).to.deep.include({
       paths: ["/etc/k8s/lost.conf", "/etc/k8s/ca.key"],
       archiveDirectory: "/archive",
     });
   });
 
+  it("points a link back to its target in the backup, only if asked", async () => {
+    const withTarget = { ...inBackup, "etc/k8s/2025.pem": "old certificate" };
+    const [backup, node] = await Promise.all([
+      list(withTarget),
+      list({ ...withTarget, "etc/k8s/current.pem": onNode["etc/k8s/current.pem"] }),
+    ]);
+    const paths = restorablePaths(backup, "/etc/k8s/manifests");
+    expect(planFiles(paths, backup, node, "missing").kept).to.eql(["/etc/k8s/current.pem"]);
+    expect(await stepOf(planFiles(paths, backup, node, "replace"), withTarget)).to.deep.include({
+      paths: ["/etc/k8s/2025.pem"],
+      links: ["/etc/k8s/current.pem"],
+    });
+  });
+
   it("has no step for a node that has every file", async () => {
-    expect(deliverFilesStep("cp-0", await plan("replace", inBackup), archive, "/archive")).to.equal(undefined);
+    expect(await stepOf(await plan("replace", inBackup))).to.equal(undefined);
   });
 
   it("rejects an archive with a path that leaves its directory or has a line break", async () => {

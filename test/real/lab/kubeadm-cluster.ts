@@ -23,23 +23,25 @@ const loadBalancerPort = 8443;
 const apiVersion = "kubeadm.k8s.io/v1beta4";
 const token = "abcdef.0123456789abcdef";
 const certificateKey = "0f".repeat(32);
+const initCommand = "init --upload-certs --skip-phases=addon/coredns,addon/kube-proxy,show-join-command";
 
 /** Runs `kubeadm init` on the first host and `kubeadm join` on the others. */
 export async function formCluster(plan: ClusterPlan): Promise<void> {
   const [first, ...others] = plan.hosts;
   if (first === undefined) throw new Error("a lab has at least one host");
   await prepareMachines(plan, first);
-  await kubeadm(
-    first,
-    "init --upload-certs --skip-phases=addon/coredns,addon/kube-proxy,show-join-command",
-    initConfiguration(plan, first),
-  );
+  await kubeadm(first, initCommand, initConfiguration(plan, first));
   for (const host of others) await kubeadm(host, "join", [joinConfiguration(plan, host)]);
   if (plan.isProductionLike || others.length === 0) return;
   // Without a load balancer, each node's clients use its own API server, so that any node may be lost.
   for (const host of plan.hosts) {
     await host.run(`sed -i 's/.* api.lab$/${host.address} api.lab/' /etc/hosts && systemctl restart kubelet`);
   }
+}
+
+/** Repeats `kubeadm init` on the first host, after it was wiped. */
+export function initAgain(host: LabHost): Promise<void> {
+  return runKubeadm(host, initCommand);
 }
 
 async function prepareMachines(plan: ClusterPlan, first: LabHost): Promise<void> {
@@ -64,6 +66,10 @@ async function writeFile(host: LabHost, path: string, input: string, mode = "644
 
 async function kubeadm(host: LabHost, command: string, documents: readonly object[]): Promise<void> {
   await writeFile(host, kubeadmConfig, documents.map((document) => stringify(document)).join("---\n"));
+  await runKubeadm(host, command);
+}
+
+async function runKubeadm(host: LabHost, command: string): Promise<void> {
   await host.run(`kubeadm ${command} --config ${kubeadmConfig} --ignore-preflight-errors=all`, { timeoutMs: 300_000 });
 }
 

@@ -7,10 +7,12 @@ import { chooseCases } from "../../matrix";
 import { skip } from "../../skip";
 import { useS3 } from "../etcd/s3-server";
 import { declare } from "./etcd-project";
+import { initAgain } from "./kubeadm-cluster";
 import { declareStackedEtcd, kubeadmProject } from "./kubeadm-etcd";
 import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs } from "./lab";
 import { expectExit, type Project } from "./project";
 import { declareBackups, forgetState } from "./restore-project";
+import { waitUntil } from "./wait-until";
 
 /** Leaves an operating system, containerd with its images, and the kubelet. */
 async function reinstall(host: LabHost): Promise<void> {
@@ -57,6 +59,7 @@ for (const { name, nodes } of chooseCases("quorate restore on kubeadm", sizes, (
       const caBefore = await ca();
       await project.succeed("backup", "create", "-s", project.stack);
       await Promise.all(lab.hosts.map(reinstall));
+      expect((await project.preview()).output).to.contain("no node has etcd's data: run `quorate restore`");
       forgetState(project);
       const output = expectExit(await restore(), 0);
       expect(output).to.match(/Secret +shop .* login/);
@@ -93,5 +96,25 @@ for (const { name, nodes } of chooseCases("quorate restore on kubeadm", sizes, (
         const names = await lab.kubectl("get secrets,configmaps -n shop -o name");
         expect(names).to.contain("secret/login").and.not.to.contain("configmap/later");
         expect(fs.readFileSync(report, "utf8")).to.contain("Restore the snapshot as a new cluster");
+      });
+
+    if (nodes === 1)
+      it("replaces the cluster and the CAs of a mistaken kubeadm init", async () => {
+        const host = lab.hosts[0] ?? expect.fail("the lab has no host");
+        const backUp = () => project.run("backup", "create", "-s", project.stack);
+        expectExit(await backUp(), 0);
+        const ca = await host.run("cat /etc/kubernetes/pki/ca.crt");
+        await reinstall(host);
+        await initAgain(host);
+        expect((await project.preview()).output).to.contain("lacks your data, run `quorate restore`");
+        expect(expectExit(await backUp(), 3)).to.contain("the earlier cluster");
+        expect(expectExit(await restore(), 3)).to.contain("--files replace");
+        expectExit(await restore("--files", "replace"), 0);
+        const renewTime = () => lab.kubectl("get lease cp-0 -n kube-node-lease -o jsonpath={.spec.renewTime}");
+        const restoredAtMs = Date.now();
+        await waitUntil("the kubelet renews its lease", async () => Date.parse(await renewTime()) > restoredAtMs);
+        expect(await host.run("cat /etc/kubernetes/pki/ca.crt")).to.equal(ca);
+        expect(await lab.kubectl("get secrets -n shop -o name")).to.contain("secret/login");
+        expectExit(await project.preview("--expect-no-changes"), 0);
       });
   });

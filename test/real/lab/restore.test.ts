@@ -85,6 +85,9 @@ for (const { name: etcdVersion } of chooseCases("quorate restore", versions, () 
           (await lab.etcdctl("endpoint status", host(0))).includes("no leader"),
         );
         expect(expectExit(await restore(), 3)).to.contain("would lose the newer writes");
+        await host(0).run("echo '# edited' >> /etc/etcd.env");
+        expect(expectExit(await restore("--files", "replace"), 3)).to.contain("no file was replaced");
+        await host(0).run("grep -q '^# edited' /etc/etcd.env && sed -i '/^# edited/d' /etc/etcd.env");
         const killed = project.start(words("--yes", "--survivor", "node1"));
         await waitUntil("a member is added", async () => /^Updating[\s\S]*node\d: add member/m.test(killed.output()), {
           deadlineMs: 180_000,
