@@ -3,6 +3,7 @@
 
 import { z } from "zod";
 import { inputError } from "../core/errors";
+import { parsedJson } from "../core/json";
 import { type BoltFile, currentMeta, openBoltFile } from "./bolt/file";
 import type { Pair } from "./bolt/page";
 import { bucketsOf, isAscending, pairsOf } from "./bolt/tree";
@@ -117,10 +118,13 @@ function compactedRevisionIn(file: BoltFile, meta: readonly Pair[]): number {
 }
 
 function parseMember(file: BoltFile, pair: Pair): StoredMember {
-  try {
-    const { name, peerURLs } = memberSchema.parse(JSON.parse(pair.value.toString("utf8")));
-    return { id: nameOf(pair), name, peerUrls: peerURLs };
-  } catch {
-    throw damagedError(file.path, "its member list is invalid");
-  }
+  const member = memberIn(pair);
+  if (member === undefined) throw damagedError(file.path, "its member list is invalid");
+  return member;
+}
+
+/** Reads a record of the "members" bucket. Returns undefined if it is damaged. */
+export function memberIn(pair: Pair): StoredMember | undefined {
+  const member = memberSchema.safeParse(parsedJson(pair.value.toString("utf8"))).data;
+  return member && { id: nameOf(pair), name: member.name, peerUrls: member.peerURLs };
 }

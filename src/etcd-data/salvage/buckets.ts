@@ -4,7 +4,7 @@
 import { readFields } from "../../core/protobuf";
 import type { Pair } from "../bolt/page";
 import { parseRevision } from "../key-record";
-import { compactionKeys } from "../snapshot";
+import { compactionKeys, memberIn } from "../snapshot";
 import { alarmName } from "../wal/replay";
 import { leasePair } from "../write-snapshot";
 
@@ -19,6 +19,17 @@ function valueIn(buckets: Buckets, bucket: string, name: string): Buffer | undef
 function integerIn(message: Buffer, field: number): bigint {
   const value = readFields(message)?.get(field);
   return typeof value === "bigint" ? BigInt.asIntN(64, value) : 0n;
+}
+
+/** Checks a record that etcd or Quorate parses when it opens a snapshot. A damaged one would make the salvaged snapshot unusable. */
+export function isValidRecord(bucket: string, pair: Pair): boolean {
+  const key = pair.key.toString("latin1");
+  const isMemberId = /^[0-9a-f]{1,16}$/.test(key);
+  if (bucket === "members") return isMemberId && memberIn(pair) !== undefined;
+  if (bucket === "members_removed") return isMemberId;
+  const isVersion =
+    (bucket === "cluster" && key === "clusterVersion") || (bucket === "meta" && key === "storageVersion");
+  return !isVersion || /^\d+\.\d+\.\d+$/.test(pair.value.toString("latin1"));
 }
 
 /** Returns the raft index of the last entry that the database contains. */

@@ -6,7 +6,7 @@ import type { Meta } from "../bolt/meta";
 import type { Pair } from "../bolt/page";
 import { bucketsOf, isAscending, pairsOf, type Tree } from "../bolt/tree";
 import type { FileValues } from "../wal/file-values";
-import { appliedIndexIn, type Buckets, compactionIn } from "./buckets";
+import { appliedIndexIn, type Buckets, compactionIn, isValidRecord } from "./buckets";
 import { type DatabaseRecord, KeyRecords } from "./key-records";
 import type { RevisionRange } from "./report";
 
@@ -77,6 +77,7 @@ function readTransaction(file: BoltFile, meta: Meta | undefined, values: FileVal
     const problemsBefore = problems.length;
     const pairs = pairsOf(file, tree, { onDamage });
     if (!isAscending(pairs)) problems.push("the keys of a bucket are out of order");
+    if (!pairs.every((pair) => isValidRecord(name, pair))) problems.push(`the bucket "${name}" has an invalid record`);
     if (problems.length === problemsBefore) buckets.set(name, pairs);
   }
   const records = new KeyRecords(file, values);

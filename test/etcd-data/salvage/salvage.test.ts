@@ -5,6 +5,7 @@ import { expect } from "chai";
 import * as fc from "fast-check";
 import { isRecoveryError } from "../../../src/core/errors";
 import { createPrng } from "../../../src/core/prng";
+import type { KeyValue } from "../../../src/etcd-data/key-space";
 import { salvage } from "../../../src/etcd-data/salvage";
 import { isWhole } from "../../../src/etcd-data/salvage/report";
 import { openSnapshot } from "../../../src/etcd-data/snapshot";
@@ -149,6 +150,24 @@ describe("salvage", function () {
           expect(run({ ...damaged, ...more }).unreported, `case ${index}`).to.deep.equal([]);
       });
       fc.assert(property, propertyParameters(kind, { numRuns: 3 }));
+    });
+
+  for (const [bucket, text] of [
+    ["members", '"peerURLs":['],
+    ["cluster", "clusterVersion3"],
+    ["meta", "storageVersion3"],
+  ] as const)
+    it(`leaves out the bucket "${bucket}" if a record in it is damaged, and keeps the keys`, () => {
+      const database = changeValue(Buffer.from(text), (bytes, at) =>
+        bytes.fill(0, at + text.length - 1, at + text.length),
+      );
+      const salvaged = salvage(writeMember(pathOf("member"), member, { database }));
+      expect(salvaged.report.database?.problems).to.include(`the bucket "${bucket}" has an invalid record`);
+      writeSnapshot(pathOf("out.db"), salvaged, salvaged);
+      const written = openSnapshot(pathOf("out.db"));
+      const keysOf = (entries: Iterable<KeyValue>) => sortedEntries(entries).map(({ key, value }) => [key, value]);
+      deepStrictEqual(keysOf(written.entries()), keysOf(member.entries));
+      for (const source of [salvaged, written]) source.close();
     });
 
   it("writes a readable snapshot or gives an input error, whichever bytes of the database are changed", () => {
