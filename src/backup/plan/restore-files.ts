@@ -74,6 +74,7 @@ function linkTarget(listing: ArchiveListing, path: string): string | undefined {
 }
 
 const isCaKey = (path: string): boolean => /^(.*-)?ca(\.key|-key\.pem)$/.test(posix.basename(path));
+const replacesCa = ({ replaced }: FilePlan): boolean => replaced.some(isCaKey);
 
 /** Returns the CA keys that would stay although they differ. The restored cluster's workers and clients trust only the backup's CAs. */
 export function keptCaKeys({ kept }: FilePlan): readonly string[] {
@@ -112,7 +113,7 @@ export type StopStep = Extract<EtcdStep, { kind: (typeof stopKinds)[number] }>;
  * would reject Quorate's new client certificate, and the planner does not change a member that it cannot query.
  */
 export function stopsBeforeFiles(plan: Plan, files: readonly FilePlan[]): readonly StopStep[] {
-  if (!files.some(({ replaced }) => replaced.some(isCaKey))) return [];
+  if (!files.some(replacesCa)) return [];
   return plan.etcd?.chain.filter((step): step is StopStep => stopKinds.some((kind) => kind === step.kind)) ?? [];
 }
 
@@ -120,9 +121,9 @@ export function stopsBeforeFiles(plan: Plan, files: readonly FilePlan[]): readon
 export function restartsAfterFiles(
   declared: NodeDeclaration,
   observed: ObservedNode,
-  { replaced }: FilePlan,
+  files: FilePlan,
 ): readonly ClientRestart[] {
-  if (!replaced.some(isCaKey) || kubeletOf(observed)?.state !== "running") return [];
+  if (!replacesCa(files) || kubeletOf(observed)?.state !== "running") return [];
   return ["kube-controller-manager", "kube-scheduler", "kubelet"].flatMap((component) =>
     restartClient(declared, observed.node, component, `${component} keeps the CA that it started with`),
   );

@@ -117,9 +117,8 @@ export function adviseSources(
     ({ title, settings }, index) => `# ${index === 0 ? "" : "or "}${title}:\n${toYaml(settings)}`,
   );
   const what = offers[0]?.settings.restore === undefined ? "the cluster to keep" : "etcd.restore";
-  const isOnlyForeign = sources.every(
-    ({ kind, clusterId }) => kind === "serving" && isForeign(identityOf(planning), clusterId),
-  );
+  const identity = identityOf(planning);
+  const isOnlyForeign = sources.every(({ kind, clusterId }) => kind === "serving" && isForeign(identity, clusterId));
   const lost = isOnlyForeign ? "if this cluster lacks your data, run `quorate restore`; otherwise " : "";
   return {
     text: `${lost}declare ${what} by adding these lines under quorate:etcd in the stack config file`,
