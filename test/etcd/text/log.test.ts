@@ -135,6 +135,26 @@ describe("the write-ahead log of a stopped member", () => {
     ]);
   });
 
+  it("reads IPv6 peer URLs from a raft snapshot, also if a learner has several", () => {
+    const voter = { peerURLs: ["https://[fd00::1]:2380"] };
+    const learner = { peerURLs: ["https://10.0.0.2:2380", "https://[fd00::2]:2380"], isLearner: true };
+    const entries = [voter, learner].map((member, index) => ({
+      Path: `/0/members/${index + 7}/raftAttributes`,
+      Value: JSON.stringify(member),
+    }));
+    mkdirSync(join(data, "member", "snap"), { recursive: true });
+    writeFileSync(join(data, "member", "snap", "1-1.snap"), JSON.stringify(entries));
+    expect(parseLoggedMembers(observe("members")).loggedMembers).to.deep.equal([
+      { id: id(7), peerUrls: voter.peerURLs },
+      { id: id(8), peerUrls: learner.peerURLs, isLearner: true },
+    ]);
+  });
+
+  it("lists the members that have IPv6 peer URLs", () => {
+    const output = observe("data", change(1, "add", 7, "http://a:2380"), change(2, "add", 8, "http://[fd00::2]:2380"));
+    expect(parseMemberData(output).logPeerUrls).to.have.members(["http://a:2380", "http://[fd00::2]:2380"]);
+  });
+
   it("times out instead of returning a partial result if a snapshot is slow to read", () => {
     mkdirSync(join(data, "member", "snap"), { recursive: true });
     timeoutSeconds = 2;
