@@ -8,7 +8,7 @@ import type { Checkpoint } from "./checkpoint";
 import { migrateCommandProvider } from "./command-version";
 import { deleteUnregistered } from "./delete-resources";
 import { startEngineServer } from "./engine-server";
-import { type DeploymentKind, type EngineEvent, type EventSink, message, type Step, type StepOp } from "./events";
+import { countedOp, type DeploymentKind, type EngineEvent, type EventSink, message, type StepOp } from "./events";
 import { takeLock } from "./lock";
 import { PluginHost } from "./plugin-host";
 import { PreviewReads } from "./preview-reads";
@@ -53,13 +53,6 @@ export interface DeploymentResult {
   readonly hasChanges: boolean;
   readonly durationMs: number;
   readonly reads: PreviewReads;
-}
-
-/** Returns the operation to count for a step. In a refresh-only run, this is "delete", "update" or "same", depending on the drift. */
-function countedOp({ op, new: now, diff }: Step, isRefresh: boolean): StepOp {
-  if (!isRefresh || op !== "refresh") return op;
-  if (now === undefined) return "delete";
-  return diff.changes === "some" ? "update" : "same";
 }
 
 /** Indexed by the protocol's enum value. */
@@ -124,13 +117,7 @@ class Deployment {
       succeeded = await this.runPhases();
     } finally {
       signal?.removeEventListener("abort", cancel);
-      await registrations.settle();
-      registrations.finishStackOutputs(!succeeded);
-      if (succeeded && context.preview) await context.registry.handOver((provider) => plugins.keep(provider));
-      await context.registry.cancelAll();
-      await context.registry.closeAll();
-      context.snapshot.flush();
-      server.close();
+      await this.finish(succeeded).finally(server.close);
     }
     const isCancelled = signal?.aborted === true;
     if (!succeeded && (isCancelled || !this.hasReportedError) && (await this.isUnlocked)) {
@@ -145,6 +132,19 @@ class Deployment {
       durationMs: Date.now() - this.startedAt,
       reads: context.reads,
     };
+  }
+
+  /** Saves the state. Stops the providers even if that fails, because they would keep this process from exiting. */
+  private async finish(succeeded: boolean): Promise<void> {
+    const { registry, snapshot, preview } = this.context;
+    try {
+      await this.registrations.settle();
+      this.registrations.finishStackOutputs(!succeeded);
+      snapshot.flush();
+      if (succeeded && preview) await registry.handOver((provider) => this.options.plugins.keep(provider));
+    } finally {
+      await registry.cancelAll().finally(() => registry.closeAll());
+    }
   }
 
   private emit(event: EngineEvent): void {

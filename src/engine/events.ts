@@ -57,3 +57,10 @@ export function message(
 ): EngineEvent {
   return { kind: "message", severity, urn, text, ephemeral: false, streamId: 0, ...more };
 }
+
+/** Returns the operation to count for a step. In a refresh-only run, this is "delete", "update" or "same", depending on the drift. */
+export function countedOp({ op, new: now, diff }: Step, isRefresh: boolean): StepOp {
+  if (!isRefresh || op !== "refresh") return op;
+  if (now === undefined) return "delete";
+  return diff.changes === "some" ? "update" : "same";
+}

@@ -12,6 +12,7 @@ import { type PlannedStep, planStep, ReportedError } from "./plan-step";
 import { asSecret, containsUnknowns, type PropertyMap, type PropertyValue, valuesEqual } from "./property-value";
 import { noDiff } from "./provider";
 import { rereadWithDeclaredInputs } from "./refresh";
+import { withDependenciesFirst } from "./resource-order";
 import { emptyState, type ResourceState, referencesOf } from "./resource-state";
 import type { RunContext } from "./run-context";
 import {
@@ -99,7 +100,7 @@ export class Registrations {
       return;
     }
     const state = this.states.get(urn);
-    if (state === undefined && this.failed.has(urn)) return;
+    if (state === undefined && (this.failed.has(urn) || this.skippedCreates.has(urn))) return;
     if (state === undefined) throw inputError(`received outputs for unregistered resource ${urn}`);
     this.recordOutputs(state, outputs);
   }
@@ -168,9 +169,12 @@ export class Registrations {
       this.stopped.throwIfAborted();
       const state = this.admit(goal, provider);
       const { urn } = state;
-      if (!isComponentOrProvider(state) && !this.context.isTarget(urn)) return { urn, ...this.planUntargeted(urn) };
+      // A provider needs no target. Neither does a component, unless it depends on a resource that this run does not create.
+      const isImplied = isComponentOrProvider(state) && (state.custom || this.skippedDependency(state) === undefined);
+      if (!isImplied && !this.context.isTarget(urn)) return { urn, ...this.planUntargeted(urn) };
       try {
         this.requireDependencies(state);
+        this.refuseCycle(state);
         const step = await planStep(this.context, state);
         const isReadAgain = await rereadWithDeclaredInputs(this.context, step);
         return { urn, step: isReadAgain ? await planStep(this.context, state) : step };
@@ -191,9 +195,24 @@ export class Registrations {
     return {};
   }
 
+  /** Refuses a resource if an untargeted dependency still depends on it in the state. No order of the state would be valid. */
+  private refuseCycle(state: ResourceState): void {
+    const needed = withDependenciesFirst([state], [state, ...this.context.snapshot.current().resources]);
+    const dependent = needed.find((other) => referencesOf(other).has(state.urn));
+    if (dependent === undefined) return;
+    const { name } = parseUrn(dependent.urn);
+    throw inputError(`circular dependency: ${name} is not targeted, and still depends on this resource in the state`, {
+      hint: `add --target ${name}`,
+    });
+  }
+
+  private skippedDependency(state: ResourceState): string | undefined {
+    return [...referencesOf(state), state.parent].find((urn) => this.skippedCreates.has(urn));
+  }
+
   private requireDependencies(state: ResourceState): void {
-    const [needed] = [...referencesOf(state), state.parent].filter((urn) => this.skippedCreates.has(urn));
-    if (needed === undefined || !state.custom) return;
+    const needed = this.skippedDependency(state);
+    if (needed === undefined) return;
     const { name } = parseUrn(needed);
     throw inputError(`this resource depends on ${name}, which does not exist yet and is not targeted`, {
       hint: `add --target ${name}`,

@@ -3,6 +3,7 @@
 // completed work. Source: pulumi/pulumi pkg/backend/snapshot.go.
 
 import { type Checkpoint, checkIntegrity } from "./checkpoint";
+import { withDependenciesFirst } from "./resource-order";
 import type { PendingOperation, ResourceState } from "./resource-state";
 
 export class SnapshotStore {
@@ -81,7 +82,7 @@ export class SnapshotStore {
     );
     return {
       ...this.before,
-      resources: [...this.news, ...this.base.filter((state) => !this.done.has(state))],
+      resources: withDependenciesFirst([...this.news, ...this.base.filter((state) => !this.done.has(state))]),
       pendingOperations: [...this.operations, ...interrupted],
     };
   }

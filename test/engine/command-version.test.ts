@@ -32,6 +32,17 @@ describe("a state that names version 4.5.0 of the command provider", function ()
     expect(project.resources()).to.not.have.property("default_4_5_0");
   });
 
+  for (const target of ["after", "after-service", "after-push"]) {
+    it(`keeps the old provider for the other checks in an up that targets ${target}`, async () => {
+      const { result, problems } = await project.run("up", { targets: [target] });
+      expect(result.succeeded, problems.join()).to.equal(true);
+      expect(project.resources()).to.have.property("default_4_5_0");
+      expect((await project.run("up")).result).to.include({ succeeded: true, hasChanges: false });
+      expect(project.resources()).to.not.have.property("default_4_5_0");
+      expect(project.takeRuns()).to.deep.equal([]);
+    });
+  }
+
   it("names a released plugin after a refresh, which runs no command", async () => {
     expect((await project.run("refresh")).result).to.include({ succeeded: true, hasChanges: false });
     expect(project.providerVersions()).to.deep.equal(["1.2.1"]);
