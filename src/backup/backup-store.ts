@@ -2,6 +2,7 @@
 
 import type { LocalFile } from "../core/step";
 import type { BackupRecord, StoredBackup } from "./backup";
+import type { ClusterIdentity } from "./cluster-identity";
 
 /** A backup in progress. It does not count as a backup until it is stored. */
 export interface BackupDraft {
@@ -24,6 +25,8 @@ export interface BackupStore {
   findDamage(folder: string, record: BackupRecord): Promise<string | undefined>;
   /** Checks that an encrypted file decrypts to the given checksum. Returns the problem, or undefined if there is none. */
   findSealDamage(file: LocalFile, dataSha256: string): Promise<string | undefined>;
+  /** Identifies the cluster of a snapshot. Returns undefined if the file is not a readable etcd database. */
+  identify(snapshot: LocalFile, etcdCas: readonly string[]): Promise<ClusterIdentity | undefined>;
   /** Starts a new backup. @throws Error if the draft cannot be created. */
   begin(): Promise<BackupDraft>;
   remove(folder: string): Promise<void>;

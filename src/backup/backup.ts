@@ -9,6 +9,7 @@ import { absolutePath } from "../etcd/declared-fields";
 import { etcdRunnerKinds } from "../etcd/runners";
 import type { PkiPaths } from "../etcd/runners/runner-kind";
 import { accessSchema, objectName } from "../nodes/declaration";
+import { clusterIdentitySchema } from "./cluster-identity";
 
 const backupNodeSchema = z
   .strictObject({ access: accessSchema.describe("How to connect to the node.") })
@@ -85,6 +86,9 @@ export const backupRecordSchema = z.object({
   version: z.literal(backupRecordVersion),
   takenAt: z.iso.datetime().describe("When the backup started, on the clock of the operator's machine."),
   clusterId: z.string().describe("The etcd cluster ID. It changes after a restore."),
+  identity: clusterIdentitySchema
+    .optional()
+    .describe("Identifies the cluster across restores. Absent in older backups."),
   revision: z.number().int().min(0).describe("The etcd revision of the snapshot."),
   totalKeys: z.number().int().min(0).optional(),
   isEncrypted: z.boolean(),

@@ -1,6 +1,7 @@
 // The record of a backup that `quorate backup create` stored. It is written last, as snapshots/<id>/backup.json, and is not encrypted.
 
 import { z } from "zod";
+import { clusterIdentitySchema } from "./cluster-identity";
 
 export const policyRecordVersion = 2;
 
@@ -43,6 +44,9 @@ export const policyRecordSchema = z.object({
   id: z.string().regex(backupIdPattern),
   takenAt: z.iso.datetime().describe("When etcd started to send the snapshot, on the clock of the operator's machine."),
   clusterId: z.string().describe("The etcd cluster ID, in hex. It changes after a restore."),
+  identity: clusterIdentitySchema
+    .optional()
+    .describe("Identifies the cluster across restores. Absent in older backups."),
   revision: z.number().int().min(0).describe("The revision, read from the finished snapshot."),
   totalKeys: z.number().int().min(0),
   etcdVersion: z.string().optional(),

@@ -13,7 +13,9 @@ import {
   planBackup,
   type VerifiedBackup,
 } from "../backup/plan/backup";
-import { sharedCaFingerprints } from "../backup/plan/ca-fingerprints";
+import { planSnapshot } from "../backup/plan/backup-source";
+import { etcdCaFingerprints, sharedCaFingerprints } from "../backup/plan/ca-fingerprints";
+import { areOtherCas, type Cluster, foreignStoreProblem, ownBackups } from "../backup/plan/ownership";
 import { renderOpenCommand } from "../backup/text/guide";
 import { observeAll } from "../control-plane/converge/round";
 import { controlPlaneSchema } from "../control-plane/declaration";
@@ -83,15 +85,26 @@ export function controlPlaneBackupResource(openNodes: OpenNodes, openStore: Open
     converge: (inputs, context) =>
       withObserved(inputs, context, async (observed, nodes, clock) => {
         const { declared, store, newest } = observed;
-        const rotate = async (clusterId: string) => {
-          const removed = await rotateBackups(store, clusterId, declared.keep, clock.nowMs());
+        const rotate = async (cluster: Cluster) => {
+          const removed = await rotateBackups(store, cluster, declared.keep, clock.nowMs());
           await context.log(
             "info",
             ...removed.map((path) => `removed old backup ${path} (newer backups are verified)`),
           );
         };
+        const etcdCas = etcdCaFingerprints(observed.observations);
         if (observed.overdue === undefined) {
-          await rotate(newest?.record.clusterId ?? "");
+          // Without a new snapshot, only the quorum's cluster ID and the CA show that these backups are this cluster's.
+          if (areOtherCas(newest?.record.identity?.etcdCas ?? [], etcdCas))
+            await context.log(
+              "warning",
+              withNextStep(
+                "the newest backup has a different etcd CA",
+                `check that no other control plane uses ${declared.directory}`,
+              ),
+            );
+          else if (newest !== undefined && observed.planning.assessment.quorum !== undefined)
+            await rotate(newest.record);
           return { inputs, outputs: outputsOf(inputs, newest), reasons: [] };
         }
         const plan = planBackup(declared, observed.planning, observed.observations);
@@ -99,7 +112,19 @@ export function controlPlaneBackupResource(openNodes: OpenNodes, openStore: Open
         const { isCancelled } = context;
         const onProgress = (text: string) => void context.log("info", text);
         const authorities = sharedCaFingerprints(observed.observations);
-        const outcome = await takeBackup({ declared, nodes, store, clock, plan, authorities, isCancelled, onProgress });
+        const checkCluster = (cluster: Cluster) => requireOwnDirectory(observed, cluster);
+        const outcome = await takeBackup({
+          declared,
+          nodes,
+          store,
+          clock,
+          plan,
+          authorities,
+          etcdCas,
+          checkCluster,
+          isCancelled,
+          onProgress,
+        });
         if (outcome.kind === "not-kept") {
           // Earlier backups are unchanged.
           const message = `could not save a backup in ${declared.directory}: ${outcome.message}`;
@@ -108,17 +133,35 @@ export function controlPlaneBackupResource(openNodes: OpenNodes, openStore: Open
         const taken: VerifiedBackup = { kind: "recorded", folder: outcome.folder, record: outcome.record };
         await context.log("info", takenText(taken));
         await replaceIncomplete(observed, taken, clock);
-        await rotate(plan.clusterId);
+        await rotate(taken.record);
         return { inputs, outputs: outputsOf(inputs, taken), reasons: outcome.failures };
       }),
   });
+}
+
+async function requireOwnDirectory({ declared, store, observations }: Observed, cluster: Cluster): Promise<void> {
+  const backups = (await store.list()).filter((backup) => backup.kind === "recorded").map(({ record }) => record);
+  let problem = foreignStoreProblem(cluster, backups);
+  if (
+    problem === undefined &&
+    cluster.identity?.kubeSystem === undefined &&
+    ownBackups(cluster, backups).length === 0
+  ) {
+    // Nothing identifies the cluster, so the revisions decide.
+    const plan = planSnapshot(declared.etcd, observations.map(viewOf), { backups });
+    if (plan.kind === "blocked") problem = plan.message;
+  }
+  if (problem === undefined) return;
+  const nextStep =
+    "if etcd has lost its data, restore it as docs/how-to/backup-stack.md describes; if this is another cluster or a rebuilt one, set `directory` to a new directory";
+  throw blockedError(`cannot back up to ${declared.directory}`, [`${problem}; ${nextStep}`]);
 }
 
 // Deletes the previous backup if it is still recent and the new backup includes all of its nodes. Quorate takes an extra backup whenever
 // the previous backup lacks a node, which can happen in every run. Without this deletion, the extra backups would soon push all older
 // backups out of the rotation.
 async function replaceIncomplete({ declared, store, newest }: Observed, taken: VerifiedBackup, clock: Clock) {
-  if (newest === undefined) return;
+  if (newest === undefined || ownBackups(taken.record, [newest.record]).length === 0) return;
   const need = { clusterId: taken.record.clusterId, answering: [], maxAgeHours: declared.maxAgeHours };
   const isRecent = checkBackupDue(newest, { ...need, nowMs: clock.nowMs() }) === undefined;
   const included = nodesIn(taken.record);

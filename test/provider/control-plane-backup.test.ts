@@ -288,6 +288,15 @@ describe("ControlPlaneBackup", function () {
     expect(kept()).to.have.length(1);
   });
 
+  it("removes no backup while no quorum shows whose backups they are", async () => {
+    await up();
+    hours(25);
+    await up();
+    members.away = new Set(nodes);
+    await up({ keep: 1 });
+    expect(kept()).to.have.length(2);
+  });
+
   it("encrypts every file, and shows the passphrase only in the inputs", async () => {
     const passphrase = "correct horse battery";
     const state = await up({ passphrase });

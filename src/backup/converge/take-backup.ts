@@ -9,6 +9,7 @@ import type { LocalFile, TransferOutcome } from "../../core/step";
 import { type BackupDeclaration, type BackupFile, type BackupRecord, backupRecordVersion } from "../backup";
 import type { BackupDraft, BackupStore } from "../backup-store";
 import { type BackupPlan, chooseExpired, type VerifiedBackup } from "../plan/backup";
+import { type Cluster, ownBackups } from "../plan/ownership";
 import { saveOnNode } from "./node-snapshot";
 
 export interface BackupRun {
@@ -19,6 +20,9 @@ export interface BackupRun {
   readonly plan: Extract<BackupPlan, { kind: "ready" }>;
   /** The fingerprints of the nodes' CAs, to be written to backup.json. Default: none are written. */
   readonly authorities?: BackupRecord["authorities"];
+  readonly etcdCas: readonly string[];
+  /** Called before anything is stored. Throws if the snapshot's cluster may not use the directory. */
+  readonly checkCluster: (cluster: Cluster) => Promise<void>;
   readonly isCancelled: () => boolean;
   /** Called at the start of each stage. */
   readonly onProgress: (text: string) => void;
@@ -52,6 +56,9 @@ async function fillDraft(run: BackupRun, draft: BackupDraft): Promise<BackupOutc
   const takenAt = new Date(clock.nowMs()).toISOString();
   const snapshot = await fetchSnapshot(run, draft);
   if (snapshot.kind === "failed") return { kind: "not-kept", message: snapshot.message };
+  const file = { path: draft.pathOf(snapshot.file.name), ...knownFields({ passphrase: run.declared.passphrase }) };
+  const identity = await run.store.identify(file, run.etcdCas);
+  await run.checkCluster({ clusterId: plan.clusterId, identity, authorities: run.authorities });
   const pki: BackupFile[] = [];
   const failures: string[] = [];
   for (const step of plan.pki) {
@@ -70,7 +77,7 @@ async function fillDraft(run: BackupRun, draft: BackupDraft): Promise<BackupOutc
     takenAt,
     clusterId: plan.clusterId,
     revision: snapshot.saved.revision ?? 0,
-    ...knownFields({ totalKeys: snapshot.saved.totalKeys, authorities: run.authorities }),
+    ...knownFields({ identity, totalKeys: snapshot.saved.totalKeys, authorities: run.authorities }),
     isEncrypted: run.declared.passphrase !== undefined,
     files: [{ ...snapshot.file, role: "snapshot", node: plan.snapshot.node }, ...pki],
     missingNodes: Object.keys(run.declared.nodes)
@@ -138,15 +145,25 @@ export async function listBackups(store: BackupStore, isEnough: (verified: reado
 /** Deletes this cluster's backups that are older than the `keep` newest verified ones. Returns the deleted directories. */
 export async function rotateBackups(
   store: BackupStore,
-  clusterId: string,
+  cluster: Cluster,
   keep: number,
   nowMs: number,
 ): Promise<readonly string[]> {
+  const { clusterId } = cluster;
   const all = await store.list();
   const ofCluster = all.filter((backup) => backup.kind === "recorded" && backup.record.clusterId === clusterId);
   if (ofCluster.length <= keep) return [];
   const { verified } = await listBackups(store, () => false);
-  const expired = chooseExpired(verified, clusterId, keep, nowMs);
+  const owned = ownBackups(
+    cluster,
+    verified.map((backup) => ({ ...backup.record, backup })),
+  );
+  const expired = chooseExpired(
+    owned.map(({ backup }) => backup),
+    clusterId,
+    keep,
+    nowMs,
+  );
   for (const { folder } of expired) await store.remove(folder);
   return expired.map(({ folder }) => folder);
 }

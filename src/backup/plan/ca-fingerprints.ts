@@ -2,6 +2,7 @@
 // backup can show that the node created a new CA.
 
 import { sharesFingerprint } from "../../certificates/observation";
+import { readCertificates } from "../../certificates/pem";
 import type { Finding } from "../../core/finding";
 import { quoteWord } from "../../core/quote";
 import { type NodeObservation, valueIn } from "../../nodes/observation";
@@ -15,6 +16,16 @@ export function sharedCaFingerprints(observations: readonly NodeObservation[]): 
   return Object.fromEntries(
     all.map(({ path, fingerprints }) => [path, fingerprints.filter((print) => isShared(path, print))]),
   );
+}
+
+/** Returns the fingerprints of the etcd CA certificates on the nodes. */
+export function etcdCaFingerprints(observations: readonly NodeObservation[]): readonly string[] {
+  const certificates = observations
+    .filter((observation) => observation.kind === "observed")
+    .flatMap(({ etcd }) => valueIn(etcd)?.certificates ?? [])
+    .filter(({ role }) => role === "ca")
+    .flatMap(({ pem }) => readCertificates(pem ?? ""));
+  return [...new Set(certificates.map(({ fingerprint256 }) => fingerprint256))].sort();
 }
 
 /** Reports nodes whose CAs differ from the backup. These are notes, not faults: a CA may have been rotated on purpose. */

@@ -10,21 +10,23 @@ import { type BackupPolicy, defaultRetention } from "../../control-plane/backup-
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
 import type { Clock } from "../../core/clock";
-import { inputError, invariantError, isRecoveryError } from "../../core/errors";
+import { blockedError, inputError, invariantError, isRecoveryError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import { type NodeObservation, valueIn } from "../../nodes/observation";
 import { keyStatus } from "../../objects/encryption";
 import type { ObjectStore } from "../object-store";
 import { isFromFuture } from "../plan/backup";
 import type { ClusterPoint } from "../plan/backup-source";
+import { etcdCaFingerprints } from "../plan/ca-fingerprints";
 import { collectNodeFiles } from "../plan/files";
+import { foreignStoreProblem, ownBackups } from "../plan/ownership";
 import { isComplete, type PolicyFile, type PolicyRecord, policyRecordVersion } from "../policy-record";
 import { renderPolicyGuide } from "../text/policy-guide";
 import { type LiveSnapshot, realEtcdOf, saveLiveSnapshot, throwIfCancelled } from "./live-snapshot";
 import { archiveNode, type NodeArchive } from "./node-archive";
 import { pruneBackups } from "./prune";
 import { backupKey, findStoredDamage, listPolicyBackups, putBackupFile, putRecord } from "./repository";
-import { scanSnapshot } from "./scan-snapshot";
+import { type SnapshotScan, scanSnapshot } from "./scan-snapshot";
 
 export interface BackupRequest {
   readonly controlPlane: ControlPlaneDeclaration;
@@ -47,6 +49,8 @@ export interface CreatedBackup {
   readonly nodeFailures: readonly { readonly node: string; readonly message: string }[];
   /** The IDs of the old backups that were removed. */
   readonly pruned: readonly string[];
+  /** The IDs of the backups that are never removed, because they are not known to belong to this cluster. */
+  readonly unowned: readonly string[];
   /** Why old backups could not be removed. The new backup is stored all the same. */
   readonly pruneFailure?: string;
 }
@@ -84,11 +88,12 @@ export async function createBackup(request: BackupRequest): Promise<CreatedBacku
   try {
     const file = join(directory.path, "snapshot.db");
     const snapshot = await saveLiveSnapshot(controlPlane, nodes, file, { clock, past, onProgress, signal, onData });
+    const scan = await scanOwnSnapshot(request, snapshot, file, records);
     // Files come second: a new encryption key is added to the configuration before any value is encrypted with it.
     archives = await archiveNodes(request, snapshot.observations, directory.path);
     const upload = uploads.at(-1);
     if (upload === undefined) throw invariantError("the snapshot was saved without an upload");
-    record = await storeFiles(request, { ...snapshot, file, upload }, archives);
+    record = await storeFiles(request, { ...snapshot, ...scan, file, upload }, archives);
     await checkStored(request, record);
   } catch (error) {
     for (const upload of uploads) await discard(store, upload);
@@ -101,7 +106,37 @@ export async function createBackup(request: BackupRequest): Promise<CreatedBacku
   // Nothing is removed if this fails, because the store may have written the record before the connection was lost.
   await putRecord(store, record);
   const nodeFailures = failuresOf(archives);
-  return { record, nodeFailures, ...(isComplete(record) ? await prune(request) : { pruned: [] }) };
+  const owned = ownBackups(record, records);
+  const unowned = records.filter((other) => !owned.includes(other)).map(({ id }) => id);
+  return { record, nodeFailures, unowned, ...(isComplete(record) ? await prune(request, record) : { pruned: [] }) };
+}
+
+/** Identifies the running cluster from a snapshot, and stores nothing. @throws RecoveryError unless the cluster may use the store. */
+export async function requireOwnStore(request: BackupRequest): Promise<void> {
+  const { controlPlane, nodes, store, clock, signal } = request;
+  const { records } = await listPolicyBackups(store);
+  if (records.length === 0) return;
+  const directory = privateDirectory();
+  try {
+    const file = join(directory.path, "snapshot.db");
+    await scanOwnSnapshot(request, await saveLiveSnapshot(controlPlane, nodes, file, { clock, signal }), file, records);
+  } finally {
+    directory.remove();
+  }
+}
+
+async function scanOwnSnapshot(
+  { store, acceptsOlder }: BackupRequest,
+  { clusterId, observations }: LiveSnapshot,
+  file: string,
+  records: readonly PolicyRecord[],
+): Promise<SnapshotScan> {
+  const scan = await scanSnapshot(file, etcdCaFingerprints(observations));
+  const problem = foreignStoreProblem({ clusterId, identity: scan.identity }, records, acceptsOlder);
+  if (problem === undefined) return scan;
+  throw blockedError(`cannot back up to ${store.location}: ${problem}`, [], {
+    hint: "if etcd has lost its data, run `quorate restore`; if this is another cluster or a rebuilt one, give it its own store in quorate:backupPolicy",
+  });
 }
 
 /** The suffix keeps two backups apart that start in the same second, such as a timer's and the stream's. */
@@ -136,13 +171,12 @@ function failuresOf(archives: readonly NodeArchive[]): CreatedBackup["nodeFailur
 /** Stores the archives, waits for the snapshot's upload, and returns the record. */
 async function storeFiles(
   { policy: { recipients }, store, onProgress, signal }: BackupRequest,
-  snapshot: LiveSnapshot & { readonly file: string; readonly upload: Upload },
+  snapshot: LiveSnapshot & SnapshotScan & { readonly file: string; readonly upload: Upload },
   archives: readonly NodeArchive[],
 ): Promise<PolicyRecord> {
   onProgress?.(`${recipients.length === 0 ? "compress" : "compress, encrypt"} and store in ${store.location}`);
-  const { clusterId, etcdVersion, file, upload } = snapshot;
+  const { clusterId, etcdVersion, file, upload, identity, revision, totalKeys, encrypted } = snapshot;
   const { id } = upload;
-  const { revision, totalKeys, encrypted } = await scanSnapshot(file);
   const stored = await upload.stored;
   if (stored.dataSha256 !== snapshot.sha256)
     throw inputError(`${file} changed after it was saved`, { hint: "check this machine's disk, then retry" });
@@ -162,7 +196,7 @@ async function storeFiles(
     values: group.values,
     key: keyStatus(keys, group),
   }));
-  return { ...header, revision, totalKeys, encryption, recipients, files, missingNodes };
+  return { ...header, identity, revision, totalKeys, encryption, recipients, files, missingNodes };
 }
 
 /** Reads the stored files back, and adds the guide. */
@@ -186,9 +220,12 @@ async function discard(store: ObjectStore, { id, data, stored }: Upload): Promis
   }
 }
 
-async function prune({ store, policy, clock }: BackupRequest): Promise<Pick<CreatedBackup, "pruned" | "pruneFailure">> {
+async function prune(
+  { store, policy, clock }: BackupRequest,
+  record: PolicyRecord,
+): Promise<Pick<CreatedBackup, "pruned" | "pruneFailure">> {
   try {
-    const { removed, skipped } = await pruneBackups(store, policy.keep ?? defaultRetention, clock.nowMs());
+    const { removed, skipped } = await pruneBackups(store, policy.keep ?? defaultRetention, clock.nowMs(), record);
     return { pruned: removed, ...knownFields({ pruneFailure: skipped }) };
   } catch (error) {
     if (!isRecoveryError(error) || error.code === "invariant") throw error;

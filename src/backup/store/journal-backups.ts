@@ -65,13 +65,14 @@ export class JournalBackups {
     }
   }
 
-  /** Waits for `isReady`, so that a stream that is refused removes nothing. */
+  /** Waits for `isReady` and for a backup of the current chain, so that a stream that is refused removes nothing. */
   async keepPruned(isReady: () => boolean, signal: AbortSignal): Promise<void> {
     const { store, policy, nowMs, onNotice } = this.settings;
-    while (!signal.aborted && !isReady()) await pause(checkEveryMs, signal);
     for (; !signal.aborted; await pause(pruneEveryMs, signal)) {
+      while (!signal.aborted && (!isReady() || this.base === undefined)) await pause(checkEveryMs, signal);
+      if (signal.aborted) return;
       try {
-        const count = await pruneJournal(store, policy.keep ?? defaultRetention, nowMs(), signal);
+        const count = await pruneJournal(store, policy.keep ?? defaultRetention, nowMs(), signal, this.base);
         if (count > 0) onNotice({ kind: "pruned", message: `removed ${countText(count, "old segment")}` });
       } catch (error) {
         onNotice({ kind: "prune-failed", message: `could not remove old segments: ${errorText(expected(error))}` });

@@ -9,7 +9,7 @@ import { oneLine } from "../../core/printable";
 import { type ChainReason, chainReasons, type SegmentHeader, type StreamNotice, timeToleranceMs } from "../journal";
 import { type BackupSettings, expected, JournalBackups } from "./journal-backups";
 import { followMember, pause } from "./journal-follow";
-import { MemberChooser } from "./journal-member";
+import { type FollowedMember, MemberChooser } from "./journal-member";
 import { damagedLastSegment, readJournalIndex } from "./journal-reach";
 import { JournalRecorder } from "./journal-recorder";
 import { awaitTurn, heartbeatMs, SegmentWriter } from "./journal-writer";
@@ -18,6 +18,7 @@ import { listPolicyBackups } from "./repository";
 /** The queue holds about 4 MiB in each segment. */
 const queuedSegmentsMax = 16;
 const retryMs = 250;
+const checkRetryMsMax = 60_000;
 
 export interface StreamStatus {
   /** The last segment in the store. */
@@ -33,6 +34,8 @@ export interface StreamRequest extends BackupSettings {
   readonly nodes: Pick<NodeAccess, "openEtcd">;
   /** The nodes that have an etcd member. */
   readonly members: readonly string[];
+  /** Rejects with a RecoveryError unless the running cluster may use the store. */
+  readonly checkCluster?: (signal: AbortSignal) => Promise<void>;
   readonly flushEveryMs: number;
   readonly signal: AbortSignal;
   /** Called once in each flush interval, also while the store hangs. */
@@ -78,6 +81,8 @@ class JournalStream {
   /** True once this process has checked the journal against etcd. Until then it stores nothing. */
   private hasFollowed = false;
   private gaps = 0;
+  /** How often in a row `checkCluster` has failed. */
+  private refusals = 0;
 
   constructor(
     private readonly request: StreamRequest,
@@ -124,7 +129,7 @@ class JournalStream {
       stored: this.writer.stored,
       isFollowing,
       gaps,
-      hasBase: this.broken === undefined && this.backups.base !== undefined,
+      hasBase: this.refusals === 0 && this.broken === undefined && this.backups.base !== undefined,
     };
   }
 
@@ -136,11 +141,13 @@ class JournalStream {
     const isBacklogged = (): boolean => recorder.queue.length >= queuedSegmentsMax;
     const onValue = (value: Buffer): void => this.backups.noteValue(value);
     let lostNode: string | undefined;
+    let checkedId: string | undefined;
     let reportedAtMs = Number.NEGATIVE_INFINITY;
     for (; !this.isStopping; await pause(retryMs, signal)) {
       if (isBacklogged()) continue;
       const member = await chooser.choose(recorder.position, lostNode);
       if (!("node" in member)) {
+        checkedId = undefined;
         const isDue = nowMs() - reportedAtMs >= 60_000;
         if (isDue) this.notify("no-member", `no etcd member can be followed; retrying (${member.join("; ")})`);
         if (isDue) reportedAtMs = nowMs();
@@ -148,6 +155,14 @@ class JournalStream {
         continue;
       }
       reportedAtMs = Number.NEGATIVE_INFINITY;
+      if (checkedId !== member.clusterId && this.needsCheck(member)) {
+        // The member is chosen again afterwards, because its revision is out of date by then.
+        void member.connection.close();
+        checkedId = (await this.passesCheck()) ? member.clusterId : undefined;
+        continue;
+      }
+      checkedId = undefined;
+      this.refusals = 0;
       this.continueChain(member.clusterId, member.revision);
       this.notify("following", `following ${member.node} from revision ${recorder.position?.revision}`);
       this.isFollowing = true;
@@ -161,13 +176,44 @@ class JournalStream {
     chooser.discard();
   }
 
+  /** Checks whether the cluster must be identified. Within a chain, the digest of the last write shows that it is the same one. */
+  private needsCheck({ clusterId, revision }: FollowedMember): boolean {
+    if (this.request.checkCluster === undefined) return false;
+    const { position } = this.recorder;
+    return (
+      this.newChainReason(clusterId) !== undefined || position?.digest === undefined || revision < position.revision
+    );
+  }
+
+  /** After a failure, also waits until the next attempt is due. */
+  private async passesCheck(): Promise<boolean> {
+    const { signal } = this.stopping;
+    try {
+      await this.request.checkCluster?.(signal);
+      return true;
+    } catch (thrown) {
+      const error = expected(thrown);
+      if (this.isStopping) return false;
+      this.refusals += 1;
+      this.notify("backup-failed", `no writes are recorded; retrying: ${errorText(error)}`);
+      await pause(Math.min(checkRetryMsMax, retryMs * 2 ** this.refusals), signal);
+      return false;
+    }
+  }
+
+  private newChainReason(clusterId: string): ChainReason | undefined {
+    const { position } = this.recorder;
+    if (position === undefined) return this.broken;
+    if (position.chain.clusterId !== clusterId) return "cluster-changed";
+    const isAhead = position.observedAtMs > this.request.nowMs() + timeToleranceMs;
+    return this.broken ?? (isAhead ? "clock-went-back" : undefined);
+  }
+
   /** Begins a new chain unless the member can continue the current one. */
   private continueChain(clusterId: string, revision: number): void {
     const { position } = this.recorder;
     const nowMs = this.request.nowMs();
-    let reason = this.broken;
-    if (position !== undefined && position.chain.clusterId !== clusterId) reason = "cluster-changed";
-    else if (position !== undefined && position.observedAtMs > nowMs + timeToleranceMs) reason ??= "clock-went-back";
+    const reason = this.newChainReason(clusterId);
     if (reason === undefined) return;
     const chain = this.recorder.startChain(clusterId, revision, nowMs, reason);
     this.backups.current = { chain, afterRevision: revision };
@@ -202,7 +248,7 @@ class JournalStream {
       }
     }
     await following.catch(() => undefined);
-    if (this.hasFollowed) recorder.cut(true);
+    if (this.hasFollowed && (this.refusals === 0 || recorder.hasEntries)) recorder.cut(true);
     await writer.drain(recorder.queue).catch((error: unknown) => {
       const { stored } = writer;
       const end = stored && `ends at revision ${stored.revision}, ${new Date(stored.observedAtMs).toISOString()}`;

@@ -4,6 +4,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import {
   createReadStream,
+  createWriteStream,
   existsSync,
   mkdirSync,
   readdirSync,
@@ -15,11 +16,13 @@ import {
 import { basename, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { localFiles, partialFileMarker } from "../../adapters/local-files";
-import { inputError } from "../../core/errors";
+import { privateDirectory } from "../../adapters/private-directory";
+import { inputError, isRecoveryError } from "../../core/errors";
 import type { LocalFile } from "../../core/step";
 import { syncPath } from "../../core/sync-path";
 import { type BackupFile, type BackupRecord, backupRecordSchema, type StoredBackup } from "../backup";
 import type { BackupDraft, BackupStore } from "../backup-store";
+import type { ClusterIdentity } from "../cluster-identity";
 import { renderBackupGuide } from "../text/guide";
 import { isSealedBy, sealOf } from "./record-seal";
 
@@ -43,6 +46,7 @@ export function localBackupStore(directory: string): BackupStore {
       const result = await decryptedChecksum(file);
       return result === dataSha256 ? undefined : `could not verify ${basename(file.path)} by decrypting it: ${result}`;
     },
+    identify,
     begin: async () => {
       mkdirSync(directory, { recursive: true, mode: 0o700 });
       removeOldDrafts(directory);
@@ -63,6 +67,32 @@ export function localBackupStore(directory: string): BackupStore {
       syncPath(directory);
     },
   };
+}
+
+async function identify(snapshot: LocalFile, etcdCas: readonly string[]): Promise<ClusterIdentity | undefined> {
+  if (snapshot.passphrase === undefined) {
+    // Loaded lazily: most runs only list the backups.
+    const { scanSnapshot } = require("./scan-snapshot") as typeof import("./scan-snapshot");
+    try {
+      return (await scanSnapshot(snapshot.path, etcdCas)).identity;
+    } catch (error) {
+      if (isRecoveryError(error) && error.code === "input") return undefined;
+      throw error;
+    }
+  }
+  const directory = privateDirectory();
+  try {
+    const path = join(directory.path, "snapshot.db");
+    await pipeline(localFiles.read(snapshot).data, createWriteStream(path, { mode: 0o600 })).catch((cause: Error) => {
+      throw inputError(`could not decrypt the snapshot into ${directory.path}: ${cause.message}`, {
+        hint: "set TMPDIR to a directory that can hold a copy of the database",
+        cause,
+      });
+    });
+    return await identify({ path }, etcdCas);
+  } finally {
+    directory.remove();
+  }
 }
 
 function draftIn(directory: string, draft: string): BackupDraft {

@@ -3,6 +3,7 @@
 import type { Retention } from "../../control-plane/backup-policy";
 import type { ObjectStore } from "../object-store";
 import { isFromFuture } from "../plan/backup";
+import { type Cluster, ownBackups } from "../plan/ownership";
 import { expiredBackups } from "../plan/retention";
 import { isComplete, type PolicyRecord, timeOfBackupId } from "../policy-record";
 import { readJournalIndex } from "./journal-reach";
@@ -46,11 +47,18 @@ async function journalBases(
 
 /**
  * Removes nothing unless the newest complete backup has just been read back from the store and is intact. Never removes a backup whose
- * record is unreadable, or one that the journal starts from.
+ * record is unreadable, or one that the journal starts from. Considers only the backups of `cluster`, by default the newest backup's.
  */
-export async function pruneBackups(store: ObjectStore, retention: Retention, nowMs: number): Promise<PruneResult> {
+export async function pruneBackups(
+  store: ObjectStore,
+  retention: Retention,
+  nowMs: number,
+  cluster?: Cluster,
+): Promise<PruneResult> {
   const backups = await listPolicyBackups(store);
-  const { records, objects } = backups;
+  const { objects } = backups;
+  const owner = cluster ?? backups.records[0];
+  const records = owner === undefined ? [] : ownBackups(owner, backups.records);
   await store.removeUnfinished?.(nowMs - unfinishedGraceMs);
   const newest = records.find((record) => isComplete(record) && !isFromFuture({ record }, nowMs));
   if (newest === undefined) return { removed: [], locked: [], skipped: "the store has no complete backup" };

@@ -2,7 +2,7 @@
 
 import { isRecoveryError } from "../../core/errors";
 import { type MemberId, parseHexId } from "../../etcd/member-id";
-import { openSnapshot } from "../../etcd-data/snapshot";
+import { openSnapshot, type Snapshot } from "../../etcd-data/snapshot";
 
 export interface SnapshotMembers {
   readonly members: readonly { readonly id: MemberId; readonly name: string; readonly peerUrls: readonly string[] }[];
@@ -14,13 +14,18 @@ export function readSnapshotMembers(file: string): SnapshotMembers | undefined {
   try {
     const snapshot = openSnapshot(file);
     snapshot.close();
-    const members = snapshot.members.flatMap((member) => {
-      const id = parseHexId(member.id);
-      return id === undefined ? [] : [{ ...member, id }];
-    });
-    return { members, removedIds: snapshot.removedMemberIds.flatMap((id) => parseHexId(id) ?? []) };
+    return membersOf(snapshot);
   } catch (error) {
     if (isRecoveryError(error)) return undefined;
     throw error;
   }
+}
+
+/** Parses the IDs in a stored member list. */
+export function membersOf(snapshot: Pick<Snapshot, "members" | "removedMemberIds">): SnapshotMembers {
+  const members = snapshot.members.flatMap((member) => {
+    const id = parseHexId(member.id);
+    return id === undefined ? [] : [{ ...member, id }];
+  });
+  return { members, removedIds: snapshot.removedMemberIds.flatMap((id) => parseHexId(id) ?? []) };
 }

@@ -16,11 +16,15 @@ import { type ArchivedFiles, encryptionKeysIn, etcdPrefixIn } from "./file-archi
 import { type RestoreProof, rehearseRestore } from "./rehearse-restore";
 import type { ScratchPrograms } from "./rehearse-restore-programs";
 import { fetchBackupFile, findStoredDamage, requireKeyFor } from "./repository";
+import { readSnapshotMembers, type SnapshotMembers } from "./snapshot-members";
 import { checkCertificates, publishedCas } from "./verify-certificates";
+import { type DeclaredCluster, originFindings } from "./verify-origin";
 
 export interface VerifyRequest {
   readonly store: ObjectStore;
   readonly record: PolicyRecord;
+  /** If given, a backup of another cluster fails. */
+  readonly declared?: DeclaredCluster | undefined;
   /** Without a key, only the checksums of an encrypted backup are verified. */
   readonly identities: readonly string[];
   /** If given, the backup is also restored with these programs. */
@@ -50,7 +54,8 @@ const newBackup = "take a new backup with `quorate backup create`";
 
 /** Returns what is wrong with the backup as findings. @throws RecoveryError if the key, the store or this machine is the problem. */
 export async function verifyBackup(request: VerifyRequest): Promise<Verification> {
-  const { store, record, identities, programs, onProgress } = request;
+  const { store, record, declared, identities, programs, onProgress } = request;
+  const origin = (opened?: SnapshotMembers) => (declared === undefined ? [] : originFindings(record, declared, opened));
   // The node that sent the snapshot has an archive or is listed as missing, unless the record was changed.
   const hasFiles = (node: string) => record.files.some((file) => file.role === "files" && file.node === node);
   const unlisted = record.files.map(({ node }) => node).filter((node) => !hasFiles(node));
@@ -63,7 +68,7 @@ export async function verifyBackup(request: VerifyRequest): Promise<Verification
   if (isClosed) {
     onProgress("read the stored files");
     const damage = (await findStoredDamage(store, record)).map((cause) => damaged(record, cause));
-    return { record, findings: [...damage, ...recorded, ...recordedKeyFindings(record)] };
+    return { record, findings: [...origin(), ...damage, ...recorded, ...recordedKeyFindings(record)] };
   }
   await requireKeyFor(record, identities);
   const directory = privateDirectory();
@@ -73,7 +78,7 @@ export async function verifyBackup(request: VerifyRequest): Promise<Verification
     const opened = await openBackup(request, snapshotFile);
     if ("cause" in opened) return { record, findings: [opened, ...recorded] };
     const { nodes, inventory, content, fetchedMs } = opened;
-    const findings = [...recorded, ...opened.findings];
+    const findings = [...origin(readSnapshotMembers(snapshotFile)), ...recorded, ...opened.findings];
     if (programs === undefined) return { record, findings, content };
     const fetchSeconds = (fetchedMs - startMs) / 1000;
     const scratch = { record, snapshotFile, nodes, inventory, programs, fetchSeconds, onProgress };

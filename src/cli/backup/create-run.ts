@@ -88,7 +88,7 @@ function summaryLines({ record, pruned }: CreatedBackup, location: string): read
   ];
 }
 
-function findingsOf({ record, nodeFailures, pruneFailure }: CreatedBackup): readonly Finding[] {
+function findingsOf({ record, nodeFailures, unowned, pruneFailure }: CreatedBackup): readonly Finding[] {
   const findings = nodeFailures.map(({ node, message }) =>
     fault("backup-files-missing", node, `could not archive the node's files: ${oneLine(message)}`, {
       nextStep: "run `quorate doctor`, fix the node, then take another backup",
@@ -110,6 +110,12 @@ function findingsOf({ record, nodeFailures, pruneFailure }: CreatedBackup): read
         }),
       );
     }
+  }
+  if (unowned.length > 0) {
+    const cause = `retention skips ${countText(unowned.length, "backup")} that may be from another cluster; the newest is ${unowned[0]}`;
+    const nextStep =
+      "check that no other control plane uses this store; delete a backup's directory once you no longer need it";
+    findings.push(note("backup-cluster-unconfirmed", "store", cause, { nextStep }));
   }
   if (pruneFailure === undefined) return findings;
   const nextStep = "check that the store allows deletions; the next backup retries";

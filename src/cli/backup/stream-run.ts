@@ -2,7 +2,7 @@
 
 import { resolve } from "node:path";
 import type { StreamNotice } from "../../backup/journal";
-import { createBackup } from "../../backup/store/create-backup";
+import { createBackup, requireOwnStore } from "../../backup/store/create-backup";
 import { type StreamStatus, streamJournal } from "../../backup/store/journal-stream";
 import { realEtcdOf } from "../../backup/store/live-snapshot";
 import { openStore } from "../../backup/store/open-store";
@@ -53,23 +53,26 @@ export async function stream(
   };
   const onStatus = metrics === undefined ? () => undefined : metricsWriter(metrics, labels, warn);
   const { nodes, clock } = await openNodes(controlPlane, warn);
+  const request = { controlPlane, policy, nodes, store, clock: { ...clock, nowMs: Date.now } };
   const takeBackup = async (signal: AbortSignal) =>
-    (
-      await createBackup({
-        controlPlane,
-        policy,
-        nodes,
-        store,
-        clock: { ...clock, nowMs: Date.now },
-        signal,
-        recorded: recordedPoint(site),
-      })
-    ).record;
+    (await createBackup({ ...request, signal, recorded: recordedPoint(site) })).record;
+  const checkCluster = (signal: AbortSignal) => requireOwnStore({ ...request, signal });
   const { signal, stop } = listenForInterrupts(context);
   let status: StreamStatus;
   try {
     const timing = { backupAfterMs, flushEveryMs, nowMs: Date.now };
-    status = await streamJournal({ store, policy, nodes, members, takeBackup, signal, onNotice, onStatus, ...timing });
+    status = await streamJournal({
+      store,
+      policy,
+      nodes,
+      members,
+      takeBackup,
+      checkCluster,
+      signal,
+      onNotice,
+      onStatus,
+      ...timing,
+    });
   } finally {
     stop();
     await nodes.close();

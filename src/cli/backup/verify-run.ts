@@ -33,7 +33,8 @@ export async function verify(context: CommandContext, id: string | undefined, op
     throw inputError("--all cannot be combined with a backup ID", { hint: "remove one of them" });
   const identities = readIdentities(context, options);
   const programs = await programsFor(context, options);
-  const store = openStore(policyOf(await findSite(context, options)).store, context.env);
+  const site = await findSite(context, options);
+  const store = openStore(policyOf(site).store, context.env);
   const backups = await listPolicyBackups(store);
   const { records, unreadable } = select(backups, id, options.all === true);
   if (records.length + unreadable.length === 0) {
@@ -46,10 +47,12 @@ export async function verify(context: CommandContext, id: string | undefined, op
   const broken = unreadable.map((backup) => fault("backup-damaged", backup.id, backup.reason, { nextStep }));
   const early = [...broken, ...(id === undefined || id === "latest" ? unfinishedFindings(backups) : [])];
   if (early.length > 0) print(`${findingsText(early)}\n`);
+  const { etcd } = site.controlPlane;
+  const declared = etcd && { etcd, recordedId: site.history().lastClusterId, records: backups.records };
   const results: Verification[] = [];
   for (const record of records) {
     const onProgress = (text: string) => context.stderr.isTTY && context.stderr.write(`${record.id}: ${text}\n`);
-    const result = await verifyBackup({ store, record, identities, programs, onProgress });
+    const result = await verifyBackup({ store, record, declared, identities, programs, onProgress });
     print(`${verificationText(result)}\n`);
     results.push(result);
   }

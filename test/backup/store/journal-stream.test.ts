@@ -12,7 +12,7 @@ import { streamJournal } from "../../../src/backup/store/journal-stream";
 import { awaitTurn, SegmentWriter } from "../../../src/backup/store/journal-writer";
 import { openStore } from "../../../src/backup/store/open-store";
 import { openPoint } from "../../../src/backup/store/point-in-time";
-import { inputError } from "../../../src/core/errors";
+import { blockedError, inputError } from "../../../src/core/errors";
 import { waitUntil } from "../../real/lab/wait-until";
 import { expectRejection } from "../../wording";
 import { MemoryEtcd, remoteWriter, valuesOf } from "./journal-fixtures";
@@ -22,7 +22,7 @@ describe("the journal's stream", () => {
   const directory = useDirectory();
   const newStore = () => openStore({ kind: "directory", path: join(directory(), "store") }, {});
 
-  function start(etcd: MemoryEtcd, store: ObjectStore) {
+  function start(etcd: MemoryEtcd, store: ObjectStore, checkCluster = async () => {}) {
     const notices: StreamNotice[] = [];
     const controller = new AbortController();
     const ended = streamJournal({
@@ -31,6 +31,7 @@ describe("the journal's stream", () => {
       nodes: { openEtcd: async () => etcd.connect() },
       members: ["cp-0"],
       takeBackup: () => etcd.backUp(store, directory(), Date.now()),
+      checkCluster,
       backupAfterMs: 3_600_000,
       flushEveryMs: 10,
       nowMs: Date.now,
@@ -82,6 +83,29 @@ describe("the journal's stream", () => {
     await second.until("backup");
     await expectLatest(store, fork);
     await second.stop();
+  });
+
+  it("begins no chain while the cluster is refused, and goes on once it is accepted", async () => {
+    const [etcd, other, store] = [new MemoryEtcd(), new MemoryEtcd("c2"), newStore()];
+    const first = start(etcd, store);
+    await first.until("backup");
+    etcd.write({ a: "1" });
+    await expectLatest(store, etcd);
+    await first.stop();
+    const before = await store.list("");
+    for (const key of ["x", "y"]) other.write({ [key]: "1" });
+    let isRefused = true;
+    const second = start(other, store, async () => {
+      if (isRefused) throw blockedError("another cluster", []);
+    });
+    try {
+      await second.until("backup-failed", 2);
+      expect(await store.list("")).to.deep.equal(before);
+      isRefused = false;
+      await second.until("backup");
+    } finally {
+      await second.stop();
+    }
   });
 
   it("takes a backup when values get another encryption key", async () => {

@@ -203,6 +203,12 @@ describe("points in time", () => {
     await expectRejection(journal.open(latest), "input");
   });
 
+  it("never prunes the segments that continue another cluster's backup", async () => {
+    const journal = await openJournal();
+    await journal.etcd.backUp(journal.store, journal.store.location, startMs + 7_000_000, { clusterId: "c2" });
+    expect(await pruneJournal(journal.store, { hours: 1, days: 0, weeks: 0 }, startMs + 7_300_000)).to.equal(0);
+  });
+
   it("prunes only behind an intact backup, and keeps the rest restorable", async () => {
     const journal = await openJournal();
     const prune = () => pruneJournal(journal.store, { hours: 1, days: 0, weeks: 0 }, startMs + 7_300_000);

@@ -1,0 +1,103 @@
+// Decides which stored backups belong to a cluster, for both backup formats. A cluster removes only its own backups, and it is not
+// backed up to another cluster's store.
+
+import { sharesFingerprint } from "../../certificates/observation";
+import { oneLine } from "../../core/printable";
+import type { BackupRecord } from "../backup";
+import { type ClusterIdentity, oldestKeysMax } from "../cluster-identity";
+
+export type Cluster = Pick<BackupRecord, "clusterId" | "identity" | "authorities">;
+type Backup = Cluster & Pick<BackupRecord, "takenAt" | "revision" | "missingNodes">;
+
+/** A backup with an "unknown" owner is never removed, and it does not prevent new backups. */
+type Owner =
+  | { readonly kind: "own" | "unknown" }
+  | { readonly kind: "foreign"; readonly evidence: string; readonly mayBeRollback?: boolean };
+
+const own: Owner = { kind: "own" };
+const unknown: Owner = { kind: "unknown" };
+const foreign = (evidence: string) => ({ kind: "foreign", evidence }) as const;
+
+/** Returns the backups that are known to belong to the cluster. `backups` is sorted newest first. */
+export function ownBackups<T extends Backup>(cluster: Cluster, backups: readonly T[]): readonly T[] {
+  return backups.filter((backup) => ownerOf(backup, cluster, backups).kind === "own");
+}
+
+/** Returns why the cluster may not use a store: the store has a backup of another cluster, and none of this one. */
+export function foreignStoreProblem(
+  cluster: Cluster,
+  backups: readonly Backup[],
+  acceptsOlder = false,
+): string | undefined {
+  if (ownBackups(cluster, backups).length > 0) return undefined;
+  for (const backup of backups) {
+    const owner = ownerOf(backup, cluster, backups);
+    if (owner.kind !== "foreign" || (acceptsOlder && owner.mayBeRollback === true)) continue;
+    return `the running cluster is not the cluster in the backup of ${backup.takenAt}: ${oneLine(owner.evidence)}`;
+  }
+  return undefined;
+}
+
+/** Checks whether both lists of CA fingerprints are known and have no CA in common. */
+export function areOtherCas(left: readonly string[], right: readonly string[]): boolean {
+  return left.length > 0 && right.length > 0 && !sharesFingerprint(left, right);
+}
+
+function ownerOf(backup: Backup, cluster: Cluster, all: readonly Backup[]): Owner {
+  const { identity: stored } = backup;
+  const { identity: live } = cluster;
+  if (stored === undefined) return ownerWithoutIdentity(backup, cluster, all);
+  if (live === undefined) return foreign("the new snapshot could not be read to identify its cluster");
+  const hasSameId = backup.clusterId === cluster.clusterId;
+  const byData = compareData(stored, backup.revision, live);
+  if (areOtherCas(stored.etcdCas, live.etcdCas)) {
+    // The CA was replaced in place. That may be an accident, so the backups with the old CA are kept.
+    const isReplaced = hasSameId && byData.kind === "own" && live.kubeSystem !== undefined;
+    return isReplaced ? unknown : foreign("etcd has a different CA");
+  }
+  // A copy that was restored on other machines may run next to the original.
+  return byData.kind === "own" && !hasSameId && hasMoved(stored, live) ? unknown : byData;
+}
+
+function hasMoved(stored: ClusterIdentity, live: ClusterIdentity): boolean {
+  const urls = live.members.flatMap(({ peerUrls }) => peerUrls);
+  return urls.length > 0 && !stored.members.some(({ peerUrls }) => peerUrls.some((url) => urls.includes(url)));
+}
+
+function compareData(stored: ClusterIdentity, storedRevision: number, live: ClusterIdentity): Owner {
+  if (stored.isKubernetes !== live.isKubernetes)
+    return foreign(`only ${stored.isKubernetes ? "the backup" : "the running cluster"} has a kube-system namespace`);
+  if (stored.kubeSystem !== undefined && live.kubeSystem !== undefined) {
+    if (stored.kubeSystem.uid === live.kubeSystem.uid) return own;
+    return foreign(`kube-system has UID ${live.kubeSystem.uid}, but the backup has ${stored.kubeSystem.uid}`);
+  }
+  const listed = stored.oldestKeys;
+  if (listed === undefined || live.oldestKeys === undefined) return unknown;
+  // A key that was created before the backup and still exists must be in the backup. A restore keeps the create revisions.
+  const last = listed[oldestKeysMax - 1];
+  const expected = live.oldestKeys.filter((key) =>
+    last === undefined ? Number.parseInt(key, 10) <= storedRevision : key <= last,
+  );
+  if (expected.some((key) => !listed.includes(key)))
+    return { ...foreign("etcd has keys from before the backup's revision that the backup lacks"), mayBeRollback: true };
+  const areBothEmpty = listed.length === 0 && live.oldestKeys.length === 0;
+  return expected.length > 0 || areBothEmpty ? own : unknown;
+}
+
+/** Judges a backup from a release that recorded no identity. */
+function ownerWithoutIdentity(backup: Backup, cluster: Cluster, all: readonly Backup[]): Owner {
+  const createdAtMs = cluster.identity?.kubeSystem?.createdAtMs;
+  if (createdAtMs !== undefined && createdAtMs > Date.parse(backup.takenAt))
+    return foreign("kube-system was created after that backup");
+  const hasSameId = backup.clusterId === cluster.clusterId;
+  const casOf = ({ authorities = {} }: Cluster) => Object.values(authorities).flat();
+  if (areOtherCas(casOf(backup), casOf(cluster))) return hasSameId ? unknown : foreign("the nodes have different CAs");
+  // Later backups show which cluster had this cluster ID.
+  const withSameId = all.filter(({ clusterId }) => clusterId === backup.clusterId);
+  const identified = withSameId.filter(({ identity }) => identity !== undefined);
+  if (identified.some((other) => ownerOf(other, cluster, all).kind !== "own")) return unknown;
+  if (!hasSameId && identified.length === 0) return unknown;
+  // Without a creation time, the member may have been emptied since the last of these backups.
+  const last = withSameId.find(({ identity, missingNodes }) => identity === undefined && missingNodes.length === 0);
+  return backup === last && cluster.identity !== undefined && createdAtMs === undefined ? unknown : own;
+}

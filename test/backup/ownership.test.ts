@@ -1,0 +1,211 @@
+// Tests that a store belongs to one cluster, for a policy and for a backup stack.
+
+import { createHash } from "node:crypto";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { pipeline } from "node:stream/promises";
+import { expect } from "chai";
+import { localFiles } from "../../src/adapters/local-files";
+import { foreignStoreProblem, ownBackups } from "../../src/backup/plan/ownership";
+import { createBackup } from "../../src/backup/store/create-backup";
+import { localBackupStore } from "../../src/backup/store/local-backup-store";
+import { openStore } from "../../src/backup/store/open-store";
+import { originFindings } from "../../src/backup/store/verify-origin";
+import type { NodeAccess } from "../../src/control-plane/node-access";
+import type { JsonObject } from "../../src/core/json";
+import { writeMessage } from "../../src/core/protobuf";
+import type { KeyValue } from "../../src/etcd-data/key-space";
+import { writeSnapshot } from "../../src/etcd-data/write-snapshot";
+import { controlPlaneBackupResource } from "../../src/provider/control-plane-backup";
+import { controlPlane } from "../builders";
+import { change, declare, fields, healthyViews, id, kept, membership, status } from "../etcd/plan/builders";
+import { keySpaceOf, keyValue } from "../etcd-data/key-spaces";
+import { encrypted, field, protobufObject, testKey } from "../objects/stored-objects";
+import { expectRejection } from "../wording";
+import { BackupNodes } from "./store/backup-nodes";
+import { recordAt, useDirectory } from "./store/stored-backups";
+
+const startMs = Date.parse("2026-11-21T12:00:00Z");
+const dayMs = 86_400_000;
+const etcd = declare(1) as unknown as JsonObject;
+
+function kubeSystem(uid: string, createdAtMs = startMs, revision = 2): KeyValue {
+  const metadata = [field(5, uid), field(8, writeMessage({ 1: createdAtMs / 1000 }))];
+  return keyValue(
+    "/registry/namespaces/kube-system",
+    protobufObject("v1", "Namespace", "kube-system", {}, ...metadata),
+    revision,
+  );
+}
+
+const keys = (prefix: string, count = 40) =>
+  Array.from({ length: count }, (_, index) => keyValue(`/${prefix}/${index}`, "value", index + 2));
+
+for (const format of ["policy", "stack"] as const) {
+  describe(`the owner of a ${format}'s backups`, function () {
+    this.timeout(120_000);
+    const directory = useDirectory();
+    const backups = () => join(directory(), "snapshots");
+    const stored = () =>
+      readdirSync(backups())
+        .filter((name) => readdirSync(join(backups(), name)).length > 0)
+        .sort();
+    let nowMs: number;
+    const clock = { nowMs: () => nowMs, sleep: async () => undefined };
+    beforeEach(() => {
+      nowMs = startMs;
+    });
+
+    /** Backs up a single member a day after the last backup. The retention is one backup. */
+    async function backUp(clusterId: number, revision: number, entries: readonly KeyValue[], extra = {}) {
+      nowMs += dayMs;
+      const file = join(directory(), "source.db");
+      writeSnapshot(file, keySpaceOf(entries, revision));
+      const data = readFileSync(file);
+      const sha256 = createHash("sha256").update(data).digest("hex");
+      const path = `/var/lib/etcd-snapshots/${id(clusterId)}-routine.db`;
+      const snapshots = kept({ path, bytes: data.length, takenAtSeconds: 1, sha256, isVerified: true, revision });
+      const nodes = new BackupNodes(directory());
+      const views = healthyViews(membership(["cp-0"], { clusterId: id(clusterId) }), ["cp-0"]);
+      nodes.views = change(views, "cp-0", status({ revision }), fields({ snapshots }));
+      nodes.entries = entries;
+      if (format === "stack") return runStack(nodes.access, data, extra);
+      const store = { kind: "directory", path: directory() } as const;
+      const policy = { store, recipients: [], keep: { hours: 0, days: 0, weeks: 0 } };
+      const site = { controlPlane: controlPlane(["cp-0"], [], { etcd }), nodes: nodes.access };
+      await createBackup({ ...site, policy, store: openStore(store, {}), clock, ...extra });
+    }
+
+    async function runStack(access: NodeAccess, data: Buffer, extra: object): Promise<void> {
+      const nodes: NodeAccess = {
+        ...access,
+        apply: async () => ({ kind: "done" }),
+        collect: async (_step, into) => {
+          const written = await localFiles.write(
+            into,
+            (sink) => pipeline([data], sink),
+            () => true,
+          );
+          return written.kind === "kept" ? { kind: "done", ...written.sums } : expect.fail(written.kind);
+        },
+      };
+      const inputs = {
+        nodes: { "cp-0": { access: { kind: "local" } } },
+        etcd,
+        directory: backups(),
+        keep: 1,
+        ...extra,
+      };
+      await controlPlaneBackupResource(async () => ({ nodes, clock }), localBackupStore).converge(inputs, {
+        recorded: {},
+        log: async () => undefined,
+        status: async () => undefined,
+        isSecret: () => false,
+        isCancelled: () => false,
+        openRecord: () => undefined,
+      });
+    }
+
+    async function expectRefused(...args: Parameters<typeof backUp>): Promise<void> {
+      const before = stored();
+      await expectRejection(backUp(...args), "blocked");
+      expect(stored()).to.deep.equal(before);
+    }
+
+    /** Rewrites the only record as an older release wrote it. Returns the backup's name. */
+    function removeIdentity(): string {
+      const [name = ""] = stored();
+      const file = join(backups(), name, "backup.json");
+      writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, "utf8")), identity: undefined }));
+      return name;
+    }
+
+    it("refuses another cluster", async () => {
+      await backUp(1, 1000, [kubeSystem("a")]);
+      await expectRefused(2, 5000, [kubeSystem("b")]);
+      await expectRefused(2, 500, [kubeSystem("b")], format === "policy" ? { acceptsOlder: true } : {});
+    });
+
+    it("refuses an emptied member with the same cluster ID and a higher revision", async () => {
+      await backUp(1, 1000, [kubeSystem("a")], format === "stack" ? { passphrase: "correct horse" } : {});
+      await expectRefused(1, 5000, [kubeSystem("b")]);
+      await expectRefused(1, 5000, keys("leases"));
+    });
+
+    it("refuses an emptied member if kube-system is encrypted", async () => {
+      await backUp(1, 1000, [encrypted(kubeSystem("a"), testKey("aesgcm"))]);
+      await expectRefused(1, 5000, [encrypted(kubeSystem("b", startMs, 3), testKey("aesgcm"))]);
+    });
+
+    it("follows etcd without Kubernetes while its keys change, and refuses it once it is emptied", async () => {
+      await backUp(1, 3000, keys("old", 2500));
+      await backUp(1, 4000, [...keys("old", 2500).slice(10), keyValue("/new", "value", 3500)]);
+      expect(stored()).to.have.length(1);
+      await expectRefused(1, 5000, keys("new"));
+    });
+
+    it("goes on backing up and pruning a restored cluster", async () => {
+      await backUp(1, 1000, [kubeSystem("a")]);
+      await backUp(2, 1_000_001_000, [kubeSystem("a")]);
+      await backUp(2, 1_000_002_000, [kubeSystem("a")]);
+      // A stack always keeps the backups of an earlier cluster ID.
+      expect(stored()).to.have.length(format === "stack" ? 2 : 1);
+    });
+
+    describe("without a recorded identity", () => {
+      it("refuses a cluster that is newer than the backup, and lets the original prune it", async () => {
+        await backUp(1, 1000, [kubeSystem("a")]);
+        const old = removeIdentity();
+        await expectRefused(1, 5000, [kubeSystem("b", nowMs + 1000)]);
+        await backUp(1, 2000, [kubeSystem("a")]);
+        expect(stored()).to.have.length(1).and.not.include(old);
+      });
+
+      it("lets two clusters that already share the store prune only their own backups", async () => {
+        await backUp(1, 1000, [kubeSystem("a")]);
+        const old = removeIdentity();
+        await backUp(2, 2000, [kubeSystem("b")]);
+        expect(stored()).to.include(old);
+        const other = stored().at(-1);
+        await backUp(1, 3000, [kubeSystem("a")]);
+        expect(stored()).to.include(other).and.not.include(old);
+      });
+
+      it("goes by the revision, and keeps the last backup, if nothing identifies the cluster", async () => {
+        await backUp(1, 1000, keys("old"));
+        const old = removeIdentity();
+        await expectRefused(2, 500, keys("new"));
+        for (const revision of [2000, 3000]) await backUp(1, revision, keys("new"));
+        expect(stored()).to.have.length(2).and.include(old);
+      });
+    });
+  });
+}
+
+describe("a backup with the same kube-system UID", () => {
+  const declaredUrl = declare(1).members["cp-0"]?.peerUrl ?? "";
+  const record = (clusterId: string, etcdCas: string[], url = declaredUrl) => {
+    const members = [{ id: "1", name: declare(1).members["cp-0"]?.name ?? "", peerUrls: [url] }];
+    const identity = { kubeSystem: { uid: "a" }, isKubernetes: true, etcdCas, members, removedMemberIds: [] };
+    return recordAt(startMs, { clusterId, identity });
+  };
+  const backup = record("c1", ["old"]);
+  for (const [title, cluster, isOwn, isRefused] of [
+    ["belongs to a cluster that rotates its CA", record("c1", ["old", "new"]), true, false],
+    ["is kept after the CA was replaced", record("c1", ["new"]), false, false],
+    ["is kept by a copy on other machines", record("c2", ["old"], "https://other:2380"), false, false],
+    ["keeps out a copy that has its own CA", record("c2", ["new"]), false, true],
+  ] as const) {
+    it(title, () => {
+      expect(ownBackups(cluster, [backup]).length > 0).to.equal(isOwn);
+      expect(foreignStoreProblem(cluster, [backup]) !== undefined).to.equal(isRefused);
+    });
+  }
+
+  it("passes verification with other members only if a later backup links it to the declared ones", () => {
+    const earlier = record("c1", ["old"], "https://other:2380");
+    const declared = { etcd: declare(1), recordedId: undefined, records: [earlier] };
+    expect(originFindings(earlier, declared).map(({ kind }) => kind)).to.deep.equal(["backup-other-cluster"]);
+    expect(originFindings(earlier, { ...declared, records: [backup, earlier] })).to.deep.equal([]);
+  });
+});
