@@ -3,7 +3,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { z } from "zod";
-import { KubesprayRecovery } from "../src/resources";
+import { type BackupPolicyArgs, KubesprayRecovery } from "../src/resources";
 import { declareKubeadm } from "./kubeadm";
 import { configError, parseStackConfig, withoutUndefined } from "./stack-config";
 
@@ -41,6 +41,25 @@ export const recoveryConfig = z.strictObject({
     .describe("Hosts that are replaced by new hosts with different names."),
   snapshot: filePath.optional().describe("If quorum is lost: restore this snapshot."),
   sourceSurvivor: z.string().optional().describe("If quorum is lost: restore from the data of this surviving host."),
+  backup: z
+    .string()
+    .optional()
+    .describe(
+      "If quorum is lost: restore this Quorate backup and its certificates. An ID, or `latest` for the newest state when the directory is written.",
+    ),
+  at: z.string().optional().describe("Like `backup`, for the state at this time, such as `2026-03-01T14:02:00Z`."),
+  filesFrom: z.string().optional().describe("Take only the certificates from this Quorate backup: an ID, or `latest`."),
+  backupPolicy: z
+    .custom<BackupPolicyArgs>((value) => typeof value === "object" && value !== null, "must be an object")
+    .optional()
+    .describe("The control plane's backup policy, which names the store. Required with `backup`, `at` or `filesFrom`."),
+  identity: filePath
+    .optional()
+    .describe("The file with the age private key of encrypted backups. Default: QUORATE_AGE_IDENTITY_FILE."),
+  otherCluster: z
+    .boolean()
+    .optional()
+    .describe("Accept a backup whose members are not the inventory's etcd hosts. Default: false."),
   extraVars: z.array(filePath).optional().describe("Variables files that you pass to Ansible with `-e @FILE`."),
   kubesprayDirectory: filePath.optional().describe("The kubespray (or tacoplay) checkout that will run the recovery."),
   kubesprayVersion: z

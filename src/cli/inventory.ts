@@ -16,16 +16,20 @@ import {
 } from "../kubespray/read/recovery-options";
 import type { EtcdFacts, HostReplacement, RecoveryResult } from "../kubespray/recovery";
 import { describeProcedure, describeStep } from "../kubespray/text/recovery-files";
-import { writeRecovery } from "../kubespray/write/write-recovery";
+import { removeDecrypted } from "../kubespray/write/decrypted-copies";
+import { checkOutputDirectory, writeRecovery } from "../kubespray/write/write-recovery";
 import { findAnsibleFault } from "../provider/ansible-version";
 import { type ObserveSite, observeSite } from "../provider/observe-site";
+import type { ChosenBackup } from "../provider/recovery-backup";
+import { type BackupSource, type Proven, withBackupAdvice } from "../provider/recovery-source";
 import { type RunResult, runResult } from "../reports/run-result";
 import { exitCodes } from "../reports/text/verdict";
 import { type CommandContext, renderResult, runCommand } from "./context";
+import { type BackupOptions, backupLines, findBackupSource, withBackupOptions } from "./inventory-backup";
 import { collectInOrder, repeatable, union } from "./repeated-options";
 import { writeData } from "./screen";
 
-interface InventoryOptions extends RecoveryOptions {
+interface InventoryOptions extends RecoveryOptions, BackupOptions {
   readonly replace: readonly HostReplacement[];
   readonly kubesprayDir?: string;
   readonly observe?: boolean;
@@ -37,7 +41,7 @@ interface InventoryOptions extends RecoveryOptions {
 
 /** Adds `inventory` to the program. `observe` observes the live hosts of a site. */
 export function register(program: Command, context: CommandContext, observe: ObserveSite = observeSite): void {
-  program
+  const command = program
     .command("inventory")
     .description("generate a kubespray recovery inventory and verify it before Ansible runs")
     .requiredOption(
@@ -94,20 +98,24 @@ export function register(program: Command, context: CommandContext, observe: Obs
       "with --observe: ssh config file to use instead of ~/.ssh/config or a config file set in the inventory",
     )
     .option("--earlier <dir>", "output directory of an earlier recovery that did not finish")
-    .option("--save-facts <file>", "with --observe: save the observed facts to a file, for use with --facts")
+    .option("--save-facts <file>", "with --observe: save the observed facts to a file, for use with --facts");
+  withBackupOptions(command)
     .addHelpText(
       "after",
-      "\nExamples:\n  quorate inventory -i inventory/prod/hosts.ini --broken-etcd cp2 --broken-control-plane cp2 \\\n    --kubespray-version v2.28.1 -o recovery\n  quorate inventory -i inventory/prod/hosts.ini --observe --kubespray-dir ~/kubespray -o recovery\n",
+      "\nExamples:\n  quorate inventory -i inventory/prod/hosts.ini --broken-etcd cp2 --broken-control-plane cp2 \\\n    --kubespray-version v2.28.1 -o recovery\n  quorate inventory -i inventory/prod/hosts.ini --observe --kubespray-dir ~/kubespray -o recovery\n  quorate inventory -i inventory/prod/hosts.ini --observe --kubespray-dir ~/kubespray \\\n    --backup latest --stack prod --identity key.txt -o recovery\n",
     )
     .action((options: InventoryOptions) => runCommand(context, () => runInventory(options, context, observe)));
 }
 
 async function runInventory(options: InventoryOptions, context: CommandContext, observe: ObserveSite): Promise<number> {
-  const earlier = options.earlier === undefined ? undefined : findEarlierRecoveries(resolve(options.earlier));
+  const source = await findBackupSource(context, options);
+  const earlierFolder = pathOf(options.earlier, options);
+  const earlier = earlierFolder === undefined ? undefined : findEarlierRecoveries(earlierFolder);
   if (earlier?.attempt === 0)
     context.stderr.write(`warning: --earlier has no effect: no recovery was started in ${options.earlier}\n`);
   const order = loadRecoveryOptions({
     ...options,
+    baseFolder: options.cwd,
     replacements: options.replace,
     kubesprayDirectory: options.kubesprayDir,
     ...(earlier === undefined ? {} : { attempt: 1 + earlier.attempt }),
@@ -117,16 +125,35 @@ async function runInventory(options: InventoryOptions, context: CommandContext, 
   const facts =
     options.observe === true ? await observeHosts(order, options, restoreTokens, context, observe) : order.facts;
   const ansibleFault = findAnsibleFault(request.tree, request.ansible);
-  const derived = deriveRecovery(site, request, facts);
+  const derived = withBackupAdvice(deriveRecovery(site, request, facts), options);
   const result: RecoveryResult =
     ansibleFault === undefined
       ? derived
       : { kind: "refused", violations: [...(derived.kind === "refused" ? derived.violations : []), ansibleFault] };
-  if (result.kind === "proven") writeRecovery(folder, result.files, site);
-  if (options.json === true) writeData(context.stdout, renderResult(resultOf(result, folder, site.inventory.path)));
-  else if (result.kind === "proven") writeData(context.stdout, proofText(result, folder));
+  const backup = result.kind === "proven" ? await write(order, result, source) : undefined;
+  if (result.kind === "proven" && earlierFolder !== undefined && earlier?.attempt !== 0)
+    removeDecrypted(earlierFolder, request);
+  if (options.json === true)
+    writeData(context.stdout, renderResult(resultOf(result, folder, site.inventory.path, backup)));
+  else if (result.kind === "proven") writeData(context.stdout, proofText(result, folder, backup));
   else context.stderr.write(refusalText(result, site.inventory.path));
   return result.kind === "proven" ? exitCodes.asWanted : exitCodes.blocked;
+}
+
+function pathOf(path: string | undefined, { cwd = "." }: InventoryOptions): string | undefined {
+  return path === undefined ? undefined : resolve(cwd, path);
+}
+
+async function write(order: LoadedRecoveryOptions, result: Proven, source: BackupSource | undefined) {
+  if (source === undefined) {
+    writeRecovery(order.folder, result.files, order.site);
+    return undefined;
+  }
+  // Fail before the download.
+  checkOutputDirectory(order.folder);
+  const { writeRecoveryFromBackup } =
+    require("../provider/recovery-backup") as typeof import("../provider/recovery-backup");
+  return writeRecoveryFromBackup(order, result, source);
 }
 
 async function observeHosts(
@@ -138,8 +165,9 @@ async function observeHosts(
 ): Promise<EtcdFacts | undefined> {
   // Without a kubespray version the request is refused anyway, so there is no need to observe.
   if (request.tree === undefined) return undefined;
-  const { sshConfig, saveFacts } = options;
-  const seen = await observe(site, request.tree, { sshConfig, baseFolder: process.cwd(), restoreTokens });
+  const sshConfig = options.cwd === undefined ? options.sshConfig : pathOf(options.sshConfig, options);
+  const saveFacts = pathOf(options.saveFacts, options);
+  const seen = await observe(site, request.tree, { sshConfig, baseFolder: resolve(options.cwd ?? "."), restoreTokens });
   if (saveFacts !== undefined) writeFileSync(saveFacts, renderFacts(seen.facts), { mode: 0o600 });
   const lines = [
     `Observed: ${seen.summary}`,
@@ -151,11 +179,12 @@ async function observeHosts(
   return seen.facts;
 }
 
-function proofText(result: RecoveryResult & { readonly kind: "proven" }, folder: string): string {
+function proofText(result: Proven, folder: string, backup: ChosenBackup | undefined): string {
   const { proof, command } = result;
   const lines = [
     `Verified: ${describeProcedure(proof.procedure)} (${proof.rules.length} rules, see ${join(folder, "PROOF.md")}).`,
     "",
+    ...(backup === undefined ? [] : backupLines(backup, folder)),
     "Preparation (prepare.yml):",
     ...proof.preparation.map((step, index) => `  ${index + 1}. ${describeStep(step)}`),
     "",
@@ -178,7 +207,7 @@ function refusalText(result: RecoveryResult & { readonly kind: "refused" }, inve
   return `${lines.join("\n")}\n`;
 }
 
-function resultOf(result: RecoveryResult, folder: string, inventory: string): RunResult {
+function resultOf(result: RecoveryResult, folder: string, inventory: string, backup?: ChosenBackup): RunResult {
   const common = { command: "inventory", about: inventory };
   if (result.kind === "refused") {
     const count = countText(result.violations.length, "rule");
@@ -189,7 +218,7 @@ function resultOf(result: RecoveryResult, folder: string, inventory: string): Ru
     return runResult({ ...common, verdict, exitCode: exitCodes.blocked, blockers });
   }
   const { files, proof, command } = result;
-  const details = { folder, files: files.map((file) => file.path), command, proof };
+  const details = { folder, files: files.map((file) => file.path), command, proof, ...(backup && { backup }) };
   const verdict = `Verified: ${describeProcedure(proof.procedure)}.`;
   return runResult({ ...common, verdict, exitCode: exitCodes.asWanted, details });
 }

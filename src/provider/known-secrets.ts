@@ -1,6 +1,7 @@
 // Inputs that are always secret, even if the program does not mark them. The plugin must mark them itself, because generated SDKs do not
 // mark nested fields and Pulumi YAML programs mark nothing.
 
+import { containsPrivateKey } from "../backup/private-key";
 import { isJsonList, isJsonObject, type JsonObject, type JsonValue, mapValues, parsedJson } from "../core/json";
 import { secretSignature, signatureKey } from "../wire/signatures";
 
@@ -23,7 +24,9 @@ function markWithin(value: JsonValue): JsonValue {
 
 /** Checks whether a config value is a secret input or contains one. Pulumi passes a structured value as JSON text. */
 export function hasCredential(name: string, text: string): boolean {
-  return secretInputs.has(name) || containsSecretInput(parsedJson(text) as JsonValue | undefined);
+  return (
+    secretInputs.has(name) || containsPrivateKey(text) || containsSecretInput(parsedJson(text) as JsonValue | undefined)
+  );
 }
 
 function containsSecretInput(value: JsonValue | undefined): boolean {

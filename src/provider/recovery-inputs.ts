@@ -2,20 +2,29 @@
 
 import { resolve } from "node:path";
 import { z } from "zod";
+import { isBackupId } from "../backup/policy-record";
+import { containsPrivateKey } from "../backup/private-key";
+import { backupPolicySchema } from "../control-plane/backup-policy";
 import type { JsonObject } from "../core/json";
 import { type EarlierRecoveries, findEarlierRecoveries } from "../kubespray/derive/earlier-recovery";
 import { deriveRecovery } from "../kubespray/prove/recovery";
 import { ansibleRequirement } from "../kubespray/read/ansible-bound";
+import { conflictingSources, usesBackup } from "../kubespray/read/backup-choice";
 import { parseKubesprayVersion } from "../kubespray/read/kubespray-version";
 import { type LoadedRecoveryOptions, loadRecoveryOptions } from "../kubespray/read/recovery-options";
 import type { RecoveryResult, Violation } from "../kubespray/recovery";
 import { findAnsibleFault } from "./ansible-version";
 import type { ObserveSite } from "./observe-site";
+import { type BackupSource, isRestore, withBackupAdvice } from "./recovery-source";
 
 const filePath = z.string().min(1, "must be a path");
 const hostNames = z
   .array(z.string().min(1, "must be a host name"))
   .min(1, "must list at least one host, or be omitted");
+
+const backupName = z
+  .string()
+  .refine((text) => text === "latest" || isBackupId(text), 'must be a backup ID or "latest"');
 
 const replacementSchema = z
   .strictObject({
@@ -60,6 +69,31 @@ export const recoveryInventorySchema = z
       .min(1, "must be a host name")
       .optional()
       .describe("If quorum is lost, opts in to rebuilding the cluster from this host's data."),
+    backup: backupName
+      .optional()
+      .describe(
+        "If quorum is lost: restore this Quorate backup and its certificates. An ID, or `latest` for the newest state when the directory is written.",
+      ),
+    at: z.iso
+      .datetime({ offset: true, error: "must be a time with a date and a zone, such as 2026-03-01T14:02:00Z" })
+      .optional()
+      .describe("Like `backup`, for the state at this time, such as `2026-03-01T14:02:00Z`."),
+    filesFrom: backupName
+      .optional()
+      .describe("Take only the certificates from this Quorate backup: an ID, or `latest`."),
+    backupPolicy: backupPolicySchema
+      .optional()
+      .describe(
+        "The control plane's backup policy, which names the store. Required with `backup`, `at` or `filesFrom`.",
+      ),
+    identity: filePath
+      .refine((path) => !containsPrivateKey(path), "must be the path of a key file, not the key")
+      .optional()
+      .describe("The file with the age private key of encrypted backups. Default: QUORATE_AGE_IDENTITY_FILE."),
+    otherCluster: z
+      .boolean()
+      .optional()
+      .describe("Accept a backup whose members are not the inventory's etcd hosts. Default: false."),
     extraVars: z
       .array(filePath)
       .default([])
@@ -106,6 +140,14 @@ export const recoveryInventorySchema = z
     const refuse = (path: string, message: string) => context.addIssue({ code: "custom", path: [path], message });
     if (order.snapshot !== undefined && order.sourceSurvivor !== undefined)
       refuse("sourceSurvivor", "cannot be combined with snapshot: choose one data source");
+    const conflict = conflictingSources(order);
+    if (conflict !== undefined)
+      refuse(
+        conflict[0],
+        `cannot be combined with ${conflict[1]}: choose one source of the data and one of the certificates; filesFrom supplies only the certificates`,
+      );
+    if (usesBackup(order) && order.backupPolicy === undefined)
+      refuse("backupPolicy", "is required with backup, at or filesFrom: copy it from the control plane's stack");
     if (order.kubesprayDirectory === undefined && order.kubesprayVersion === undefined && order.flavor === "kubespray")
       refuse(
         "kubesprayVersion",
@@ -126,6 +168,8 @@ export const recoveryInventorySchema = z
 export interface DerivedRecovery {
   readonly order: LoadedRecoveryOptions;
   readonly result: RecoveryResult;
+  /** Undefined if the recovery uses no Quorate backup. */
+  readonly source: BackupSource | undefined;
   readonly earlier: EarlierRecoveries;
   /** Messages that describe the observation. Empty if the hosts were not observed. */
   readonly seen: readonly string[];
@@ -163,7 +207,7 @@ export async function deriveFromInputs(inputs: JsonObject, observe: ObserveSite)
   };
   const observed = rest.observe && tree !== undefined ? await observe(site, tree, access) : undefined;
   const facts = observed?.facts ?? order.facts;
-  const derived = deriveRecovery(site, request, facts);
+  const derived = withBackupAdvice(deriveRecovery(site, request, facts), rest);
   const isNothingBroken =
     observed !== undefined &&
     derived.kind === "refused" &&
@@ -175,7 +219,9 @@ export async function deriveFromInputs(inputs: JsonObject, observe: ObserveSite)
     ...(ansibleFault === undefined ? [] : [ansibleFault]),
     ...(usedBy === undefined ? [] : [usedSource(usedBy)]),
   ];
+  const store = usesBackup(rest) ? rest.backupPolicy?.store : undefined;
   return {
+    source: store && { ...rest, store, cwd: programFolder, env: process.env, nowMs: Date.now() },
     order: { ...order, facts },
     result: violations.length > 0 ? { kind: "refused", violations } : derived,
     earlier,
@@ -190,10 +236,6 @@ export async function deriveFromInputs(inputs: JsonObject, observe: ObserveSite)
     isWhole: isNothingBroken && violations.length === 0,
     ansibleRequirement: tree === undefined ? "ansible-core" : ansibleRequirement(tree),
   };
-}
-
-function isRestore({ proof }: RecoveryResult & { readonly kind: "proven" }): boolean {
-  return proof.procedure.kind === "restore-by-playbook" || proof.procedure.kind === "restore-by-quorate";
 }
 
 /** Refuses to reuse a restore source. By naming a source, the operator accepts the loss of newer writes. That consent covers one outage. */

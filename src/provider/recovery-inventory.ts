@@ -5,58 +5,70 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { blockedError } from "../core/errors";
 import type { JsonObject } from "../core/json";
+import { diffProperties } from "../core/property-diff";
 import { setAsideStarted } from "../kubespray/derive/earlier-recovery";
 import type { RecoveryResult } from "../kubespray/recovery";
 import { describeProcedure, describeStep } from "../kubespray/text/recovery-files";
-import { digestOf, filesOfEarlierRelease } from "../kubespray/write/earlier-release";
+import { diffDecrypted, readSourceRecord, removeDecrypted } from "../kubespray/write/decrypted-copies";
 import { checkOutputDirectory, writeRecovery } from "../kubespray/write/write-recovery";
-import { diffWrittenRecovery } from "../kubespray/write/written-recovery";
+import { diffWrittenRecovery, digestOf, findSafetyDefect, type Unproven } from "../kubespray/write/written-recovery";
 import type { ObserveSite } from "./observe-site";
 import { type DerivedRecovery, deriveFromInputs, recoveryInventorySchema } from "./recovery-inputs";
-import { type ResourceType, resourceType } from "./resource";
+import { type Proven, requestKey } from "./recovery-source";
+import { type ResourceContext, type ResourceType, resourceType } from "./resource";
 
-type Proven = RecoveryResult & { readonly kind: "proven" };
+/** Loaded lazily: most recoveries use no backup. */
+const backups = () => require("./recovery-backup") as typeof import("./recovery-backup");
 
 interface Observed extends DerivedRecovery {
   readonly unproven: JsonObject;
   readonly recorded: JsonObject;
+  /** True if the declared recovery has finished, so an update leaves its directory and digest unchanged. */
+  readonly isKept: boolean;
 }
 
 export function recoveryInventoryResource(observe: ObserveSite): ResourceType {
+  async function observeRecovery(inputs: JsonObject, { recorded }: ResourceContext): Promise<Observed> {
+    const derived = await deriveFromInputs(inputs, observe);
+    const isKept = derived.earlier.isFinished && !isNeededAgain(derived) && isSameRequest(inputs, recorded);
+    return { ...derived, unproven: unprovenOf(derived, recorded), recorded, isKept };
+  }
+
   return resourceType<Observed>({
     name: "RecoveryInventory",
     schema: recoveryInventorySchema,
 
-    async observe(inputs, { recorded }) {
-      const derived = await deriveFromInputs(inputs, observe);
-      return { ...derived, unproven: unprovenOf(derived, recorded), recorded };
-    },
+    observe: observeRecovery,
 
     async logNotes(observed, context) {
-      const { seen, unproven, isWhole, order, earlier, recorded } = observed;
+      const { seen, unproven, isWhole, order, earlier } = observed;
       await context.log("info", ...seen);
-      if (Object.keys(unproven).length === 0)
-        await context.log(
-          "info",
-          isWhole ? "nothing is broken" : `the recovery inventory in ${order.folder} is still valid`,
-        );
-      const isPending = !isWhole && !earlier.isHalfDone && !earlier.isFinished;
-      if (isPending && olderFiles(observed, recorded).includes("recover.sh")) {
-        const advice =
-          "its recover.sh may ignore arguments such as --check; to get the current scripts, delete the directory and run up";
-        await context.log("warning", `${order.folder} was written by an earlier release: ${advice}`);
+      if (Object.keys(unproven).length === 0) {
+        if (isWhole) await context.log("info", "nothing is broken");
+        else if (earlier.isFinished) await context.log("info", `the recovery in ${order.folder} has finished`);
+        else
+          await context.log(
+            "info",
+            `the recovery inventory in ${order.folder} is still valid`,
+            ...(readSourceRecord(order.folder)?.summary ?? []),
+          );
       }
+      const defect = findSafetyDefect(order.folder);
+      if (defect !== undefined) await context.log("warning", `do not run the recovery in ${order.folder}: ${defect}`);
     },
 
     async logPlan(observed, context) {
-      const { order, result } = observed;
+      const { order, result, source } = observed;
       await context.log("info", ...observed.seen);
-      if (observed.isWhole) return;
+      if (observed.isWhole || observed.isKept) return;
       if (result.kind === "refused") {
         await context.log("error", ...refusals(result));
         return;
       }
-      if (needsWriting(observed, result) && !isSetAside(observed)) checkOutputDirectory(order.folder);
+      if (needsWriting(observed)) {
+        if (!isSetAside(observed)) checkOutputDirectory(order.folder);
+        if (source !== undefined) await context.log("info", await backups().previewBackup(source));
+      }
       await context.log("info", renderProof(order.folder, result));
     },
 
@@ -66,8 +78,8 @@ export function recoveryInventoryResource(observe: ObserveSite): ResourceType {
     expectedOutputs: outputsOf,
 
     async converge(inputs, context) {
-      const derived = await deriveFromInputs(inputs, observe);
-      const { order, result, earlier } = derived;
+      const derived = await observeRecovery(inputs, context);
+      const { order, result, earlier, recorded } = derived;
       await context.log("info", ...derived.seen);
       if (derived.isWhole) {
         await context.log(
@@ -78,21 +90,59 @@ export function recoveryInventoryResource(observe: ObserveSite): ResourceType {
           const warning = `the recovery in ${order.folder} did not finish; complete the steps that its PROOF.md lists after the playbook`;
           await context.log("warning", warning);
         }
+        // The recovery is withdrawn, so recover.sh will not delete the copies.
+        removeDecrypted(order.folder);
+      } else if (derived.isKept) {
+        await context.log("info", `the recovery in ${order.folder} has finished and is not run again`);
       } else if (result.kind === "refused") {
         const count = result.violations.length;
         throw blockedError(
           `cannot create a recovery inventory for ${order.site.inventory.path}: ${count} rule${count === 1 ? "" : "s"} cannot be met; nothing was written`,
           refusals(result),
         );
-      } else if (needsWriting(derived, result)) {
-        const aside = isSetAside(derived) ? setAsideStarted(order.folder) : undefined;
-        if (aside !== undefined) await context.log("info", `moved the previously started recovery to ${aside}`);
-        writeRecovery(order.folder, result.files, order.site);
-        await context.log("info", `wrote ${order.folder} and verified it against ${result.proof.rules.length} rules`);
+      } else if (needsWriting(derived)) {
+        await write(derived, result, context);
       }
+      // After a project is copied, the recorded directory belongs to the original project.
+      if (
+        typeof recorded.folder === "string" &&
+        recorded.folder !== order.folder &&
+        recorded.programFolder === inputs.programFolder
+      )
+        removeDecrypted(recorded.folder, order.request);
       return { inputs, outputs: outputsOf(inputs, derived), reasons: [] };
     },
   });
+}
+
+async function write(derived: DerivedRecovery, result: Proven, context: ResourceContext): Promise<void> {
+  const { order, source } = derived;
+  if (!isSetAside(derived)) checkOutputDirectory(order.folder);
+  const setAside = async (): Promise<void> => {
+    const aside = isSetAside(derived) ? setAsideStarted(order.folder) : undefined;
+    if (aside === undefined) return;
+    removeDecrypted(aside);
+    await context.log("info", `moved the previously started recovery to ${aside}`);
+  };
+  if (source === undefined) {
+    await setAside();
+    writeRecovery(order.folder, result.files, order.site);
+  } else {
+    const { summary, warnings } = await backups().writeRecoveryFromBackup(order, result, source, setAside);
+    await context.log("info", ...summary);
+    await context.log("warning", ...warnings);
+  }
+  await context.log("info", `wrote ${order.folder} and verified it against ${result.proof.rules.length} rules`);
+}
+
+/** The inputs that do not affect which hosts are recovered, or from which source. */
+const incidentalInputs = ["programFolder", "unproven", "ansible", "identity", "backupPolicy", "otherCluster"];
+
+function isSameRequest(inputs: JsonObject, recorded: JsonObject): boolean {
+  const names = Object.keys(recoveryInventorySchema.shape).filter((name) => !incidentalInputs.includes(name));
+  const requestOf = (values: JsonObject) =>
+    Object.fromEntries(Object.entries(values).filter(([name]) => names.includes(name)));
+  return diffProperties(requestOf(recorded), requestOf(inputs)).length === 0;
 }
 
 /**
@@ -108,14 +158,19 @@ function isNeededAgain(derived: DerivedRecovery): boolean {
   return isSetAside(derived) && (derived.earlier.isHalfDone || derived.earlier.isFinished);
 }
 
-function needsWriting(derived: DerivedRecovery, result: Proven): boolean {
-  const { order } = derived;
-  if (isNeededAgain(derived) || !existsSync(order.folder)) return true;
-  return Object.keys(diffWrittenRecovery(order, result)).length > 0;
+function needsWriting(derived: DerivedRecovery): boolean {
+  if (isNeededAgain(derived) || !existsSync(derived.order.folder)) return true;
+  return Object.keys(diffDirectory(derived)).length > 0;
+}
+
+function diffDirectory({ order, result, source }: DerivedRecovery): Unproven {
+  const files = diffWrittenRecovery(order, result);
+  if (source === undefined || result.kind === "refused") return files;
+  return { ...files, ...diffDecrypted(order.folder, requestKey(source)) };
 }
 
 function unprovenOf(derived: DerivedRecovery, recorded: JsonObject): JsonObject {
-  const { order, result, earlier, isWhole } = derived;
+  const { result, earlier, isWhole } = derived;
   // A recovery may have been written but never run. If it is no longer needed, report a difference, so that an update clears the outputs.
   const isSettled = recorded.digest === nothingToRecover || earlier.isFinished;
   if (isWhole) return isSettled ? {} : { site: "nothing is broken any more" };
@@ -127,17 +182,7 @@ function unprovenOf(derived: DerivedRecovery, recorded: JsonObject): JsonObject 
   }
   // Do not compare the files of a finished recovery. A newer quorate would write different scripts, but they would never be run.
   if (earlier.isFinished && !isNeededAgain(derived)) return {};
-  const older = olderFiles(derived, recorded);
-  return Object.fromEntries(
-    Object.entries(diffWrittenRecovery(order, result)).filter(([name]) => !older.includes(name)),
-  );
-}
-
-/** Returns the files that an earlier Quorate release wrote for the same plan, if they have not been edited since. */
-function olderFiles({ order, result, ansibleRequirement }: DerivedRecovery, recorded: JsonObject): readonly string[] {
-  if (result.kind === "refused") return [];
-  const current = { folder: order.folder, command: result.command, ansibleRequirement };
-  return filesOfEarlierRelease(recorded, current, result.files);
+  return diffDirectory(derived);
 }
 
 const nothingToRecover = "nothing-to-recover";
@@ -145,15 +190,20 @@ const nothingToRecover = "nothing-to-recover";
 /** Returns the outputs of a create or an update, or only the inputs if the recovery is refused. */
 function outputsOf(
   inputs: JsonObject,
-  { order: { folder }, result, isWhole, ansibleRequirement }: DerivedRecovery,
+  { order: { folder }, result, isWhole, ansibleRequirement, isKept, recorded }: Observed,
 ): JsonObject {
   const common = { ...inputs, unproven: {}, folder, ansibleRequirement };
   if (isWhole) return { ...common, script: "", procedure: "nothing is broken", command: "", digest: nothingToRecover };
+  const script = join(folder, "recover.sh");
+  if (isKept) {
+    const { procedure = "", command = "", digest = "" } = recorded;
+    return { ...common, script, procedure, command, digest };
+  }
   if (result.kind === "refused") return inputs;
   const { files, proof, command } = result;
   return {
     ...common,
-    script: join(folder, "recover.sh"),
+    script,
     procedure: describeProcedure(proof.procedure),
     command,
     digest: digestOf(files),

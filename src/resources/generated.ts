@@ -21,6 +21,7 @@ export class ControlPlane extends resourceClass<ControlPlaneArgs, ControlPlaneOu
   "etcd",
   "status",
   "lastApplied",
+  "lastAuthorities",
   "etcdVerdict",
   "etcdLastRevision",
   "etcdLastCluster",
@@ -88,6 +89,8 @@ export interface ControlPlaneOutputs {
   readonly status: pulumi.Output<Readonly<Record<string, NodeStatus>>>;
   /** What up last applied, by node and pod: image versions, and digests of flags that are unsafe to revert. */
   readonly lastApplied: pulumi.Output<Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, string>>>>>> | undefined>;
+  /** The key IDs of the CAs as of the last up, by path. Set only if certificates are declared. */
+  readonly lastAuthorities: pulumi.Output<Readonly<Record<string, readonly string[]>> | undefined>;
   /** The state of the etcd cluster, such as "healthy". Set only if etcd is declared. */
   readonly etcdVerdict: pulumi.Output<string | undefined>;
   /** The highest etcd revision observed as of the last up. A store with a lower revision is not accepted as this cluster. */
@@ -259,6 +262,12 @@ export class RecoveryInventory extends resourceClass<RecoveryInventoryArgs, Reco
   "replacements",
   "snapshot",
   "sourceSurvivor",
+  "backup",
+  "at",
+  "filesFrom",
+  "backupPolicy",
+  "identity",
+  "otherCluster",
   "extraVars",
   "kubesprayDirectory",
   "kubesprayVersion",
@@ -298,6 +307,18 @@ export interface RecoveryInventoryArgs {
   readonly snapshot?: pulumi.Input<string>;
   /** If quorum is lost, opts in to rebuilding the cluster from this host's data. */
   readonly sourceSurvivor?: pulumi.Input<string>;
+  /** If quorum is lost: restore this Quorate backup and its certificates. An ID, or `latest` for the newest state when the directory is written. */
+  readonly backup?: pulumi.Input<string>;
+  /** Like `backup`, for the state at this time, such as `2026-03-01T14:02:00Z`. */
+  readonly at?: pulumi.Input<string>;
+  /** Take only the certificates from this Quorate backup: an ID, or `latest`. */
+  readonly filesFrom?: pulumi.Input<string>;
+  /** The control plane's backup policy, which names the store. Required with `backup`, `at` or `filesFrom`. */
+  readonly backupPolicy?: pulumi.Input<BackupPolicyArgs>;
+  /** The file with the age private key of encrypted backups. Default: QUORATE_AGE_IDENTITY_FILE. */
+  readonly identity?: pulumi.Input<string>;
+  /** Accept a backup whose members are not the inventory's etcd hosts. Default: false. */
+  readonly otherCluster?: pulumi.Input<boolean>;
   /** The site's own `-e @FILE` files, under the kubespray tree or the program's directory. */
   readonly extraVars?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** The kubespray (or tacoplay) tree that will be used. */
@@ -340,6 +361,18 @@ export interface RecoveryInventoryOutputs {
   readonly snapshot: pulumi.Output<string | undefined>;
   /** If quorum is lost, opts in to rebuilding the cluster from this host's data. */
   readonly sourceSurvivor: pulumi.Output<string | undefined>;
+  /** If quorum is lost: restore this Quorate backup and its certificates. An ID, or `latest` for the newest state when the directory is written. */
+  readonly backup: pulumi.Output<string | undefined>;
+  /** Like `backup`, for the state at this time, such as `2026-03-01T14:02:00Z`. */
+  readonly at: pulumi.Output<string | undefined>;
+  /** Take only the certificates from this Quorate backup: an ID, or `latest`. */
+  readonly filesFrom: pulumi.Output<string | undefined>;
+  /** The control plane's backup policy, which names the store. Required with `backup`, `at` or `filesFrom`. */
+  readonly backupPolicy: pulumi.Output<pulumi.Unwrap<BackupPolicyArgs> | undefined>;
+  /** The file with the age private key of encrypted backups. Default: QUORATE_AGE_IDENTITY_FILE. */
+  readonly identity: pulumi.Output<string | undefined>;
+  /** Accept a backup whose members are not the inventory's etcd hosts. Default: false. */
+  readonly otherCluster: pulumi.Output<boolean | undefined>;
   /** The site's own `-e @FILE` files, under the kubespray tree or the program's directory. */
   readonly extraVars: pulumi.Output<readonly string[]>;
   /** The kubespray (or tacoplay) tree that will be used. */
@@ -626,6 +659,8 @@ export interface CertificatesArgs {
   readonly names?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** Extra names and IP addresses (SANs) by node name. The node's API server and etcd certificates must include them. */
   readonly nodeNames?: pulumi.Input<Readonly<Record<string, pulumi.Input<readonly pulumi.Input<string>[]>>>>;
+  /** The key IDs of CAs that replace the cluster's CAs on purpose. The refusal `certificates-ca-replaced` prints them. Default: none. */
+  readonly acceptAuthorities?: pulumi.Input<readonly pulumi.Input<string>[]>;
 }
 
 /** The settings of `quorate backup`, `restore`, `undelete` and `salvage`. */
@@ -848,6 +883,8 @@ export interface EtcdSnapshotSourceArgs {
   readonly node?: pulumi.Input<string>;
   /** Rolls back: these clusters are stopped and their data is archived, even if they have a quorum or newer data. Must list every cluster that has data on the nodes. Default: none. */
   readonly replacesClusters?: pulumi.Input<readonly pulumi.Input<string>[]>;
+  /** The CAs that belong to the snapshot, accepted like `certificates.acceptAuthorities`. Default: none. */
+  readonly authorities?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** The highest revision that clients may have seen. The restored cluster starts above it, if etcd can raise revisions. Default: the recorded revision. */
   readonly aboveRevision?: pulumi.Input<number>;
 }

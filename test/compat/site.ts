@@ -5,7 +5,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { parse, stringify } from "yaml";
 import { createDemoProject } from "../../src/cli/demo-project";
-import { digestOf } from "../../src/kubespray/write/earlier-release";
+import { digestOf } from "../../src/kubespray/write/written-recovery";
 
 export const repository = path.resolve(__dirname, "../..");
 export const releasesDirectory = path.join(__dirname, "releases");

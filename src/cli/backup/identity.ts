@@ -2,6 +2,7 @@
 
 import { resolve } from "node:path";
 import type { Command } from "commander";
+import { containsPrivateKey } from "../../backup/private-key";
 import { inputError } from "../../core/errors";
 import { readUserText } from "../../core/user-file";
 import type { CommandContext } from "../context";
@@ -22,7 +23,7 @@ export function withIdentity(command: Command): Command {
 
 /** An error about an invalid argument would quote the key. */
 function refusePrivateKey(given: string): void {
-  if (!/AGE-SECRET-KEY-/i.test(given)) return;
+  if (!containsPrivateKey(given)) return;
   throw inputError("an age private key was given instead of a file name or another argument", {
     hint: "save the key to a file that only you can read, and pass that file with --identity",
   });

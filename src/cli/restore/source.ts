@@ -1,27 +1,21 @@
 // Opens and checks the data that `quorate restore` is asked to restore. Does not contact a node.
 
 import { join, resolve } from "node:path";
-import type { ObjectStore } from "../../backup/object-store";
 import type { PolicyRecord } from "../../backup/policy-record";
 import { openStore } from "../../backup/store/open-store";
-import { namedBackup, openPoint, type PointRequest } from "../../backup/store/point-in-time";
+import { namedBackup, type PointRequest } from "../../backup/store/point-in-time";
 import { listPolicyBackups } from "../../backup/store/repository";
-import { readSnapshotMembers } from "../../backup/store/snapshot-members";
-import { originOf } from "../../backup/store/snapshot-origin";
 import { blockedError, inputError, unsupportedError } from "../../core/errors";
 import type { KeySpace } from "../../etcd-data/key-space";
 import { openSnapshot, verifySnapshotHash } from "../../etcd-data/snapshot";
 import { readIdentities } from "../backup/identity";
-import { parsePoint, parseTime, zonedTimeText } from "../backup/point-option";
+import { zonedTimeText } from "../backup/point-option";
+import { foreignMembers, type OpenedStore, writePoint } from "../backup/point-source";
 import { policyOf } from "../backup/site";
 import { locate } from "../context";
-import type { RestoreOptions } from "./options";
 import type { RestoreSession } from "./session";
 
-export interface OpenedStore {
-  readonly store: ObjectStore;
-  readonly identities: readonly string[];
-}
+export { requestedPoint } from "../backup/point-source";
 
 interface Described {
   /** Completes "Restoring from ...". */
@@ -41,11 +35,6 @@ export interface SnapshotData extends Described {
 }
 
 export type RestoreData = SnapshotData | (Described & { readonly kind: "survivor"; readonly node: string });
-
-/** Returns the point to restore if the source is the store. @throws RecoveryError if the time or the ID is invalid. */
-export function requestedPoint({ at, backup = "latest" }: RestoreOptions, nowMs: number): PointRequest {
-  return at === undefined ? parsePoint(backup, nowMs) : { kind: "time", atMs: parseTime(at, nowMs) };
-}
 
 /** Names the exact time, because a time such as "10m ago" means other data in the next run. */
 export function retryAdvice(point: PointRequest): string {
@@ -102,36 +91,25 @@ async function openFile(session: RestoreSession, given: string): Promise<Snapsho
 
 async function openBackup(session: RestoreSession, request: PointRequest): Promise<SnapshotData> {
   const opened = openPolicyStore(session);
-  const point = await openPoint(opened.store, request, opened.identities);
-  try {
-    const { record } = point;
-    const file = join(session.directory, "snapshot.db");
-    const { sha256, revision } = await point.writeSnapshot(file);
-    const from = revision === record.revision ? `backup ${record.id}` : `backup ${record.id} and the journal`;
-    return {
-      kind: "snapshot",
-      file,
-      sha256,
-      keys: openSnapshot(file),
-      title: `${from} in ${opened.store.location}: the state at ${zonedTimeText(point.atMs)} (revision ${revision})`,
-      key: `backup ${record.clusterId} ${revision}`,
-      warnings: point.warnings,
-      backup: { ...opened, record, isLatest: request.kind === "latest" },
-    };
-  } finally {
-    point.close();
-  }
+  const file = join(session.directory, "snapshot.db");
+  const { record, sha256, revision, title, warnings } = await writePoint(opened, request, file);
+  return {
+    kind: "snapshot",
+    file,
+    sha256,
+    keys: openSnapshot(file),
+    title,
+    key: `backup ${record.clusterId} ${revision}`,
+    warnings,
+    backup: { ...opened, record, isLatest: request.kind === "latest" },
+  };
 }
 
 function requireOwnCluster({ etcd, site }: RestoreSession, { file, keys }: SnapshotData): void {
-  const found = readSnapshotMembers(file);
-  // A salvaged snapshot may list no members.
-  if (found === undefined || found.members.length === 0) return;
-  if (originOf(found, etcd, site.history().lastClusterId) !== "foreign") return;
+  const members = foreignMembers(file, etcd, site.history().lastClusterId);
+  if (members.length === 0) return;
   keys.close();
-  throw blockedError(
-    "the snapshot may be from another cluster: its members are not the declared ones",
-    found.members.map(({ name, peerUrls }) => `it lists ${name} at ${peerUrls.join(", ")}`),
-    { hint: "check the stack and the source; if the machines have new names or addresses, pass --other-cluster" },
-  );
+  throw blockedError("the snapshot may be from another cluster: its members are not the declared ones", members, {
+    hint: "check the stack and the source; if the machines have new names or addresses, pass --other-cluster",
+  });
 }

@@ -7,6 +7,7 @@ import { inputError } from "../../core/errors";
 import { readUserText } from "../../core/user-file";
 import { inventoryFileName } from "../inventory";
 import type { DataSource, EtcdFacts, HostReplacement, KubesprayTree, RecoveryRequest } from "../recovery";
+import { type BackupChoice, decryptedPki, decryptedSnapshot, suppliesSnapshot, usesBackup } from "./backup-choice";
 import { parseFacts } from "./facts-file";
 import { isDirectory } from "./inventory-sources";
 import { readKubesprayTree } from "./kubespray-tree";
@@ -15,7 +16,8 @@ import { readSite } from "./read-site";
 
 /** The options of a recovery: what to recover, from which source, and where to write the result. */
 export interface RecoveryOptions
-  extends Pick<RecoveryRequest, "flavor" | "brokenEtcd" | "brokenControlPlane" | "pkiBackup" | "ansible" | "attempt"> {
+  extends BackupChoice,
+    Pick<RecoveryRequest, "flavor" | "brokenEtcd" | "brokenControlPlane" | "pkiBackup" | "ansible" | "attempt"> {
   /** Base directory for relative paths. If undefined, the working directory is used and messages show paths as the user typed them. */
   readonly baseFolder?: string | undefined;
   /** Files and directories, in the order in which they are merged. */
@@ -61,17 +63,18 @@ export function loadRecoveryOptions(order: RecoveryOptions) {
   const site = readSite(sources, { paths: extraVars, playbookFolder: tree?.directory });
   const inventoryAs = order.inventoryAs ?? join(folder, inventoryFileName(site.inventory.format));
   const { flavor, brokenEtcd, brokenControlPlane, attempt } = order;
+  const snapshot = suppliesSnapshot(order) ? join(folder, decryptedSnapshot) : absolute(order.snapshot);
   const request: RecoveryRequest = {
     flavor,
     brokenEtcd,
     brokenControlPlane,
     attempt,
     replacements: order.replacements ?? [],
-    source: sourceOf(order.sourceSurvivor, absolute(order.snapshot)),
+    source: sourceOf(order.sourceSurvivor, snapshot),
     tree,
     inventoryAs,
     recoveryVarsAs: join(dirname(inventoryAs), "recovery-vars.yml"),
-    pkiBackup: absolute(order.pkiBackup),
+    pkiBackup: absolute(order.pkiBackup) ?? (usesBackup(order) ? join(folder, decryptedPki) : undefined),
     withFollowUp: order.followUp === true,
     ansible: absolute(order.ansible),
   };

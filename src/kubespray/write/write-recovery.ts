@@ -13,10 +13,16 @@ const proofMarker = "<!-- quorate:recovery -->";
 const legacyHeading = "# Proof of the recovery inventory";
 
 /**
- * Writes the recovery files and copies the directories that accompany the original inventory, atomically.
+ * Writes the recovery files and copies the directories that accompany the original inventory, atomically. `addFiles` may write more
+ * files into the temporary directory.
  * @throws RecoveryError "input" if the directory exists and is not an earlier recovery.
  */
-export function writeRecovery(directory: string, files: readonly RenderedFile[], { copies = [] }: Site): void {
+export function writeRecovery(
+  directory: string,
+  files: readonly RenderedFile[],
+  { copies = [] }: Site,
+  addFiles?: (temporary: string) => void,
+): void {
   const target = resolve(directory);
   checkOutputDirectory(target);
   mkdirSync(dirname(target), { recursive: true });
@@ -28,8 +34,10 @@ export function writeRecovery(directory: string, files: readonly RenderedFile[],
         cpSync(from, join(temporary, to), { recursive: true, dereference: true, preserveTimestamps: true });
     }
     for (const file of files) {
+      mkdirSync(dirname(join(temporary, file.path)), { recursive: true });
       writeFileSync(join(temporary, file.path), file.text, { mode: file.isExecutable ? 0o700 : 0o600 });
     }
+    addFiles?.(temporary);
     const old = `${temporary}-old`;
     const isReplaced = existsSync(target);
     if (isReplaced) renameSync(target, old);

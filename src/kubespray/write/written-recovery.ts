@@ -1,13 +1,29 @@
 // Compares a recovery directory with the files that quorate would write now, to find missing, edited or invalid files.
 
+import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { checkWrittenInventory } from "../prove/recovery";
 import type { LoadedRecoveryOptions } from "../read/recovery-options";
-import type { RecoveryResult } from "../recovery";
+import type { RecoveryResult, RenderedFile } from "../recovery";
 
 /** Maps each file name or violation code to its problem. Empty if the recovery directory is still valid. */
 export type Unproven = Readonly<Record<string, string>>;
+
+/** Returns the SHA-256 of a recovery's files. Pass the files in the order in which Quorate generates them. */
+export function digestOf(files: readonly Pick<RenderedFile, "path" | "text">[]): string {
+  const texts = files.map(({ path, text }) => [path, text]);
+  return createHash("sha256").update(JSON.stringify(texts)).digest("hex");
+}
+
+const preflight = "preflight.yml";
+
+/** Returns the known safety defect of a directory's scripts. Releases that wrote no preflight.yml have this defect. */
+export function findSafetyDefect(directory: string): string | undefined {
+  const has = (name: string): boolean => existsSync(join(directory, name));
+  if (!has("prepare.yml") || has(preflight) || has("finished")) return undefined;
+  return "prepare.yml stops etcd without checking the live hosts first, so a wrong host name can cause the loss of quorum";
+}
 
 /**
  * Compares the output directory with a newly derived recovery. The inventory may be edited manually if it still meets every rule.
@@ -22,7 +38,9 @@ export function diffWrittenRecovery(order: LoadedRecoveryOptions, result: Recove
   for (const { path, text } of result.files) {
     const full = join(order.folder, path);
     const written = existsSync(full) ? readFileSync(full, "utf8") : undefined;
-    if (written === undefined) unproven[path] = "is missing";
+    const defect = path === preflight ? findSafetyDefect(order.folder) : undefined;
+    if (defect !== undefined) unproven[path] = `is missing: ${defect}`;
+    else if (written === undefined) unproven[path] = "is missing";
     else if (written !== text) {
       const isInventory = path === "hosts.ini" || path === "hosts.yml";
       const violations = isInventory ? checkWrittenInventory(site, request, facts, written) : undefined;

@@ -2,6 +2,7 @@
 // and every command must keep its exit code and JSON fields.
 
 import { spawnSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
 import { openWorldFile } from "../../../src/simulator";
@@ -15,6 +16,8 @@ for (const release of releases) {
     let site: Site;
     before(() => {
       site = copySite(release);
+      // An unused recovery of these releases is drift, because it is unsafe. test/compat/recovery-directory.test.ts covers that.
+      for (const marker of ["started", "finished"]) writeFileSync(site.path(`recovery/${marker}`), "");
     });
     after(() => site.remove());
 

@@ -1,0 +1,46 @@
+// Chooses a backup or a time, writes its data as a snapshot, and checks its cluster. `restore` and the kubespray recovery share this.
+
+import type { ObjectStore } from "../../backup/object-store";
+import { openPoint, type PointRequest } from "../../backup/store/point-in-time";
+import { readSnapshotMembers } from "../../backup/store/snapshot-members";
+import { originOf } from "../../backup/store/snapshot-origin";
+import type { EtcdDeclaration } from "../../etcd/declaration";
+import type { MemberId } from "../../etcd/member-id";
+import { parsePoint, parseTime, zonedTimeText } from "./point-option";
+
+export interface OpenedStore {
+  readonly store: ObjectStore;
+  readonly identities: readonly string[];
+}
+
+interface PointOptions {
+  readonly backup?: string | undefined;
+  readonly at?: string | undefined;
+}
+
+/** Returns the point to restore if the source is the store. @throws RecoveryError if the time or the ID is invalid. */
+export function requestedPoint({ at, backup = "latest" }: PointOptions, nowMs: number): PointRequest {
+  return at === undefined ? parsePoint(backup, nowMs) : { kind: "time", atMs: parseTime(at, nowMs) };
+}
+
+/** Writes the requested state to a snapshot file. The returned `title` names the backup and the time. */
+export async function writePoint({ store, identities }: OpenedStore, request: PointRequest, file: string) {
+  const point = await openPoint(store, request, identities);
+  try {
+    const { record, atMs, warnings } = point;
+    const { sha256, revision } = point.writeSnapshot(file);
+    const from = revision === record.revision ? `backup ${record.id}` : `backup ${record.id} and the journal`;
+    const title = `${from} in ${store.location}: the state at ${zonedTimeText(atMs)} (revision ${revision})`;
+    return { record, atMs, warnings, sha256, revision, title };
+  } finally {
+    point.close();
+  }
+}
+
+/** Describes each member of a snapshot that may be from another cluster. Empty for a snapshot of this cluster. */
+export function foreignMembers(file: string, etcd: EtcdDeclaration, clusterId?: MemberId): readonly string[] {
+  const found = readSnapshotMembers(file);
+  if (found === undefined || originOf(found, etcd, clusterId) !== "foreign") return [];
+  // A salvaged snapshot may list no members, and is then accepted.
+  return found.members.map(({ name, peerUrls }) => `it lists ${name} at ${peerUrls.join(", ")}`);
+}
