@@ -15,6 +15,8 @@ const authoritySchema = z.object({
     .describe("Path of the key for the file's first certificate. If absent, this CA cannot sign on this node."),
   subject: z.string().describe("In openssl format, such as /CN=kubernetes."),
   fingerprints,
+  keyIds: z.array(z.string()).optional().describe("SHA-256 of each certificate's public key, as sha256:HEX."),
+  notBeforeSeconds: seconds.optional(),
   notAfterSeconds: seconds,
 });
 
@@ -56,3 +58,8 @@ export type ObservedCertificate = z.infer<typeof certificateSchema>;
 export function sharesFingerprint(left: readonly string[], right: readonly string[]): boolean {
   return left.some((fingerprint) => right.includes(fingerprint));
 }
+
+/** The key IDs of the cluster's CAs, by path. */
+export const recordedCasSchema = z.record(z.string(), z.array(z.string()));
+
+export type RecordedCas = z.infer<typeof recordedCasSchema>;

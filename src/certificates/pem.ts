@@ -1,6 +1,6 @@
 // The only certificate parser. Converts PEM text or probe output into the facts that rules.ts checks.
 
-import { createPublicKey, type KeyObject, X509Certificate } from "node:crypto";
+import { createHash, createPublicKey, type KeyObject, X509Certificate } from "node:crypto";
 import type { ObservedCertificate } from "./observation";
 
 /** Matches each PEM certificate in a string, including its marker lines. */
@@ -83,6 +83,17 @@ export function factsOf(certificate: X509Certificate): CertificateFacts {
     notBeforeSeconds: Math.floor(Date.parse(certificate.validFrom) / 1000),
     notAfterSeconds: Math.floor(Date.parse(certificate.validTo) / 1000),
   };
+}
+
+/** Identifies a CA by its public key, as kubeadm's --discovery-token-ca-cert-hash does. A renewal with the same key keeps the ID. */
+export function keyIdOf(certificate: X509Certificate): string {
+  const idOf = (bytes: Buffer) => `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
+  try {
+    return idOf(certificate.publicKey.export({ type: "spki", format: "der" }));
+  } catch {
+    // The key is damaged, or its algorithm is not supported.
+    return idOf(certificate.raw);
+  }
 }
 
 /** Returns the CN of the subject, if it has one. */

@@ -120,3 +120,16 @@ export function checkKey(
   if (publicKey === undefined) return { kind: "key-unreadable", keyPath: key.path };
   return certificate.publicKey.equals(publicKey) ? undefined : { kind: "key-mismatch", keyPath: key.path };
 }
+
+/** Checks whether a file has the name that kubeadm or kubespray gives to one of the cluster's own CAs. */
+export function isCaCertificatePath(path: string): boolean {
+  return /\/(front-proxy-|etcd-)?ca\.(crt|pem)$/.test(path);
+}
+
+/** Checks whether a certificate is older than the CA that has its issuer's name. If that CA did not sign it, the CA was replaced. */
+export function predatesCa(
+  certificate: { readonly issuer: string; readonly notBeforeSeconds: number },
+  ca: { readonly subject: string; readonly notBeforeSeconds?: number | undefined },
+): boolean {
+  return certificate.issuer === ca.subject && certificate.notBeforeSeconds < (ca.notBeforeSeconds ?? 0);
+}

@@ -82,6 +82,19 @@ export const controlPlaneReasons = {
     avoid:
       "Do not assume that a node has the right CA because its control plane is running. A new, empty cluster also looks healthy.",
   },
+  "certificates-ca-replaced": {
+    meaning:
+      "A CA on the node is not the cluster's earlier CA. Quorate signs nothing with it, and changes neither the node nor etcd.",
+    cause: "The certificate directory was removed and kubeadm created new CAs, or a CA was rotated on purpose.",
+    act: "Put the old CA back from a backup that is older than the change. For a backup stack, run `quorate restore-pki` with `--replace-authorities`. For a backup policy, extract the node's archive from `snapshots/ID` in the store: `age --decrypt -i KEY files-NODE.tar.gz.age | ssh root@HOST tar -xzp --backup=numbered -C / etc/kubernetes/pki` (kubespray: `etc/kubernetes/ssl etc/ssl/etcd`). Reboot the node if a component has started with the new CA. Then run `quorate up`. If etcd's data is lost too, run `quorate restore --files replace` instead. If the change was deliberate, declare the printed key IDs in `certificates.acceptAuthorities`.",
+    avoid: "Do not renew the kubeconfigs with an accidental CA. The workers and your users trust only the old CA.",
+  },
+  "restore-ca-in-use": {
+    meaning:
+      "A restore would replace the CA under a running etcd member that it cannot stop first. No file is written.",
+    cause: "Another member does not respond or could not be queried, so the restore cannot be planned to its end.",
+    act: "Fix the other blockers, or stop etcd on every node. Then run the same command again.",
+  },
   "machine-not-prepared": {
     meaning:
       "A new machine is not ready to be a control-plane node. No keys are copied to it, and no etcd member is changed.",

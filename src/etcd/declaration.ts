@@ -81,6 +81,12 @@ const restoreSource = z.discriminatedUnion("kind", [
         .describe(
           "Rolls back: these clusters are stopped and their data is archived, even if they have a quorum or newer data. Must list every cluster that has data on the nodes. Default: none.",
         ),
+      authorities: z
+        .array(z.string().min(1))
+        .optional()
+        .describe(
+          "The CAs that belong to the snapshot, accepted like `certificates.acceptAuthorities`. Default: none.",
+        ),
       aboveRevision: z
         .number()
         .int()

@@ -40,7 +40,7 @@ export function controlPlaneOutputs(inputs: JsonObject, seen: SeenControlPlane):
   return {
     ...inputs,
     status: Object.fromEntries(status),
-    ...knownFields({ lastApplied: seen.floor.lastApplied }),
+    ...knownFields({ lastApplied: seen.floor.lastApplied, lastAuthorities: seen.floor.lastAuthorities }),
     ...(etcd === undefined ? {} : { etcdVerdict: etcd.clusterState.kind, ...etcdStateOutputs(seen.floor) }),
   };
 }

@@ -3,6 +3,7 @@
 
 import { z } from "zod";
 import { backupSchema } from "../backup/backup";
+import { recordedCasSchema } from "../certificates/observation";
 import { controlPlaneSchema } from "../control-plane/declaration";
 import { lastAppliedSchema } from "../nodes/live-change";
 import { boshDeploymentSchema } from "./bosh-declaration";
@@ -61,6 +62,9 @@ export const declaredResources = {
     outputs: z.strictObject({
       status: statusOfNodes,
       lastApplied,
+      lastAuthorities: recordedCasSchema
+        .optional()
+        .describe("The key IDs of the CAs as of the last up, by path. Set only if certificates are declared."),
       etcdVerdict: z
         .string()
         .optional()

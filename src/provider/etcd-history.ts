@@ -7,6 +7,7 @@ import {
   retireStoredSnapshots,
   storedSnapshotsDirectory,
 } from "../backup/store/stored-snapshots";
+import { recordedCasSchema } from "../certificates/observation";
 import type { Plan } from "../control-plane/control-plane-plan";
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";
 import type { RecordedState, StoredSnapshots } from "../control-plane/plan/history";
@@ -18,7 +19,8 @@ import { lastAppliedSchema } from "../nodes/live-change";
 /** Returns the state that the last create or update recorded. */
 export function recordedState(outputs: JsonObject): RecordedState {
   const lastApplied = lastAppliedSchema.safeParse(outputs.lastApplied).data;
-  return { ...recordedEtcdState(outputs), ...knownFields({ lastApplied }) };
+  const lastAuthorities = recordedCasSchema.safeParse(outputs.lastAuthorities).data;
+  return { ...recordedEtcdState(outputs), ...knownFields({ lastApplied, lastAuthorities }) };
 }
 
 export function recordedEtcdState(outputs: JsonObject): RecordedState {

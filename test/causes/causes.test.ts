@@ -434,6 +434,18 @@ describe("certificate causes", () => {
     expectOnly(shown(nameless.certificate, nameless.publicKey, time), "certificate-name-missing", ["10.0.0.10"]);
   });
 
+  it("advise putting the old CA back if the CA is newer than the certificate that it rejects", async () => {
+    const { certificate, publicKey } = own.sign("etcd", "IP:10.0.0.10");
+    // Validity dates have a resolution of one second.
+    await new Promise((resolve) => setTimeout(resolve, 1100));
+    own.close();
+    own = new TestCa("etcd-ca");
+    const host = seen({ hostName: "cp-0", kubeletNodeName: "cp-0", timeSeconds: Math.floor(Date.now() / 1000) + 60 });
+    const [found] = shown(certificate, publicKey, { host });
+    expect(found?.nextStep).to.contain("certificates-ca-replaced");
+    expectWording([found?.cause ?? "", found?.nextStep ?? ""]);
+  });
+
   it("blame the flag, not the certificate, if kubeadm's CA for that flag has signed it", () => {
     const { certificate, publicKey } = other.sign("etcd", "IP:10.0.0.10");
     const certificates = [

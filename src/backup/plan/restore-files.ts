@@ -2,6 +2,7 @@
 // renewed its certificates or changed its settings since the backup.
 
 import { posix } from "node:path";
+import { isCaCertificatePath } from "../../certificates/rules";
 import type { DeliverPkiStep } from "../../certificates/steps/deliver-pki";
 import type { Plan } from "../../control-plane/control-plane-plan";
 import { type EtcdNodeView, observedViews } from "../../etcd/assessment";
@@ -74,7 +75,11 @@ function linkTarget(listing: ArchiveListing, path: string): string | undefined {
 }
 
 const isCaKey = (path: string): boolean => /^(.*-)?ca(\.key|-key\.pem)$/.test(posix.basename(path));
-const replacesCa = ({ replaced }: FilePlan): boolean => replaced.some(isCaKey);
+
+/** Checks whether a CA is replaced. A node may have only the CA's certificate. */
+export function replacesCa({ replaced }: FilePlan): boolean {
+  return replaced.some((path) => isCaKey(path) || isCaCertificatePath(path));
+}
 
 /** Returns the CA keys that would stay although they differ. The restored cluster's workers and clients trust only the backup's CAs. */
 export function keptCaKeys({ kept }: FilePlan): readonly string[] {

@@ -1,6 +1,8 @@
 // Detects certificates that are not signed by the CA that is used to verify them.
 
 import { describeFault } from "../../certificates/fault-text";
+import { factsOf } from "../../certificates/pem";
+import { predatesCa } from "../../certificates/rules";
 import type { Cause } from "../cause";
 import type { NodeFacts } from "../node-facts";
 import { renewalAdvice } from "./expired";
@@ -26,17 +28,32 @@ export const authorityOther: Cause = {
     }));
     const reported = new Set(foreignCas.map(({ path }) => path));
     const wrongFlags = findWrongFlags(node);
+    const replaced = findReplacedCa(node);
     const certificateFindings = certificateUses(node).flatMap((use) => {
       const { about, path, certificate, authority } = use;
       if (authority === undefined || !isRejected(use) || reported.has(authority.path)) return [];
       if (wrongFlags.some(({ rejected }) => rejected.includes(use))) return [];
       const cause = `${path} ${describeFault({ kind: "wrong-issuer", caPath: authority.path })}, which is used to verify it`;
       const evidence = `issuer: ${certificate.issuer.replaceAll("\n", ", ")}`;
-      return [{ about, path, cause, evidence, nextStep: renewalAdvice(path) }];
+      if (replaced?.issuer !== certificate.issuer)
+        return [{ about, path, cause, evidence, nextStep: renewalAdvice(path) }];
+      const nextStep = `put the old CA back: see \`quorate explain certificates-ca-replaced\`; only if the new CA is the right one, ${renewalAdvice(path)}`;
+      return [
+        { about, path, cause: `${cause}; the CA in ${replaced.path} seems to have been replaced`, evidence, nextStep },
+      ];
     });
     return [...caFindings, ...certificateFindings];
   },
 };
+
+/** Returns a CA that is newer than a certificate that it should have signed. */
+function findReplacedCa(node: NodeFacts) {
+  for (const { certificate, authority } of certificateUses(node).filter(isRejected)) {
+    if (authority?.certificates.some((ca) => predatesCa(factsOf(certificate), factsOf(ca))))
+      return { path: authority.path, issuer: certificate.issuer };
+  }
+  return undefined;
+}
 
 /** Returns the CAs of this node that no other node has, if two other nodes share a different CA at the same path. */
 function findForeignCas(node: NodeFacts, peers: readonly NodeFacts[]) {

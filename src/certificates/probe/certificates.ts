@@ -3,7 +3,7 @@
 
 import type { X509Certificate } from "node:crypto";
 import type { CertificatesObservation, ObservedCa, ObservedCertificate } from "../observation";
-import { factsOf, readCertificates } from "../pem";
+import { factsOf, keyIdOf, readCertificates } from "../pem";
 import { checkKey, isSignedBy } from "../rules";
 
 /** The parsed probe output. */
@@ -89,12 +89,14 @@ export function describeCertificates(files: CertificateFiles): CertificatesObser
     authorities: authorities.map(({ path, certificates }): ObservedCa => {
       const [first] = certificates;
       const { keyPath, isPair } = keyOf(path, first);
-      const { subject, notAfterSeconds } = factsOf(first);
+      const { subject, notBeforeSeconds, notAfterSeconds } = factsOf(first);
       return {
         path,
         ...(isPair === true ? { keyPath } : {}),
         subject,
         fingerprints: certificates.map(({ fingerprint256 }) => fingerprint256),
+        keyIds: certificates.map(keyIdOf),
+        notBeforeSeconds,
         notAfterSeconds,
       };
     }),

@@ -15,6 +15,8 @@ import {
 import { encryptionConfigIn, encryptionKeysIn, readArchive } from "../../backup/store/file-archive";
 import { fetchBackupFile } from "../../backup/store/repository";
 import { listArchive } from "../../backup/store/restore-archive";
+import { keyIdOf, readCertificates } from "../../certificates/pem";
+import { isCaCertificatePath } from "../../certificates/rules";
 import type { DeliverPkiStep } from "../../certificates/steps/deliver-pki";
 import { countText } from "../../core/count";
 import { blockedError, convergenceError } from "../../core/errors";
@@ -32,10 +34,12 @@ export interface FileComparison {
   readonly nodes: readonly NodeFiles[];
   /** The keys for encryption at rest in the backup and on the nodes. */
   readonly encryptionKeys: EncryptionKeys;
+  /** The key IDs of the CAs in the backup. */
+  readonly authorities: readonly string[];
   readonly warnings: readonly string[];
 }
 
-export const noFiles: FileComparison = { nodes: [], encryptionKeys: [], warnings: [] };
+export const noFiles: FileComparison = { nodes: [], encryptionKeys: [], authorities: [], warnings: [] };
 
 /** @throws RecoveryError "blocked" if a node would keep another CA, or an encryption configuration that cannot read the backup. */
 export async function compareFiles(
@@ -63,6 +67,7 @@ export async function compareFiles(
   return {
     nodes: found.map(({ files }) => files),
     encryptionKeys: found.flatMap(({ backupKeys, finalKeys }) => [...backupKeys, ...finalKeys]),
+    authorities: [...new Set(found.flatMap(({ authorities }) => authorities))],
     warnings: [
       ...unarchived.map((node) => `The backup has no files of ${node}.`),
       ...unreadable.map(
@@ -102,7 +107,10 @@ async function compareNode(
   const keptConfig = keptPath === undefined ? undefined : (await readArchive(nodeTar)).get(keptPath);
   const final = config && keptConfig ? new Map([...contents, [config.path, keptConfig]]) : contents;
   const files: NodeFiles = { node, ...plan, step };
-  return { files, backupKeys: encryptionKeysIn(contents), finalKeys: encryptionKeysIn(final) };
+  const authorities = [...contents]
+    .filter(([path]) => isCaCertificatePath(path))
+    .flatMap(([, content]) => readCertificates(content.toString()).map(keyIdOf));
+  return { files, authorities, backupKeys: encryptionKeysIn(contents), finalKeys: encryptionKeysIn(final) };
 }
 
 /** Downloads the paths that exist on the node into `tarFile`. Changes nothing on the node. */

@@ -4,16 +4,17 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { privateDirectory } from "../../adapters/private-directory";
-import { pauseBeforeFiles, restartsAfterFiles, stopsBeforeFiles } from "../../backup/plan/restore-files";
+import { pauseBeforeFiles, restartsAfterFiles } from "../../backup/plan/restore-files";
+import { checkBeforeFiles } from "../../backup/plan/restore-preflight";
 import { hasRestoredData, whyNotRestored, withRestore } from "../../backup/plan/restore-request";
 import { withRetiredNodes } from "../../control-plane/change-members";
-import type { Plan } from "../../control-plane/control-plane-plan";
+import type { Blocker } from "../../control-plane/control-plane-plan";
 import { observeSkippingHashes } from "../../control-plane/converge/round";
 import { overrideProbeTimeout } from "../../control-plane/declaration";
 import { planOnce } from "../../control-plane/plan/planner";
 import { renderStepLine } from "../../control-plane/text/plan-text";
 import { blockedError, inputError, isRecoveryError } from "../../core/errors";
-import { errorText } from "../../core/finding-text";
+import { errorText, renderBlocker, withNextStep } from "../../core/finding-text";
 import { printable } from "../../core/printable";
 import { readState } from "../../engine/file-backend";
 import { createStack, findStack, passphraseFor } from "../../engine/stack";
@@ -28,7 +29,7 @@ import { groupChanges } from "../../objects/diff-summary";
 import { renderRestoreCost } from "../../objects/text/diff-text";
 import { openNodes } from "../../provider/open-nodes";
 import { type RunResult, runResult } from "../../reports/run-result";
-import { exitCodes } from "../../reports/text/verdict";
+import { exitCodeOfBlockers, exitCodes } from "../../reports/text/verdict";
 import { findSite } from "../backup/site";
 import { type CommandContext, confirm, locate, renderResult, requireConsent } from "../context";
 import { checkWritable } from "../engine/run-log";
@@ -121,12 +122,9 @@ async function restoreFrom(opened: RestoreSession, source: RestoreData): Promise
   if (advice.length > 0) print(...advice, "");
 
   const knownRevisions = [stored, cost.diff?.fromRevision].filter((revision) => revision !== undefined);
-  const declared = declare(session, named.name, source, knownRevisions);
-  const plan = planOnce({
-    controlPlane: withRestore(site.controlPlane, declared),
-    observations,
-    history: site.history(),
-  });
+  const declared = declare(session, named.name, source, knownRevisions, files.authorities);
+  const input = { controlPlane: withRestore(site.controlPlane, declared), observations, history: site.history() };
+  const plan = planOnce(input);
   const needless = isUnderWay ? undefined : whyNotRestored(plan);
   if (needless !== undefined) {
     const rollBack = source.kind === "snapshot" ? "; to discard the current data, add --roll-back" : "";
@@ -139,7 +137,8 @@ async function restoreFrom(opened: RestoreSession, source: RestoreData): Promise
     });
   }
   if (options.rollBack === true && !isUnderWay) requireCopy(session, cost);
-  if (files.nodes.some(({ replaced }) => replaced.length > 0)) requireAcceptedSource(plan);
+  const { blockers, stops } = checkBeforeFiles(input, plan, files.nodes);
+  if (blockers.length > 0) return refused(session, blockers);
 
   const details = {
     restore: { name: named.name, source: source.title, isResumed: named.isResumed },
@@ -148,7 +147,6 @@ async function restoreFrom(opened: RestoreSession, source: RestoreData): Promise
     warnings: [...warnings, ...advice, ...files.warnings],
   };
   const changed = files.nodes.flatMap(({ step }) => step ?? []);
-  const stops = stopsBeforeFiles(plan, files.nodes);
   const pauses = changed
     .filter(({ node }) => !stops.some((stop) => stop.node === node && stop.kind === "etcdStopMember"))
     .flatMap(({ node }) => pauseBeforeFiles(plan, session.views, node) ?? []);
@@ -186,6 +184,7 @@ function declare(
   name: string,
   source: RestoreData,
   knownRevisions: readonly number[] = [],
+  authorities: readonly string[] = [],
 ): EtcdRestore {
   if (source.kind === "survivor") return { name, source: { kind: "survivor", node: source.node } };
   const { file, sha256, keys } = source;
@@ -194,14 +193,20 @@ function declare(
   const rollBack = session.options.rollBack === true && {
     replacesClusters: heldClusters(observedViews(session.views)).toSorted(),
   };
-  return { name, source: { kind: "snapshot", file, sha256, revision: keys.revision, aboveRevision, ...rollBack } };
+  const snapshot = { kind: "snapshot", file, sha256, revision: keys.revision, aboveRevision } as const;
+  return { name, source: { ...snapshot, authorities: [...authorities], ...rollBack } };
 }
 
-/** Refuses to replace files for a restore that would then be refused. The nodes' own data needs their own files. */
-function requireAcceptedSource({ blockers }: Plan): void {
-  const problems = blockers.filter(({ reason }) => reason === "etcd-restore-source").map(({ message }) => message);
-  if (problems.length === 0) return;
-  throw blockedError("the restore would discard data; no file was replaced", problems, { hint: rollBackHint });
+/** Reports the blockers that were found before the first file was written. */
+function refused({ context, options }: RestoreSession, blockers: readonly Blocker[]): RunResult {
+  const discardsData = options.rollBack !== true && blockers.some(({ reason }) => reason === "etcd-restore-source");
+  const message = `the restore ${discardsData ? "would discard data" : "could not finish"}; no file was replaced`;
+  const hint = discardsData ? rollBackHint : "fix the problems above, then run the same command again";
+  const lines = [...blockers.map((blocker) => renderBlocker(blocker)), withNextStep(`refused: ${message}`, hint)];
+  if (options.json !== true) context.stderr.write(`${printable(lines.join("\n"))}\n`);
+  const problems = blockers.map((blocker) => blocker.message);
+  const result = resultOfError("restore", blockedError(message, problems, { hint }), exitCodeOfBlockers(blockers));
+  return runResult({ ...result, blockers });
 }
 
 /** Refuses to discard a serving cluster of which there is no copy on this machine. */

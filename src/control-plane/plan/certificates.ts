@@ -5,6 +5,7 @@
 
 import { isRejected } from "../../certificates/fault";
 import { describeFault } from "../../certificates/fault-text";
+import type { RecordedCas } from "../../certificates/observation";
 import { findDisputedCas, findForeignCas, withCopiedCas } from "../../certificates/plan/ca-comparison";
 import { findMissingCertificates } from "../../certificates/plan/missing";
 import { type FaultyCertificate, findExpiringCas, findFaultyCertificates } from "../../certificates/plan/renewals";
@@ -24,6 +25,7 @@ import { certificateBlockers, disputedCaBlockers, lostCaBlocker } from "./certif
 import { identityOf, isApiServerStopped, moveOf, peersOf, serviceNamesOf } from "./certificate-names";
 import { describeForeign, planCaCopy } from "./copy-cas";
 import { checkNewMachine } from "./new-machine";
+import { findReplacedCas, replacedCaBlocker } from "./replaced-cas";
 
 export interface CertificatePlan {
   readonly drifts: readonly NodeDrift[];
@@ -38,6 +40,7 @@ export function planCertificates(
   controlPlane: ControlPlaneDeclaration,
   name: string,
   observations: readonly NodeObservation[],
+  recorded?: RecordedCas,
 ): CertificatePlan | undefined {
   const { certificates: declared } = controlPlane;
   const node = observedNode(observations, name);
@@ -50,6 +53,24 @@ export function planCertificates(
     ({ isMissing, right }) => isMissing || checkValidity(right, nowSeconds) === undefined,
   );
   const judged = withCopiedCas(seen, foreign);
+  const disputed = disputedCaBlockers(name, findDisputedCas(judged, peers));
+  const replaced = findReplacedCas(judged.authorities, controlPlane, observations, recorded);
+  if (replaced.length > 0) {
+    // If only the peers have the new CA, they are reported, and this node keeps the old CA.
+    const own = replaced.filter(({ path }) => !foreign.some((ca) => ca.path === path));
+    return {
+      drifts: own.map(({ path }) => ({
+        kind: "certificate",
+        node: name,
+        path,
+        fault: "was replaced",
+        isRefused: true,
+      })),
+      steps: [],
+      blockers: own.length === 0 ? [] : [replacedCaBlocker(controlPlane, name, own), ...disputed],
+      isMemberRefused: false,
+    };
+  }
   const self = identityOf(controlPlane, name, observations);
   const moves = Object.keys(controlPlane.etcd?.members ?? {}).flatMap((node) => moveOf(controlPlane, node) ?? []);
   const serviceNames = serviceNamesOf(controlPlane, name);
@@ -105,7 +126,7 @@ export function planCertificates(
     ],
     blockers: [
       ...certificateBlockers(name, faulty),
-      ...disputedCaBlockers(name, findDisputedCas(judged, peers)),
+      ...disputed,
       ...(judged.authorities.length === 0 && isApiServerStopped(controlPlane, node) ? [lostCaBlocker(name)] : []),
     ],
     isMemberRefused: ofEtcd.some(({ fault, remedy }) => isRejected(fault) && isSignable(remedy)),

@@ -3,7 +3,6 @@
 
 import { type Finding, fault } from "../../core/finding";
 import { mapValues } from "../../core/json";
-import type { EtcdHistory } from "../../etcd/assessment";
 import type { NodeDeclaration } from "../../nodes/declaration";
 import type { NodeDrift } from "../../nodes/drift";
 import { type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
@@ -20,6 +19,7 @@ import { checkEtcdBoot } from "./boot-guard";
 import { type CertificatePlan, isEtcdRenewal, planCertificates } from "./certificates";
 import { afterRenewal, type EtcdGuard, type EtcdPlanner, guardEtcd, joinEtcd, noHistory, unreadyNodes } from "./etcd";
 import { revivesKubelet } from "./harmless-steps";
+import type { History } from "./history";
 import { applyLockRules, applyNodeRules, applyQuorumRules, applyRenewalRules } from "./holds/apply";
 import { moveBlockers } from "./moved-machine";
 import { needsContainers } from "./needs-containers";
@@ -37,7 +37,7 @@ type NodePlan = Omit<Plan, "etcd"> & { readonly node: string };
 export function planControlPlane(
   controlPlane: ControlPlaneDeclaration,
   observed: readonly NodeObservation[],
-  history: EtcdHistory = noHistory,
+  history: History = noHistory,
   makeEtcdPlan?: EtcdPlanner,
 ): Plan {
   const observations = withoutRetired(controlPlane, observed);
@@ -47,7 +47,7 @@ export function planControlPlane(
     return node === undefined ? [] : diffNode(node, declared, controlPlane.containerStartTimeoutSeconds);
   });
   const renewals = mapValues(controlPlane.nodes, (_declared, name) =>
-    planCertificates(controlPlane, name, observations),
+    planCertificates(controlPlane, name, observations, history.lastAuthorities),
   );
   const machines = mapValues(controlPlane.nodes, (_declared, name) =>
     checkNewMachine(controlPlane, name, observations),

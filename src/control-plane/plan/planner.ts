@@ -21,6 +21,7 @@ import { applyScopeRules } from "./holds/apply";
 import type { DeclaredPart } from "./holds/facts";
 import { withNextActions } from "./next-actions";
 import { narrowReports } from "./partial-plans";
+import { recordCas } from "./replaced-cas";
 import { withoutRetired } from "./retirement";
 import { reportTimeouts } from "./timeouts";
 
@@ -94,7 +95,8 @@ export class Planner {
   /** Returns what to record in the stack's state after the run's last plan. */
   settle(plan: Plan): RecordedState {
     const lastApplied = recordApplied(this.known.lastApplied, this.options.controlPlane, this.lastObservations);
-    return { ...this.settleEtcd(plan), ...knownFields({ lastApplied }) };
+    const lastAuthorities = recordCas(this.options.controlPlane, this.lastObservations, this.known.lastAuthorities);
+    return { ...this.settleEtcd(plan), ...knownFields({ lastApplied, lastAuthorities }) };
   }
 
   private settleEtcd(plan: Plan): RecordedState {

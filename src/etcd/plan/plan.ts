@@ -14,6 +14,7 @@ import { pauseBlocker, planPauses } from "./pause-before-start";
 import { awaitPendingRestarts } from "./pending-restarts";
 import { type PlanPart, refuse } from "./plan-part";
 import { expiredCertificateBlocker } from "./preflight";
+import { restoreQuorum } from "./restore-quorum";
 import { withRetiredVoters } from "./retired-voters";
 import { asChain } from "./step-condition";
 import { requireEtcdctl } from "./tools";
@@ -21,15 +22,27 @@ import { afterUpgradeSnapshot } from "./upgrade";
 import { planWithQuorum } from "./with-quorum";
 import { type MembersPlan, planWithoutQuorum } from "./without-quorum";
 
-/** Returns etcd's steps and blockers, and the members that must not be started in the meantime. */
-export function planEtcd(given: EtcdPlanInput): EtcdPlan {
+function assess(given: EtcdPlanInput): Planning {
   const repairSeveral = given.repairSeveral || isRejoinAccepted(given);
   const merged = withRetiredVoters(given);
   // Ties between nodes are broken by name, whatever order the probes finished in.
   const views = [...merged.views].sort((a, b) => (a.node < b.node ? -1 : 1));
   const input = { ...merged, repairSeveral, views: discardMisroutedAnswers(merged.etcd, views) };
   const assessment = assessEtcd(input.etcd, input.views, input.history, input.definitionDrifts);
-  const planning = planningOf(input, assessment);
+  return planningOf(input, assessment);
+}
+
+/** Returns the blockers of the declared restore, even if the cluster's state keeps `planEtcd` from planning it yet. */
+export function checkRestore(given: EtcdPlanInput): readonly EtcdBlocker[] {
+  const planning = assess(given);
+  const { restore } = planning.input.etcd;
+  return restore === undefined ? [] : requireEtcdctl(planning, restoreQuorum(planning, restore)).blockers;
+}
+
+/** Returns etcd's steps and blockers, and the members that must not be started in the meantime. */
+export function planEtcd(given: EtcdPlanInput): EtcdPlan {
+  const planning = assess(given);
+  const { input, assessment } = planning;
   const { clusterState, quorum } = assessment;
   const planned = planMembers(planning);
   const part = withTimeoutBlockers(planning, requireEtcdctl(planning, withFailedStarts(planning, planned)));

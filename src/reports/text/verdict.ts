@@ -88,11 +88,16 @@ export function verdictOfStateRemoval(outcome: RunOutcome): Pick<RunResult, "ver
   return { verdict: sentence(`${what}; ${untouched}`), exitCode: exitCodes.asWanted };
 }
 
+/** Returns the exit code of a run that has at least one blocker. */
+export function exitCodeOfBlockers(blockers: RunResult["blockers"]): number {
+  if (blockers.some(isUnreachableBlocker)) return exitCodes.unreachable;
+  return blockers.every(isTimeout) ? exitCodes.timedOut : exitCodes.blocked;
+}
+
 function exitCodeOf(outcome: RunOutcome): number {
   const { isPreview, hasSucceeded, hasChanges, expectsNoChanges, findings, steps, messages, nodes } = outcome;
   const blockers = outcome.blockers.filter((blocker) => !isShellDeniedBlocker(blocker));
-  if (blockers.some(isUnreachableBlocker)) return exitCodes.unreachable;
-  if (blockers.length > 0) return blockers.every(isTimeout) ? exitCodes.timedOut : exitCodes.blocked;
+  if (blockers.length > 0) return exitCodeOfBlockers(blockers);
   const hasFaults = findings.some(({ severity }) => severity === "fault");
   const hasErrors =
     steps.some(({ outcome }) => outcome !== "done") || messages.some(({ severity }) => severity === "error");

@@ -61,4 +61,23 @@ describe("a single control-plane node with regenerated CAs", function () {
       "CA differs from the newest backup",
     );
   });
+
+  it("signs nothing after kubeadm has regenerated the certificate directory, and recovers by the printed command", async () => {
+    const host = lab.hosts[0] ?? expect.fail("the lab has no host");
+    const kubeconfigs = () => host.run("sha256sum /etc/kubernetes/*.conf");
+    const before = await kubeconfigs();
+    await host.run(
+      "rm -rf /etc/kubernetes/pki; kubeadm init phase certs all --config /etc/kubernetes-kubeadm.yaml; sync",
+    );
+    await host.powerOff();
+    await host.powerOn();
+    expect(expectExit(await project.up(), 3)).to.contain("certificates-ca-replaced");
+    expect(await kubeconfigs()).to.equal(before);
+
+    const { output } = await project.preview();
+    const command = /`quorate (restore-pki .*--replace-authorities)`/.exec(output)?.[1] ?? expect.fail(output);
+    await project.succeed(...command.replace("HOST", "root@cp-0").split(" "), "--ssh-config", lab.sshConfig);
+    expectExit(await project.up(), 0);
+    expect(await lab.kubectl("--kubeconfig /root/old.conf get nodes")).to.contain("cp-0");
+  });
 });

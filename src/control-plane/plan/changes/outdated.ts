@@ -20,9 +20,11 @@ export function findLiveChanges(
 }
 
 /**
- * Removes the blockers about refused manifest changes from the plan of a Pulumi refresh. A refresh knows only the inputs in Pulumi's
+ * Removes the blockers about refused manifests and CAs from the plan of a Pulumi refresh. A refresh knows only the inputs in Pulumi's
  * state, so it cannot check whether the current declaration would still be refused.
  */
 export function withoutChangeRefusals({ outdated: _outdated, ...plan }: Plan): Plan {
-  return { ...plan, blockers: plan.blockers.filter(({ reason }) => !Object.hasOwn(changeReasons, reason)) };
+  const needsConsent = (reason: string) =>
+    Object.hasOwn(changeReasons, reason) || reason === "certificates-ca-replaced";
+  return { ...plan, blockers: plan.blockers.filter(({ reason }) => !needsConsent(reason)) };
 }

@@ -9,6 +9,7 @@ import { holdUnpausedStarts } from "../boot-order";
 import { holdLaterStages } from "../changes/rollout";
 import { holdOtherNodes } from "../limit";
 import { holdUndeclared } from "../partial-plans";
+import { holdForReplacedCa } from "../replaced-cas";
 import { holdUnproven } from "../unproven";
 import { holdUnrehearsed } from "../unrehearsed";
 import { holdChainForUnreadyNodes, holdChainWhileLocked, holdWaitsWithoutQuorum } from "./etcd-rules";
@@ -51,7 +52,13 @@ export const applyQuorumRules = planStage<void>([holdWaitsWithoutQuorum]);
 export const applyChangeRules = planStage([holdRefusedPods, holdLaterStages]);
 
 /** 6. Steps that this resource or this run is not allowed to run. */
-export const applyScopeRules = planStage<ScopeFacts>([holdUndeclared, holdUnproven, holdOtherNodes, holdUnapproved]);
+export const applyScopeRules = planStage<ScopeFacts>([
+  holdForReplacedCa,
+  holdUndeclared,
+  holdUnproven,
+  holdOtherNodes,
+  holdUnapproved,
+]);
 
 /** 7. Only for `up`, when the rehearsal of the plan in the simulator failed or could not run. */
 export const applyRehearsalRules = planStage([holdUnrehearsed]);

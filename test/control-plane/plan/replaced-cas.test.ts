@@ -1,0 +1,93 @@
+// A CA that was replaced is neither used nor recorded without consent.
+
+import { expect } from "chai";
+import type { CertificatesObservation } from "../../../src/certificates/observation";
+import { controlPlaneSchema } from "../../../src/control-plane/declaration";
+import type { RecordedState } from "../../../src/control-plane/plan/history";
+import { Planner } from "../../../src/control-plane/plan/planner";
+import { seen } from "../../../src/nodes/observation";
+import { type Fault, injectFault, observeNode } from "../../../src/simulator";
+import { etcdDeclaration, kubeadmWorld } from "../../simulator/worlds";
+import { expectWording } from "../../wording";
+
+type Change = (own: CertificatesObservation) => CertificatesObservation;
+
+const intact: Change = (own) => own;
+
+/** Gives the node other CAs, which sign everything but the kubeconfigs. */
+function otherCas(newerBySeconds: number): Change {
+  return (own) => ({
+    ...own,
+    authorities: own.authorities.map((ca) => ({
+      ...ca,
+      fingerprints: [`new ${ca.subject}`],
+      notBeforeSeconds: (own.certificates[0]?.notBeforeSeconds ?? 0) + newerBySeconds,
+    })),
+    certificates: own.certificates.map((file) => (file.holder === "file" ? file : { ...file, authority: undefined })),
+  });
+}
+const regenerated = otherCas(60);
+const unrecorded: RecordedState = { lastRevision: undefined };
+
+function run(changes: readonly Change[], recorded = unrecorded, certificates = {}, faults: readonly Fault[] = []) {
+  const controlPlane = controlPlaneSchema.parse({ ...etcdDeclaration({}, changes.length), certificates });
+  const world = faults.reduce(injectFault, kubeadmWorld(changes.length));
+  const observations = changes.map((change, index) => {
+    const node = observeNode(world, `cp-${index}`, controlPlane);
+    if (node.kind !== "observed" || node.certificates?.kind !== "seen") return node;
+    return { ...node, certificates: seen(change(node.certificates.value)) };
+  });
+  const planner = new Planner({ controlPlane, recorded, listSnapshots: () => ({ backups: [] }) });
+  const plan = planner.plan(observations);
+  const refused = plan.blockers.filter(({ reason }) => reason === "certificates-ca-replaced");
+  return { refused, kinds: plan.steps.map(({ kind }) => kind), state: planner.settle(plan) };
+}
+
+describe("a replaced CA", () => {
+  for (const isRecorded of [true, false])
+    describe(isRecorded ? "with recorded CAs" : "without recorded CAs", () => {
+      const stateOf = (nodes: number) => (isRecorded ? run(Array(nodes).fill(intact)).state : unrecorded);
+
+      it("is refused on a single node, which is not changed", () => {
+        const stopped: Fault = { kind: "service-stopped", node: "cp-0", service: "kubelet" };
+        const { refused, kinds, state } = run([regenerated], stateOf(1), {}, [stopped]);
+        expect(refused).to.have.length(1);
+        expect(kinds).to.deep.equal([]);
+        expect(state.lastAuthorities).to.deep.equal(stateOf(1).lastAuthorities);
+        expectWording(refused.flatMap(({ message, nextStep }) => [message, nextStep]));
+      });
+
+      it("is used and recorded only if the consent names it", () => {
+        const { refused } = run([regenerated], stateOf(1), { acceptAuthorities: ["another"] });
+        const edit = refused[0]?.nextActions?.find((action) => action.kind === "edit-declaration");
+        const accepted = run([regenerated], stateOf(1), { acceptAuthorities: edit?.edits[0]?.value });
+        expect(accepted.kinds).to.include("renewCertificates");
+        expect(run([regenerated], accepted.state).refused).to.deep.equal([]);
+      });
+
+      it("is not copied over the last old CA", () => {
+        const { refused, kinds } = run([intact, regenerated, regenerated], stateOf(3));
+        expect(refused.map(({ where }) => where)).to.deep.equal(["cp-1", "cp-2"]);
+        expect(kinds).to.deep.equal([]);
+      });
+
+      it("is repaired from two nodes that have the old CA", () => {
+        const { refused, kinds } = run([intact, regenerated, intact], stateOf(3));
+        expect(refused).to.deep.equal([]);
+        expect(kinds).to.include("copyAuthorities");
+      });
+    });
+
+  it("is found by the record alone if it is older than the certificates", () => {
+    expect(run([otherCas(-60)]).refused).to.deep.equal([]);
+    expect(run([otherCas(-60)], run([intact]).state).refused).to.have.length(1);
+  });
+
+  it("is not reported if the CA was renewed with its key", () => {
+    const renewed: Change = (own) => ({
+      ...own,
+      authorities: own.authorities.map((ca) => ({ ...ca, keyIds: ca.fingerprints, fingerprints: ["renewed"] })),
+    });
+    expect(run([renewed], run([intact]).state).refused).to.deep.equal([]);
+  });
+});
