@@ -3,6 +3,7 @@
 import * as path from "node:path";
 import { z } from "zod";
 import { allowRollbackSchema } from "../src/nodes/live-change";
+import { isControlPlaneRole, roleSchema, servicesOfRole } from "../src/nodes/role";
 import { ControlPlane, type ControlPlaneNodeArgs, type NodeValues } from "../src/resources";
 import { readManifests } from "./manifests";
 import {
@@ -28,13 +29,18 @@ export const kubeadmConfig = z.strictObject({
     .min(1, "must be a directory, relative to the stacks directory")
     .optional()
     .describe(
-      "Directory of the static pod manifests, relative to the program: `<pod>.yaml` applies to all nodes, `<node>/<pod>.yaml` to one node. Required if the nodes run a kubelet.",
+      "Directory of the static pod manifests, relative to the program: `<pod>.yaml` applies to all control-plane nodes, `<node>/<pod>.yaml` to one node. Required if the nodes run a kubelet.",
     ),
   nodes: z
     .record(
       z.string(),
       z.strictObject({
         access: accessBy("ssh", "local", "simulated"),
+        role: roleSchema
+          .optional()
+          .describe(
+            "For an etcd host without an API server. A `worker` gets only the manifests in its own directory. An `etcd-only` host also needs no kubelet or container runtime. Default: control-plane.",
+          ),
         values: z
           .record(z.string(), z.string())
           .default({})
@@ -67,22 +73,20 @@ export function declareKubeadm(stacks = __dirname): void {
     throw configError(["quorate:manifests: must be set to the static pod directory if the nodes run a kubelet"]);
   const folder = path.resolve(stacks, manifests ?? "manifests");
   const valuesOf = (name: string, values: NodeValues["values"]): NodeValues => ({ name, values });
-  const all = Object.entries(nodes).map(([name, node]) => valuesOf(name, node.values));
+  const all = Object.entries(nodes)
+    .filter(([, { role }]) => isControlPlaneRole(role))
+    .map(([name, node]) => valuesOf(name, node.values));
   const common = readManifests(folder, all, manifests === undefined);
   const mistakes = [...common.mistakes];
   const nodeArgs: Record<string, ControlPlaneNodeArgs> = {};
-  for (const [name, { access, values }] of Object.entries(nodes)) {
+  for (const [name, { access, role, values }] of Object.entries(nodes)) {
     const own = readManifests(path.join(folder, name), [valuesOf(name, values)], true);
     mistakes.push(...own.mistakes);
-    nodeArgs[name] = { access, values, staticPods: own.pods };
+    const staticPods = { ...(isControlPlaneRole(role) && common.pods), ...own.pods };
+    nodeArgs[name] = { access, values, staticPods, services: servicesOfRole(servicesOf(services), role) };
   }
   if (mistakes.length > 0) throw configError(mistakes);
-  new ControlPlane("control-plane", {
-    ...withoutUndefined(controlPlane),
-    nodes: nodeArgs,
-    staticPods: common.pods,
-    services: servicesOf(services),
-  });
+  new ControlPlane("control-plane", { ...withoutUndefined(controlPlane), nodes: nodeArgs });
 }
 
 function servicesOf(services: z.infer<typeof kubeadmConfig>["services"]) {

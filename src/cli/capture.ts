@@ -16,6 +16,7 @@ import { hostOfUrl } from "../core/url";
 import { withVerboseSetting } from "../core/verbose";
 import { findUnsupportedNodes } from "../nodes/distribution";
 import { isShellDenied, type ObservedNode, observedNode } from "../nodes/observation";
+import { isControlPlaneRole } from "../nodes/role";
 import type { CapturedDeployment } from "./capture-deployment";
 import { type CapturedFiles, declaredMasters, writeCaptured } from "./captured-files";
 import { type CommandContext, commandName, renderResult, requireConsent, runCommand } from "./context";
@@ -105,7 +106,7 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
       hint: `${seen.etcd.nextStep}; or use --no-etcd, which leaves etcd unprotected`,
     });
   const { healthy, broken, faults } = partitionByHealth(seen);
-  const captured = captureNodes(healthy, broken);
+  const captured = captureNodes(healthy, broken, seen.controlPlane.roles);
   const marks = Object.fromEntries(
     broken.map(({ node }) => {
       const causes = faults.filter((fault) => fault.where === node).map(({ cause }) => cause);
@@ -121,6 +122,7 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
         options.cwd,
       ),
       describeEtcd(options, seen),
+      ...seen.events.map(({ where, cause }) => findingSentence({ where, cause })),
       ...Object.keys(marks).map(
         (node) =>
           `${node} is broken, so its declaration was derived from the healthy nodes; review it before you run up`,
@@ -179,7 +181,9 @@ function settingsOf(
   captured: Captured,
 ) {
   const { controlPlane, etcd } = seen;
-  const [services = {}] = Object.values(controlPlane.nodes).map((node) => node.services);
+  const services = Object.fromEntries(
+    Object.values(controlPlane.nodes).flatMap((node) => Object.entries(node.services)),
+  );
   const runner = controlPlane.etcd?.runner.kind;
   const isMonit =
     deployment !== undefined ||
@@ -191,7 +195,11 @@ function settingsOf(
     // BOSH instances are reached through the deployment, so they need no access settings.
     const [, instance] = access.kind === "bosh" ? access.instance.split("/") : [];
     if (isMonit) return [name, instance === undefined ? { access } : { instance }] as const;
-    return [name, { access, values: captured.values[name] ?? {} }] as const;
+    const role = controlPlane.roles?.[name];
+    return [
+      name,
+      { access, ...(isControlPlaneRole(role) ? {} : { role }), values: captured.values[name] ?? {} },
+    ] as const;
   });
   return {
     "quorate:topology": isMonit ? "pks" : runner === "systemd" ? "kubespray" : "kubeadm",
@@ -226,7 +234,12 @@ function partitionByHealth({ controlPlane, observations }: DiscoveredControlPlan
       problems: unreachable.map(({ node, message }) => `${node}: ${message}`),
       hint: "test the connection with `ssh`, then pass the address and user that work",
     });
-  const canDeriveBroken = areAllNodes && healthy.length > bad.length && healthy.length > 1;
+  const healthyNames = healthy.map(({ node }) => node);
+  const controlPlaneCount = (nodes: readonly string[]) =>
+    nodes.filter((node) => isControlPlaneRole(controlPlane.roles?.[node])).length;
+  // Only control-plane nodes have the manifests that a broken control-plane node needs.
+  const canDeriveBroken =
+    areAllNodes && healthy.length > bad.length && controlPlaneCount(healthyNames) > controlPlaneCount(bad);
   if (bad.length > 0 && !canDeriveBroken) {
     const subject = bad.length === 1 ? `node ${bad[0]} is` : `nodes ${bad.join(", ")} are`;
     throw inputError(`${subject} not healthy; capturing now would make the faults part of the declaration`, {

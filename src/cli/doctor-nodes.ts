@@ -5,6 +5,7 @@ import { hostname } from "node:os";
 import { resolve } from "node:path";
 import { commandLineText, logExchange, sizeText } from "../adapters/verbose-log";
 import { type ControlPlaneDeclaration, overrideProbeTimeout } from "../control-plane/declaration";
+import { type ControlPlaneWithRoles, rolesOf } from "../control-plane/plan/discover-roles";
 import { noHistory } from "../control-plane/plan/etcd";
 import { inputError } from "../core/errors";
 import { isJsonObject, type JsonObject, mapValues, objectsAt, parsedJson, textAt } from "../core/json";
@@ -28,7 +29,7 @@ export interface DoctorNodeOptions extends NodeOptions, LocationOptions {
 const apiTimeoutSeconds = 10;
 
 export interface NodesToExamine {
-  readonly nodes: ControlPlaneDeclaration;
+  readonly nodes: ControlPlaneWithRoles;
   /** True if the nodes' stack declares etcd. */
   readonly isDeclared: boolean;
   /** True if the nodes come from a stack. */
@@ -56,7 +57,7 @@ export async function nodesToExamine(
     throw inputError("the nodes are specified in more than one way", {
       hint: "use only one of --node, --inventory, --deployment, --stack, --kubeconfig and --local",
     });
-  const undeclared = (nodes: ControlPlaneDeclaration) => ({ nodes, isDeclared: false, isOfStack: false, backups: [] });
+  const undeclared = (nodes: ControlPlaneWithRoles) => ({ nodes, isDeclared: false, isOfStack: false, backups: [] });
   if (local === true) return undeclared(declareNodes({ [hostname().toLowerCase()]: { kind: "local" } }, service));
   if (kubeconfig !== undefined)
     return undeclared(controlPlaneOfNodes(listControlPlaneNodes(resolve(context.cwd, kubeconfig)), service, sshConfig));
@@ -99,9 +100,10 @@ export function nodesOfStack(stack: RecordedStack, services: readonly string[]):
   const history = { ...noHistory, ...(floors.length === 1 && floors[0]) };
   const timeouts = controlPlanes.flatMap(({ probeTimeoutSeconds }) => probeTimeoutSeconds ?? []);
   const timeoutSeconds = timeouts.length === 0 ? undefined : Math.max(...timeouts);
+  const roles = Object.fromEntries(controlPlanes.flatMap((declared) => Object.entries(rolesOf(declared))));
   if (accesses.length > 0)
     return {
-      nodes: overrideProbeTimeout(declareNodes(Object.fromEntries(accesses), services), timeoutSeconds),
+      nodes: { ...overrideProbeTimeout(declareNodes(Object.fromEntries(accesses), services), timeoutSeconds), roles },
       isDeclared,
       isOfStack: true,
       backups,

@@ -105,7 +105,7 @@ export async function diagnose(
   const startedAt = Date.now();
   const backupObservers = backups.map((declared) => startObservingBackups(declared, process.env));
   const wish = { withClues: true, ...preflight?.preflightSections() };
-  const { controlPlane, observations, etcd } = await observeUndeclaredNodes(nodes, wish, sign);
+  const { controlPlane, observations, etcd, events } = await observeUndeclaredNodes(nodes, wish, sign);
   // A check that timed out or was denied must not be reported as the cause of other faults on its node.
   const isUnobserved = ({ code }: Finding) => code === "observation-timeout" || code === shellDeniedCode;
   const { symptoms, findings: explained } = diagnoseNodes(controlPlane, observations, {
@@ -118,6 +118,7 @@ export async function diagnose(
   const stored = await Promise.all(backupObservers.map((observe) => observe(observations, Date.now())));
   const found = [
     ...causes,
+    ...events,
     ...(preflight?.newRisks(observations, causes, controlPlane.manifestDirectory) ?? []),
     ...(seen?.findings ?? []),
     ...stored.flatMap(({ notes }) => notes),

@@ -8,6 +8,7 @@ import { type DiscoveredControlPlane, discoverControlPlane } from "../control-pl
 import { observeAll } from "../control-plane/converge/round";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../control-plane/declaration";
 import type { ObserveOptions } from "../control-plane/node-access";
+import type { ControlPlaneWithRoles } from "../control-plane/plan/discover-roles";
 import { inputError } from "../core/errors";
 import { mapValues } from "../core/json";
 import { knownFields } from "../core/known-fields";
@@ -56,12 +57,12 @@ export function withNodes(command: Command): Command {
 
 /** Observes the nodes and detects their setup. `sign` shows which nodes have not responded yet. */
 export async function observeUndeclaredNodes(
-  declared: ControlPlaneDeclaration,
+  declared: ControlPlaneWithRoles,
   wish?: ObserveOptions,
   sign?: WaitingIndicator,
 ): Promise<DiscoveredControlPlane> {
   if (Object.keys(declared.nodes).length === 0)
-    return { controlPlane: declared, observations: [], etcd: { kind: "none" } };
+    return { controlPlane: declared, observations: [], etcd: { kind: "none" }, events: [] };
   const provider = require("../provider/open-nodes") as typeof import("../provider/open-nodes");
   const log = async (_severity: string, note: string) => void process.stderr.write(`${note}\n`);
   let seen: DiscoveredControlPlane["observations"] = [];
@@ -96,7 +97,7 @@ interface MasterOptions {
 export async function nodesOf(
   options: NodeOptions,
   { isMasterless = false, knownNames = new Map() }: Partial<MasterOptions> = {},
-): Promise<ControlPlaneDeclaration> {
+): Promise<ControlPlaneWithRoles> {
   const { node, service, sshConfig, inventory, deployment, masters } = options;
   const ways = [node.length > 0, inventory !== undefined, deployment !== undefined].filter((isGiven) => isGiven);
   if (ways.length !== 1)
@@ -112,7 +113,7 @@ function nodesOfInventory(
   sources: readonly string[],
   services: readonly string[],
   sshConfig: string | undefined,
-): ControlPlaneDeclaration {
+): ControlPlaneWithRoles {
   const { readSite } = require("../kubespray/read/read-site") as typeof import("../kubespray/read/read-site");
   const { newestMinor } =
     require("../kubespray/read/kubespray-version") as typeof import("../kubespray/read/kubespray-version");
@@ -120,13 +121,11 @@ function nodesOfInventory(
     require("../kubespray/derive/observed-control-plane") as typeof import("../kubespray/derive/observed-control-plane");
   const site = readSite(sources, { paths: [], playbookFolder: undefined });
   const tree = { flavor: "kubespray", major: 2, minor: newestMinor, patch: 0 } as const;
-  const { controlPlane, notes } = controlPlaneOfSite(site, tree, { sshConfig, baseFolder: process.cwd() });
+  const { controlPlane, roles, notes } = controlPlaneOfSite(site, tree, { sshConfig, baseFolder: process.cwd() });
   for (const note of [...site.inventory.remarks, ...notes.map(({ cause }) => cause)])
     process.stderr.write(`note: ${note}\n`);
-  return declareNodes(
-    mapValues(controlPlane.nodes, ({ access }) => access),
-    services,
-  );
+  const accesses = mapValues(controlPlane.nodes, ({ access }) => access);
+  return { ...declareNodes(accesses, services), roles };
 }
 
 async function nodesOfDeployment(

@@ -43,9 +43,11 @@ type Stack = Pick<FoundStack, "project" | "name">;
 
 function readDeclaration({ project, name }: Stack) {
   const settings = settingsOf(project, name);
-  const nodes = Object.entries(objectAt(settings, "nodes")).map(
-    ([node, own]): TemplateNode => ({ name: node, values: objectAt(own, "values") as TemplateNode["values"] }),
-  );
+  const nodes = Object.entries(objectAt(settings, "nodes")).map(([node, own]) => ({
+    name: node,
+    role: textAt(own, "role"),
+    values: objectAt(own, "values") as TemplateNode["values"],
+  }));
   const folder = manifestDirectoryOf(project, settings);
   const names = nodes.map((node) => node.name);
   const files: ManifestFiles = folder === undefined ? new Map() : readManifestFiles(folder, names);

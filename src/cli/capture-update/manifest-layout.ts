@@ -3,6 +3,7 @@
 
 import type { JsonObject } from "../../core/json";
 import type { TemplateNode } from "../../nodes/pod-template";
+import { isControlPlaneRole } from "../../nodes/role";
 import { editManifest, rendersToPod } from "./manifest-edit";
 
 /** Maps a path in the manifest directory to the file's content. */
@@ -26,10 +27,11 @@ export function fileOfPod(files: ManifestFiles, pod: string, node?: string): str
 /** Returns all files in the directory after the update. For a Pod that is not adopted, the rendered manifest stays the same. */
 export function updateManifests(
   before: ManifestFiles,
-  nodes: readonly TemplateNode[],
+  nodes: readonly (TemplateNode & { readonly role?: string | undefined })[],
   adopted: readonly NodePod[],
 ): ManifestFiles {
   const files = new Map(before);
+  const sharing = nodes.filter(({ role }) => isControlPlaneRole(role));
   for (const pod of new Set(adopted.map((entry) => entry.pod))) {
     const common = fileOfPod(before, pod);
     const edits = nodes.flatMap((node) => {
@@ -38,7 +40,7 @@ export function updateManifests(
       if (manifest === undefined || source === undefined) return [];
       return [{ node, manifest, source, text: editManifest(source, before.get(source) ?? "", node, manifest) }];
     });
-    const users = nodes.filter(({ name }) => fileOfPod(before, pod, name) === common);
+    const users = sharing.filter(({ name }) => fileOfPod(before, pod, name) === common);
     const fromCommon = edits.filter(({ source }) => source === common);
     // Change the common file only if a live change was adopted on every node that uses this file.
     const candidates = fromCommon.length === users.length ? fromCommon : [];
@@ -51,7 +53,7 @@ export function updateManifests(
         files.set(`${edit.node.name}/${pod}.yaml`, edit.text);
     }
     // After a rolling upgrade the node-specific files equal the common file again, so they can be removed.
-    for (const { name } of nodes) {
+    for (const { name } of sharing) {
       const own = fileOfPod(files, pod, name);
       if (common === undefined || own === undefined || own === common) continue;
       if (files.get(own) === files.get(common)) files.delete(own);

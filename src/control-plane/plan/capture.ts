@@ -1,5 +1,5 @@
-// Builds declared Pods from the manifests of healthy nodes. Pods that differ only in node name and address become one shared template.
-// All other Pods are declared per node.
+// Builds declared Pods from the manifests of healthy nodes. Pods that differ between the control-plane nodes only in node name and
+// address become one shared template. All other Pods are declared per node.
 
 import { inputError } from "../../core/errors";
 import { isEqualJson, type JsonObject, mapStrings } from "../../core/json";
@@ -9,7 +9,10 @@ import { manifestFileName } from "../../nodes/declaration";
 import { isEtcdPod, withMembershipFlags } from "../../nodes/etcd-pod";
 import { type ObservedNode, valueIn } from "../../nodes/observation";
 import { canonicalPod } from "../../nodes/plan/canonical-pod";
+import { loadBalancersOn } from "../../nodes/plan/load-balancers";
 import { containerFlag, podName } from "../../nodes/pod";
+import { fillTemplate } from "../../nodes/pod-template";
+import { isControlPlaneRole, type NodeRoles } from "../../nodes/role";
 
 export interface Captured {
   /** Pod name -> the Pod with {{name}} and {{address}} in place of the per-node values, sorted by name. */
@@ -32,13 +35,59 @@ export interface BrokenNode {
 }
 
 /**
- * Captures the Pods of the nodes. Each `broken` node gets the shared Pods and keeps any Pod that no healthy node has.
+ * Captures the Pods of the nodes. Each `broken` control-plane node gets the shared Pods and keeps any Pod that its healthy peers lack.
  * @throws RecoveryError "input" if there is a broken node and the healthy nodes have different manifests for a Pod that they all run.
  */
-export function captureNodes(nodes: readonly ObservedNode[], broken: readonly BrokenNode[] = []): Captured {
+export function captureNodes(
+  nodes: readonly ObservedNode[],
+  broken: readonly BrokenNode[] = [],
+  roles: NodeRoles = {},
+): Captured {
+  const isControlPlane = ({ node }: { readonly node: string }) => isControlPlaneRole(roles[node]);
+  const shared = captureAlike(nodes.filter(isControlPlane), broken.filter(isControlPlane));
+  const others = captureAlike(
+    nodes.filter((node) => !isControlPlane(node)),
+    broken.filter((node) => !isControlPlane(node)),
+  );
+  const etcdPods = Object.fromEntries(
+    Object.entries({ ...shared.common, ...others.common }).filter(([, pod]) => isEtcdPod(pod)),
+  );
+  const podsOf = (name: string) => {
+    const isBroken = broken.some(({ node }) => node === name);
+    // Apart from etcd, workers need not run the same Pods.
+    const observed = isBroken
+      ? broken.find(({ node }) => node === name)?.observed
+      : nodes.find(({ node }) => node === name);
+    return { ...(observed && templatesOf(observed)), ...(isBroken && etcdPods) };
+  };
+  const own = Object.keys(others.values)
+    .map((node) => [node, podsOf(node)] as const)
+    .filter(([, pods]) => Object.keys(pods).length > 0);
+  return {
+    common: shared.common,
+    own: { ...shared.own, ...Object.fromEntries(own) },
+    values: { ...shared.values, ...others.values },
+    skipped: nodes.flatMap(skippedFiles),
+  };
+}
+
+/** Captures nodes that are expected to run the same Pods. */
+function captureAlike(nodes: readonly ObservedNode[], broken: readonly BrokenNode[]): Omit<Captured, "skipped"> {
   const templates = nodes.map((node) => ({ node: node.node, values: valuesOf(node), pods: templatesOf(node) }));
   const names = [...new Set(templates.flatMap(({ pods }) => Object.keys(pods)))].sort();
-  const isCommon = (name: string) => templates.every(({ pods }) => isEqualJson(pods[name], templates[0]?.pods[name]));
+  const common: Record<string, JsonObject> = {};
+  for (const name of names) {
+    // All nodes may name the address of one node, such as the only etcd host. The template of another node then fits all of them.
+    const fitsAll = (candidate: JsonObject | undefined) =>
+      templates.every(({ node, values, pods }) => {
+        const fill = (pod: JsonObject | undefined) =>
+          fillTemplate(pod, { name: node, values }) as JsonObject | undefined;
+        return isEqualJson(fill(candidate), fill(pods[name]));
+      });
+    const template = templates.map(({ pods }) => pods[name]).find(fitsAll);
+    if (template !== undefined) common[name] = template;
+  }
+  const isCommon = (name: string) => Object.hasOwn(common, name);
   const pick = (pods: Readonly<Record<string, JsonObject>>, wanted: (name: string) => boolean) =>
     Object.fromEntries(names.filter(wanted).flatMap((name) => (pods[name] === undefined ? [] : [[name, pods[name]]])));
   const own = templates.map(({ node, pods }) => [node, pick(pods, (name) => !isCommon(name))] as const);
@@ -56,10 +105,9 @@ export function captureNodes(nodes: readonly ObservedNode[], broken: readonly Br
     return [node, { ...(observed === undefined ? {} : valuesOf(observed)), ...knownFields({ address }) }] as const;
   });
   return {
-    common: pick(templates[0]?.pods ?? {}, isCommon),
+    common,
     own: Object.fromEntries(own.filter(([, pods]) => Object.keys(pods).length > 0)),
     values: Object.fromEntries([...templates.map(({ node, values }) => [node, values] as const), ...inferred]),
-    skipped: nodes.flatMap(skippedFiles),
   };
 }
 
@@ -81,6 +129,10 @@ export function manifestPods(node: ObservedNode): readonly JsonObject[] {
 function skippedFiles(node: ObservedNode): readonly string[] {
   return (valueIn(node.manifests) ?? []).flatMap(({ content, fileName }) => {
     if (content.kind !== "pod") return [`${node.node}: ${fileName} does not contain a Pod`];
+    if (loadBalancersOn(node).some(({ file }) => file.fileName === fileName))
+      return [
+        `${node.node}: ${fileName} belongs to kubespray: \`quorate doctor\` checks its pod, and \`quorate up\` does not change it`,
+      ];
     const name = podName(content.pod);
     return fileName === manifestFileName(name) ? [] : [`${node.node}: ${fileName} is not named after its Pod ${name}`];
   });
@@ -101,8 +153,16 @@ function templateOf(pod: JsonObject, name: string, values: Readonly<Record<strin
   return mapStrings(pod, (text) => templateText(text, name, values)) as JsonObject;
 }
 
+/** Checks whether an API server flag lists several etcd hosts. Such a list is the same on every node, even if it includes the node. */
+function listsEtcdHosts(text: string): boolean {
+  if (!/^--etcd-servers(-overrides)?=/.test(text)) return false;
+  const hosts = text.split(/[=#,;]/).map(hostOfUrl);
+  return new Set(hosts.filter((host) => host !== undefined && !/^(127\.|::1$|localhost$)/.test(host))).size > 1;
+}
+
 /** Replaces the node's name and address in a string with {{name}} and {{address}}. */
 export function templateText(text: string, name: string, { address }: Readonly<Record<string, string>>): string {
+  if (listsEtcdHosts(text)) return text;
   const withAddress = address === undefined ? text : text.replace(addressPattern(address), "{{address}}");
   // Replace the name only when it is the entire value, because `cp-0` may be a substring of something else.
   if (withAddress === name) return "{{name}}";

@@ -3,12 +3,14 @@
 import type { ServiceDeclaration } from "../../nodes/declaration";
 import { type NodeObservation, type ServiceObservation, valueIn } from "../../nodes/observation";
 import { controlPlaneComponents } from "../../nodes/pod";
+import type { NodeRoles } from "../../nodes/role";
+import { eventsUnit } from "./events-cluster";
 
 type Services = Readonly<Record<string, ServiceDeclaration>>;
 
 const runtimes = ["containerd", "crio"] as const;
 /** Probed only to identify a host's role. They are never declared as services. */
-const etcdServices: Services = { ...declare(["etcd"], "monit"), ...declare(["etcd.service"], "systemd") };
+const etcdServices: Services = { ...declare(["etcd"], "monit"), ...declare(["etcd.service", eventsUnit], "systemd") };
 
 /**
  * Returns the services for the first probe: the etcd services plus the declared services. If no service is declared, returns all
@@ -23,15 +25,19 @@ export function servicesToProbe(declared: Services): Services {
   };
 }
 
-/** Returns the services to declare. Dedicated etcd hosts get none. A host with no services is assumed to be a broken kubeadm node. */
-export function discoverServices(observations: readonly NodeObservation[]): Services {
+/**
+ * Returns the services to declare. A bare etcd cluster gets none, unless `knownRoles` names a control-plane node. A host with no
+ * services is assumed to be a broken kubeadm node.
+ */
+export function discoverServices(observations: readonly NodeObservation[], knownRoles: NodeRoles = {}): Services {
   const states = (name: string) => installedServices(observations).filter((service) => service.name === name);
   if (isUnderMonit(observations))
     return declare(
       controlPlaneComponents.filter((name) => states(name).length > 0),
       "monit",
     );
-  if (states("kubelet").length === 0 && states("etcd.service").length > 0) return {};
+  const needsKubelet = states("kubelet").length > 0 || Object.values(knownRoles).includes("control-plane");
+  if (!needsKubelet && states("etcd.service").length > 0) return {};
   const runs = (name: string) => states(name).some(({ state }) => state === "running");
   const runtime = runtimes.find(runs) ?? runtimes.find((name) => states(name).length > 0) ?? runtimes[0];
   return declare([runtime, "kubelet"], "systemd");

@@ -13,12 +13,15 @@ import { isEtcdPod } from "../../nodes/etcd-pod";
 import { managers } from "../../nodes/managers";
 import { type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
 import { canonicalPod } from "../../nodes/plan/canonical-pod";
+import { diffLoadBalancers, loadBalancersOn } from "../../nodes/plan/load-balancers";
 import { controlPlaneComponents, podName } from "../../nodes/pod";
+import { isControlPlaneRole } from "../../nodes/role";
 import type { Blocker, Drift, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { manifestPods } from "./capture";
 import { planControlPlane } from "./control-plane";
 import { reportDeniedShells } from "./denied-shells";
+import { type ControlPlaneWithRoles, rolesOf } from "./discover-roles";
 import { driftFinding } from "./drift-finding";
 import { reportTimeouts } from "./timeouts";
 
@@ -27,7 +30,7 @@ const declareFirst =
 
 /** Returns all faults on the nodes, sorted by node. `etcdNextStep` is the next step for a broken etcd member. */
 export function findFaults(
-  controlPlane: ControlPlaneDeclaration,
+  controlPlane: ControlPlaneWithRoles,
   observations: readonly NodeObservation[],
   etcdNextStep = declareFirst,
   history?: EtcdHistory,
@@ -42,13 +45,14 @@ export function findFaults(
     // Without a stack, there is no revision to record.
     .filter(({ kind }) => history !== undefined || kind !== unrecordedRevisionKind)
     .map((finding) => ({ ...finding, about: "host" }));
+  const loadBalancers = observed.flatMap((node) => diffLoadBalancers(node, controlPlane.containerStartTimeoutSeconds));
   const findings = [
     ...plan.blockers.map(blockerFinding),
     ...lostQuorum(plan, etcdNextStep),
     ...observed.flatMap(unreadableFiles),
     ...missingPods(controlPlane, observations),
     ...observed.flatMap(expiredCertificates),
-    ...plan.drifts
+    ...[...plan.drifts, ...loadBalancers]
       .filter((drift) => !isCoveredByMemberDrift(drift, plan.drifts, nodes))
       .flatMap((drift) => driftFault(drift, declared, etcdNextStep)),
     ...notes,
@@ -165,23 +169,27 @@ export function isBare({ manifests, services, etcdData }: ObservedNode): boolean
 }
 
 /**
- * Reports two cases: a node lacks a static pod that all other control-plane nodes have, or a node has a kubelet but no static pods.
- * In both cases, the manifests were probably moved away.
+ * Reports two cases: a node lacks a static pod that all other control-plane nodes have, or a control-plane node has a kubelet but
+ * no static pods. In both cases, the manifests were probably moved away.
  */
 function missingPods(
-  controlPlane: ControlPlaneDeclaration,
+  controlPlane: ControlPlaneWithRoles,
   observations: readonly NodeObservation[],
 ): readonly Finding[] {
   const seenNodes = observations.filter((node) => node.kind === "observed" && node.manifests.kind === "seen");
-  const podsOf = new Map(seenNodes.map(({ node }) => [node, Object.keys(podsOn(node, observations))]));
+  const roles = rolesOf(controlPlane);
+  const loadBalancersOf = (node: string) => loadBalancersOn(observedNode(observations, node)).map(({ name }) => name);
+  const podsOf = new Map(
+    seenNodes.map(({ node }) => [node, [...Object.keys(podsOn(node, observations)), ...loadBalancersOf(node)]]),
+  );
   const hasControlPlanePod = (pods: readonly string[]) => pods.some((pod) => controlPlaneComponents.includes(pod));
   const controlPlaneNodes = [...podsOf].filter(([, pods]) => hasControlPlanePod(pods));
   const nextStep =
     "check whether the file was moved to the parent of the manifest directory, or restore it from a healthy node or a capture";
   return [...podsOf].flatMap(([node, own]) => {
     const hasKubelet = Object.keys(controlPlane.nodes[node]?.services ?? {}).some(isKubelet);
-    if (own.length === 0)
-      return !hasKubelet
+    if (own.length === loadBalancersOf(node).length)
+      return !hasKubelet || !isControlPlaneRole(roles[node])
         ? []
         : [fault("no-manifests", node, "no static pod manifests found", { about: "kubelet", nextStep })];
     const others = controlPlaneNodes.filter(([name]) => name !== node).map(([, pods]) => pods);

@@ -14,6 +14,13 @@ export function verifyWithEtcdctl(
   return { command: `ETCDCTL_API=3 ${etcdctlCommand(at.client).map(quoteWord).join(" ")} ${subcommand}`, shows };
 }
 
+/** Returns a check that the member has no process. Next to a unit, kubespray may run a second etcd, which must keep running. */
+export function verifyStopped({ at }: EtcdStepBase, shows: string): StepGuidance["verification"] {
+  const exception =
+    at.runner.kind === "systemd" ? " (ignore the process of etcd-events.service, if the host has that unit)" : "";
+  return { command: "pidof etcd", shows: `${shows}${exception}` };
+}
+
 /** Returns a check of the member list. */
 export function verifyMemberList(step: EtcdStepBase, shows: string): StepGuidance["verification"] {
   return verifyWithEtcdctl(step, "member list -w table", shows);

@@ -4,6 +4,7 @@
 import { noOutputExpected } from "../../core/step-kind";
 import { type Planning, settingsOf } from "../planning";
 import { pausedFields } from "../world/boot";
+import { verifyStopped } from "./guidance";
 import { manifestLocationOf } from "./manifests";
 import { changeOwnNode, type EtcdStepKind, loseOwnVote, stepOn } from "./step-kind";
 
@@ -19,10 +20,10 @@ export const pausingMember: EtcdStepKind<ReturnType<typeof pauseMember>, "pauseE
   describe: ({ place }) =>
     place === undefined ? "keep etcd from starting" : `move ${place.fileName} out of the manifest directory`,
   variables: () => ({}),
-  guide: () => ({
+  guide: (step) => ({
     title: "Keep etcd from starting",
     expected: noOutputExpected,
-    verification: { command: "pidof etcd", shows: "nothing, even if the kubelet or the service manager is running" },
+    verification: verifyStopped(step, "nothing, even if the kubelet or the service manager is running"),
     stop: "Stop if etcd is running.",
   }),
   votesAfter: loseOwnVote,

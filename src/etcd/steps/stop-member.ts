@@ -4,6 +4,7 @@ import { noOutputExpected } from "../../core/step-kind";
 import { type Planning, settingsOf } from "../planning";
 import { endProcess, pausedFields } from "../world/boot";
 import { hasProcess } from "../world/etcd-world";
+import { verifyStopped } from "./guidance";
 import { manifestLocationOf } from "./manifests";
 import { changeOwnNode, type EtcdStepKind, loseOwnVote, stepOn } from "./step-kind";
 
@@ -35,7 +36,7 @@ export const stoppingMember: EtcdStepKind<StopMemberStep, "pauseEtcdService" | "
     title: `Stop member ${step.at.name}`,
     namedMember: step.at.name,
     expected: noOutputExpected,
-    verification: { command: "pidof etcd", shows: "nothing" },
+    verification: verifyStopped(step, "nothing"),
     stop: "Stop if etcd is still running: never move the data of a running member.",
   }),
   votesAfter: loseOwnVote,

@@ -6,6 +6,7 @@ import { inputError } from "../../core/errors";
 import { note } from "../../core/finding";
 import { knownFields } from "../../core/known-fields";
 import { plainMessages } from "../../core/mistake";
+import type { NodeRole } from "../../nodes/role";
 import type { Site } from "../inventory";
 import { EffectiveVariables } from "../read/effective-variables";
 import { tagTraits } from "../read/kubespray-version";
@@ -22,6 +23,9 @@ export interface SiteAccess {
   /** Ansible's working directory, against which relative paths in the inventory are resolved. */
   readonly baseFolder: string;
 }
+
+/** The groups on whose hosts kubespray installs a kubelet, with their legacy names. */
+const kubeletGroups = ["k8s_cluster", "kube_node", "calico_rr", "k8s-cluster", "kube-node", "calico-rr"];
 
 /**
  * Converts a site's hosts into nodes.
@@ -67,13 +71,21 @@ export function controlPlaneOfSite(site: Site, tree: KubesprayTree, access: Site
       hint: "fix these variables, or provide the connection settings with --ssh-config FILE",
     });
   }
+  const deployment = deploymentOf(variables, first);
+  const workers = new Set(kubeletGroups.flatMap((name) => variables.tree.hostsOf(name)));
+  const roleOf = (host: string): NodeRole => {
+    if (controlPlaneHosts.has(host)) return "control-plane";
+    // kubeadm runs etcd as a static pod, which needs a kubelet.
+    return workers.has(host) || deployment === "kubeadm" ? "worker" : "etcd-only";
+  };
   return {
     controlPlane: parsed.data,
     etcd: parsed.data.etcd,
     /** Maps node names to inventory hosts. The two differ if the host name is not a valid Kubernetes name. */
     hostOf: new Map([...nodeOf].map(([host, name]) => [name, host])),
     controlPlaneHosts,
-    deployment: deploymentOf(variables, first),
+    roles: Object.fromEntries(hosts.map((host) => [node(host), roleOf(host)])),
+    deployment,
     /** One note for each connection setting in the inventory that quorate ignores. */
     notes: [...notes].map((text) => note("ssh-option-ignored", site.inventory.path, text)),
   };

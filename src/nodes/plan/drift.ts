@@ -144,12 +144,23 @@ function podDrift(
   }
   const changes = podChanges(file.content.pod, pod);
   if (changes.length > 0) return [{ kind: "manifest-differs", ...subject, changes, evidence }, ...owner];
+  return [...owner, ...podHealthDrift(node, pod, file, timeoutSeconds)];
+}
+
+/** Returns the drift of a pod whose manifest is correct. */
+export function podHealthDrift(
+  node: ObservedNode,
+  pod: JsonObject,
+  file: ManifestFile,
+  timeoutSeconds: number,
+): readonly NodeDrift[] {
+  const subject = { node: node.node, pod: podName(pod) };
   const health = assessPodHealth(node, pod, file, timeoutSeconds);
-  if (health.kind === "running" || health.kind === "unknown") return owner;
+  if (health.kind === "running" || health.kind === "unknown") return [];
   const { reason } = health;
-  if (health.kind === "ignored") return [...owner, { kind: "pod-outdated", ...subject, reason }];
+  if (health.kind === "ignored") return [{ kind: "pod-outdated", ...subject, reason }];
   const readiness = knownFields({ isUnready: health.isUnready, isUnprobed: health.isUnprobed });
-  return [...owner, { kind: "pod-not-running", ...subject, reason, ...readiness }];
+  return [{ kind: "pod-not-running", ...subject, reason, ...readiness }];
 }
 
 function serviceDrift(node: ObservedNode, declared: NodeDeclaration): readonly NodeDrift[] {
