@@ -1,6 +1,6 @@
 // Configuration shared by the BOSH stacks: the director, the resurrector and the acceptance checks.
 
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 import { z } from "zod";
 import {
   type AcceptanceCheck,
@@ -10,7 +10,7 @@ import {
   type DirectorArgs,
   type QuorumGroupArgs,
 } from "../src/resources";
-import { withoutUndefined } from "./stack-config";
+import { isSecretSetting, withoutUndefined } from "./stack-config";
 
 const text = z.string().min(1, "must not be empty");
 
@@ -151,10 +151,14 @@ export function declareChecks(
   deployment: BoshDeployment | undefined,
 ): void {
   if (checks.length === 0) return;
+  const isSecret = isSecretSetting("acceptance") || isSecretSetting("checks");
   new AcceptanceChecks(
     "acceptance",
     {
-      checks: checks.map((check) => withoutUndefined(check) as AcceptanceCheck),
+      checks: checks.map((check) => ({
+        ...(withoutUndefined(check) as AcceptanceCheck),
+        command: isSecret ? pulumi.secret(check.command) : check.command,
+      })),
       triggers: deployment === undefined ? [] : [deployment.repairs],
       always,
     },

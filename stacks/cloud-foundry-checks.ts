@@ -2,7 +2,7 @@
 // are running, a second `bosh cloud-check` finds no problems, the web UIs respond, `cf login` and `cf push` work, and an app is running.
 
 import { z } from "zod";
-import type { AcceptanceCheck } from "../src/resources";
+import type { checksConfig } from "./bosh-config";
 
 const url = z.string().regex(/^https?:\/\/[^\s'"]+$/, "must be a URL");
 const name = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9._-]*$/, "must contain only letters, digits, '.', '_' and '-'");
@@ -38,7 +38,7 @@ export const standardChecks = z
 export function cloudFoundryChecks(
   asked: z.infer<typeof standardChecks>,
   deployment: string,
-): readonly (Omit<AcceptanceCheck, "command" | "expect"> & { readonly command: string; readonly expect?: string[] })[] {
+): Readonly<z.infer<typeof checksConfig.acceptance>> {
   const timeoutSeconds = 300;
   const page = (check: string, address: string | undefined) =>
     address === undefined

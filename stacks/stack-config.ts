@@ -29,10 +29,15 @@ function isEmptyMasters(key: string, text: string): boolean {
   return key === `${prefix}masters` && (text === "null" || text === "");
 }
 
+/** Checks whether a setting under `quorate:` is a secret or contains one. */
+export function isSecretSetting(key: string): boolean {
+  return (process.env.PULUMI_CONFIG_SECRET_KEYS ?? "").includes(`"${prefix}${key}"`);
+}
+
 /** Parses the configuration under `quorate:`. @throws RunError that lists every error with its path and the expected value. */
 export function parseStackConfig<T extends z.ZodType>(schema: T): z.infer<T> {
   // Reject secrets here, because node values end up in manifests, which appear in previews, reports and the state.
-  if ((process.env.PULUMI_CONFIG_SECRET_KEYS ?? "").includes(`"${prefix}nodes"`))
+  if (isSecretSetting("nodes"))
     throw configError([
       "quorate:nodes: must not contain secrets; to pass a secret to a Pod, use pulumi.secret in your own program (docs/how-to/own-program.md)",
     ]);

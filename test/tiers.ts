@@ -62,6 +62,7 @@ export const longFiles: readonly string[] = [
   "bosh/simulated/exploration.test.ts",
   "simulator/drill/zone-outage.test.ts",
   "cli/fleet.test.ts",
+  "cli/own-program.test.ts",
   "bin/compiled.test.ts",
   "cli/init-deployment.test.ts",
   "control-plane/converge/members.test.ts",

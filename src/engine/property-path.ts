@@ -2,7 +2,14 @@
 // Source: pulumi/pulumi sdk/go/common/resource/property_path.go.
 
 import { inputError } from "../core/errors";
-import { isPropertyList, isPropertyMap, type PropertyMap, type PropertyValue, SecretValue } from "./property-value";
+import {
+  asSecret,
+  isPropertyList,
+  isPropertyMap,
+  type PropertyMap,
+  type PropertyValue,
+  SecretValue,
+} from "./property-value";
 
 /** A name, an index, or "*" for all. */
 export type PathPart = string | number;
@@ -29,11 +36,14 @@ export function parsePath(path: string): readonly PathPart[] {
   return parts;
 }
 
-/** Returns the value at a path, or undefined if there is none. Descends into secrets. */
+/** Returns the value at a path, or undefined if there is none. A part of a secret is returned as a secret. */
 export function findAtPath(value: PropertyValue | undefined, path: readonly PathPart[]): PropertyValue | undefined {
   const [first, ...rest] = path;
   if (first === undefined || value === undefined) return value;
-  if (value instanceof SecretValue) return findAtPath(value.value, path);
+  if (value instanceof SecretValue) {
+    const part = findAtPath(value.value, path);
+    return part === undefined ? undefined : asSecret(part);
+  }
   if (isPropertyList(value)) return typeof first === "number" ? findAtPath(value[first], rest) : undefined;
   if (isPropertyMap(value)) return findAtPath(value[String(first)], rest);
   return undefined;

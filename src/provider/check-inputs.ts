@@ -4,6 +4,7 @@ import type { z } from "zod";
 import type { JsonObject } from "../core/json";
 import { plainMessages } from "../core/mistake";
 import { childPath } from "../core/property-diff";
+import { findUnresolvedText } from "../core/unresolved-text";
 
 /** The validated inputs, or one message for each problem, including its path. */
 export type CheckedInputs =
@@ -15,6 +16,15 @@ export function checkInputs(schema: z.ZodType, inputs: JsonObject): CheckedInput
   const parsed = schema.safeParse(inputs, plainMessages);
   if (parsed.success) return { kind: "valid", inputs: parsed.data as JsonObject };
   return { kind: "invalid", problems: parsed.error.issues.map(renderIssue) };
+}
+
+/**
+ * Rejects a program's inputs if it converted an Output to a string. The schemas do not check this: a state or a node that already
+ * contains such text must stay readable, so that `up` can repair it.
+ */
+export function rejectUnresolvedText(inputs: JsonObject): CheckedInputs | undefined {
+  const problems = findUnresolvedText(inputs);
+  return problems.length === 0 ? undefined : { kind: "invalid", problems };
 }
 
 /** Formats a validation error as `path: message`. */

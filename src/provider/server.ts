@@ -15,6 +15,7 @@ import { printable } from "../core/printable";
 import { nextRunMethod } from "../wire/next-run";
 import { listenAtSocket, listenOnLoopback, socketScheme } from "../wire/private-listener";
 import { objectOf, structOf } from "../wire/struct";
+import { rejectUnresolvedText } from "./check-inputs";
 import { diffResponse } from "./diff-response";
 import type { EngineLog } from "./engine-log";
 import { refuse, unary } from "./grpc-handlers";
@@ -120,9 +121,11 @@ class Provider {
     const type = this.typeOf(request.getUrn());
     const news = plainOf(request.getNews());
     const response = new wire.CheckResponse();
+    const unresolved = rejectUnresolvedText(news.value);
     // Unknown values cannot be checked. The update checks again, when every value is known.
-    if (news.unknownPaths.length > 0) return response.setInputs(structOf(propertiesOf(request.getNews())));
-    const checked = type.check(news.value);
+    if (unresolved === undefined && news.unknownPaths.length > 0)
+      return response.setInputs(structOf(propertiesOf(request.getNews())));
+    const checked = unresolved ?? type.check(news.value);
     const isValid = checked.kind === "valid";
     response.setInputs(structOf(wrapSecrets(isValid ? checked.inputs : news.value, news)));
     if (isValid) return response;
@@ -247,7 +250,7 @@ class Provider {
  * @throws RecoveryError `input` if the inputs are invalid.
  */
 function declarationOf(type: ResourceType, inputs: JsonObject): JsonObject {
-  const checked = type.check(inputs);
+  const checked = rejectUnresolvedText(inputs) ?? type.check(inputs);
   if (checked.kind === "valid") return checked.inputs;
   throw inputError(`cannot read a ${type.name} by its ID alone: its declaration is needed to locate it`, {
     problems: checked.problems,

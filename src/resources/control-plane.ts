@@ -1,7 +1,9 @@
 // The resource class that programs use to declare a control plane. Pods and services that all nodes share are declared once.
 
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
+import { mapValues } from "../core/json";
 import * as generated from "./generated";
+import { mapInput } from "./inputs";
 import type { Pod } from "./pod";
 
 /** The per-node values that a Pod template receives. */
@@ -15,6 +17,9 @@ export interface NodeValues {
 /** A Pod that is the same on every node, or a function that builds the Pod from each node's values. */
 export type PodTemplate = Pod | ((node: NodeValues) => Pod);
 
+/** A PodTemplate whose function may also return a promise or an Output. The function receives resolved values. */
+export type PodTemplateArgs = Pod | ((node: NodeValues) => pulumi.Input<Pod>);
+
 /** Returns the Pod that a template makes for a node. */
 export function podFor(template: PodTemplate, node: NodeValues): Pod {
   return typeof template === "function" ? template(node) : template;
@@ -22,22 +27,22 @@ export function podFor(template: PodTemplate, node: NodeValues): Pod {
 
 /** One node of a control plane. */
 export interface ControlPlaneNodeArgs extends Omit<generated.ControlPlaneNodeArgs, "staticPods" | "services"> {
-  /** Values for the common Pods. Default: none. */
-  readonly values?: Readonly<Record<string, string>>;
+  /** Values for the common Pods. A Pod whose template reads a secret value is secret. Default: none. */
+  readonly values?: pulumi.Input<Readonly<Record<string, pulumi.Input<string>>>>;
   /** Pods that run only on this node, by name. A Pod with the same name as a common Pod replaces it. */
-  readonly staticPods?: Readonly<Record<string, PodTemplate>>;
+  readonly staticPods?: pulumi.Input<Readonly<Record<string, pulumi.Input<PodTemplateArgs>>>>;
   /** Services that run only on this node, by name, in addition to the common services. */
-  readonly services?: Readonly<Record<string, pulumi.Input<generated.ServiceArgs>>>;
+  readonly services?: pulumi.Input<Readonly<Record<string, pulumi.Input<generated.ServiceArgs>>>>;
 }
 
 /** The intended state of a control plane. */
 export interface ControlPlaneArgs extends Omit<generated.ControlPlaneArgs, "nodes"> {
   /** The nodes, keyed by the node name that each kubelet uses. */
-  readonly nodes: Readonly<Record<string, ControlPlaneNodeArgs>>;
+  readonly nodes: pulumi.Input<Readonly<Record<string, pulumi.Input<ControlPlaneNodeArgs>>>>;
   /** Pods that run on every node, by name. */
-  readonly staticPods?: Readonly<Record<string, PodTemplate>>;
+  readonly staticPods?: pulumi.Input<Readonly<Record<string, pulumi.Input<PodTemplateArgs>>>>;
   /** Services that run on every node, by name. */
-  readonly services?: Readonly<Record<string, pulumi.Input<generated.ServiceArgs>>>;
+  readonly services?: pulumi.Input<Readonly<Record<string, pulumi.Input<generated.ServiceArgs>>>>;
 }
 
 /**
@@ -47,10 +52,14 @@ export interface ControlPlaneArgs extends Omit<generated.ControlPlaneArgs, "node
 export class ControlPlane extends generated.ControlPlane {
   constructor(name: string, args: ControlPlaneArgs, options?: pulumi.CustomResourceOptions) {
     const { nodes, staticPods, services, ...controlPlane } = args;
-    const expanded = mapEntries(nodes, (own, node) => expandNode(node, own, staticPods, services));
+    const expanded = mapEntries<ControlPlaneNodeArgs>(nodes, (own, node) =>
+      expandNode(node, own, staticPods, services),
+    );
     super(name, { ...controlPlane, nodes: expanded as generated.ControlPlaneArgs["nodes"] }, options);
   }
 }
+
+type InputMap<T> = pulumi.Input<Readonly<Record<string, pulumi.Input<T>>>>;
 
 function expandNode(
   name: string,
@@ -59,26 +68,54 @@ function expandNode(
   commonServices: ControlPlaneArgs["services"],
 ): unknown {
   if (!isRecord(own)) return own;
-  const { values = {}, staticPods, services, ...rest } = own;
+  const { values, staticPods, services, ...rest } = own;
+  const templates = mergeRecords<PodTemplateArgs>(commonPods, staticPods);
   return {
     ...rest,
-    staticPods: mapEntries(mergeRecords(commonPods, staticPods), (template) => podFor(template, { name, values })),
-    services: mergeRecords(commonServices, services),
+    staticPods: mapEntries<PodTemplateArgs>(templates, (template) => renderPod(template, name, values)),
+    services: mergeRecords<generated.ServiceArgs>(commonServices, services),
   };
+}
+
+/** Calls a template with resolved values. The Pod is unknown while a value is unknown, and secret if the template reads a secret. */
+function renderPod(template: PodTemplateArgs, name: string, declared: ControlPlaneNodeArgs["values"]): unknown {
+  if (typeof template !== "function") return template;
+  return mapInput(declared, (inputs = {}) => {
+    if (!isRecord(inputs) || Object.values(inputs).every((input) => typeof input === "string"))
+      return template({ name, values: inputs as NodeValues["values"] });
+    return pulumi.unsecret(pulumi.output(inputs)).apply((resolved) => {
+      const used: unknown[] = [];
+      const values = new Proxy(resolved, {
+        get: (target, key) => {
+          used.push(Reflect.get(inputs, key));
+          return Reflect.get(target, key);
+        },
+      });
+      const pod = template({ name, values });
+      // Wait for the whole Pod, because the template may read a value in a callback. The result inherits the secrecy of `used`.
+      return pulumi.unsecret(pulumi.output<unknown>(pod)).apply(() => pulumi.all(used).apply((): unknown => pod));
+    });
+  });
 }
 
 /**
  * Merges two maps. The program may not have been type-checked, so an argument might be something other than a map. Such a value is
  * returned unchanged, so that the provider rejects it. Spreading it would produce an empty map, as if nothing were declared.
  */
-function mergeRecords<T>(common: Readonly<Record<string, T>> = {}, own: Readonly<Record<string, T>> = {}) {
-  const invalid = [common, own].find((value) => !isRecord(value));
-  return invalid ?? { ...common, ...own };
+function mergeRecords<T>(commonInput: InputMap<T> | undefined, ownInput: InputMap<T> | undefined): InputMap<T> {
+  return mapInput(commonInput, (common = {}) =>
+    mapInput(ownInput, (own = {}) => {
+      const invalid = [common, own].find((value) => !isRecord(value));
+      return invalid ?? { ...common, ...own };
+    }),
+  ) as InputMap<T>;
 }
 
-function mapEntries<T, U>(record: Readonly<Record<string, T>>, change: (value: T, key: string) => U) {
-  if (!isRecord(record)) return record;
-  return Object.fromEntries(Object.entries(record).map(([key, value]) => [key, change(value, key)]));
+function mapEntries<T>(input: InputMap<T>, change: (value: T, key: string) => unknown): unknown {
+  return mapInput(input, (record) => {
+    if (!isRecord(record)) return record;
+    return mapValues(record, (entry, key) => mapInput(entry, (value) => change(value, key)));
+  });
 }
 
 function isRecord(value: unknown): boolean {

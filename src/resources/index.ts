@@ -15,6 +15,7 @@ export {
   type ControlPlaneNodeArgs,
   type NodeValues,
   type PodTemplate,
+  type PodTemplateArgs,
   podFor,
 } from "./control-plane";
 export * from "./generated";

@@ -3,6 +3,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import type { AccessArgs, DirectorArgs } from "./generated";
+import { mapInput } from "./inputs";
 
 /** Returns the director with its client secret and its CA certificate marked as secrets. */
 export function secretDirector(director: DirectorArgs = {}): DirectorArgs {
@@ -14,13 +15,10 @@ export function secretDirector(director: DirectorArgs = {}): DirectorArgs {
   };
 }
 
-/** Returns the access with its director's credentials marked as secrets. An Output or a Promise is returned unchanged. */
+/** Returns the access with its director's credentials marked as secrets. */
 export function secretAccess(access: pulumi.Input<AccessArgs>): pulumi.Input<AccessArgs> {
-  if (!isPlain(access) || access.kind !== "bosh") return access;
-  const { director } = access;
-  return director === undefined || !isPlain(director) ? access : { ...access, director: secretDirector(director) };
-}
-
-function isPlain<T>(input: pulumi.Input<T>): input is T {
-  return !pulumi.Output.isInstance(input) && !(input instanceof Promise);
+  return mapInput<AccessArgs>(access, (resolved) => {
+    if (resolved.kind !== "bosh" || resolved.director === undefined) return resolved;
+    return { ...resolved, director: mapInput<DirectorArgs>(resolved.director, secretDirector) };
+  }) as pulumi.Input<AccessArgs>;
 }

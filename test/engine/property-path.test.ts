@@ -26,9 +26,9 @@ describe("parsePath", () => {
 });
 
 describe("findAtPath", () => {
-  it("descends into lists, maps and secrets, and returns undefined for a missing path", () => {
+  it("descends into lists, maps and secrets, keeps a part of a secret secret, and returns undefined for a missing path", () => {
     const value = { a: [new SecretValue({ b: "x" })] };
-    expect(findAtPath(value, ["a", 0, "b"])).to.equal("x");
+    expect(findAtPath(value, ["a", 0, "b"])).to.deep.equal(new SecretValue("x"));
     expect(findAtPath(value, ["a", 1, "b"])).to.equal(undefined);
     expect(findAtPath(value, ["a", "b"])).to.equal(undefined);
   });

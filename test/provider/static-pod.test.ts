@@ -1,3 +1,4 @@
+import * as pulumi from "@pulumi/pulumi";
 import { expect } from "chai";
 import type { JsonObject } from "../../src/core/json";
 import type { OpenNodes } from "../../src/provider/open-nodes";
@@ -9,6 +10,7 @@ import {
   simulatedNodes,
   type WorldHolder,
 } from "../../src/simulator";
+import { secretSignature, signatureKey, unknownSentinel } from "../../src/wire/signatures";
 import { etcdPod } from "../builders";
 import { kubeadmDeclaration, kubeadmWorld } from "../simulator/worlds";
 import { expectWording } from "../wording";
@@ -45,6 +47,25 @@ describe("resources outside a control plane", () => {
       path: ["spec", "priority"],
       value: 1,
     };
+
+    const output = pulumi.output("192.0.2.1");
+    const unresolved: Readonly<Record<string, JsonObject>> = {
+      "an Output in a string": { address: `https://${output}` },
+      "an Output in JSON": { address: JSON.stringify({ output }) },
+      "an Output in a key": { [`${output}`]: "address" },
+      "an Output in a secret": { address: { [signatureKey]: secretSignature, value: `${output}` } },
+      "an Output next to an unknown": { address: `${output}`, zone: unknownSentinel },
+      "an Output in Python": { address: "Calling __str__ on an Output[T] is not supported." },
+      "a promise in a string": { address: `${Promise.resolve("192.0.2.1")}` },
+    };
+    for (const [what, annotations] of Object.entries(unresolved)) {
+      it(`rejects the placeholder text of ${what}`, async () => {
+        const pod = { ...scheduler, metadata: { ...(scheduler.metadata as JsonObject), annotations } };
+        const { failures } = await provider.check("StaticPod", { node: "cp-0", access, pod });
+        expect(failures).to.have.length(1);
+        expect(failures[0]?.reason).to.match(/^pod\.metadata\.annotations.*pulumi\.interpolate/);
+      });
+    }
 
     it("reads no drift when the manifest matches the declaration", async () => {
       const inputs = await declare();
