@@ -73,6 +73,7 @@ export class SingleMemberSite {
         members: { [name]: { name, peerUrl, clientUrl: this.clientUrl } },
         dataDirectory,
         storedSnapshots: join(this.project.folder, "snapshots"),
+        certificates: [{ role: "ca", path: this.file("ca.crt") }],
         client: {
           ca: this.file("ca.crt"),
           certificate: this.file("root.crt"),
