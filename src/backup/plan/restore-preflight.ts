@@ -1,11 +1,9 @@
 // Checks that a restore can finish before it writes a backup's files, and selects the steps that must come before the files.
 
 import type { Blocker, BlockerReason, Plan } from "../../control-plane/control-plane-plan";
-import { etcdInputOf } from "../../control-plane/plan/etcd";
 import { withNextActions } from "../../control-plane/plan/next-actions";
-import { type PlannerInput, planOnce } from "../../control-plane/plan/planner";
+import { forecastRestoreBlockers, type PlannerInput, planOnce } from "../../control-plane/plan/planner";
 import { type EtcdNodeView, observedViews } from "../../etcd/assessment";
-import { checkRestore } from "../../etcd/plan/plan";
 import { viewOf } from "../../etcd/plan/views";
 import { podNameOf } from "../../etcd/runners";
 import { changeReasons } from "../../nodes/change-reasons";
@@ -78,20 +76,17 @@ function missingFileBlockers({ blockers }: Plan, ofRestore: readonly Blocker[]):
 }
 
 /** Returns the restore's blockers that remain once the files are written. A plan omits them while members have certificate errors. */
-function remainingRestoreBlockers(
-  { controlPlane, observations, history }: PlannerInput,
-  files: readonly NodeFilePlan[],
-): readonly Blocker[] {
-  const input = etcdInputOf(controlPlane, observations, history, () => []);
-  if (input === undefined || hasRestoredData(input.etcd, input.views)) return [];
+function remainingRestoreBlockers(input: PlannerInput, files: readonly NodeFilePlan[]): readonly Blocker[] {
+  const { etcd } = input.controlPlane;
+  if (etcd === undefined || hasRestoredData(etcd, input.observations.map(viewOf))) return [];
   // A manifest is never taken from the backup, but a unit and its settings are.
-  const isPod = podNameOf(input.etcd.runner) !== undefined;
-  const views = input.views.map((view): EtcdNodeView => {
+  const isPod = podNameOf(etcd.runner) !== undefined;
+  const afterFiles = (view: EtcdNodeView): EtcdNodeView => {
     if (view.kind !== "observed" || isPod || !getsFile(files, view.node, "settings")) return view;
     const { obstacle: _obstacle, ...definition } = view.etcd.definition;
     return { ...view, etcd: { ...view.etcd, definition } };
-  });
-  return checkRestore({ ...input, views }).filter(
+  };
+  return forecastRestoreBlockers(input, afterFiles).filter(
     ({ reason, where }) => reason !== "etcd-certificates" || !getsFile(files, where, "certificate"),
   );
 }

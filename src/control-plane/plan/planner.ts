@@ -2,20 +2,21 @@
 // so `quorate rehearse` simulates the same plan that `up` runs.
 
 import { knownFields } from "../../core/known-fields";
+import type { EtcdNodeView } from "../../etcd/assessment";
 import { unrecordedRevisionKind } from "../../etcd/etcd-plan";
 import { adoptableRevision } from "../../etcd/plan/adopt";
 import { recordOf, voterUrlsOf } from "../../etcd/plan/cluster-identity";
-import { planEtcd } from "../../etcd/plan/plan";
+import { checkRestore, planEtcd } from "../../etcd/plan/plan";
 import { viewOf } from "../../etcd/plan/views";
 import type { NodeObservation } from "../../nodes/observation";
-import type { Plan } from "../control-plane-plan";
+import type { Blocker, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { AgreedPlan, type Agreement } from "./agreed-plan";
 import { guardChanges } from "./changes/guard";
 import { recordApplied } from "./changes/last-applied";
 import { planControlPlane } from "./control-plane";
 import { reportDeniedShells } from "./denied-shells";
-import type { EtcdPlanner } from "./etcd";
+import { type EtcdPlanner, etcdInputOf } from "./etcd";
 import type { History, RecordedState, StoredSnapshots } from "./history";
 import { applyScopeRules } from "./holds/apply";
 import type { DeclaredPart } from "./holds/facts";
@@ -145,6 +146,15 @@ export class Planner {
     };
     return cache === undefined ? make() : cache(this.known, observations, make);
   }
+}
+
+/** Returns the blockers that the declared restore would have after the change to each member that `project` describes. */
+export function forecastRestoreBlockers(
+  { controlPlane, observations, history }: PlannerInput,
+  project: (view: EtcdNodeView) => EtcdNodeView,
+): readonly Blocker[] {
+  const input = etcdInputOf(controlPlane, observations, history, () => []);
+  return input === undefined ? [] : checkRestore({ ...input, views: input.views.map(project) });
 }
 
 /** Returns the first plan of a run. */
