@@ -15,7 +15,7 @@ describe("earlier recoveries", () => {
 
   function write(id: string, ...marks: readonly string[]): void {
     mkdirSync(folder, { recursive: true });
-    writeFileSync(join(folder, "prepare.yml"), `    quorate_kept: /var/lib/quorate/${id}\n`);
+    writeFileSync(join(folder, "id"), `${id}\n`);
     for (const mark of marks) writeFileSync(join(folder, mark), "2026-01-02T03:04:05Z\n");
   }
 
@@ -40,6 +40,13 @@ describe("earlier recoveries", () => {
       finished: "2026-01-02T03:04:05Z",
       restoreTokens: ["k8s_etcd", "quorate-bbb", "quorate-aaa"],
     });
+  });
+
+  it("have their restore token in prepare.yml if an earlier release wrote them", () => {
+    write("aaa", "started");
+    rmSync(join(folder, "id"));
+    writeFileSync(join(folder, "prepare.yml"), "    quorate_kept: /var/lib/quorate/bbb\n");
+    expect(findEarlierRecoveries(folder).restoreTokens).to.deep.equal(["k8s_etcd", "quorate-bbb"]);
   });
 
   it("keep their files and get a unique name when they are moved aside", () => {

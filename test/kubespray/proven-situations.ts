@@ -237,4 +237,21 @@ export const provenSituations: readonly SituationCase[] = [
     version: "v2.28.1",
     request: { brokenEtcd: ["cp2"], brokenControlPlane: ["cp2"] },
   },
+  {
+    name: "etcd-events-with-healthy-etcd",
+    format: "ini",
+    inventory: three,
+    beside: { "group_vars/all.yml": "etcd_events_cluster_enabled: true\n" },
+    version: "v2.28.1",
+    request: { brokenControlPlane: ["cp2"] },
+  },
+  {
+    name: "etcd-events-turned-off",
+    format: "ini",
+    inventory: three,
+    beside: { "group_vars/all.yml": "etcd_events_cluster_enabled: true\n" },
+    extraVars: { "site.yml": "etcd_events_cluster_enabled: false\n" },
+    version: "v2.28.1",
+    request: { brokenEtcd: ["cp2"], brokenControlPlane: ["cp2"] },
+  },
 ];

@@ -1,11 +1,12 @@
 // The arguments of recover.sh: each is passed to every ansible-playbook run, or refused before any.
 
 import { spawnSync } from "node:child_process";
-import { chmodSync, cpSync, existsSync, mkdtempSync, readFileSync, realpathSync, rmSync } from "node:fs";
+import { chmodSync, existsSync, mkdtempSync, readFileSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import { expectWording } from "../wording";
+import { recoveryOf } from "./derived-situation";
 import { writeFiles } from "./source-cases";
 
 const fakeAnsible = `#!/bin/sh
@@ -21,7 +22,7 @@ describe("the arguments of recover.sh", () => {
   let folder: string;
   beforeEach(() => {
     folder = realpathSync(mkdtempSync(join(tmpdir(), "quorate-arguments-")));
-    cpSync(join(__dirname, "golden/only-etcd1-broken"), join(folder, "out"), { recursive: true });
+    writeFiles(join(folder, "out"), recoveryOf("only-etcd1-broken").files);
     writeFiles(folder, {
       "bin/ansible-playbook": fakeAnsible,
       "tree/recover-control-plane.yml": "",
@@ -72,6 +73,7 @@ describe("the arguments of recover.sh", () => {
     [["-e", "a=1"], "-e"],
     [["-K", "--vault-id"], "--vault-id"],
     [["-u", "--check"], "-u"],
+    [["--preflight=no"], "--preflight"],
     [["--ask-pass=no"], "--ask-pass"],
     [["--vault-id", "prod@none"], "--vault-id"],
     [["--become-password-file", "-"], "--become-password-file"],

@@ -1,15 +1,18 @@
-// Runs recover.sh as an operator would, with a fake ansible-playbook that records its arguments.
+// What recover.sh runs, prints and refuses.
 
-import { execFile, execFileSync } from "node:child_process";
-import { createHash } from "node:crypto";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { expect } from "chai";
+import { versionCheckPlaybook } from "../../src/kubespray/read/kubespray-tree";
 import { expectWording } from "../wording";
+import { recoveryOf } from "./derived-situation";
+import { type RecoverOptions, runRecover } from "./run-recover";
+import { writeFiles } from "./source-cases";
+import { treeOfTag } from "./trees";
 
 const maskTime = (text: string) => text.replace(/\d{4}-\d\d-\d\dT[\d:]+Z/g, "<time>");
-const golden = join(__dirname, "golden");
+const afterLastRecap = (text: string) => text.replace(/^.*changed=1[^\n]*\n/s, "").trim();
 
 describe("recover.sh", () => {
   let folder: string;
@@ -18,63 +21,13 @@ describe("recover.sh", () => {
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  /** Runs the script of a golden situation. ansible-playbook fails for the command that contains `failing`. */
-  async function recover(
-    situation: string,
-    options: {
-      readonly banner?: string;
-      readonly failing?: string;
-      readonly isTied?: boolean;
-      readonly isKilled?: boolean;
-      /** The syntax check fails for the command that contains this text. */
-      readonly broken?: string;
-    } = {},
-  ): Promise<{
-    readonly code: number;
-    readonly out: string;
-    readonly error: string;
-    readonly calls: readonly string[];
-  }> {
-    const out = join(folder, "out");
-    const log = join(folder, "calls");
-    if (!existsSync(out)) cpSync(join(golden, situation), out, { recursive: true });
-    const banner = options.banner ?? "ansible-playbook [core 2.16.14]";
-    const fake = [
-      "#!/bin/sh",
-      `if [ "$1" = --version ]; then echo '${banner}'; echo '  config file = None'; exit 0; fi`,
-      `case "$*" in *--syntax-check*) case "$*" in *${options.broken ?? "nothing-is-broken"}*) echo "ERROR! secret"; exit 4;; esac; exit 0;; esac`,
-      `echo "$*" >> ${log}`,
-      'echo; echo "PLAY [Recover etcd] ****"; echo "TASK [etcd : Configure | {}] ****"; echo "ok: [cp2] => {secret}"',
-      'echo "changed: [cp1] => (item=secret)"',
-      // One ignored failure and one real failure. Ansible prints a recap unless it is killed.
-      `echo 'failed: [cp2] (item=secret)'; echo ...ignoring; echo 'TASK [etcd : Start {{ item }}] ***'`,
-      `failed='cp1   : ok=3    changed=1    unreachable=0    failed=1    skipped=0    rescued=0    ignored=0'`,
-      `end() { echo 'fatal: [cp1 -> cp2]: FAILED! => {"msg": "secret"}'; ${options.isKilled === true ? "" : `echo 'PLAY RECAP ****'; echo "$failed"; echo 'cp2   : ok=3    changed=1    unreachable=0    failed=0';`} exit 2; }`,
-      `case "$*" in *${options.failing ?? "nothing-fails"}*) end;; esac`,
-      'echo "PLAY RECAP ****"; echo "cp1   : ok=3 changed=1"',
-    ];
-    for (const name of ["recover-control-plane.yml", "recover-k8s-control-plane.yml", "cluster.yml"])
-      writeFileSync(join(folder, name), "[]\n");
-    const program = join(folder, "bin", "ansible-playbook");
-    mkdirSync(dirname(program), { recursive: true });
-    writeFileSync(program, `${fake.join("\n")}\n`, { mode: 0o755 });
-    const env = {
-      PATH: `${dirname(program)}:/usr/bin:/bin`,
-      KUBESPRAY_DIR: folder,
-      ...(options.isTied === true ? { QUORATE_TIED: "1" } : {}),
-    };
-    const ended = await new Promise<{ code: number; out: string; error: string }>((resolve) => {
-      execFile("sh", [join(out, "recover.sh")], { env }, (failure, stdout, stderr) => {
-        resolve({ code: failure === null ? 0 : Number(failure.code), out: stdout, error: stderr });
-      });
-    });
-    const calls = existsSync(log) ? readFileSync(log, "utf8").trim().split("\n") : [];
-    return { ...ended, calls };
-  }
+  const recover = (situation: string, options?: RecoverOptions) => runRecover(folder, situation, options);
+  const exists = (name: string) => existsSync(join(folder, "out", name));
 
   it("prepares, runs the playbook and verifies, and does nothing on a second run", async () => {
     const first = await recover("only-etcd1-broken");
     expect(first).to.deep.include({ code: 0, error: "" });
+    expectWording(afterLastRecap(first.out));
     const common = "-b -i recovery/hosts.ini -e @recovery/recovery-vars.yml";
     expect(first.calls).to.deep.equal([
       `${common} ${folder}/out/prepare.yml`,
@@ -102,7 +55,7 @@ describe("recover.sh", () => {
 
   it("changes nothing outside the kubespray directory, and explains where to run it", async () => {
     const out = join(folder, "out");
-    cpSync(join(golden, "only-etcd1-broken"), out, { recursive: true });
+    writeFiles(out, recoveryOf("only-etcd1-broken").files);
     const script = join(out, "recover.sh");
     writeFileSync(script, readFileSync(script, "utf8").replaceAll("recover-control-plane.yml", "gone.yml"));
     const { code, error, calls } = await recover("only-etcd1-broken");
@@ -113,16 +66,74 @@ describe("recover.sh", () => {
   });
 
   for (const failing of ["--limit", "verify.yml"]) {
-    it(`refuses to start a second time when ${failing === "--limit" ? "the playbook" : "the check"} failed`, async () => {
-      const failed = await recover("only-etcd1-broken", { failing });
-      expect(failed.code).to.equal(2);
+    it(`resumes from the preparation when ${failing === "--limit" ? "the playbook" : "the check"} failed`, async () => {
+      const failed = await recover("only-etcd1-broken", {
+        failing,
+        whilePreparing: "mkdir out/decrypted; echo noon >out/started",
+      });
+      expect([failed.code, exists("finished"), exists("decrypted")]).to.deep.equal([2, false, true]);
+      expectWording(failed.error);
       const second = await recover("only-etcd1-broken");
-      expect(second.code).to.equal(1);
-      expect(second.error).to.contain("quorate inventory -i INVENTORY --observe");
-      expectWording(maskTime(second.error));
-      expect(second.calls).to.have.length(failed.calls.length);
+      expect([second.code, exists("finished"), exists("decrypted")]).to.deep.equal([0, true, false]);
+      expectWording(second.out.split("\n")[0]);
+      expect(second.calls).to.have.length(failed.calls.length + 3);
+      expect(second.calls.at(-3)).to.match(/prepare\.yml$/);
     });
   }
+
+  for (const [failing, code] of [
+    ["nothing", 0],
+    ["preflight.yml", 2],
+  ] as const) {
+    it(`runs only the preflight with --preflight, and prints its report if ${failing} fails`, async () => {
+      const result = await recover("only-etcd1-broken", { args: ["--preflight"], failing });
+      expect([result.code, exists("started"), exists("finished")]).to.deep.equal([code, false, false]);
+      expect(result.calls.map((call) => call.split(" ").at(-1))).to.deep.equal([`${folder}/out/preflight.yml`]);
+      expect(result.out).to.contain("the preflight's report");
+    });
+  }
+
+  it("keeps --preflight when it restarts itself in a new session", async () => {
+    expect((await recover("only-etcd1-broken", { args: ["--preflight"], isTied: true })).calls).to.have.length(1);
+  });
+
+  it("refuses a second run while the first is running", async () => {
+    const whilePreparing = '[ -e second ] || { sh out/recover.sh 9>&-; echo "exit $?"; } >second 2>&1';
+    const { code, calls } = await recover("only-etcd1-broken", { whilePreparing });
+    expect([code, calls.length, exists("preflight.txt")]).to.deep.equal([0, 3, true]);
+    const second = readFileSync(join(folder, "second"), "utf8");
+    expect(second).to.match(/exit 1\n$/);
+    expectWording(second);
+  });
+
+  for (const field of ["inventoryAs", "recoveryVarsAs"]) {
+    it(`refuses to run if the path in ${field} holds another recovery's file`, async () => {
+      writeFiles(folder, { other: "# another recovery\n" });
+      const { code, error, calls } = await recover("only-etcd1-broken", {
+        request: { [field]: join(folder, "other") },
+      });
+      expect({ code, calls }).to.deep.equal({ code: 1, calls: [] });
+      expectWording(error);
+    });
+  }
+
+  it("refuses an Ansible that fails the version check of an unknown kubespray release", async () => {
+    writeFiles(folder, { [versionCheckPlaybook]: "" });
+    const { code, error, calls } = await recover("only-etcd1-broken", {
+      request: { tree: treeOfTag("v2.40.0") },
+      failing: versionCheckPlaybook,
+    });
+    expect({ code, calls }).to.deep.equal({ code: 1, calls: [`-i localhost, -c local ${versionCheckPlaybook}`] });
+    expectWording(afterLastRecap(error));
+  });
+
+  it("prints a guard's message, but not the rest of the task result, when quorate runs it", async () => {
+    const whilePreparing = `echo 'fatal: [cp1]: FAILED! => {"stderr_lines": ["quorate: cp1: refused"], "stdout": "secret"}'; exit 2`;
+    const { code, out, error } = await recover("only-etcd1-broken", { isTied: true, whilePreparing });
+    expect(code).to.equal(2);
+    expect(error).to.match(/^cp1: refused$/m);
+    expect(out + error).not.to.contain("secret");
+  });
 
   it("prints only progress and the recap when quorate runs it, and saves task results to a private file", async () => {
     const { code, out, error } = await recover("only-etcd1-broken", { isTied: true });
@@ -184,83 +195,15 @@ describe("recover.sh", () => {
     });
   }
 
-  it("refuses to start if the snapshot is missing", async () => {
-    const { code, error, calls } = await recover("lost-quorum-etcd-3.5-snapshot");
-    expect(code).to.equal(1);
-    expect(error).to.contain("/backup/etcd.db");
-    expectWording(error);
-    expect(calls).to.deep.equal([]);
-  });
-
-  /** Points the script at a temporary directory instead of /backup. */
-  function moveBackup(situation: string): string {
-    cpSync(join(golden, situation), join(folder, "out"), { recursive: true });
-    const script = join(folder, "out", "recover.sh");
-    const backup = join(folder, "backup");
-    mkdirSync(backup);
-    writeFileSync(script, readFileSync(script, "utf8").replaceAll("/backup/", `${backup}/`));
-    return backup;
-  }
-
-  function snapshotOf(data: Buffer): Buffer {
-    return Buffer.concat([data, createHash("sha256").update(data).digest()]);
-  }
-
-  it("refuses a truncated snapshot, and accepts a complete one", async () => {
-    const situation = "lost-quorum-etcd-3.5-snapshot";
-    const backup = moveBackup(situation);
-    const complete = snapshotOf(Buffer.alloc(8192, "a page"));
-    for (const truncated of [complete.subarray(0, 5000), complete.subarray(0, -32), Buffer.from("no snapshot")]) {
-      writeFileSync(join(backup, "etcd.db"), truncated);
-      const { code, error, calls } = await recover(situation);
-      expect(code).to.equal(1);
-      expect(error).to.contain(join(backup, "etcd.db"));
-      expectWording(error);
-      expect(calls).to.deep.equal([]);
-    }
-    writeFileSync(join(backup, "etcd.db"), complete);
-    const { code, error, calls } = await recover(situation);
-    expect(code, error).to.equal(0);
-    expect(calls).to.have.length(3);
-  });
-
-  it("refuses a certificate backup that is unreadable or lacks the cluster's CA key", async () => {
-    const situation = "all-etcd-lost-with-snapshot-and-pki";
-    const backup = moveBackup(situation);
-    const pki = join(backup, "pki.tar.gz");
-    writeFileSync(join(backup, "etcd.db"), snapshotOf(Buffer.from("data")));
-    const expectRefused = async (): Promise<void> => {
-      const { code, error, calls } = await recover(situation);
-      expect(code).to.equal(1);
-      expect(calls).to.deep.equal([]);
-      expect(error).to.contain(pki);
-      expectWording(error);
-    };
-    await expectRefused();
-    writeFileSync(pki, "Salted__and so on");
-    await expectRefused();
-    const host = join(folder, "host");
-    mkdirSync(join(host, "etc/kubernetes/ssl"), { recursive: true });
-    writeFileSync(join(host, "etc/kubernetes/ssl/ca.crt"), "");
-    const pack = (): void => void execFileSync("tar", ["-czf", pki, "-C", host, "etc"]);
-    pack();
-    await expectRefused();
-    writeFileSync(join(host, "etc/kubernetes/ssl/ca.key"), "");
-    pack();
-    const { code, error } = await recover(situation);
-    expect(code, error).to.equal(0);
-  });
-
   it("runs cluster.yml without a limit after the playbook if requested", async () => {
-    const script = readFileSync(join(golden, "all-etcd-lost-with-snapshot-and-pki", "recover.sh"), "utf8");
-    const commands = script
-      .match(/(?<=^play ).*(?= "\$@"$)/gm)
-      ?.map((line) => line.replace(/^.*recovery-vars\.yml /, ""));
-    expect(commands).to.deep.equal([
-      '"$here/prepare.yml"',
+    const { calls } = await recover("lost-quorum-etcd-3.5-snapshot", {
+      request: { source: { kind: "survivor", host: "cp3" }, withFollowUp: true },
+    });
+    expect(calls.map((line) => line.replace(/^.*recovery-vars\.yml /, ""))).to.deep.equal([
+      `${folder}/out/prepare.yml`,
       "recover-control-plane.yml --limit etcd,kube_control_plane",
       "cluster.yml",
-      '"$here/verify.yml"',
+      `${folder}/out/finish.yml ${folder}/out/verify.yml`,
     ]);
   });
 });

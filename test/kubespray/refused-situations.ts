@@ -152,4 +152,21 @@ export const refusedSituations: readonly SituationCase[] = [
     request: { brokenEtcd: ["cp1"], brokenControlPlane: ["cp1"] },
     refusedWith: ["half-made-recovery-inventory", "half-made-recovery-inventory"],
   },
+  {
+    name: "etcd-events-with-a-broken-member",
+    format: "ini",
+    inventory: three,
+    beside: { "group_vars/all.yml": "etcd_events_cluster_enabled: true\n" },
+    version: "v2.28.1",
+    request: { brokenEtcd: ["cp2"], brokenControlPlane: [] },
+    refusedWith: ["etcd-events"],
+  },
+  {
+    name: "etcd-events-without-quorum",
+    format: "ini",
+    inventory: `${three}[etcd:vars]\netcd_events_cluster_enabled=yes\n`,
+    version: "v2.28.1",
+    request: { brokenEtcd: ["cp2", "cp3"], brokenControlPlane: [], source: { kind: "survivor", host: "cp1" } },
+    refusedWith: ["etcd-events"],
+  },
 ];

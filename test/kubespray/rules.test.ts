@@ -4,14 +4,9 @@ import { checkWrittenInventory, deriveRecovery } from "../../src/kubespray/prove
 import { describeAnsibleBound } from "../../src/kubespray/read/ansible-bound";
 import { parseIniInventory } from "../../src/kubespray/read/parse-ini";
 import { expectWording } from "../wording";
-import { requestOf, type SituationCase, situations } from "./situations";
+import { situationNamed } from "./derived-situation";
+import { requestOf } from "./situations";
 import { treeOfTag } from "./trees";
-
-function situationNamed(name: string): SituationCase {
-  const found = situations.find((entry) => entry.name === name);
-  if (found === undefined) throw new Error(`no situation ${name}`);
-  return found;
-}
 
 /** Returns the violations after the inventory of a verified recovery is edited. */
 function violationsAfter(name: string, edit: (text: string) => string): readonly string[] {
@@ -71,7 +66,7 @@ describe("checkWrittenInventory", () => {
     {
       title: "a name is pinned twice",
       situation: "only-etcd1-broken",
-      edit: (text) => text.replace("[broken_etcd]\ncp1", "[broken_etcd]\ncp1 etcd_member_name=cp-one"),
+      edit: (text) => text.replace("[etcd]\ncp2\ncp3\ncp1", "[etcd]\ncp2\ncp3\ncp1 etcd_member_name=cp-one"),
       rule: "member-names-pinned",
     },
     {
@@ -105,9 +100,9 @@ describe("checkWrittenInventory", () => {
       rule: "text-count-agrees",
     },
     {
-      title: "broken_etcd is emptied with a lost quorum",
+      title: "the restored host is no longer first",
       situation: "tacoplay-survivor-named",
-      edit: (text) => text.replace("[broken_etcd]\ntaco-m1\ntaco-m2\ntaco-m3\n", "[broken_etcd]\n"),
+      edit: (text) => text.replace("taco-w2\n\n[broken", "\n[broken").replace("[etcd]\n", "[etcd]\ntaco-w2\n"),
       rule: "restore-not-skipped",
     },
     {

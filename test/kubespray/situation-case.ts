@@ -5,7 +5,6 @@ import type { EtcdFacts, HostFacts, RecoveryRequest, ViolationCode } from "../..
 
 /** A site and a recovery request for it. */
 export interface SituationCase {
-  /** The directory name of its golden files. */
   readonly name: string;
   readonly format: "ini" | "yaml";
   readonly inventory: string;

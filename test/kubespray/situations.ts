@@ -1,4 +1,4 @@
-// Broken sites and their expected outcomes. The full output is in golden/. The ansible tier also compares these sites with the real
+// Broken sites and their expected outcomes. See situations.test.ts. The ansible tier also compares these sites with the real
 // ansible-inventory.
 
 import { provenSituations } from "./proven-situations";

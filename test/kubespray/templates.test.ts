@@ -9,14 +9,17 @@ import { quoteIniWord, quoteYaml } from "../../src/kubespray/text/inventory-quot
 const folder = join(__dirname, "../../templates/kubespray");
 
 describe("templates/kubespray", () => {
-  for (const name of readdirSync(folder)) {
+  for (const name of readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((file) =>
+    file.endsWith(".hbs"),
+  )) {
     it(`${name} prints every value through the quoting helper`, () => {
       const text = readFileSync(join(folder, name), "utf8");
       const printed = [...text.matchAll(/\{\{(?!\{)(?![#/]|else\b)([^}]*)\}\}/g)].map(
         (match) => match[1]?.trim() ?? "",
       );
-      expect(printed).to.not.be.empty;
-      for (const expression of printed) expect(expression).to.match(/^(?:q "[a-z-]+" (?:\.\.\/)?[\w.]+|j "[^"]+")$/);
+      if (!name.startsWith("parts/")) expect(printed).to.not.be.empty;
+      for (const expression of printed)
+        expect(expression).to.match(/^(?:q "[a-z-]+" (?:\.\.\/)?[\w.]+|j "[^"]+"|> [a-z-]+(?: \w+)?)$/);
     });
   }
 

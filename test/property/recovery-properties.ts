@@ -3,7 +3,6 @@
 import { expect } from "chai";
 import * as fc from "fast-check";
 import { isPositionalName } from "../../src/kubespray/derive/member-names";
-import { certificateFilesOf } from "../../src/kubespray/derive/procedure";
 import type { InventoryValue } from "../../src/kubespray/inventory";
 import { checkWrittenInventory, deriveRecovery } from "../../src/kubespray/prove/recovery";
 import { GroupTree } from "../../src/kubespray/read/group-tree";
@@ -114,7 +113,6 @@ export const keepsEveryRule: RandomProperty<Trouble, "proven" | "refused"> = {
     const left = trouble.etcd.filter((host) => !trouble.brokenEtcd.includes(host));
     const isKept = left.length >= Math.floor(trouble.etcd.length / 2) + 1;
     const staying = isKept ? left : etcd.slice(0, 1);
-    const listed = tree.hostsOf("broken_etcd");
     const [first = ""] = etcd;
 
     expect([...etcd].sort(), "the same hosts").to.deep.equal([...trouble.etcd].sort());
@@ -129,30 +127,22 @@ export const keepsEveryRule: RandomProperty<Trouble, "proven" | "refused"> = {
       expect(nameOf(host)).to.equal(facts?.hosts[index]?.member?.name ?? `etcd${index + 1}`);
     }
     expect(tree.has("broken_etcd")).to.equal(true);
-    expect(listed).to.not.include(first);
-    if (listed.length > 0) {
-      const healthy = isKept ? left.length : 0;
-      expect(healthy >= etcd.length - healthy, "the playbook's count").to.equal(isKept);
-      const files = [
-        "ca.pem",
-        "ca-key.pem",
-        ...trouble.hosts.filter((host) => !listed.includes(host)).flatMap(certificateFilesOf),
-      ];
-      for (const name of listed)
-        expect(
-          files.filter((file) => file.includes(name)),
-          `rm *${name}*`,
-        ).to.deep.equal([]);
-    }
+    expect(tree.hostsOf("broken_etcd")).to.deep.equal([]);
     const stopped = result.proof.preparation.flatMap((step) => (step.kind === "stopAndArchive" ? [step.host] : []));
-    expect(stopped).to.include.members(isKept ? [...trouble.brokenEtcd] : etcd.slice(1));
-    const restored = result.proof.preparation.some((step) => step.kind === "restore");
-    expect(!isKept).to.equal(restored || (!isKept && listed.length > 0));
-    expect(restored && listed.length > 0, "restored twice").to.equal(false);
+    expect(stopped).to.have.members(isKept ? [...trouble.brokenEtcd] : etcd.slice(1));
+    const steps = result.proof.preparation;
+    const restored = steps.filter((step) => step.kind === "restore").map((step) => step.on);
+    expect(restored).to.deep.equal(isKept ? [] : [first]);
+    const reset = steps.filter((step) => step.kind === "resetControlPlane").flatMap((step) => step.hosts);
+    expect(reset).to.have.members(trouble.brokenControlPlane);
+    const order = steps.map((step) => step.kind).join(" ");
+    expect(order, "harmless steps first").not.to.match(
+      /(stopAndArchive|reset|restore).* (preserve|place|install|stage)/,
+    );
     const controlPlane = trouble.minor >= 16 ? "kube_control_plane" : "kube-master";
     const upControlPlane = trouble.controlPlane.filter((host) => !trouble.brokenControlPlane.includes(host));
     if (upControlPlane.length > 0) expect(upControlPlane).to.include(tree.hostsOf(controlPlane)[0]);
-    else expect(tree.hostsOf(`broken_${controlPlane}`)).to.deep.equal([]);
+    expect(tree.hostsOf(`broken_${controlPlane}`)).to.deep.equal([]);
     expect(checkWrittenInventory(site, request, facts, text)).to.deep.equal([]);
     return "proven";
   },

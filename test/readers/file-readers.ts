@@ -16,6 +16,8 @@ import { readInventory } from "../../src/kubespray/read/read-site";
 import { readSshArguments } from "../../src/kubespray/read/ssh-arguments";
 import { parseRunRecord } from "../../src/reports/run-record";
 import { parseScenario } from "../../src/simulator/scenario";
+import { recoveryOf } from "../kubespray/derived-situation";
+import { provenSituations } from "../kubespray/proven-situations";
 import { type Reader, textReader } from "./reader";
 
 const root = join(__dirname, "../..");
@@ -70,8 +72,10 @@ function readConfig(file: string): void {
   config.decrypt(openCrypter);
 }
 
-const inventories = [text("stacks/demo/kubespray/hosts.ini"), ...filesIn("test/kubespray/golden", "hosts.ini")];
-const yamlInventories = filesIn("test/kubespray/golden", "hosts.yml");
+const recoveries = provenSituations.map(({ name }) => recoveryOf(name).files);
+const generated = (name: string) => recoveries.flatMap((files) => files[name] ?? []);
+const inventories = [text("stacks/demo/kubespray/hosts.ini"), ...generated("hosts.ini")];
+const yamlInventories = generated("hosts.yml");
 const stackFiles = filesIn("stacks", ".yaml").filter((file) => file.includes("config:"));
 const backup = {
   version: 1,
@@ -93,7 +97,7 @@ const { readSettings } = require("../../src/engine/typescript.js") as {
 export const fileReaders: readonly Reader[] = [
   fileReader("inventory (INI)", "site/hosts.ini", inventories, readInventory),
   fileReader("inventory (YAML)", "site/hosts.yml", yamlInventories, readInventory),
-  textReader("variables", [...filesIn("test/kubespray/golden", "-vars.yml"), ...yamlInventories], (input) =>
+  textReader("variables", [...generated("recovery-vars.yml"), ...yamlInventories], (input) =>
     parseVariables("all.yml", input),
   ),
   textReader("observed facts", [JSON.stringify({ verdict: "minority-lost", hosts: [hostFacts] })], (input) =>

@@ -1,22 +1,47 @@
-// Every golden recover.sh is clean under shellcheck.
+// Every generated recover.sh, and every script that the playbooks run, is clean under shellcheck.
 
 import { spawnSync } from "node:child_process";
-import { existsSync, readdirSync } from "node:fs";
-import { join } from "node:path";
+import { readdirSync } from "node:fs";
 import { expect } from "chai";
+import { recoveryOf } from "../../kubespray/derived-situation";
+import { provenSituations } from "../../kubespray/proven-situations";
+import { templates } from "../../kubespray/scripts/fake-host";
+import { treeOfTag } from "../../kubespray/trees";
+import { hasShellcheck } from "../../shell/shellcheck";
 
-describe("recover.sh", () => {
-  it("is clean under shellcheck", function () {
-    this.timeout(120_000);
-    const golden = join(__dirname, "../../kubespray/golden");
-    const scripts = readdirSync(golden)
-      .map((name) => join(golden, name, "recover.sh"))
-      .filter(existsSync);
-    const { error, status, stdout } = spawnSync("shellcheck", scripts, { encoding: "utf8" });
-    if (error !== undefined) {
-      console.log("    skipped: shellcheck is not on PATH");
-      return this.skip();
-    }
-    expect(status, stdout).to.equal(0);
+function expectClean(input: string | undefined, ...options: readonly string[]): void {
+  expect(input).to.be.a("string");
+  const { status, stdout } = spawnSync("shellcheck", [...options, "-"], {
+    input: input ?? "",
+    cwd: `${templates}/scripts`,
+    encoding: "utf8",
   });
+  expect(status, stdout).to.equal(0);
+}
+
+describe("shellcheck on a kubespray recovery", function () {
+  this.timeout(120_000);
+  before(function () {
+    if (hasShellcheck()) return;
+    console.log("    skipped: shellcheck is not on PATH");
+    this.skip();
+  });
+
+  it("accepts recover.sh", () => {
+    const unusual = recoveryOf("only-etcd1-broken", { tree: treeOfTag("v2.40.0"), inventoryAs: "/out/hosts.ini" });
+    const recoveries = [unusual, ...provenSituations.map(({ name }) => recoveryOf(name))];
+    for (const script of new Set(recoveries.map(({ files }) => files["recover.sh"]))) expectClean(script);
+  });
+
+  const single = readdirSync(`${templates}/scripts`).filter((name) => !/^(common|assess-)/.test(name));
+  for (const names of [
+    ["assess-hosts.sh", "assess-etcd.sh", "assess-control-plane.sh"],
+    ...single.map((name) => [name]),
+  ]) {
+    it(`accepts ${names.join(", ")} after common.sh`, () => {
+      const input = ["common.sh", ...names].map((name) => `. ./${name}\n`).join("");
+      // SC2153 mistakes the variables from settings.yml for misspellings.
+      expectClean(input, "--shell=sh", "--external-sources", "--check-sourced", "--exclude=SC2153");
+    });
+  }
 });

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Recovery: etcd has quorum, so the broken members are replaced.
-# Read PROOF.md in this directory first. prepare.yml runs before kubespray's playbook and performs the steps that it omits.
-# verify.yml checks the result. Run this script with --help for its options.
+# Read PROOF.md in this directory first. preflight.yml checks the live hosts, prepare.yml prepares what kubespray's playbook assumes,
+# and verify.yml checks the result. Run this script with --help for its options.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 newline='
@@ -9,9 +9,10 @@ newline='
 
 usage() {
   cat <<'END'
-Usage: recover.sh [OPTION...]
+Usage: recover.sh [--preflight] [OPTION...]
 
-Runs the recovery described in PROOF.md. This modifies the hosts. There is no dry run.
+Runs the recovery described in PROOF.md. This modifies the hosts. Run it again to resume an interrupted recovery.
+With --preflight, it only checks the live hosts, and changes nothing.
 Set KUBESPRAY_DIR to the kubespray directory, unless you passed --kubespray-dir to quorate inventory.
 
 The following options are passed to every ansible-playbook run. All other options are rejected.
@@ -86,6 +87,7 @@ check_value() {
 }
 
 # Shifts each argument off "$@" and appends the validated form to pass to Ansible.
+only_preflight=no
 remaining=$#
 while [ "$remaining" -gt 0 ]; do
   argument=$1
@@ -96,6 +98,10 @@ while [ "$remaining" -gt 0 ]; do
     -h | --help)
       usage
       exit 0
+      ;;
+    --preflight)
+      [ "$option" = "$argument" ] || refuse "$option takes no value"
+      only_preflight=yes
       ;;
     -K | --ask-become-pass | -k | --ask-pass | -J | --ask-vault-pass | --ask-vault-password | -v | -vv | -vvv | -vvvv | --verbose)
       [ "$option" = "$argument" ] || refuse "$option takes no value"
@@ -119,7 +125,7 @@ while [ "$remaining" -gt 0 ]; do
       set -- "$@" "$option" "$value"
       ;;
     -C | --check | -D | --diff | --syntax-check | --list-hosts | --list-tasks | --list-tags)
-      refuse "$option is not supported: a recovery has no dry run, but PROOF.md lists its steps"
+      refuse "$option is not supported: a recovery has no dry run, but --preflight checks the hosts and PROOF.md lists the steps"
       ;;
     -e | --extra-vars | -i | --inventory)
       refuse "$option would change the verified inventory or variables: pass it to quorate inventory instead"
@@ -132,17 +138,18 @@ done
 
 cd "${KUBESPRAY_DIR:-.}"
 
+remove_working_files() {
+  rm -rf "$here/decrypted" "$here/fact-cache"
+}
+
 if [ -e "$here/finished" ]; then
-  echo "this recovery already finished ($(cat "$here/finished")); nothing to do"
+  remove_working_files
+  echo "this recovery already finished ($(cat "$here/finished")), so no host was checked; for a new outage, run quorate inventory with a new output directory"
   exit 0
-fi
-# This inventory was derived for the broken cluster, so it is not safe to run against a partly recovered cluster.
-if [ -e "$here/started" ]; then
-  fail "this recovery was already started ($(cat "$here/started")), so the cluster may have changed. Generate a new inventory with \`quorate inventory -i INVENTORY --observe --earlier $here --kubespray-dir KUBESPRAY -o DIR\`."
 fi
 
 # Detect a missing playbook now, before etcd is stopped.
-for playbook in recover-control-plane.yml "$here/prepare.yml" "$here/verify.yml"; do
+for playbook in recover-control-plane.yml "$here/preflight.yml" "$here/prepare.yml" "$here/verify.yml"; do
   if [ ! -f "$playbook" ]; then
     fail "$playbook not found in $(pwd). Run this script from the kubespray directory, or run: KUBESPRAY_DIR=DIR $0"
   fi
@@ -156,6 +163,7 @@ if ! printf '%s\n' 2.16.4 "$version" "$below" | sort -V -C || [ "$version" = "$b
 fi
 
 umask 077
+watcher=
 if [ -n "${QUORATE_TIED:-}" ]; then
   # The caller stores the output, and task results may contain secrets. So the full output goes to a private file, and only
   # task names, hosts and the recap are printed.
@@ -177,8 +185,43 @@ if [ -n "${QUORATE_TIED:-}" ]; then
     fi
   ) </dev/null >/dev/null 2>&1 &
   watcher=$!
-  trap 'kill -KILL "$watcher" 2>/dev/null || true' EXIT
 fi
+
+# print_report TITLE FILE
+print_report() {
+  [ -f "$here/$2" ] || return 0
+  printf '\n%s (%s):\n' "$1" "$here/$2"
+  sed 's/^/  /' "$here/$2"
+}
+
+print_result() {
+  print_report "Live checks before the recovery" preflight.txt
+  if [ -e "$here/finished" ]; then
+    print_report "Live checks after the recovery" verify.txt
+    printf '\n%s\n' "The recovery finished. Left for you:"
+    printf '  - %s\n' 'In hosts.ini, set etcd_member_name=cp1 for cp1.'
+  elif [ "$only_preflight" = no ] && [ -e "$here/started" ]; then
+    printf '\n%s\n' "The recovery did not finish. Fix the error above, then run $here/recover.sh again to resume it." >&2
+  fi
+}
+
+has_played=no
+on_exit() {
+  [ -z "$watcher" ] || kill -KILL "$watcher" 2>/dev/null || true
+  [ "$has_played" = no ] || print_result
+}
+trap on_exit EXIT
+
+# Ansible inherits the lock, so a playbook that outlives this script keeps a second run out. macOS has no flock, but Ansible needs Python.
+take_lock() {
+  if command -v flock >/dev/null; then
+    flock -n 9
+  else
+    python3 -c 'import fcntl; fcntl.flock(9, fcntl.LOCK_EX | fcntl.LOCK_NB)' 2>/dev/null
+  fi
+}
+exec 9>"$here/.lock"
+take_lock || fail "this recovery is already running. Wait for it, or stop its ansible-playbook."
 
 # Prints the last task that failed on a host.
 report_failure() {
@@ -215,6 +258,13 @@ show_progress() {
         ;;
       "fatal: ["* | "failed: ["*)
         printf '%s\n' "${line%%]*}]"
+        # Quorate's own messages contain no secret.
+        case $line in
+          *'"quorate: '*)
+            message=${line##*\"quorate: }
+            printf '%s\n' "${message%%\"*}" >&2
+            ;;
+        esac
         host=${line#*\[}
         host=${host%%]*}
         # A delegated task prints "host -> delegate".
@@ -265,8 +315,20 @@ check_syntax() {
 check_syntax ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml "$here/prepare.yml" "$here/verify.yml" "$@"
 check_syntax ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml recover-control-plane.yml --limit etcd,kube_control_plane "$@"
 
+# Facts from before the outage may be wrong, so the recovery has its own cache.
+rm -rf "$here/fact-cache" "$here/preflight.txt" "$here/verify.txt"
+export ANSIBLE_CACHE_PLUGIN=jsonfile ANSIBLE_CACHE_PLUGIN_CONNECTION="$here/fact-cache" QUORATE_OWN_FACT_CACHE=1
+export ANSIBLE_TASK_TIMEOUT="${ANSIBLE_TASK_TIMEOUT:-3600}"
+
+has_played=yes
+if [ "$only_preflight" = yes ]; then
+  play ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml "$here/preflight.yml" "$@"
+  exit 0
+fi
+[ ! -e "$here/started" ] || echo "resuming the recovery that started at $(cat "$here/started")"
+# prepare.yml begins with the preflight.
 play ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml "$here/prepare.yml" "$@"
-date -u +%Y-%m-%dT%H:%M:%SZ >"$here/started"
 play ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml recover-control-plane.yml --limit etcd,kube_control_plane "$@"
 play ansible-playbook -b -i recovery/hosts.ini -e @recovery/recovery-vars.yml "$here/verify.yml" "$@"
 date -u +%Y-%m-%dT%H:%M:%SZ >"$here/finished"
+remove_working_files

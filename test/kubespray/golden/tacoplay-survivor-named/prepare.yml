@@ -1,177 +1,286 @@
-# Steps that kubespray's recovery playbook omits. Run this first, with the same inventory and variables.
-# Nothing is deleted: data directories and certificates are moved aside. Every play is safe to run again.
-- name: Check that Ansible sees the expected inventory
-  hosts: localhost
-  connection: local
-  gather_facts: false
-  become: false
-  vars: &quorate
-    quorate_kept: /var/lib/quorate/5a79c43c491f
-    quorate_bin: "{{ bin_dir | default('/usr/local/bin') }}"
-    quorate_data: "{{ etcd_data_dir | default('/var/lib/etcd') }}"
-    quorate_certs: "{{ etcd_cert_dir | default('/etc/ssl/etcd/ssl') }}"
-    quorate_etcdctl:
-      ETCDCTL_API: "3"
-      ETCDCTL_ENDPOINTS: https://127.0.0.1:2379
-      ETCDCTL_CACERT: "{{ quorate_certs }}/ca.pem"
-      ETCDCTL_CERT: "{{ quorate_certs }}/admin-{{ inventory_hostname }}.pem"
-      ETCDCTL_KEY: "{{ quorate_certs }}/admin-{{ inventory_hostname }}-key.pem"
-  tasks:
-    - name: Check the groups and their host order
-      assert:
-        that:
-          - groups[item.group] == item.hosts
-        fail_msg: "group {{ item.group }} is {{ groups[item.group] }}, expected {{ item.hosts }}"
-      loop:
-        - {group: etcd, hosts: [taco-w1, taco-m1, taco-m2, taco-m3, taco-w2] }
-        - {group: kube_control_plane, hosts: [taco-m1, taco-m2, taco-m3] }
-        - {group: broken_etcd, hosts: [taco-m1, taco-m2, taco-m3] }
-        - {group: broken_kube_control_plane, hosts: [] }
-    - name: Check the etcd member names
-      assert:
-        that:
-          - hostvars[item.host].etcd_member_name == item.name
-        fail_msg: "etcd_member_name of {{ item.host }} is {{ hostvars[item.host].etcd_member_name | default('not set') }}, expected {{ item.name }}"
-      loop:
-        - {host: taco-w1, name: etcd4 }
-        - {host: taco-m1, name: taco-m1 }
-        - {host: taco-m2, name: taco-m2 }
-        - {host: taco-m3, name: taco-m3 }
-        - {host: taco-w2, name: taco-w2 }
+# Prepares what kubespray's recovery playbook assumes. Run this first, with the same inventory and variables.
+# Files and etcd's data are moved aside, not deleted. The preflight decides what is left to do, so this playbook is safe to run again.
+- import_playbook: preflight.yml
 
-- name: "Check that etcdctl is version 3.4"
-  hosts: [taco-w1]
+- name: Start or resume the recovery
+  hosts: localhost
+  vars: {ansible_become: false, ansible_connection: local}
   gather_facts: false
-  become: true
-  vars: *quorate
+  any_errors_fatal: true
+  vars_files: [settings.yml]
   tasks:
-    - name: Get the etcdctl version
-      command: "{{ quorate_bin }}/etcdctl version"
-      environment: {ETCDCTL_API: "3"}
-      register: quorate_version
+    - name: Give a new recovery its identity
+      command: sh -s
+      args: {stdin: "{{ quorate_input }}"}
       changed_when: false
-    - name: Compare it with the expected version
-      assert:
-        that:
-          - "'etcdctl version: 3.4.' in quorate_version.stdout"
-        fail_msg: "found {{ quorate_version.stdout }}, expected etcdctl version: 3.4.x; regenerate the recovery inventory with --observe, or with etcd_version set in the inventory variables"
+      vars:
+        quorate_scripts: [start]
+        quorate_with: {DIRECTORY: "{{ playbook_dir }}"}
 
 - name: "Save an etcd snapshot and the certificates from taco-w1 to the controller (preserved/)"
   hosts: [taco-w1]
-  gather_facts: false
   become: true
-  vars: *quorate
+  gather_facts: false
+  any_errors_fatal: true
+  vars_files: [settings.yml]
   tasks:
-    - name: Create the directory for backups and markers
-      file: {path: "{{ quorate_kept }}", state: directory, mode: "0700"}
-    - name: Save a snapshot
-      command: "{{ quorate_bin }}/etcdctl snapshot save {{ quorate_kept }}/etcd-snapshot.db"
-      environment: "{{ quorate_etcdctl }}"
-      args:
-        creates: "{{ quorate_kept }}/etcd-snapshot.db"
-    - name: Verify the snapshot
-      shell: |
-        set -eu
-        tool=$BIN/etcdutl
-        [ -x "$tool" ] || tool=$BIN/etcdctl
-        "$tool" snapshot status "$KEPT/etcd-snapshot.db"
-      environment:
-        ETCDCTL_API: "3"
-        BIN: "{{ quorate_bin }}"
-        KEPT: "{{ quorate_kept }}"
-      changed_when: false
+    - name: Save the copies on the host
+      command: timeout -k 10 900 sh -s
+      args: {stdin: "{{ quorate_input }}"}
+      vars:
+        quorate_scripts: [preserve]
+        quorate_with: {WITH_SNAPSHOT: "yes"}
     - name: Fetch the snapshot to the controller
       fetch: {src: "{{ quorate_kept }}/etcd-snapshot.db", dest: preserved/etcd-snapshot.db, flat: true}
-    - name: Archive the certificates and configuration
-      shell: >-
-        tar -czf {{ quorate_kept }}/pki.tar.gz -C /
-        $(cd / && ls -d etc/ssl/etcd etc/etcd.env etc/kubernetes 2>/dev/null)
-      args:
-        creates: "{{ quorate_kept }}/pki.tar.gz"
     - name: Fetch the archive to the controller
       fetch: {src: "{{ quorate_kept }}/pki.tar.gz", dest: "preserved/pki-{{ inventory_hostname }}.tar.gz", flat: true}
 
-- name: "Stop etcd on taco-m1, taco-m2, taco-m3, taco-w2 and move the data directory aside"
-  hosts: [taco-m1, taco-m2, taco-m3, taco-w2]
-  gather_facts: false
+- name: "Install etcd's programs on taco-w1, if they are missing"
+  hosts: [taco-w1]
   become: true
-  vars: *quorate
+  gather_facts: false
+  any_errors_fatal: true
+  vars_files: [settings.yml]
   tasks:
-    - name: Create the directory for backups and markers
-      file: {path: "{{ quorate_kept }}", state: directory, mode: "0700"}
-    - name: Stop etcd and move its data directory aside
-      shell: |
-        set -eu
-        # Wait for any run that is still active after a dropped connection.
-        exec 9>"$KEPT.lock"
-        flock -w 120 9
-        if [ -e "$KEPT/archived" ]; then exit 0; fi
-        if systemctl cat etcd.service >/dev/null 2>&1; then
-          systemctl stop etcd.service
-          systemctl disable etcd.service || true
-          if systemctl is-active --quiet etcd.service; then echo "could not stop etcd" >&2; exit 1; fi
-        fi
-        if [ -e "$DATA" ]; then
-          if [ -e "$DATA.$ID" ]; then echo "$DATA and $DATA.$ID both exist" >&2; exit 1; fi
-          mv "$DATA" "$DATA.$ID"
-        fi
-        touch "$KEPT/archived"
-      args:
-        creates: "{{ quorate_kept }}/archived"
-      environment:
-        DATA: "{{ quorate_data }}"
-        KEPT: "{{ quorate_kept }}"
-        ID: quorate-5a79c43c491f
+    - when: quorate_decided.restore != '' and ' etcd-tools yes' not in quorate_facts
+      block:
+        - name: Gather the facts that kubespray's defaults need
+          setup: {gather_subset: "!all"}
+        - name: Load kubespray's defaults
+          include_role:
+            name: "{{ (quorate_plan.KUBESPRAY_ROLES ~ '/' ~ quorate_plan.DEFAULTS_ROLE) | realpath }}"
+            public: true
+        - name: Download etcd with kubespray's role
+          include_role:
+            name: "{{ (quorate_plan.KUBESPRAY_ROLES ~ '/download') | realpath }}"
+            tasks_from: download_file
+            public: true
+          vars:
+            download: "{{ download_defaults | combine(downloads.etcd) }}"
+        - name: Install etcd's programs
+          command: timeout -k 10 900 sh -s
+          args: {stdin: "{{ quorate_input }}"}
+          vars:
+            quorate_scripts: [install-etcd]
+            quorate_with: {RELEASE: "{{ downloads.etcd.dest }}"}
+
+- name: Read the keys from the backup, if they are needed
+  hosts: localhost
+  vars: {ansible_become: false, ansible_connection: local}
+  gather_facts: false
+  any_errors_fatal: true
+  vars_files: [settings.yml]
+  tasks:
+    - name: Read the keys from the backup
+      command: sh -s
+      args: {stdin: "{{ quorate_input }}"}
+      changed_when: false
+      vars:
+        quorate_scripts: [read-keys]
+        quorate_with: {SET: etcd, ARCHIVE: "{{ quorate_plan.PKI_BACKUP }}"}
+      when: quorate_decided.etcd == '(backup)'
+      register: quorate_keys
+      no_log: true
 
 - name: "Ensure that the etcd CA certificate and key are on taco-w1"
   hosts: [taco-w1]
-  gather_facts: false
   become: true
-  vars: *quorate
+  gather_facts: false
+  any_errors_fatal: true
+  vars_files: [settings.yml]
   tasks:
-    - name: Create the directory for backups and markers
-      file: {path: "{{ quorate_kept }}", state: directory, mode: "0700"}
-    - name: Check for the etcd CA
-      stat: {path: "{{ quorate_certs }}/{{ item }}"}
-      loop: [ca.pem, ca-key.pem]
-      register: quorate_ca
-    - name: Create the certificate directory
-      file: {path: "{{ quorate_certs }}", state: directory, mode: "0700"}
-      when: quorate_ca.results | rejectattr('stat.exists') | list | length > 0
-    - name: Read the CA from the other etcd hosts
-      shell: "cd {{ quorate_certs }} && [ -s ca.pem ] && [ -s ca-key.pem ] && tar -cf - ca.pem ca-key.pem | base64 -w0"
-      delegate_to: "{{ item }}"
-      loop: [taco-m1, taco-m2, taco-m3, taco-w2]
-      register: quorate_ca_copies
-      ignore_errors: true
-      ignore_unreachable: true
-      changed_when: false
-      no_log: true
-      when: quorate_ca.results | rejectattr('stat.exists') | list | length > 0
-    - name: Install the CA
-      shell: base64 -d | tar -xf - -C "$CERTS" --skip-old-files
-      args:
-        stdin: "{{ (quorate_ca_copies.results | selectattr('rc', 'defined') | selectattr('rc', 'equalto', 0) | list | first).stdout }}"
-      environment:
-        CERTS: "{{ quorate_certs }}"
-      no_log: true
-      when: quorate_ca_copies.results | default([]) | selectattr('rc', 'defined') | selectattr('rc', 'equalto', 0) | list | length > 0
-    - name: Require the CA, because kubespray would otherwise create a new CA that existing members do not trust
-      stat: {path: "{{ quorate_certs }}/{{ item }}"}
-      loop: [ca.pem, ca-key.pem]
-      register: quorate_ca
-      failed_when: not quorate_ca.stat.exists
+    - when: quorate_source != inventory_hostname
+      vars:
+        quorate_set: etcd
+        quorate_source: "{{ quorate_decided[quorate_set] }}"
+      block:
+        - name: Read the keys from another host
+          command: timeout -k 10 900 sh -s
+          args: {stdin: "{{ quorate_input }}"}
+          vars:
+            quorate_scripts: [read-keys]
+            quorate_with: {SET: etcd }
+          delegate_to: "{{ inventory_hostname if quorate_source == '(backup)' else quorate_source }}"
+          when: quorate_source != '(backup)'
+          register: quorate_keys
+          changed_when: false
+          no_log: true
+        - name: Install the keys
+          command: timeout -k 10 900 sh -s
+          args: {stdin: "{{ quorate_input }}"}
+          vars:
+            quorate_scripts: [place-keys]
+            quorate_with:
+              SET: etcd
+              KEYS: "{{ hostvars['localhost' if quorate_source == '(backup)' else inventory_hostname].quorate_keys.stdout }}"
+          no_log: true
 
-- name: "Ensure that the cluster certificates are in /etc/kubernetes/ssl on taco-m1 (restore them manually from your backup)"
-  hosts: [taco-m1]
+- name: Read the keys from the backup, if they are needed
+  hosts: localhost
+  vars: {ansible_become: false, ansible_connection: local}
   gather_facts: false
-  become: true
-  vars: *quorate
+  any_errors_fatal: true
+  vars_files: [settings.yml]
   tasks:
-    - name: Create the directory for backups and markers
+    - name: Read the keys from the backup
+      command: sh -s
+      args: {stdin: "{{ quorate_input }}"}
+      changed_when: false
+      vars:
+        quorate_scripts: [read-keys]
+        quorate_with: {SET: kubernetes, ARCHIVE: "{{ quorate_plan.PKI_BACKUP }}"}
+      when: quorate_decided.kubernetes == '(backup)'
+      register: quorate_keys
+      no_log: true
+
+- name: "Ensure that the Kubernetes CAs and keys are on taco-m1"
+  hosts: [taco-m1]
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  vars_files: [settings.yml]
+  tasks:
+    - when: quorate_source != inventory_hostname
+      vars:
+        quorate_set: kubernetes
+        quorate_source: "{{ quorate_decided[quorate_set] }}"
+      block:
+        - name: Read the keys from another host
+          command: timeout -k 10 900 sh -s
+          args: {stdin: "{{ quorate_input }}"}
+          vars:
+            quorate_scripts: [read-keys]
+            quorate_with: {SET: kubernetes }
+          delegate_to: "{{ inventory_hostname if quorate_source == '(backup)' else quorate_source }}"
+          when: quorate_source != '(backup)'
+          register: quorate_keys
+          changed_when: false
+          no_log: true
+        - name: Install the keys
+          command: timeout -k 10 900 sh -s
+          args: {stdin: "{{ quorate_input }}"}
+          vars:
+            quorate_scripts: [place-keys]
+            quorate_with:
+              SET: kubernetes
+              KEYS: "{{ hostvars['localhost' if quorate_source == '(backup)' else inventory_hostname].quorate_keys.stdout }}"
+          no_log: true
+
+- name: "Restore the data into a new directory on taco-w1, with a new cluster token and a bumped revision"
+  hosts: [taco-w1]
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  vars_files: [settings.yml]
+  tasks:
+    - name: Create the recovery's directory
       file: {path: "{{ quorate_kept }}", state: directory, mode: "0700"}
-    - name: Require the cluster certificates, because kubeadm would otherwise create a new CA
-      stat: {path: "{{ kube_cert_dir | default('/etc/kubernetes/ssl') }}/{{ item }}"}
-      loop: [ca.crt, ca.key, front-proxy-ca.crt, front-proxy-ca.key, sa.key, sa.pub]
-      register: quorate_pki
-      failed_when: not quorate_pki.stat.exists
+    - name: Upload the snapshot
+      copy: {src: "{{ quorate_plan.SNAPSHOT }}", dest: "{{ quorate_kept }}/restore.db", mode: "0600"}
+      when: quorate_decided.restore == 'snapshot'
+    - name: Restore into a new directory
+      command: timeout -k 10 900 sh -s
+      args: {stdin: "{{ quorate_input }}"}
+      vars:
+        quorate_scripts: [stage-restore]
+        quorate_with: {FROM: "{{ quorate_decided.restore }}", MEMBER_NAME: "{{ etcd_member_name }}"}
+      when: quorate_decided.restore in ['snapshot', 'member']
+
+- name: "Stop etcd on taco-m1 and move its data directory aside; Stop etcd on taco-m2 and move its data directory aside; Stop etcd on taco-m3 and move its data directory aside; Stop etcd on taco-w2 and move its data directory aside"
+  hosts: [taco-m1, taco-m2, taco-m3, taco-w2]
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  vars_files: [settings.yml]
+  tasks:
+    - name: Stop etcd and move its data directory aside
+      command: timeout -k 10 900 sh -s
+      args: {stdin: "{{ quorate_input }}"}
+      vars:
+        quorate_scripts: [stop-etcd]
+      when: inventory_hostname in quorate_decided.stop.split()
+
+- name: "Stop the kubelet and the control plane on taco-m1, taco-m2, taco-m3, and move kubeadm's files aside"
+  hosts: [taco-m1, taco-m2, taco-m3]
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  vars_files: [settings.yml]
+  tasks:
+    - name: Stop the kubelet and move kubeadm's files aside
+      command: timeout -k 10 900 sh -s
+      args: {stdin: "{{ quorate_input }}"}
+      vars:
+        quorate_scripts: [reset-control-plane]
+        quorate_with:
+          PROGRESS: "{{ quorate_decided.progress }}"
+          NODE_NAME: "{{ quorate_node }}"
+          KEEPS_KEYS: "{{ 'yes' if inventory_hostname == quorate_plan.CONTROL_PLANE_HOSTS.split()[0] else 'no' }}"
+      when: quorate_is_reachable | bool
+
+- name: "On taco-w1, move the old data aside and start the restored single-member cluster (etcd4)"
+  hosts: [taco-w1]
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  vars_files: [settings.yml]
+  tasks:
+    - name: Start the restored member
+      command: timeout -k 10 900 sh -s
+      args: {stdin: "{{ quorate_input }}"}
+      vars:
+        quorate_scripts: [start-restored]
+        quorate_with: {MEMBER_NAME: "{{ etcd_member_name }}"}
+      when: quorate_decided.restore != ''
+    - name: Remove the members that are down
+      command: timeout -k 10 900 sh -s
+      args: {stdin: "{{ quorate_input }}"}
+      vars:
+        quorate_scripts: [remove-members]
+        quorate_with: {MEMBER_IDS: "{{ quorate_decided.remove }}"}
+      when: quorate_decided.remove != ''
+
+- name: "On taco-w1, move aside only the etcd certificates of taco-m1, taco-m2, taco-m3"
+  hosts: [taco-w1]
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  vars_files: [settings.yml]
+  tasks:
+    - name: Move aside only the certificates of the broken hosts
+      command: timeout -k 10 900 sh -s
+      args: {stdin: "{{ quorate_input }}"}
+      vars:
+        quorate_scripts: [move-certificates]
+        quorate_with: {OF: "taco-m1 taco-m2 taco-m3"}
+
+- name: "Delete the Node objects of the hosts that join again or are replaced"
+  hosts: [taco-w1, taco-m1, taco-m2, taco-m3, taco-w2]
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  vars_files: [settings.yml]
+  tasks:
+    - name: Check whether the host has joined the cluster
+      stat: {path: "{{ quorate_kube }}/kubelet.conf", get_checksum: false}
+      register: quorate_kubelet
+    - name: Delete the stale Nodes
+      command: timeout -k 10 900 sh -s
+      args: {stdin: "{{ quorate_input }}"}
+      vars:
+        quorate_scripts: [delete-nodes]
+        quorate_with:
+          NODES: >-
+            {% for host in ansible_play_hosts if not hostvars[host].quorate_kubelet.stat.exists %}{{ hostvars[host].quorate_node }} {% endfor %}
+            {{ quorate_plan.REPLACED_HOSTS.split() | map('extract', hostvars, 'quorate_node') | join(' ') }}
+      when: inventory_hostname == groups['etcd'][0]
+
+- name: End the preparation
+  hosts: localhost
+  vars: {ansible_become: false, ansible_connection: local}
+  gather_facts: false
+  any_errors_fatal: true
+  vars_files: [settings.yml]
+  tasks:
+    - name: Record that the hosts are prepared
+      file: {path: "{{ playbook_dir }}/prepared", state: touch, mode: "0600"}

@@ -1,72 +1,91 @@
-# Verifies the cluster after the recovery playbook. It changes nothing and can be run at any time with the same inventory.
-- name: Check that every etcd member is healthy and has quorum
+# Checks that the cluster works for its clients, and writes the result to verify.txt. It changes nothing on the hosts, and can be run at
+# any time with the same inventory.
+- name: Check that etcd has exactly the expected members, and that all vote
   hosts: [taco-w1, taco-m1, taco-m2, taco-m3, taco-w2]
-  gather_facts: false
   become: true
-  vars: &quorate
-    quorate_certs: "{{ etcd_cert_dir | default('/etc/ssl/etcd/ssl') }}"
-    quorate_etcdctl: "{{ bin_dir | default('/usr/local/bin') }}/etcdctl"
-    quorate_environment:
-      ETCDCTL_API: "3"
-      ETCDCTL_ENDPOINTS: https://127.0.0.1:2379
-      ETCDCTL_CACERT: "{{ quorate_certs }}/ca.pem"
-      ETCDCTL_CERT: "{{ quorate_certs }}/admin-{{ inventory_hostname }}.pem"
-      ETCDCTL_KEY: "{{ quorate_certs }}/admin-{{ inventory_hostname }}-key.pem"
-  tasks:
-    - name: Check the health of the local member
-      command: "{{ quorate_etcdctl }} endpoint health"
-      environment: "{{ quorate_environment }}"
-      register: quorate_health
-      until: quorate_health.rc == 0
-      retries: 30
-      delay: 2
-      changed_when: false
-
-- name: Check that etcd has exactly the expected members, and that all are started voters
-  hosts: [taco-w1]
   gather_facts: false
-  become: true
-  vars: *quorate
+  any_errors_fatal: true
+  vars_files: [settings.yml]
   tasks:
-    - name: List the members
-      shell: |
-        "$ETCDCTL" member list | awk -F', *' '{ print $3 " " $2 ($6 == "true" ? " learner" : "") }' | sort
-      environment: "{{ quorate_environment | combine({'ETCDCTL': quorate_etcdctl, 'LC_ALL': 'C'}) }}"
-      register: quorate_members
-      changed_when: false
-    - name: Compare them with the expected members
-      assert:
-        that:
-          - quorate_members.stdout_lines == quorate_wanted
-        fail_msg: "etcd members are {{ quorate_members.stdout_lines }}, expected {{ quorate_wanted }}"
+    - name: Check the local member
+      command: timeout -k 10 900 sh -s
+      args: {stdin: "{{ quorate_input }}"}
       vars:
-        quorate_wanted:
-          - "etcd4 started"
-          - "taco-m1 started"
-          - "taco-m2 started"
-          - "taco-m3 started"
-          - "taco-w2 started"
+        quorate_scripts: [verify-etcd]
+        quorate_with: {MEMBER_COUNT: "{{ groups['etcd'] | length }}"}
+      register: quorate_cluster
+      changed_when: false
+    # guard: verify-one-cluster
+    - name: Compare the cluster IDs
+      assert:
+        that: quorate_cluster.stdout == hostvars[groups['etcd'][0]].quorate_cluster.stdout
+        fail_msg: "quorate: {{ inventory_hostname }} and {{ groups['etcd'][0] }} belong to different etcd clusters"
+        quiet: true
 
 - name: Check that every API server responds
   hosts: [taco-m1, taco-m2, taco-m3]
-  gather_facts: false
   become: true
+  gather_facts: false
+  any_errors_fatal: true
+  vars_files: [settings.yml]
   tasks:
-    - name: Check for the kube-apiserver manifest
-      stat: {path: "{{ kube_manifest_dir | default('/etc/kubernetes/manifests') }}/kube-apiserver.yaml"}
-      register: quorate_manifest
-    - name: Query /livez
-      uri:
-        url: "https://{{ quorate_address }}:{{ kube_apiserver_port | default(6443) }}/livez"
-        # This is a liveness check on the same host, and it sends no credentials.
-        validate_certs: false
-        # If anonymous requests are disabled, a 401 or 403 still shows that the server is up.
-        status_code: [200, 401, 403]
+    - name: Check the control plane
+      command: timeout -k 10 900 sh -s
+      args: {stdin: "{{ quorate_input }}"}
       vars:
-        quorate_bound: "{{ kube_apiserver_bind_address | default('0.0.0.0') }}"
-        quorate_address: "{{ '127.0.0.1' if quorate_bound in ['0.0.0.0', '::'] else quorate_bound }}"
-      register: quorate_livez
-      until: quorate_livez is succeeded
-      retries: 30
-      delay: 5
-      when: quorate_manifest.stat.exists
+        quorate_scripts: [verify-control-plane]
+      changed_when: false
+
+- name: Find the Nodes that must be Ready
+  hosts: [taco-m1, taco-m2, taco-m3]
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  vars_files: [settings.yml]
+  tasks:
+    - name: Check whether the worker runs a kubelet
+      command: systemctl is-active kubelet.service
+      ignore_errors: true
+      ignore_unreachable: true
+      changed_when: false
+      failed_when: false
+      when: inventory_hostname in quorate_plan.WORKERS.split()
+      register: quorate_kubelet
+    - name: Note the Node
+      set_fact:
+        quorate_expected:
+          node: "{{ quorate_node_name }}"
+          state: "{{ 'active' if quorate_kubelet is skipped else quorate_kubelet.stdout | default('unknown') }}"
+
+- name: Check that the cluster is live
+  hosts: [taco-m1]
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  vars_files: [settings.yml]
+  tasks:
+    - name: Check the leases and the Nodes
+      command: timeout -k 10 900 sh -s
+      args: {stdin: "{{ quorate_input }}"}
+      vars:
+        quorate_scripts: [verify-cluster]
+        quorate_nodes: "{{ groups['all'] | map('extract', hostvars) | selectattr('quorate_expected', 'defined') | map(attribute='quorate_expected') | list }}"
+        quorate_with:
+          NODES: "{{ quorate_nodes | selectattr('state', 'equalto', 'active') | map(attribute='node') | join(' ') }}"
+          OTHER_NODES: "{{ quorate_nodes | rejectattr('state', 'equalto', 'active') | map(attribute='node') | join(' ') }}"
+      register: quorate_result
+      changed_when: false
+
+- name: Report the result
+  hosts: localhost
+  vars: {ansible_become: false, ansible_connection: local}
+  gather_facts: false
+  any_errors_fatal: true
+  vars_files: [settings.yml]
+  tasks:
+    - name: Write verify.txt
+      copy:
+        content: "{{ hostvars[quorate_plan.CONTROL_PLANE_HOSTS.split()[0]].quorate_result.stdout }}\n"
+        dest: "{{ playbook_dir }}/verify.txt"
+        mode: "0600"
+      changed_when: false

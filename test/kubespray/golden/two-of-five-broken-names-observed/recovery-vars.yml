@@ -1,2 +1,0 @@
-# Passed last with -e, so that it wins over the site's own extra variables.
-etcd_retries: 10
