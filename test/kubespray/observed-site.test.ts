@@ -105,8 +105,8 @@ describe("assessObservedSite", () => {
     expectWording(evidence);
     const result = derive(observations);
     if (result.kind === "refused") throw new Error(result.violations[0]?.message);
-    const written = result.files.find((file) => file.path === "hosts.ini")?.text ?? "";
-    expect(written).to.contain("[broken_etcd]\ncp-1\n").and.to.contain("[broken_kube_control_plane]\ncp-2\n");
+    const plan = result.files.find((file) => file.path === "settings.yml")?.text ?? "";
+    expect(plan).to.contain("BROKEN_ETCD: cp-1\n").and.to.contain("BROKEN_CONTROL_PLANE: cp-2\n");
   });
 
   const controlPlanes: readonly {
@@ -194,6 +194,20 @@ describe("assessObservedSite", () => {
     const hasData = change(healthy, "cp-1", refused, fields({ certificates: missing }));
     expect(assessObservedSite(controlPlane, observe(hasData)).facts.verdict).to.equal("certificates");
     expect(codes(derive(observe(hasData)))).to.include("verdict");
+  });
+
+  it("treats a host without data, etcdctl and a unit as empty, but not one that still has its data or its unit", () => {
+    const noTool = silent("tool-missing", "etcdctl: not found");
+    const noUnit: Change = (etcd) => ({
+      ...etcd,
+      definition: { ...etcd.definition, state: "absent" },
+      service: { ...etcd.service, hasProcess: false },
+    });
+    const verdictOf = (...changes: readonly Change[]) =>
+      assessObservedSite(controlPlane, observe(change(healthy, "cp-1", ...changes))).facts.verdict;
+    expect(verdictOf(wiped, noTool, noUnit)).to.equal("minority-lost");
+    expect(verdictOf(noTool, noUnit)).to.equal("tool-failure");
+    expect(verdictOf(wiped, noTool)).to.equal("tool-failure");
   });
 
   it("refuses an unreachable host unless it is listed as broken", () => {

@@ -154,6 +154,21 @@ async function declaredBy(topology: string, { declare }: Stack, values: Values):
 
 describe("the configuration of a stack", function () {
   this.timeout(60_000);
+
+  it("gives each node the pods and services of its role", async () => {
+    const stack = stacks.kubeadm ?? expect.fail();
+    const nodes = {
+      a: { ...ssh("a").a, values: { address: "10.0.0.1" } },
+      b: { ...ssh("b").a, role: "worker" },
+      c: { ...ssh("c").a, role: "etcd-only" },
+    };
+    const [, , inputs] = JSON.parse(await declaredBy("kubespray", stack, { ...stack.base, nodes }));
+    const { a, b, c } = inputs.nodes;
+    expect(a.staticPods).to.have.property("kube-apiserver");
+    expect([b.staticPods, b.services]).to.deep.equal([{}, { containerd: {}, kubelet: {} }]);
+    expect([c.staticPods, c.services]).to.deep.equal([{}, {}]);
+  });
+
   for (const [topology, stack] of Object.entries(stacks)) {
     it(`passes every key of ${topology} to a resource`, async () => {
       const before = await declaredBy(topology, stack, stack.base);

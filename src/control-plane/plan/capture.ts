@@ -138,8 +138,8 @@ function skippedFiles(node: ObservedNode): readonly string[] {
   });
 }
 
-// Prefer the address that the control plane advertises, because ssh may use a different one.
-function valuesOf(node: ObservedNode): Readonly<Record<string, string>> {
+/** Returns a node's template values. The address is the one that the control plane advertises, because ssh may use a different one. */
+export function valuesOf(node: ObservedNode): Readonly<Record<string, string>> {
   const flag = (name: string) => manifestPods(node).flatMap((pod) => containerFlag(pod, name) ?? [])[0];
   const [peerUrl = ""] = flag("--initial-advertise-peer-urls")?.split(",") ?? [];
   return knownFields({ address: flag("--advertise-address") ?? hostOfUrl(peerUrl) });

@@ -14,6 +14,7 @@ import { etcdCommand, isEtcdPod } from "../../nodes/etcd-pod";
 import { intendedPod, type NodeObservation, type ObservedNode, valueIn } from "../../nodes/observation";
 import { flagOf, podName } from "../../nodes/pod";
 import type { ControlPlaneDeclaration } from "../declaration";
+import { valuesOf } from "./capture";
 import { isUnderMonit } from "./discover-services";
 
 type MemberInput = EtcdDeclarationInput["members"][string];
@@ -67,7 +68,9 @@ export function discoverEtcd(
   const { etcd: asked } = controlPlane;
   const views = observations.flatMap((node) => {
     const etcd = node.kind === "observed" ? valueIn(node.etcd) : undefined;
-    return etcd === undefined ? [] : [{ node: node.node, etcd }];
+    if (etcd === undefined || node.kind !== "observed") return [];
+    const hasNoUnit = asked?.runner.kind === "systemd" && isAbsent(etcd);
+    return [{ node: node.node, etcd, addressWithoutUnit: hasNoUnit ? valuesOf(node).address : undefined }];
   });
   if (asked === undefined || views.every(({ etcd }) => isAbsent(etcd))) return { kind: "none" };
   const lists = views.flatMap(({ etcd }) => {
@@ -97,7 +100,12 @@ export function withEtcdDefaults(etcd: EtcdDeclarationInput): EtcdDeclaration {
 }
 
 type Hosts = Readonly<Record<string, readonly string[]>>;
-type View = { readonly node: string; readonly etcd: EtcdObservation };
+interface View {
+  readonly node: string;
+  readonly etcd: EtcdObservation;
+  /** The API server's address on a node without an etcd unit. Such a node need not have a member, so it gets none by elimination. */
+  readonly addressWithoutUnit: string | undefined;
+}
 type SeenMembers =
   | Extract<DiscoveredEtcd, { kind: "unclear" }>
   | { readonly kind: "members"; readonly members: Readonly<Record<string, MemberInput>> };
@@ -162,7 +170,12 @@ function byList(hosts: Hosts, list: readonly ListedEntry[], views: readonly View
     claim(node, (entry) => entry.name === name);
     claim(node, ({ peerUrls }) => peerUrls.some((url) => own.some((host) => host === hostOfUrl(url))));
   }
-  const without = Object.keys(hosts).filter((node) => !members.has(node));
+  const withoutUnit = views.filter(({ addressWithoutUnit }) => addressWithoutUnit !== undefined);
+  for (const { node, addressWithoutUnit } of withoutUnit)
+    claim(node, ({ peerUrls }) => peerUrls.map(hostOfUrl).includes(addressWithoutUnit));
+  const without = Object.keys(hosts).filter(
+    (node) => !members.has(node) && !withoutUnit.some((view) => view.node === node),
+  );
   if (without.length === 1 && left().length === 1) claim(without[0] ?? "", () => true);
   const [unmatched] = left().filter(({ name }) => name !== "");
   if (unmatched !== undefined) {

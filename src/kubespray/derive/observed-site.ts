@@ -40,7 +40,7 @@ export function assessObservedSite(
   // of the restored snapshot is unknown, so 2 is used: any useful snapshot is past revision 1. This still detects a member that
   // bootstrapped with the same token but no data, because such a member is at revision 1.
   const judged = isRestored ? views.map(withoutFailedJoin) : views;
-  const assessment = assessEtcd(etcd, judged.map(withoutLostCertificates), {
+  const assessment = assessEtcd(etcd, judged.map(withoutInstallErrors), {
     lastRevision: isRestored ? 2 : undefined,
     backups: [],
   });
@@ -75,17 +75,22 @@ function withoutFailedJoin(view: EtcdNodeView): EtcdNodeView {
 }
 
 /**
- * Ignores certificate errors on a node that has lost both its data and its certificates. Nothing needs to be renewed first, because
- * the playbook issues new certificates for joining members.
+ * Ignores missing certificates and a missing etcdctl on a node without data, such as a reinstalled host. The recovery installs both.
+ * A node that has only some of them must have no etcd unit and no etcd process.
  */
-function withoutLostCertificates(view: EtcdNodeView): EtcdNodeView {
+function withoutInstallErrors(view: EtcdNodeView): EtcdNodeView {
   if (view.kind !== "observed") return view;
   const { etcd } = view;
   const hasNoData = ["empty", "missing", "member-directory-only"].includes(etcd.data.state);
   const hasNoCertificates = etcd.certificates.length > 0 && etcd.certificates.every(({ state }) => state === "missing");
-  if (!hasNoData || !hasNoCertificates || etcd.status.kind === "seen") return view;
+  if (!hasNoData || etcd.status.kind === "seen") return view;
+  const isNotInstalled = etcd.definition.state === "absent" && !etcd.service.hasProcess;
+  if (!hasNoCertificates && !isNotInstalled) return view;
   const status = { ...etcd.status, failure: "refused" as const };
-  return { ...view, etcd: { ...etcd, status, certificates: [] } };
+  return {
+    ...view,
+    etcd: { ...etcd, status, certificates: etcd.certificates.filter(({ state }) => state !== "missing") },
+  };
 }
 
 interface StatusWithReasons extends ControlPlaneNodeStatus {

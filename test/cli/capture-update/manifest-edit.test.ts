@@ -79,6 +79,14 @@ describe("updateManifests", () => {
   });
   const start = new Map([["etcd.yaml", text]]);
 
+  it("edits the common file without regard to a node whose role does not use it", () => {
+    const all = [...nodes, { ...nodeOf(3), role: "worker" }];
+    const files = updateManifests(start, all, [adopt(0, 6), adopt(1, 6), adopt(2, 6)]);
+    expect([...files]).to.deep.equal([["etcd.yaml", version(6)]]);
+    const own = new Map([...start, ["cp-3/etcd.yaml", version(5)]]);
+    expect(updateManifests(own, all, [adopt(0, 6)]).has("cp-3/etcd.yaml")).to.equal(true);
+  });
+
   it("edits the common file when all nodes have the same change", () => {
     const files = updateManifests(start, nodes, [adopt(0, 6), adopt(1, 6), adopt(2, 6)]);
     expect([...files]).to.deep.equal([["etcd.yaml", version(6)]]);
