@@ -15,7 +15,7 @@ import {
   type RecoveryOptions,
 } from "../kubespray/read/recovery-options";
 import type { EtcdFacts, HostReplacement, RecoveryResult } from "../kubespray/recovery";
-import { describeProcedure, describeStep } from "../kubespray/text/recovery-files";
+import { describeCoverage, describeProcedure, describeStep } from "../kubespray/text/recovery-files";
 import { removeDecrypted } from "../kubespray/write/decrypted-copies";
 import { checkOutputDirectory, writeRecovery } from "../kubespray/write/write-recovery";
 import { findAnsibleFault } from "../provider/ansible-version";
@@ -97,7 +97,7 @@ export function register(program: Command, context: CommandContext, observe: Obs
       "--ssh-config <file>",
       "with --observe: ssh config file to use instead of ~/.ssh/config or a config file set in the inventory",
     )
-    .option("--earlier <dir>", "output directory of an earlier recovery that did not finish")
+    .option("--earlier <dir>", "output directory of an earlier recovery that cannot be resumed")
     .option("--save-facts <file>", "with --observe: save the observed facts to a file, for use with --facts");
   withBackupOptions(command)
     .addHelpText(
@@ -182,7 +182,10 @@ async function observeHosts(
 function proofText(result: Proven, folder: string, backup: ChosenBackup | undefined): string {
   const { proof, command } = result;
   const lines = [
-    `Verified: ${describeProcedure(proof.procedure)} (${proof.rules.length} rules, see ${join(folder, "PROOF.md")}).`,
+    `Plan: ${describeProcedure(proof.procedure)}.`,
+    "",
+    `Checked in the inventory: ${proof.rules.length} rules, see ${join(folder, "PROOF.md")}.`,
+    ...describeCoverage(proof),
     "",
     ...(backup === undefined ? [] : backupLines(backup, folder)),
     "Preparation (prepare.yml):",
@@ -219,7 +222,7 @@ function resultOf(result: RecoveryResult, folder: string, inventory: string, bac
   }
   const { files, proof, command } = result;
   const details = { folder, files: files.map((file) => file.path), command, proof, ...(backup && { backup }) };
-  const verdict = `Verified: ${describeProcedure(proof.procedure)}.`;
+  const verdict = `Plan: ${describeProcedure(proof.procedure)}. The inventory is checked; recover.sh checks the live hosts first.`;
   return runResult({ ...common, verdict, exitCode: exitCodes.asWanted, details });
 }
 

@@ -148,9 +148,7 @@ export type Procedure =
   | { readonly kind: "control-plane-only" }
   /** With quorum: the broken members are removed, and their hosts rejoin. */
   | { readonly kind: "replace-members" }
-  /** Without quorum: the playbook restores one member from the source; the others join it. */
-  | { readonly kind: "restore-by-playbook" }
-  /** Without quorum, if the playbook's own restore is unsafe: quorate restores one member, and the playbook adds the others. */
+  /** Without quorum: quorate restores one member, and the playbook adds the others. */
   | { readonly kind: "restore-by-quorate"; readonly because: string };
 
 /** The stable code of a violation. */
@@ -167,13 +165,13 @@ export interface Violation {
   readonly position?: SourcePosition | undefined;
 }
 
-/** A step that must run before kubespray's playbook, because the playbook omits it. The kinds are listed in execution order. */
+/** A step that must run before kubespray's playbook, because the playbook omits it. */
 export type PreparationStep =
   /** Save a snapshot and the certificates, and copy both to the controller. */
   | { readonly kind: "preserve"; readonly host: string; readonly withSnapshot: boolean }
   /** Stop etcd and move its data directory aside. `isOptional` means that the host may be permanently lost. */
   | { readonly kind: "stopAndArchive"; readonly host: string; readonly isOptional: boolean }
-  /** Remove a member through a surviving host, by ID if it was observed and otherwise by name. */
+  /** Remove a member through a surviving host. The preflight finds it by the host's address, or else by its name. */
   | {
       readonly kind: "removeMember";
       readonly via: string;
@@ -194,12 +192,24 @@ export type PreparationStep =
     }
   /** Ensure that the first control-plane host has the cluster certificates. */
   | { readonly kind: "placeKubernetesPki"; readonly on: string; readonly backup: string | undefined }
+  /** Gather the facts of the hosts that `--limit` leaves out. */
+  | { readonly kind: "cacheFacts"; readonly hosts: readonly string[] }
+  /** Install etcd's programs on a blank host. */
+  | { readonly kind: "installEtcd"; readonly on: string }
+  /** Restore the data into a new directory, before any member is stopped. */
+  | { readonly kind: "stageRestore"; readonly on: string }
+  /** Move kubeadm's files aside, so that kubespray runs kubeadm again. */
+  | { readonly kind: "resetControlPlane"; readonly hosts: readonly string[] }
+  /** Delete the Node of each of these hosts that must join again, and the Nodes of replaced hosts. */
+  | { readonly kind: "deleteNodes"; readonly hosts: readonly string[] }
+  /** On the surviving control-plane hosts, replace an endpoint that is a lost host's address. */
+  | { readonly kind: "repointEndpoint"; readonly hosts: readonly string[]; readonly withRestart: boolean }
   /** Restore a single-member cluster from a snapshot or from the host's own data. */
   | {
       readonly kind: "restore";
       readonly on: string;
       readonly memberName: string;
-      /** Snapshot path on the controller. Defaults to the snapshot saved by the "preserve" step. */
+      /** Snapshot path on the controller. Defaults to a new snapshot of the host's member. */
       readonly snapshot: string | undefined;
     };
 
@@ -235,7 +245,11 @@ export interface VariableChange {
 /** The content of PROOF.md. */
 export interface Proof {
   readonly procedure: Procedure;
+  /** The rules that the generated files meet. */
   readonly rules: readonly ProvenRule[];
+  /** What the preflight will check on the live hosts. */
+  readonly liveChecks: readonly string[];
+  readonly notChecked: readonly string[];
   readonly preparation: readonly PreparationStep[];
   readonly changes: readonly VariableChange[];
   /** Notes for the operator: deviations from the documented procedure, and anything that could not be checked. */

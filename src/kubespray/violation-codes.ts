@@ -2,6 +2,11 @@
 
 import type { Explanation } from "../core/blocker";
 
+/** The way on for a site with an etcd-events cluster. The preflight prints it too. */
+export const eventsAdvice =
+  "it holds only Events, so turn it off: set etcd_events_cluster_enabled to false, run `systemctl disable --now etcd-events` on the etcd hosts, " +
+  "and remove etcd-servers-overrides from the API server manifests and from the ConfigMap kubeadm-config";
+
 export const violationCodes = {
   "ansible-version": {
     meaning: "This kubespray release does not support the version of the specified `ansible-playbook`.",
@@ -54,6 +59,11 @@ export const violationCodes = {
     cause: "Hosts were added or reordered, so kubespray's numbering produces different names than before.",
     act: "Set `etcd_member_name` on each host to the name that `etcdctl member list` shows, or use `--observe`.",
   },
+  "etcd-events": {
+    meaning: "An etcd host is broken, and the site has a separate etcd cluster for Events.",
+    cause: "kubespray's recovery neither removes nor restores the members of that cluster.",
+    act: "Turn the etcd-events cluster off, as shown in the message. Only Events are lost.",
+  },
   "etcd-group-missing": {
     meaning: "The inventory has no hosts in the `etcd` group.",
     cause: "The wrong inventory was specified, or kubeadm manages etcd.",
@@ -73,7 +83,7 @@ export const violationCodes = {
     meaning: "The inventory was already edited manually for a recovery.",
     cause:
       "Hosts were moved from `[etcd]` to `[broken_etcd]`, as the kubespray documentation advises. This loses the order of the members.",
-    act: "Move the hosts back to their original positions and leave `[broken_etcd]` empty. quorate fills it in.",
+    act: "Move the hosts back to their original positions and leave `[broken_etcd]` empty. Pass the broken hosts with `--broken-etcd`.",
   },
   "kubeadm-etcd": {
     meaning: "kubespray's recovery playbook skips etcd when kubeadm manages it.",

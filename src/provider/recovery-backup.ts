@@ -101,7 +101,7 @@ async function decrypt(order: LoadedRecoveryOptions, result: Proven, source: Bac
   if (order.request.pkiBackup === join(order.folder, decryptedPki)) {
     const packed = await packCertificates(await readBackupFiles(opened.store, record, opened.identities), {
       backupId: record.id,
-      firstControlPlane: result.proof.preparation.find((step) => step.kind === "placeKubernetesPki")?.on,
+      firstControlPlane: hostWithoutKeys(result),
       encrypted: encryptedValuesIn(snapshot),
     });
     const archive = join(scratch, "pki.tar.gz");
@@ -114,6 +114,12 @@ async function decrypt(order: LoadedRecoveryOptions, result: Proven, source: Bac
   }
   const at = new Date(point.atMs).toISOString();
   return { files, chosen: { id: record.id, at, revision, isDataRestored, summary, warnings } };
+}
+
+/** Returns the first control-plane host if it is rebuilt, which means that no survivor has the cluster's keys. */
+function hostWithoutKeys({ proof: { preparation } }: Proven): string | undefined {
+  const first = preparation.find((step) => step.kind === "placeKubernetesPki")?.on;
+  return preparation.find((step) => step.kind === "resetControlPlane")?.hosts.find((host) => host === first);
 }
 
 function encryptedValuesIn(file: string) {

@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { blockedError } from "../core/errors";
 import type { JsonObject } from "../core/json";
 import { diffProperties } from "../core/property-diff";
-import { setAsideStarted } from "../kubespray/derive/earlier-recovery";
+import { isResumable, setAsideStarted } from "../kubespray/derive/earlier-recovery";
 import type { RecoveryResult } from "../kubespray/recovery";
-import { describeProcedure, describeStep } from "../kubespray/text/recovery-files";
+import { describeCoverage, describeProcedure, describeStep } from "../kubespray/text/recovery-files";
 import { diffDecrypted, readSourceRecord, removeDecrypted } from "../kubespray/write/decrypted-copies";
 import { checkOutputDirectory, writeRecovery } from "../kubespray/write/write-recovery";
 import { diffWrittenRecovery, digestOf, findSafetyDefect, type Unproven } from "../kubespray/write/written-recovery";
@@ -23,13 +23,16 @@ const backups = () => require("./recovery-backup") as typeof import("./recovery-
 interface Observed extends DerivedRecovery {
   readonly unproven: JsonObject;
   readonly recorded: JsonObject;
-  /** True if the declared recovery has finished, so an update leaves its directory and digest unchanged. */
+  /** True if the declared recovery has finished or can be resumed, so an update leaves its directory and digest unchanged. */
   readonly isKept: boolean;
 }
 
 export function recoveryInventoryResource(observe: ObserveSite): ResourceType {
   async function observeRecovery(inputs: JsonObject, { recorded }: ResourceContext): Promise<Observed> {
     const derived = await deriveFromInputs(inputs, observe);
+    // Even hosts that look healthy again have not passed verify.yml.
+    if (isResumable(derived.order.folder) && isSameRequest(inputs, recorded))
+      return { ...derived, isWhole: false, unproven: { site: unfinished }, recorded, isKept: true };
     const isKept = derived.earlier.isFinished && !isNeededAgain(derived) && isSameRequest(inputs, recorded);
     return { ...derived, unproven: unprovenOf(derived, recorded), recorded, isKept };
   }
@@ -93,7 +96,8 @@ export function recoveryInventoryResource(observe: ObserveSite): ResourceType {
         // The recovery is withdrawn, so recover.sh will not delete the copies.
         removeDecrypted(order.folder);
       } else if (derived.isKept) {
-        await context.log("info", `the recovery in ${order.folder} has finished and is not run again`);
+        const state = earlier.isFinished ? "has finished and is not run again" : "did not finish; its recover.sh resumes it";
+        await context.log("info", `the recovery in ${order.folder} ${state}`);
       } else if (result.kind === "refused") {
         const count = result.violations.length;
         throw blockedError(
@@ -132,7 +136,7 @@ async function write(derived: DerivedRecovery, result: Proven, context: Resource
     await context.log("info", ...summary);
     await context.log("warning", ...warnings);
   }
-  await context.log("info", `wrote ${order.folder} and verified it against ${result.proof.rules.length} rules`);
+  await context.log("info", `wrote ${order.folder} and checked its inventory against ${result.proof.rules.length} rules`);
 }
 
 /** The inputs that do not affect which hosts are recovered, or from which source. */
@@ -177,7 +181,7 @@ function unprovenOf(derived: DerivedRecovery, recorded: JsonObject): JsonObject 
   if (isNeededAgain(derived) && result.kind === "proven") {
     const isBrokenAgain = !earlier.isHalfDone;
     return {
-      site: isBrokenAgain ? "the site is broken again" : "the recovery was started but did not finish",
+      site: isBrokenAgain ? "the site is broken again" : unfinished,
     };
   }
   // Do not compare the files of a finished recovery. A newer quorate would write different scripts, but they would never be run.
@@ -185,6 +189,7 @@ function unprovenOf(derived: DerivedRecovery, recorded: JsonObject): JsonObject 
   return diffDirectory(derived);
 }
 
+const unfinished = "the recovery was started but did not finish";
 const nothingToRecover = "nothing-to-recover";
 
 /** Returns the outputs of a create or an update, or only the inputs if the recovery is refused. */
@@ -212,10 +217,12 @@ function outputsOf(
 
 function renderProof(folder: string, { proof, command }: Proven): string {
   return [
-    `verified: ${describeProcedure(proof.procedure)}`,
+    `plan: ${describeProcedure(proof.procedure)}`,
+    "checked in the inventory:",
     ...proof.rules.map(
       ({ rule, status, because }) => `  ${status === "met" ? "met" : "not needed"}  ${rule}: ${because}`,
     ),
+    ...describeCoverage(proof),
     "before the playbook:",
     ...proof.preparation.map((step, index) => `  ${index + 1}. ${describeStep(step)}`),
     "command:",

@@ -30,6 +30,8 @@ export class KubesprayRecovery extends pulumi.ComponentResource {
   constructor(name: string, args: KubesprayRecoveryArgs, options?: pulumi.ComponentResourceOptions) {
     super("quorate:index:KubesprayRecovery", name, {}, options);
     const { run, virtualenv, ...inventoryArgs } = args;
+    if (pulumi.Output.isInstance(run) || (run as unknown) instanceof Promise)
+      throw new pulumi.RunError("run must be a plain true or false, because it decides which resources exist");
     if (virtualenv !== undefined && args.ansible !== undefined)
       throw new pulumi.RunError("ansible and virtualenv cannot be combined: choose one Ansible to run");
     this.inventory = new RecoveryInventory(name, inventoryArgs, { parent: this });

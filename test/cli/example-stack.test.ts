@@ -55,11 +55,11 @@ describe("the example of a kubespray site", function () {
   it("is verified by preview, and written by up without running anything", async () => {
     const { exitCode, output } = await project.preview();
     expect(exitCode, output).to.equal(0);
-    expectLines(output, /\bverified: /);
+    expectLines(output, /\bchecked in the inventory:/);
     const up = await project.up();
     expect(up.exitCode, up.output).to.equal(0);
     const written = path.join(project.folder, "stacks/kubespray-recovery");
-    expect(fs.readFileSync(path.join(written, "hosts.ini"), "utf8")).to.contain("[broken_etcd]\nm1\n");
+    expect(fs.readFileSync(path.join(written, "settings.yml"), "utf8")).to.contain("BROKEN_ETCD: m1\n");
     expect(fs.existsSync(path.join(written, "started"))).to.equal(false);
   });
 });

@@ -84,9 +84,12 @@ describe("quorate inventory", () => {
       "credentials",
       "group_vars",
       "hosts.ini",
+      "preflight.yml",
       "prepare.yml",
       "recover.sh",
       "recovery-vars.yml",
+      "scripts",
+      "settings.yml",
       "verify.yml",
     ]);
     expect(statSync(join(folder, "out/recover.sh")).mode & 0o777).to.equal(0o700);

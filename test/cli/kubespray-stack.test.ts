@@ -22,7 +22,7 @@ describe("the kubespray stack", function () {
       kind: "written",
       run: async () => {
         const output = await expectExit(project.preview(), 0);
-        expect(output).to.contain("verified: etcd has quorum");
+        expect(output).to.contain("plan: etcd has quorum");
         expect(output).to.match(/met {2}join-names-free: .*etcd1 to etcd3 \(1 checked\)/);
         expect(output).to.match(/ansible-playbook -b -i .*recovery\/hosts.ini .*--limit etcd,kube_control_plane/);
         expect(output).to.contain("+ RecoveryInventory recovery");

@@ -121,7 +121,7 @@ describe("RecoveryInventory with observe", () => {
     expect(existsSync(out()), "a preview writes nothing").to.equal(false);
     const { outputs } = await converge();
     expect(outputs.script).to.equal(out("recover.sh"));
-    expect(readFileSync(out("hosts.ini"), "utf8")).to.match(/\[broken_etcd\]\ncp1\n/);
+    expect(readFileSync(out("settings.yml"), "utf8")).to.contain("BROKEN_ETCD: cp1\n");
     expect(await differences()).to.deep.equal({});
   });
 
@@ -143,7 +143,24 @@ describe("RecoveryInventory with observe", () => {
     expect(await differences()).to.deep.equal({});
   });
 
-  it("plans a new recovery after an interrupted one, and keeps the old directory", async () => {
+  it("keeps an interrupted recovery until it has finished, even if the hosts look healthy", async () => {
+    now = onlyFirstBroken;
+    const { digest, script } = (await converge()).outputs;
+    for (const name of ["id", "started"]) writeFileSync(out(name), "a1\n");
+    for (const facts of [onlyFirstBroken, quorumLost, healthy]) {
+      now = facts;
+      expect(await differences()).to.have.all.keys("site");
+      expect((await converge()).outputs).to.include({ digest, script });
+      expect(readdirSync(folder).sort()).to.deep.equal(["hosts.ini", "recovery"]);
+    }
+    writeFileSync(out("finished"), "");
+    expect(await differences()).to.deep.equal({});
+    now = onlyFirstBroken;
+    expect((await converge()).outputs.digest, "a second outage").to.not.equal(digest);
+    expect(existsSync(out("id"))).to.equal(false);
+  });
+
+  it("plans a new recovery after one that cannot be resumed, and keeps the old directory", async () => {
     now = onlyFirstBroken;
     const first = (await converge()).outputs.digest;
     writeFileSync(out("started"), "");
@@ -178,7 +195,7 @@ describe("RecoveryInventory with observe", () => {
     expect(existsSync(out())).to.equal(false);
     const source = { sourceSurvivor: "cp3" };
     await converge(source);
-    expectWording(/Stop etcd.*cp1, cp2/.exec(readFileSync(out("prepare.yml"), "utf8"))?.[0]);
+    expect(readFileSync(out("prepare.yml"), "utf8")).to.match(/Stop etcd on .*\n {2}hosts: \[cp1, cp2\]/);
     writeFileSync(out("started"), "");
     writeFileSync(out("finished"), "2026-01-01T00:00:00Z\n");
     now = healthy;

@@ -12,7 +12,7 @@ import type { Situation } from "./situation";
 export type DerivedInventory = Readonly<ReturnType<typeof deriveInventory>>;
 
 /** Derives the inventory for the chosen procedure. */
-export function deriveInventory(situation: Situation, { firstEtcd, emptyBecause }: ChosenProcedure) {
+export function deriveInventory(situation: Situation, { firstEtcd }: ChosenProcedure) {
   const { site, traits, renamed, hasQuorum, etcdHosts } = situation;
   const rename = (host: string): string => renamed.get(host) ?? host;
   const survivors = etcdHosts.filter((host) => !situation.brokenEtcd.includes(host));
@@ -22,20 +22,18 @@ export function deriveInventory(situation: Situation, { firstEtcd, emptyBecause 
   const names = nameMembers(situation, etcd, new Set(hasQuorum ? survivors : etcd.slice(0, 1)));
   const servers = situation.controlPlaneHosts.filter((host) => !situation.brokenControlPlane.includes(host));
   const controlPlane = [...servers, ...situation.brokenControlPlane].map(rename);
-  // Without quorum every API server is down, but the API servers on surviving hosts will recover once etcd is restored.
-  const isApiGone =
-    servers.length === 0 ||
-    (hasQuorum && servers.every((host) => factsOf(situation.facts, host)?.apiServerAnswers === false));
-  const brokenEtcd = emptyBecause.length > 0 ? [] : situation.brokenEtcd.filter((host) => rename(host) !== etcd[0]);
-  const brokenControlPlane = isApiGone ? [] : situation.brokenControlPlane;
+  const nodeGroups = ["k8s_cluster", "k8s-cluster", "kube_node", "kube-node", "calico_rr", "calico-rr"];
+  const inNodeGroups = nodeGroups.flatMap((group) => situation.variables.tree.hostsOf(group)).map(rename);
+  const nodes = [...new Set([...controlPlane, ...inNodeGroups])];
 
   const addresses = mainAddresses(situation, traits.needsMainAddresses ? [...etcd, ...controlPlane] : []);
   const hosts = deriveHosts(situation, names, addresses.found);
   const lists = new Map([
     ["etcd", etcd],
     [traits.controlPlaneGroup, controlPlane],
-    ["broken_etcd", brokenEtcd],
-    [traits.brokenControlPlaneGroup, brokenControlPlane],
+    // kubespray deletes the data and the Nodes of these groups' hosts without any check, on every run. prepare.yml does that work.
+    ["broken_etcd", []],
+    [traits.brokenControlPlaneGroup, []],
   ]);
   return {
     inventory: assemble(site.inventory, hosts, lists, rename),
@@ -43,10 +41,10 @@ export function deriveInventory(situation: Situation, { firstEtcd, emptyBecause 
     /** The hosts of the etcd group, in their new order. */
     etcd,
     controlPlane,
-    brokenEtcd,
-    brokenControlPlane,
-    /** True if no remaining control-plane host can serve the API. */
-    isApiGone,
+    /** The hosts that run a kubelet. */
+    nodes,
+    /** The nodes that the playbook's `--limit` leaves out. */
+    workers: nodes.filter((host) => !etcd.includes(host) && !controlPlane.includes(host)),
     violations: [...names.violations, ...addresses.violations, ...pinnedElsewhere(situation, names)],
   };
 }

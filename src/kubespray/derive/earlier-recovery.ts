@@ -28,6 +28,11 @@ export function findEarlierRecoveries(directory: string) {
   };
 }
 
+/** Checks whether the directory's recover.sh would resume a recovery. The scripts of earlier releases wrote no `id`, and cannot resume. */
+export function isResumable(directory: string): boolean {
+  return existsSync(join(directory, "id")) && !existsSync(join(directory, "finished"));
+}
+
 /**
  * Renames an output directory to `<directory>.earlier-N` if its recovery was started, and returns the new path. Such a directory must
  * not be overwritten, because it may contain the only remaining snapshot.
@@ -48,11 +53,12 @@ function setAsideDirectories(directory: string): readonly string[] {
     .map((name) => join(parent, name));
 }
 
-/** Returns the cluster token that the directory's prepare.yml uses for a restore. */
+/** Returns the cluster token that the directory's recovery uses for a restore. Earlier releases wrote the ID into prepare.yml. */
 function tokenOf(directory: string): readonly string[] {
-  const path = join(directory, "prepare.yml");
-  const id = existsSync(path)
-    ? /quorate_kept: \/var\/lib\/quorate\/([0-9a-f]+)/.exec(readFileSync(path, "utf8"))?.[1]
-    : undefined;
+  const read = (name: string): string => {
+    const path = join(directory, name);
+    return existsSync(path) ? readFileSync(path, "utf8") : "";
+  };
+  const id = read("id").trim() || /quorate_kept: \/var\/lib\/quorate\/([0-9a-f]+)/.exec(read("prepare.yml"))?.[1];
   return id === undefined ? [] : [`quorate-${id}`];
 }

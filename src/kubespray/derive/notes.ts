@@ -28,16 +28,13 @@ export function recoveryNotes(
       ),
     );
   }
-  if (derived.isApiGone && situation.brokenControlPlane.length > 0) {
-    notes.push(
-      note(
-        "broken-control-plane-group-empty",
-        "inventory",
-        `[${traits.brokenControlPlaneGroup}] is left empty, although the kubespray documentation would list the broken hosts there (${situation.brokenControlPlane.join(", ")}). ` +
-          "No API server is left, so the playbook would wait 60 s and then abort.",
-      ),
-    );
-  }
+  notes.push(
+    note(
+      "broken-etcd-group-empty",
+      "inventory",
+      `[broken_etcd] and [${traits.brokenControlPlaneGroup}] stay empty, because kubespray deletes the data and the Nodes of their hosts without checking them. prepare.yml does that part of the recovery.`,
+    ),
+  );
   if (!situation.hasQuorum) {
     const joiners = situation.etcdHosts.filter(
       (host) => host !== chosen.firstEtcd && !situation.brokenEtcd.includes(host),
@@ -52,24 +49,7 @@ export function recoveryNotes(
         ),
       );
     }
-    if (request.source.kind === "survivor" && situation.facts === undefined) {
-      notes.push(
-        note(
-          "survivor-not-observed",
-          request.source.host,
-          `quorate did not check that ${request.source.host} has the newest data. Writes that exist only on another survivor would be lost.`,
-        ),
-      );
-    }
   }
-  for (const reason of chosen.emptyBecause)
-    notes.push(
-      note(
-        "broken-etcd-group-empty",
-        "inventory",
-        `${reason} quorate therefore leaves [broken_etcd] empty and performs this step itself.`,
-      ),
-    );
   if (request.flavor === "taco" || !situation.hasQuorum) {
     notes.push(
       note(
@@ -85,51 +65,45 @@ export function recoveryNotes(
       note(
         "vaulted-file",
         "inventory",
-        `These vault-encrypted files were copied without being read: ${vaulted.map((file) => file.path).join(", ")}. prepare.yml checks that they do not change the member names or the host order.`,
+        `These vault-encrypted files were copied without being read: ${vaulted.map((file) => file.path).join(", ")}. The preflight checks that they do not change the member names or the host order.`,
       ),
     );
   }
   return notes;
 }
 
-/** Returns the tasks that remain after the playbook has run. */
-export function followUpWork(situation: Situation, derived: DerivedInventory): readonly string[] {
-  const { traits, request } = situation;
-  const work: string[] = [];
-  if (!request.withFollowUp) {
-    work.push(
-      "Run cluster.yml without --limit, because nginx-proxy and calico on the workers still point to the old hosts. (With --follow-up, quorate adds this step to recover.sh.)",
-    );
-  }
-  work.push(
-    "Check that all members report the same hashkv at the same revision, and that the member list matches the etcd group.",
-    "Review --etcd-servers in /etc/kubernetes/manifests/kube-apiserver.yaml, kubeadm-config in kube-system, and cluster-info in kube-public.",
-    "Use the recovery inventory from now on, because the original inventory numbers the members differently.",
+/** Returns the edits that make the site's own inventory describe the recovered cluster. */
+function inventoryChanges(situation: Situation, derived: DerivedInventory): readonly string[] {
+  const { request, etcdHosts, renamed, variables } = situation;
+  const changes = request.replacements.map(
+    ({ oldHost, newHost, address }) =>
+      `replace ${oldHost} with ${newHost} at the same position in every group, with ${address} as ansible_host and ip`,
   );
-  const { variablesSources = [] } = situation.site;
-  if (variablesSources.length > 0)
-    work.push(
-      `Always pass ${variablesSources.join(", ")} with -i before the recovery inventory, so that Ansible loads the variables of the earlier sources.`,
-    );
-  if (derived.isApiGone && situation.brokenControlPlane.length > 0) {
-    const nodes = situation.brokenControlPlane.filter((host) => !derived.controlPlane.includes(host));
-    work.push(
-      nodes.length > 0
-        ? `Delete the Node objects of the replaced hosts: ${nodes.join(", ")}.`
-        : "Check the Node objects of the rebuilt control plane, and delete any stale ones manually.",
-    );
+  for (const [index, original] of etcdHosts.entries()) {
+    const host = renamed.get(original) ?? original;
+    const name = derived.names.after.get(host);
+    if (name !== (variables.text(original, "etcd_member_name") ?? `etcd${index + 1}`))
+      changes.push(`set etcd_member_name=${name} for ${host}`);
   }
-  if (!situation.hasQuorum) {
-    work.push(
-      "Restart controllers and kubelets that were watching the old revision, and check for stale Nodes, Leases and masterleases.",
-    );
-  }
+  return changes;
+}
+
+/** Returns the tasks that remain after recover.sh has finished. */
+export function followUpWork(situation: Situation, derived: DerivedInventory): readonly string[] {
+  const { request, site } = situation;
+  const work = inventoryChanges(situation, derived).map((change) => `In ${site.inventory.path}, ${change}.`);
   if (request.replacements.length > 0) {
+    if (!request.withFollowUp)
+      work.push(
+        "Run cluster.yml without --limit, because nginx-proxy and calico on the workers still list the replaced hosts.",
+      );
     work.push(
-      "Replace the old host addresses in the load balancer, in cluster-info, and in the API server address that the workers use.",
+      "Update the replaced addresses in any load balancer, and in the etcd endpoints of the ConfigMap kubeadm-config.",
     );
   }
-  if (traits.etcdMinor >= 5)
-    work.push("If you run an etcd-events cluster, check it separately: kubespray does not recover it.");
+  if (!situation.hasQuorum)
+    work.push(
+      "Restart your own controllers and operators, because their caches may hold data from before the restore.",
+    );
   return work;
 }

@@ -1,5 +1,4 @@
-// Plans the steps that must run before kubespray's playbook: take a backup, stop etcd and archive its data (never delete it),
-// remove members by ID, and make sure that the CA is in place.
+// Plans the steps that must run before kubespray's playbook. The steps that can fail without harm come first.
 
 import { factsOf, type PreparationStep } from "../recovery";
 import type { DerivedInventory } from "./derive";
@@ -13,34 +12,39 @@ export function prepareRecovery(
   derived: DerivedInventory,
 ): readonly PreparationStep[] {
   const { request, brokenEtcd, hasQuorum, renamed } = situation;
-  const [firstEtcd = chosen.firstEtcd] = derived.etcd;
-  const startsFromSurvivor = !hasQuorum && request.source.kind === "survivor";
+  const [firstEtcd = chosen.firstEtcd, ...otherEtcd] = derived.etcd;
+  const [firstControlPlane = ""] = derived.controlPlane;
+  const withReplacements = (hosts: readonly string[]): readonly string[] => [
+    ...hosts,
+    ...hosts.flatMap((host) => renamed.get(host) ?? []),
+  ];
   const steps: PreparationStep[] = [];
   if (!brokenEtcd.includes(chosen.firstEtcd))
-    steps.push({ kind: "preserve", host: firstEtcd, withSnapshot: hasQuorum || startsFromSurvivor });
-  const replaced = situation.etcdHosts.filter((host) => renamed.has(host));
-  for (const host of hasQuorum ? brokenEtcd : [...derived.etcd, ...replaced]) {
-    // The playbook takes its own snapshot from the first etcd host, so etcd must still be running there.
-    const isNeeded = startsFromSurvivor && chosen.procedure.kind === "restore-by-playbook";
-    if (!isNeeded || host !== chosen.firstEtcd)
-      steps.push({ kind: "stopAndArchive", host, isOptional: renamed.has(host) });
+    steps.push({ kind: "preserve", host: firstEtcd, withSnapshot: hasQuorum || request.source.kind === "survivor" });
+  if (derived.workers.length > 0) steps.push({ kind: "cacheFacts", hosts: derived.workers });
+  if (!hasQuorum) steps.push({ kind: "installEtcd", on: firstEtcd });
+  const from = otherEtcd.filter((host) => factsOf(situation.facts, host)?.hasCaKey !== false);
+  steps.push({ kind: "placeEtcdCa", on: firstEtcd, from, backup: request.pkiBackup });
+  steps.push({ kind: "placeKubernetesPki", on: firstControlPlane, backup: request.pkiBackup });
+  if (!hasQuorum) steps.push({ kind: "stageRestore", on: firstEtcd });
+
+  for (const host of withReplacements(hasQuorum ? brokenEtcd : situation.etcdHosts)) {
+    // The restore step stops the first host itself.
+    if (host !== firstEtcd) steps.push({ kind: "stopAndArchive", host, isOptional: renamed.has(host) });
   }
+  if (situation.brokenControlPlane.length > 0)
+    steps.push({ kind: "resetControlPlane", hosts: withReplacements(situation.brokenControlPlane) });
   if (hasQuorum) steps.push(...removalSteps(situation, derived, firstEtcd));
-  if (hasQuorum && chosen.emptyBecause.length > 0)
-    steps.push({ kind: "deleteCertificates", on: firstEtcd, of: brokenEtcd });
-  const others = derived.etcd.filter(
-    (host) => host !== firstEtcd && factsOf(situation.facts, host)?.hasCaKey !== false,
-  );
-  steps.push({ kind: "placeEtcdCa", on: firstEtcd, from: others, backup: request.pkiBackup });
-  const [firstControlPlane] = derived.controlPlane;
-  if (firstControlPlane !== undefined && situation.brokenControlPlane.length === situation.controlPlaneHosts.length) {
-    steps.push({ kind: "placeKubernetesPki", on: firstControlPlane, backup: request.pkiBackup });
-  }
-  if (chosen.procedure.kind === "restore-by-quorate") {
+  else {
     const memberName = derived.names.after.get(firstEtcd) ?? firstEtcd;
     const snapshot = request.source.kind === "snapshot" ? request.source.path : undefined;
     steps.push({ kind: "restore", on: firstEtcd, memberName, snapshot });
   }
+  const of = brokenEtcd.filter((host) => host !== firstEtcd);
+  if (of.length > 0) steps.push({ kind: "deleteCertificates", on: firstEtcd, of });
+  steps.push({ kind: "deleteNodes", hosts: [...new Set([...derived.etcd, ...derived.controlPlane])] });
+  const servers = situation.controlPlaneHosts.filter((host) => !situation.brokenControlPlane.includes(host));
+  if (servers.length > 0) steps.push({ kind: "repointEndpoint", hosts: servers, withRestart: !hasQuorum });
   return steps;
 }
 

@@ -1,6 +1,4 @@
-// Chooses the recovery procedure. Decides who removes members and restores data: quorate, or kubespray's playbook. Also decides whether
-// the inventory group [broken_etcd] may list any hosts.
-// Source: kubespray roles/recover_control_plane/etcd/tasks, and its behaviour with real etcdctl output.
+// Chooses the recovery procedure, and the etcd host that it starts from.
 
 import { factsOf, type HostFacts, type Procedure, type Violation } from "../recovery";
 import type { Situation } from "./situation";
@@ -10,8 +8,6 @@ export interface ChosenProcedure {
   readonly procedure: Procedure;
   /** The first host of the etcd group. */
   readonly firstEtcd: string;
-  /** Reasons why [broken_etcd] must stay empty, one sentence each. Empty if the group lists the broken hosts. */
-  readonly emptyBecause: readonly string[];
 }
 
 /** Chooses the procedure for a situation, or returns the violation that prevents a recovery. */
@@ -29,21 +25,13 @@ export function chooseProcedure(situation: Situation): ChosenProcedure | Violati
         smallestChange: "remove healthy hosts from --broken-etcd, or run again with --observe",
       };
     }
-    if (brokenEtcd.length === 0) return { procedure: { kind: "control-plane-only" }, firstEtcd, emptyBecause: [] };
-    return {
-      procedure: { kind: "replace-members" },
-      firstEtcd,
-      emptyBecause: reasonsAgainstRemoval(situation, survivors),
-    };
+    return { procedure: { kind: brokenEtcd.length === 0 ? "control-plane-only" : "replace-members" }, firstEtcd };
   }
   const firstEtcd = chooseFirst(situation, survivors);
   if (typeof firstEtcd !== "string") return firstEtcd;
-  const emptyBecause = reasonsAgainstRestore(situation, firstEtcd);
-  const procedure: Procedure =
-    emptyBecause.length === 0
-      ? { kind: "restore-by-playbook" }
-      : { kind: "restore-by-quorate", because: emptyBecause.join(" ") };
-  return { procedure, firstEtcd, emptyBecause };
+  const because =
+    "kubespray's own restore deletes the data directory first, and then fails on a mount point, on a blank host and with etcd 3.6.";
+  return { procedure: { kind: "restore-by-quorate", because }, firstEtcd };
 }
 
 function sourceNotNeeded(kind: "snapshot" | "survivor"): Violation {
@@ -116,76 +104,4 @@ function behindViolation(situation: Situation, host: string, best: string | unde
     message: `--source-survivor ${host} (${progressOf(own)}) is behind ${ahead.host} (${progressOf(ahead)}): the newer writes would be lost`,
     smallestChange: `use --source-survivor ${ahead.host}`,
   };
-}
-
-/**
- * Returns the reasons to leave [broken_etcd] empty while etcd has quorum. With an empty group, kubespray's etcd recovery role does
- * nothing. quorate's own steps then remove the broken members, archive their data and move their certificates aside. The certificates
- * of other hosts are not touched.
- */
-function reasonsAgainstRemoval(situation: Situation, survivors: readonly string[]): readonly string[] {
-  const { brokenEtcd, facts, traits, renamed } = situation;
-  const reasons = [...trapReasons(situation, brokenEtcd)];
-  const dead = situation.etcdHosts.length - survivors.length;
-  if (survivors.length < dead) {
-    reasons.push(
-      `The playbook counts lines of etcdctl output. It would mistake ${survivors.length} healthy and ${dead} unhealthy members for a lost quorum and start a restore.`,
-    );
-  }
-  reasons.push(...etcdctlReasons(situation));
-  if (!traits.toleratesUnreachable) {
-    const gone = brokenEtcd.filter((host) => factsOf(facts, host)?.isReachable === false || renamed.has(host));
-    if (gone.length > 0)
-      reasons.push(`Before v2.25, the playbook aborts if a broken host is unreachable (${gone.join(", ")}).`);
-  }
-  return reasons;
-}
-
-function reasonsAgainstRestore(situation: Situation, first: string): readonly string[] {
-  const others = situation.brokenEtcd.filter((host) => host !== first);
-  const reasons = [...trapReasons(situation, others)];
-  if (others.length === 0) {
-    reasons.push(
-      `${first} is the only broken etcd host and cannot be listed in [broken_etcd], so the playbook would skip the restore.`,
-    );
-  }
-  if (situation.etcdMinor >= 6) {
-    reasons.push(
-      "The playbook uses `etcdctl snapshot restore`, which was removed in etcd 3.6. It would delete the data directory and then fail.",
-    );
-  } else reasons.push(...etcdctlReasons(situation));
-  return reasons;
-}
-
-function etcdctlReasons({ etcdMinor, traits }: Situation): readonly string[] {
-  if (traits.countsHealthOf.includes(etcdMinor)) return [];
-  const minors = traits.countsHealthOf.map((minor) => `3.${minor}`).join(" and ");
-  return [
-    `This kubespray version can only parse the health output of etcdctl ${minors}, but etcdctl 3.${etcdMinor} is installed.`,
-  ];
-}
-
-/**
- * The playbook deletes a broken host's certificates with `rm *NAME*`. Returns a reason for each broken host whose name also matches
- * the files of the CA or of another host.
- */
-function trapReasons(situation: Situation, broken: readonly string[]): readonly string[] {
-  const isBroken = new Set(broken);
-  const others = situation.site.inventory.hosts.map((host) => host.name).filter((name) => !isBroken.has(name));
-  // Search a single string, because a large site has tens of thousands of file names.
-  const files = others.flatMap(certificateFilesOf).join("\n");
-  return broken.flatMap((name) => {
-    const ca = ["ca.pem", "ca-key.pem"].find((file) => file.includes(name));
-    const host = files.includes(name)
-      ? others.find((other) => certificateFilesOf(other).some((file) => file.includes(name)))
-      : undefined;
-    const hit = ca ?? (host === undefined ? undefined : `the certificates of ${host}`);
-    if (hit === undefined) return [];
-    return [`The playbook deletes certificates with the pattern \`*${name}*\`, which also matches ${hit}.`];
-  });
-}
-
-/** Returns the names of the certificate files that kubespray creates for a host. */
-export function certificateFilesOf(host: string): readonly string[] {
-  return ["admin", "member", "node"].flatMap((role) => [`${role}-${host}.pem`, `${role}-${host}-key.pem`]);
 }

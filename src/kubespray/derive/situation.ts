@@ -3,12 +3,13 @@
 
 import { type Finding, note } from "../../core/finding";
 import { majorityOf } from "../../core/majority";
-import type { Site } from "../inventory";
+import type { InventoryVariable, Site } from "../inventory";
 import { ansibleBoundOf, describeAnsibleBound } from "../read/ansible-bound";
 import { EffectiveVariables } from "../read/effective-variables";
 import { newestMinor, oldestMinor, type TagTraits, tagOf, tagTraits } from "../read/kubespray-version";
 import { extraVarsViolations, repetitionNotes, repetitionViolations } from "../read/repetitions";
 import { type EtcdFacts, factsOf, type KubesprayTree, type RecoveryRequest, type Violation } from "../recovery";
+import { eventsAdvice } from "../violation-codes";
 import { findBroken } from "./broken-hosts";
 import { controlPlaneGroupOf } from "./observed-control-plane";
 
@@ -36,7 +37,7 @@ export function assessSituation(site: Site, request: RecoveryRequest, facts: Etc
   if (etcdHosts.length === 0 || controlPlaneHosts.length === 0) return { violations };
 
   const broken = findBroken(site, request, facts, etcdHosts, controlPlaneHosts);
-  violations.push(...broken.violations);
+  violations.push(...broken.violations, ...eventsViolations(variables, broken.etcd));
   const survivors = etcdHosts.length - broken.etcd.length;
   const isMajority = survivors >= majorityOf(etcdHosts.length);
   const hasQuorum = facts === undefined ? isMajority : facts.verdict === "healthy" || facts.verdict === "minority-lost";
@@ -67,7 +68,7 @@ export function assessSituation(site: Site, request: RecoveryRequest, facts: Etc
       note(
         "vaulted-file",
         path,
-        `${path} is vault-encrypted and was not read. prepare.yml checks that it does not change the member names.`,
+        `${path} is vault-encrypted and was not read. The preflight checks that it does not change the member names.`,
       ),
     );
   }
@@ -78,13 +79,10 @@ export function assessSituation(site: Site, request: RecoveryRequest, facts: Etc
         "quorum-not-observed",
         "etcd",
         `Quorum was inferred from the host count: ${survivors} of ${etcdHosts.length} etcd hosts are not listed as broken. ` +
-          "Use --observe to check the actual votes.",
+          "The preflight checks the actual votes.",
       ),
     );
   }
-  const observedMinor = newestEtcdMinor(facts?.hosts.map((host) => host.etcdVersion) ?? []);
-  // A site can override the release's default etcd version with etcd_version.
-  const declaredMinor = newestEtcdMinor(etcdHosts.map((host) => variables.winning(host, "etcd_version")?.value));
   const situation = {
     site,
     request,
@@ -100,18 +98,21 @@ export function assessSituation(site: Site, request: RecoveryRequest, facts: Etc
     brokenEtcd: broken.etcd,
     brokenControlPlane: broken.controlPlane,
     hasQuorum,
-    /** The installed etcd's minor version (5 for 3.5). If not observed, it comes from etcd_version or else from kubespray's default. */
-    etcdMinor: observedMinor ?? declaredMinor ?? traits.etcdMinor,
-    isEtcdObserved: observedMinor !== undefined,
     notes,
   };
   return { situation, violations };
 }
 
-/** Returns the newest minor version. In a mixed cluster, the newest etcdctl determines which commands still work. */
-function newestEtcdMinor(versions: readonly unknown[]): number | undefined {
-  const minors = versions.flatMap((version) => /^v?3\.(\d+)/.exec(String(version))?.[1] ?? []);
-  return minors.length === 0 ? undefined : Math.max(...minors.map(Number));
+/** kubespray would start an empty etcd-events member on a reinstalled host, and then fail. */
+function eventsViolations(variables: EffectiveVariables, brokenEtcd: readonly string[]): readonly Violation[] {
+  const setting = brokenEtcd.map((host) => variables.winning(host, "etcd_events_cluster_enabled")).find(isTrue);
+  if (setting === undefined) return [];
+  const message = "the site has a separate etcd-events cluster, which kubespray does not recover";
+  return [{ code: "etcd-events", message, smallestChange: eventsAdvice, position: setting.position }];
+}
+
+function isTrue(variable: InventoryVariable | undefined): boolean {
+  return /^(?:true|yes|on|1)$/i.test(String(variable?.value));
 }
 
 function versionViolation(tree: KubesprayTree | undefined): Violation {
@@ -140,19 +141,16 @@ const refusals: Readonly<Partial<Record<EtcdFacts["verdict"], readonly [string, 
   ],
   forked: ["the members report different clusters", "resolve the fork first; run `quorate preview` for a plan"],
   full: [
-    "the database is full (NOSPACE); kubespray would mistake this for a lost quorum and start a restore",
+    "the database is full (NOSPACE), so no member can join",
     "compact, defragment and disarm the alarm first; run `quorate preview` for a plan",
   ],
-  corrupt: [
-    "an etcd member reports corrupt data; kubespray would mistake this for a lost quorum and start a restore",
-    "replace the corrupt member; run `quorate preview` for a plan",
-  ],
+  corrupt: ["an etcd member reports corrupt data", "replace the corrupt member; run `quorate preview` for a plan"],
   certificates: [
-    "etcd's certificates are rejected; kubespray would wrongly assume that etcd has quorum",
+    "etcd's certificates are rejected, so the votes could not be counted",
     "renew the certificates, then run again with --observe",
   ],
   "timed-out": [
-    "etcd timed out; kubespray would mistake this for a lost quorum and start a restore",
+    "etcd timed out, so the votes could not be counted",
     "find out why the etcd hosts are slow, then run again with --observe",
   ],
   "tool-failure": [
@@ -221,7 +219,7 @@ function movedHosts({ tree }: EffectiveVariables, traits: TagTraits): readonly V
       {
         code: "half-made-recovery-inventory",
         message: `the inventory was already edited for a recovery: ${hosts} ${missing.length === 1 ? "was" : "were"} moved from [${regular}] to [${broken}]`,
-        smallestChange: `move ${hosts} back to the original position in [${regular}] and leave [${broken}] empty; quorate fills it in`,
+        smallestChange: `move ${hosts} back to the original position in [${regular}] and leave [${broken}] empty`,
         position: tree.group(broken)?.position,
       } as const,
     ];
@@ -236,7 +234,7 @@ function kubeadmViolations(
   const host = etcdHosts.find(
     (name) =>
       variables.winning(name, "etcd_deployment_type")?.value === "kubeadm" ||
-      /^(?:true|yes|on|1)$/i.test(String(variables.winning(name, "etcd_kubeadm_enabled")?.value)) ||
+      isTrue(variables.winning(name, "etcd_kubeadm_enabled")) ||
       factsOf(facts, name)?.deployment === "kubeadm",
   );
   if (host === undefined) return [];

@@ -2,6 +2,7 @@
 // all rule violations. Does not read or write any of the site's files: the caller passes in their content and writes the result.
 
 import { isRecoveryError } from "../../core/errors";
+import { liveChecks, uncheckedSubjects } from "../derive/coverage";
 import { deriveInventory } from "../derive/derive";
 import { followUpWork, recoveryNotes } from "../derive/notes";
 import { prepareRecovery } from "../derive/preparation";
@@ -20,7 +21,8 @@ import type {
 } from "../recovery";
 import { recoveryCommand } from "../text/command";
 import { renderInventory, renderInventoryTemplate } from "../text/inventory";
-import { renderPrepare, renderProof, renderRecover, renderVerify } from "../text/recovery-files";
+import { renderPlaybooks } from "../text/playbooks";
+import { renderProof, renderRecover } from "../text/recovery-files";
 import type { Derivation } from "./proof-context";
 import { contextOf } from "./proof-context";
 import { etcdRules } from "./rules-etcd";
@@ -37,6 +39,8 @@ export function deriveRecovery(site: Site, request: RecoveryRequest, facts: Etcd
   const proof: Proof = {
     procedure: chosen.procedure,
     rules: outcome.rules,
+    liveChecks: liveChecks(situation),
+    notChecked: uncheckedSubjects,
     preparation,
     changes: outcome.changes,
     notes: recoveryNotes(situation, chosen, derived).map(({ cause }) => cause),
@@ -82,9 +86,8 @@ function derive(site: Site, request: RecoveryRequest, facts: EtcdFacts | undefin
   const inventoryPath = inventoryFileName(site.inventory.format);
   const texts = new Map([
     [inventoryPath, renderInventory(derived.inventory)],
-    ["prepare.yml", renderPrepare(situation, derived, preparation)],
-    ["verify.yml", renderVerify(derived)],
-    ["recover.sh", renderRecover(situation, chosen, command, preparation)],
+    ...renderPlaybooks(situation, derived, preparation),
+    ["recover.sh", renderRecover(situation, chosen, command, followUpWork(situation, derived))],
   ]);
   if (command.variables.length > 0)
     texts.set("recovery-vars.yml", renderInventoryTemplate("recovery-vars.yml.hbs", command));

@@ -53,17 +53,14 @@ export const etcdRules: readonly Rule[] = [
         case "snapshot":
           return met(
             `The specified source is the snapshot ${request.source.path}. Writes made after the snapshot will be lost.`,
-            [
-              ...lineWith(context, "recovery-vars.yml", "etcd_snapshot"),
-              ...lineWith(context, "recover.sh", request.source.path),
-            ].slice(0, 1),
+            lineWith(context, "settings.yml", "SNAPSHOT:"),
           );
         case "survivor": {
           const { host } = request.source;
           const index = factsOf(facts, host)?.raftIndex;
           return met(
             index === undefined
-              ? `The specified source is the survivor ${host}. quorate did not check whether another survivor has newer data.`
+              ? `The specified source is the survivor ${host}. The preflight compares it with the other members that answer.`
               : `The survivor ${host} has raft index ${index}; no other survivor is ahead of it.`,
           );
         }
@@ -83,9 +80,9 @@ export const etcdRules: readonly Rule[] = [
   {
     rule: "member-names-pinned",
     title:
-      "Every host in [etcd] and [broken_etcd] sets etcd_member_name, because the default name depends on the host order, which has changed.",
+      "Every host in [etcd] sets etcd_member_name, because the default name depends on the host order, which has changed.",
     check: (context) => {
-      const hosts = [...new Set([...context.etcd, ...context.listedBroken])];
+      const hosts = context.etcd;
       const twice = context.written.repetitions.find((entry) => entry.subject === "etcd_member_name");
       if (twice !== undefined) return violated(`'${twice.host}' sets etcd_member_name twice`);
       const without = hosts.find((host) => context.variables.text(host, "etcd_member_name") === undefined);
@@ -152,70 +149,32 @@ export const etcdRules: readonly Rule[] = [
     },
   },
   {
-    rule: "etcdctl-version",
-    title:
-      "The installed etcdctl supports the commands that the playbook runs, and prints the output that the playbook expects.",
-    check: ({ situation, listedBroken }) => {
-      const { etcdMinor, traits, isEtcdObserved, hasQuorum } = situation;
-      const source = isEtcdObserved ? "observed" : "assumed from etcd_version or the kubespray default";
-      if (listedBroken.length === 0)
-        return met(
-          `[broken_etcd] is empty, so the playbook's etcd recovery role does not run etcdctl (etcd 3.${etcdMinor}, ${source}).`,
-        );
-      if (!traits.countsHealthOf.includes(etcdMinor)) {
-        return violated(
-          `this kubespray version misreads the output of etcdctl 3.${etcdMinor}, and [broken_etcd] is not empty`,
-        );
-      }
-      if (!hasQuorum && etcdMinor >= 6) {
-        return violated("etcdctl 3.6 has no `snapshot restore`, and [broken_etcd] is not empty");
-      }
-      const versionCheck = isEtcdObserved ? "" : " prepare.yml checks the version before making any changes.";
-      return met(`This kubespray version can parse the output of etcdctl 3.${etcdMinor} (${source}).${versionCheck}`);
-    },
-  },
-  {
-    rule: "text-count-agrees",
-    title:
-      "If the playbook counts healthy and unhealthy members in etcdctl's output, its result agrees with the votes.",
-    check: ({ etcd, staying, listedBroken, situation }) => {
-      if (listedBroken.length === 0) return met("[broken_etcd] is empty, so the playbook does not count members.");
-      // Without quorum every endpoint fails the health check, even if its data is intact.
-      const healthy = situation.hasQuorum ? staying.length : 0;
-      const counted = `${healthy} healthy and ${etcd.length - healthy} unhealthy members`;
-      const hasQuorumToPlaybook = healthy >= etcd.length - healthy;
-      if (hasQuorumToPlaybook !== situation.hasQuorum)
-        return violated(`the playbook would count ${counted} and choose the wrong procedure`);
-      return met(
-        `The playbook will count ${counted}, and conclude that etcd has ${hasQuorumToPlaybook ? "quorum" : "no quorum"}.`,
-      );
-    },
-  },
-  {
     rule: "restore-not-skipped",
-    title: "If etcd has no quorum, the data is restored. The playbook restores only if [broken_etcd] is not empty.",
-    check: (context) => {
-      const { chosen, situation, etcd, listedBroken } = context;
+    title: "If etcd has no quorum, prepare.yml restores the data on the first etcd host.",
+    check: ({ situation, etcd, preparation }) => {
       if (situation.hasQuorum) return notNeeded("Nothing is restored.");
-      const isRestoredBefore = context.preparation.some((step) => step.kind === "restore" && step.on === etcd[0]);
-      if (chosen.procedure.kind === "restore-by-playbook") {
-        if (listedBroken.length === 0 || isRestoredBefore) return violated("the playbook would skip the restore");
-        return met(
-          `Hosts in [broken_etcd]: ${listedBroken.length}.`,
-          evidenceInGroup(context, "broken_etcd", listedBroken),
-        );
-      }
-      if (listedBroken.length > 0 || !isRestoredBefore)
-        return violated("exactly one of quorate and the playbook must restore the data, but both or neither would");
-      return met("quorate restores the data first, so the playbook finds a healthy member and an empty [broken_etcd].");
+      if (!preparation.some((step) => step.kind === "restore" && step.on === etcd[0]))
+        return violated(`no step restores the data on '${etcd[0]}'`);
+      return met("The playbook then finds a healthy member.");
     },
   },
-  {
-    rule: "first-not-listed-broken",
-    title: "The first etcd host is not in [broken_etcd], because the playbook would delete its certificates.",
-    check: ({ etcd: [first = ""], listedBroken }) =>
-      listedBroken.includes(first)
-        ? violated(`'${first}' is in [broken_etcd]`)
-        : met(`${first} is not in [broken_etcd].`),
-  },
+  ruleOfRecoveryRole("etcdctl-version", "kubespray runs no etcdctl command that depends on etcd's version."),
+  ruleOfRecoveryRole(
+    "text-count-agrees",
+    "kubespray does not decide on a restore by counting lines of etcdctl's output.",
+  ),
+  ruleOfRecoveryRole("first-not-listed-broken", "kubespray does not delete the first etcd host's certificates."),
+  ruleOfRecoveryRole("certificate-names", "kubespray's `rm *NAME*` does not delete the certificates of other hosts."),
 ];
+
+/** Returns a rule against a defect of kubespray's etcd recovery role. That role runs only if [broken_etcd] lists a host. */
+function ruleOfRecoveryRole(rule: string, title: string): Rule {
+  return {
+    rule,
+    title,
+    check: ({ listedBroken }) =>
+      listedBroken.length === 0
+        ? notNeeded("[broken_etcd] is empty, so its etcd recovery role does nothing.")
+        : violated(`[broken_etcd] lists '${listedBroken}'`, { smallestChange: "leave [broken_etcd] empty" }),
+  };
+}

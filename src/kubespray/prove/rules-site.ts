@@ -1,7 +1,6 @@
 // The rules that a kubespray recovery must meet in addition to those in rules-etcd.ts. They cover the control plane, the broken_*
 // groups, addresses, the preparation steps and the ansible-playbook command.
 
-import { certificateFilesOf } from "../derive/procedure";
 import { ansibleBoundOf } from "../read/ansible-bound";
 import { factsOf } from "../recovery";
 import { evidenceInGroup, evidenceOfVariable, lineWith, met, notNeeded, type Rule, violated } from "./proof-context";
@@ -44,43 +43,25 @@ export const siteRules: readonly Rule[] = [
   },
   {
     rule: "broken-hosts-copied",
-    title:
-      "Broken hosts are copied to the broken_* groups, not moved. Hosts that are rebuilt in place stay in their original group.",
+    title: "Hosts that are rebuilt in place stay in their original group.",
     check: (context) => {
-      const { situation, chosen, etcd, broken, listedBroken } = context;
+      const { etcd, broken } = context;
       const gone = broken.find((host) => !etcd.includes(host));
       if (gone !== undefined) return violated(`'${gone}' is no longer in [etcd]`);
-      const wanted =
-        chosen.emptyBecause.length > 0 ? [] : situation.brokenEtcd.filter((host) => host !== chosen.firstEtcd);
-      if (listedBroken.join() !== wanted.join())
-        return violated(`[broken_etcd] lists '${listedBroken}', expected '${wanted}'`);
-      if (situation.brokenEtcd.length === 0) return met("No etcd host is broken.");
-      return met(
-        listedBroken.length > 0
-          ? `[broken_etcd] lists ${listedBroken.join(", ")}.`
-          : `[broken_etcd] is intentionally empty. ${chosen.emptyBecause.join(" ")}`,
-        evidenceInGroup(context, "broken_etcd", listedBroken),
-      );
+      if (broken.length === 0) return met("No etcd host is broken.");
+      return met(`[etcd] lists ${broken.join(", ")}.`, evidenceInGroup(context, "etcd", broken));
     },
   },
   {
     rule: "broken-control-plane",
     title:
-      "If no API server is left, the broken control-plane group is empty. Otherwise the playbook would wait for an API server and abort.",
+      "The broken control-plane group is empty. Otherwise the playbook would abort without an API server, and a resumed run would delete Nodes that have joined again.",
     check: (context) => {
-      const { hasQuorum, facts, traits, controlPlaneHosts, brokenControlPlane } = context.situation;
-      const group = traits.brokenControlPlaneGroup;
+      const group = context.situation.traits.brokenControlPlaneGroup;
       const listed = context.variables.tree.hostsOf(group);
-      const left = controlPlaneHosts.filter((host) => !brokenControlPlane.includes(host));
-      const isSilent = hasQuorum && left.every((host) => factsOf(facts, host)?.apiServerAnswers === false);
-      const lines = evidenceInGroup(context, group, [undefined, ...listed]);
-      if (left.length === 0 || isSilent) {
-        if (listed.length > 0) return violated(`[${group}] lists '${listed}', but no API server is left`);
-        return met("No API server is left. The old Node objects must be deleted after the recovery.", lines);
-      }
-      if (listed.join() !== brokenControlPlane.join())
-        return violated(`[${group}] lists '${listed}', expected '${brokenControlPlane}'`);
-      return met(`${left.join(", ")} can serve the API.`, lines);
+      if (listed.length > 0)
+        return violated(`[${group}] lists '${listed}'`, { smallestChange: `leave [${group}] empty` });
+      return met("prepare.yml deletes the stale Nodes.", evidenceInGroup(context, group, []));
     },
   },
   {
@@ -103,20 +84,6 @@ export const siteRules: readonly Rule[] = [
       return met(
         `Every host sets both variables (${hosts.length} checked).`,
         evidenceOfVariable(context, hosts, "main_ip"),
-      );
-    },
-  },
-  {
-    rule: "certificate-names",
-    title: "The playbook's `rm *NAME*` does not delete the certificates of other hosts.",
-    check: ({ listedBroken, written }) => {
-      if (listedBroken.length === 0) return met("[broken_etcd] is empty, so the playbook deletes no certificates.");
-      const others = written.hosts.map((host) => host.name).filter((name) => !listedBroken.includes(name));
-      const files = ["ca.pem", "ca-key.pem", ...others.flatMap(certificateFilesOf)].join("\n");
-      const trap = listedBroken.find((name) => files.includes(name));
-      if (trap !== undefined) return violated(`\`*${trap}*\` would match files of other hosts`);
-      return met(
-        `No name in [broken_etcd] (${listedBroken.join(", ")}) appears in another host's certificate file names.`,
       );
     },
   },
@@ -156,7 +123,7 @@ export const siteRules: readonly Rule[] = [
       const wanted = situation.hasQuorum ? situation.brokenEtcd : [...situation.brokenEtcd, ...etcd.slice(1)];
       const missing = wanted.find((host) => !stopped.includes(host) && host !== chosen.firstEtcd);
       if (missing !== undefined) return violated(`no step stops etcd on '${missing}'`);
-      if (wanted.length === 0) return notNeeded("No etcd host is broken.");
+      if (stopped.length === 0) return notNeeded("No other etcd host must be stopped.");
       return met(
         `prepare.yml stops etcd on ${[...new Set(stopped)].join(", ")}.`,
         lineWith(context, "prepare.yml", "Stop etcd and move its data directory aside"),
@@ -193,7 +160,7 @@ export const siteRules: readonly Rule[] = [
         return violated(`no step puts the etcd CA on '${first}'`);
       return met(
         `prepare.yml ensures that the CA is on ${first}.`,
-        lineWith(context, "prepare.yml", "Check for the etcd CA"),
+        lineWith(context, "prepare.yml", "Ensure that the etcd CA"),
       );
     },
   },
@@ -228,7 +195,7 @@ export const siteRules: readonly Rule[] = [
   {
     rule: "verified-afterwards",
     title:
-      "After the playbook, every etcd member must be a voter with the expected name, and every API server must respond.",
+      "After the playbook, every etcd member must vote, every API server must read the Secrets, and the Nodes must be Ready.",
     check: (context) =>
       met("recover.sh runs verify.yml last to check this.", [
         ...lineWith(context, "verify.yml", "Check that etcd has exactly the expected members"),

@@ -19,23 +19,10 @@ export function tagTraits({ minor }: KubesprayTree) {
     brokenControlPlaneGroup: minor >= 16 ? "broken_kube_control_plane" : "broken_kube-master",
     /** True if the etcd role reads main_access_ip before any task has set it. */
     needsMainAddresses: minor >= 28,
-    /**
-     * The etcdctl minor versions (5 means 3.5) for which this kubespray release counts healthy members correctly. It counts the lines of
-     * `endpoint health`. etcdctl 3.4 prints every line to stderr, while 3.5 uses both stdout and stderr. kubespray v2.14 to v2.17 count
-     * only stderr; other releases count both.
-     */
-    countsHealthOf: minor >= 18 || minor === 13 ? [5, 6] : [3, 4],
-    /** The minor version of etcd that this release installs by default. */
-    etcdMinor: defaultEtcdMinor(minor),
-    /** True if the role continues when a broken host is unreachable. */
-    toleratesUnreachable: minor >= 25,
+    defaultsRole: minor >= 28 ? "kubespray_defaults" : "kubespray-defaults",
+    /** True if every Ansible version that this release accepts has the `timeout` keyword, which came with 2.10. */
+    hasTaskTimeout: minor >= 20,
   };
-}
-
-function defaultEtcdMinor(kubesprayMinor: number): number {
-  if (kubesprayMinor >= 31) return 6;
-  if (kubesprayMinor >= 18) return 5;
-  return kubesprayMinor >= 14 ? 4 : 3;
 }
 
 export function tagOf({ major, minor, patch }: KubesprayTree): string {

@@ -15,7 +15,8 @@ export type RecoveryCommand = Readonly<ReturnType<typeof recoveryCommand>>;
 /** Builds the commands. */
 export function recoveryCommand({ request, site, traits }: Situation, { procedure }: ChosenProcedure) {
   const isTaco = request.flavor === "taco";
-  const isRestored = procedure.kind === "restore-by-playbook" && request.source.kind === "snapshot";
+  // tacoplay's documented command names the snapshot. The playbook ignores it, because [broken_etcd] is empty.
+  const isRestored = isTaco && procedure.kind === "restore-by-quorate" && request.source.kind === "snapshot";
   const variables = [
     ...(isRestored ? [{ name: "etcd_snapshot", value: request.source.path }] : []),
     { name: "etcd_retries", value: etcdRetries },

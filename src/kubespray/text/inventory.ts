@@ -1,13 +1,15 @@
 // Renders inventories and the other templates in templates/kubespray from plain data.
 
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { readdirSync, readFileSync } from "node:fs";
+import { basename, join } from "node:path";
 import Handlebars, { type HelperDelegate, type HelperOptions } from "handlebars";
 import { templateError } from "../../core/errors";
 import { packageRoot } from "../../core/package-root";
 import type { Inventory, InventoryComment, SectionPart } from "../inventory";
 import { addTo } from "../read/group-tree";
 import { type IniLine, quote } from "./inventory-quoting";
+
+export const templateDirectory = join(packageRoot, "templates/kubespray");
 
 const engine = Handlebars.create();
 // Ansible's templates use the same braces as Handlebars. `{{j "x"}}` prints `{{ x }}`, for Ansible to evaluate later.
@@ -28,14 +30,21 @@ function requireDefined(value: unknown): unknown {
 
 const compiled = new Map<string, HandlebarsTemplateDelegate>();
 
+function registerParts(): void {
+  const directory = join(templateDirectory, "parts");
+  for (const file of readdirSync(directory))
+    engine.registerPartial(basename(file, ".hbs"), readFileSync(join(directory, file), "utf8"));
+}
+
 /**
  * Renders a template from templates/kubespray.
  * @throws RecoveryError "template" if the template refers to an undefined value.
  */
 export function renderInventoryTemplate(name: string, view: object): string {
+  if (compiled.size === 0) registerParts();
   let template = compiled.get(name);
   if (template === undefined) {
-    template = engine.compile(readFileSync(join(packageRoot, "templates/kubespray", name), "utf8"), {
+    template = engine.compile(readFileSync(join(templateDirectory, name), "utf8"), {
       noEscape: true,
       strict: true,
     });

@@ -1,11 +1,9 @@
-// Renders the files that accompany the recovery inventory: prepare.yml, verify.yml, recover.sh and PROOF.md.
+// Renders recover.sh and PROOF.md, and describes a recovery for the operator.
 
-import { createHash } from "node:crypto";
 import { dirname, isAbsolute } from "node:path";
+import { countText } from "../../core/count";
 import { unreachable } from "../../core/errors";
-import { knownFields } from "../../core/known-fields";
-import type { DerivedInventory } from "../derive/derive";
-import { type ChosenProcedure, certificateFilesOf } from "../derive/procedure";
+import type { ChosenProcedure } from "../derive/procedure";
 import type { Situation } from "../derive/situation";
 import { inventoryFileName } from "../inventory";
 import { ansibleBoundOf, describeAnsibleBound } from "../read/ansible-bound";
@@ -14,94 +12,6 @@ import { tagOf } from "../read/kubespray-version";
 import type { PreparationStep, Procedure, Proof } from "../recovery";
 import type { RecoveryCommand } from "./command";
 import { renderInventoryTemplate } from "./inventory";
-
-/** Renders prepare.yml. */
-export function renderPrepare(
-  situation: Situation,
-  derived: DerivedInventory,
-  preparation: readonly PreparationStep[],
-): string {
-  const { traits, request } = situation;
-  const groups = [
-    { group: "etcd", hosts: derived.etcd },
-    { group: traits.controlPlaneGroup, hosts: derived.controlPlane },
-    { group: "broken_etcd", hosts: derived.brokenEtcd },
-    { group: traits.brokenControlPlaneGroup, hosts: derived.brokenControlPlane },
-  ];
-  const names = derived.etcd.map((host) => ({ host, name: derived.names.after.get(host) ?? host }));
-  // This ID names the directory /var/lib/quorate/<id>, where prepare.yml records completed steps so that a rerun skips them.
-  // Do not change the hash input: existing recovery directories contain IDs that were computed this way.
-  const id = createHash("sha256")
-    .update(JSON.stringify([groups, names, preparation, ...(request.attempt ? [request.attempt] : [])]))
-    .digest("hex")
-    .slice(0, 12);
-  return renderInventoryTemplate("prepare.yml.hbs", {
-    id,
-    groups,
-    names,
-    etcdctl: etcdctlVersionCheck(situation, derived),
-    steps: mergedSteps(preparation).map(playView),
-  });
-}
-
-/**
- * Returns the play that checks the etcdctl version, or "" if none is needed. kubespray parses etcdctl's output if [broken_etcd] is not
- * empty, and the output depends on the version. If quorate did not observe the version, prepare.yml must check it before kubespray runs.
- */
-function etcdctlVersionCheck({ isEtcdObserved, etcdMinor, brokenEtcd }: Situation, derived: DerivedInventory) {
-  const [first] = derived.etcd;
-  if (isEtcdObserved || first === undefined || derived.brokenEtcd.length === 0 || brokenEtcd.includes(first)) return "";
-  const wanted = `etcdctl version: 3.${etcdMinor}.`;
-  return { text: `Check that etcdctl is version 3.${etcdMinor}`, hosts: [first], wanted };
-}
-
-const noStep = {
-  preserve: false,
-  stopAndArchive: false,
-  removeMember: false,
-  deleteCertificates: false,
-  placeEtcdCa: false,
-  placeKubernetesPki: false,
-  restore: false,
-};
-
-/** A step, and the hosts that run it in parallel. */
-interface Play {
-  readonly step: PreparationStep;
-  readonly hosts: string[];
-}
-
-/** Merges consecutive stop steps into one play, because they do not depend on each other. */
-function mergedSteps(preparation: readonly PreparationStep[]): readonly Play[] {
-  const plays: Play[] = [];
-  for (const step of preparation) {
-    const host = hostOfStep(step);
-    const last = plays.at(-1);
-    const isStop = last?.step.kind === "stopAndArchive" && step.kind === "stopAndArchive";
-    if (isStop && last.step.isOptional === step.isOptional) last.hosts.push(host);
-    else plays.push({ step, hosts: [host] });
-  }
-  return plays;
-}
-
-function hostOfStep(step: PreparationStep): string {
-  if ("host" in step) return step.host;
-  return "via" in step ? step.via : step.on;
-}
-
-function playView({ step, hosts }: Play): object {
-  const isStop = step.kind === "stopAndArchive";
-  return {
-    memberId: "",
-    backup: "",
-    snapshot: "preserved/etcd-snapshot.db",
-    ...knownFields(step),
-    files: step.kind === "deleteCertificates" ? step.of.flatMap(certificateFilesOf).join(" ") : "",
-    is: { ...noStep, [step.kind]: true, optional: isStop && step.isOptional },
-    text: isStop ? `Stop etcd on ${hosts.join(", ")} and move the data directory aside` : describeStep(step),
-    hosts,
-  };
-}
 
 /** Describes a step for the operator. */
 export function describeStep(step: PreparationStep): string {
@@ -121,19 +31,26 @@ export function describeStep(step: PreparationStep): string {
     case "placeEtcdCa":
       return `Ensure that the etcd CA certificate and key are on ${step.on}`;
     case "placeKubernetesPki":
-      return `Ensure that the cluster certificates are in /etc/kubernetes/ssl on ${step.on}${step.backup === undefined ? " (restore them manually from your backup)" : ""}`;
+      return `Ensure that the Kubernetes CAs and keys are on ${step.on}`;
+    case "cacheFacts":
+      return `Gather the facts that --limit needs from ${countText(step.hosts.length, "worker")}`;
+    case "installEtcd":
+      return `Install etcd's programs on ${step.on}, if they are missing`;
+    case "stageRestore":
+      return `Restore the data into a new directory on ${step.on}, with a new cluster token and a bumped revision`;
     case "restore":
-      return `Restore a single-member cluster (${step.memberName}) on ${step.on}, with a new cluster token and a bumped revision`;
+      return `On ${step.on}, move the old data aside and start the restored single-member cluster (${step.memberName})`;
+    case "resetControlPlane":
+      return `Stop the kubelet and the control plane on ${step.hosts.join(", ")}, and move kubeadm's files aside`;
+    case "deleteNodes":
+      return "Delete the Node objects of the hosts that join again or are replaced";
+    case "repointEndpoint": {
+      const restart = step.withRestart ? `, and restart the control plane on ${step.hosts.join(", ")}` : "";
+      return `Point kubeconfigs and ConfigMaps that name a lost host to ${step.hosts[0]}${restart}`;
+    }
     default:
       return unreachable(step);
   }
-}
-
-/** Renders verify.yml. */
-export function renderVerify(derived: DerivedInventory): string {
-  const { etcd, controlPlane, names } = derived;
-  const members = etcd.map((host) => `${names.after.get(host) ?? host} started`).sort();
-  return renderInventoryTemplate("verify.yml.hbs", { etcd, first: etcd.slice(0, 1), controlPlane, members });
 }
 
 /** Renders recover.sh. */
@@ -141,10 +58,9 @@ export function renderRecover(
   situation: Situation,
   chosen: ChosenProcedure,
   command: RecoveryCommand,
-  preparation: readonly PreparationStep[],
+  remaining: readonly string[],
 ): string {
-  const { request, tree } = situation;
-  const pkiSteps = preparation.filter((step) => step.kind === "placeEtcdCa" || step.kind === "placeKubernetesPki");
+  const { request, tree, hasQuorum } = situation;
   return renderInventoryTemplate("recover.sh.hbs", {
     programs: request.ansible === undefined ? "" : dirname(request.ansible),
     title: `Recovery: ${describeProcedure(chosen.procedure)}.`,
@@ -152,9 +68,10 @@ export function renderRecover(
     bound: ansibleBoundOf(tree) ?? "",
     versionCheck: request.flavor === "taco" ? `kubespray/${versionCheckPlaybook}` : versionCheckPlaybook,
     ansibleRule: describeAnsibleBound(tree),
-    snapshot: request.source.kind === "snapshot" ? request.source.path : "",
-    pkiBackup: pkiSteps.map((step) => step.backup).find((path) => path !== undefined) ?? "",
-    needsClusterKey: pkiSteps.some((step) => step.kind === "placeKubernetesPki"),
+    snapshot: !hasQuorum && request.source.kind === "snapshot" ? request.source.path : "",
+    pkiBackup: request.pkiBackup ?? "",
+    restores: !hasQuorum,
+    remaining,
     ownFiles: ownFiles(situation, command).filter(({ path }) => isAbsolute(path)),
     prepareCommand: command.preparation,
     command: command.playbook,
@@ -174,13 +91,22 @@ function ownFiles({ request, site }: Situation, { variables }: RecoveryCommand) 
 const procedureDescriptions: Readonly<Record<Procedure["kind"], string>> = {
   "control-plane-only": "etcd is healthy, so only control-plane nodes are rebuilt",
   "replace-members": "etcd has quorum, so the broken members are replaced",
-  "restore-by-playbook": "quorum is lost, so the playbook restores one etcd member and adds the others",
   "restore-by-quorate": "quorum is lost, so quorate restores one etcd member and the playbook adds the others",
 };
 
 /** Returns a one-line description of the procedure. */
 export function describeProcedure({ kind }: Procedure): string {
   return procedureDescriptions[kind];
+}
+
+/** Returns the lines that say what the rules did not check. */
+export function describeCoverage({ liveChecks, notChecked }: Proof): readonly string[] {
+  return [
+    "Still to check on the live hosts (recover.sh does this first; --preflight does only this):",
+    ...liveChecks.map((text) => `  - ${text}`),
+    "Not checked:",
+    ...notChecked.map((text) => `  - ${text}`),
+  ];
 }
 
 /** Renders PROOF.md. */
@@ -193,6 +119,8 @@ export function renderProof(situation: Situation, proof: Proof, command: Recover
     version: tagOf(situation.tree),
     command: command.playbook,
     rules: proof.rules,
+    liveChecks: proof.liveChecks,
+    notChecked: proof.notChecked,
     preparation: proof.preparation.map((step, index) => ({ number: index + 1, text: `${describeStep(step)}.` })),
     changes: proof.changes.map((change) => ({
       ...change,

@@ -81,7 +81,7 @@ export const healthyAnswers: Answers = {
   "kubectl * get configmap * --ignore-not-found -o json": ":",
   "kubectl * get leases *": leases(),
   "kubectl * get nodes --no-headers": prints("cp1   Ready,SchedulingDisabled   control-plane   1d   v1.33.1"),
-  "kubectl * get node cp1 --show-labels": prints(
+  "kubectl * get node cp1 --show-labels --ignore-not-found": prints(
     "cp1 Ready control-plane 1d v1.33.1 node-role.kubernetes.io/control-plane=",
   ),
   "pgrep -x kube-apiserver": "echo 101",

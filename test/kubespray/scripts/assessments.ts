@@ -129,13 +129,20 @@ export const refusedAssessments: readonly (Assessment & { readonly problems: rea
     hosts: { cp2: blank(2, { "has-data": "yes" }) },
     problems: ["quorum-can-return"],
   },
+  {
+    when: "the survivor waits for quorum, and another member is only stopped",
+    outage: twoLost,
+    hosts: { cp1: stopped(1, { "etcd-unit": "activating" }), cp2: blank(2, { "has-data": "yes" }) },
+    problems: ["quorum-can-return", "source-down"],
+  },
+  { when: "a host has no address", hosts: { cp3: blank(3, { "no-address": "yes" }) }, problems: ["address-unknown"] },
   { when: "the source is down", outage: twoLost, hosts: { cp1: stopped(1) }, problems: ["source-down"] },
   {
     when: "another member has newer data",
     outage: twoLost,
     files: started,
     hosts: { cp2: leaderless(2, { "raft-index": "1000" }) },
-    problems: ["source-behind"],
+    problems: ["quorum-can-return", "source-behind"],
   },
   {
     when: "the restored cluster has lost quorum",

@@ -153,7 +153,7 @@ describe("ansible-inventory --list", function () {
         .to.be.a("string")
         .that.does.not.match(/^etcd\d+$/);
     expect(new Set(etcd.map(nameOf)).size).to.equal(5);
-    expect(hostsOf(listing, "broken_etcd")).to.deep.equal(["taco-m1", "taco-m2", "taco-m3"]);
+    expect(hostsOf(listing, "broken_etcd")).to.deep.equal([]);
     expect(hostsOf(listing, "kube_control_plane")[0]).to.equal("taco-m1");
     expect(result.proof.preparation).to.deep.include({ kind: "stopAndArchive", host: "taco-w1", isOptional: false });
     expect(result.proof.preparation).to.deep.include({ kind: "placeKubernetesPki", on: "taco-m1", backup: undefined });

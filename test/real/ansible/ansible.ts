@@ -49,7 +49,8 @@ export async function kubesprayTools(): Promise<KubesprayTools> {
   const requirements = join(directory, "requirements.txt");
   if (!existsSync(requirements)) return { kind: "missing", reason: `${directory} has no requirements.txt` };
   const digest = createHash("sha256").update(readFileSync(requirements)).digest("hex").slice(0, 12);
-  const tools = await install(`ansible-kubespray-${digest}`, ["-r", requirements]);
+  // Mitogen makes kubespray's playbooks several times faster on lab hosts.
+  const tools = await install(`ansible-kubespray-mitogen-${digest}`, ["-r", requirements, "mitogen==0.3.*"]);
   return tools.kind === "missing" ? tools : { kind: "ready", directory, tools };
 }
 

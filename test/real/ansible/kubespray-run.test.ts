@@ -107,15 +107,16 @@ describe("the kubespray stack with run: true", function () {
       },
     })),
     {
-      name: "does not rerun a playbook that stopped halfway, and shows the next step",
+      name: "resumes a playbook that stopped halfway, and begins with the preparation again",
       kind: "refused",
       run: async () => {
         installAnsible([`case "$*" in *--limit*) exit 4;; esac`, ...recap]);
         declare(run);
         expect(await expectRefused(site.project().up())).to.contain("exit status 4");
-        const output = await expectRefused(site.project().up());
-        expect(output).to.contain("already started").and.to.contain("quorate inventory -i INVENTORY --observe");
-        expect(calls().filter((call) => call.includes("--limit"))).to.have.length(1);
+        installAnsible(recap);
+        await expectExit(site.project().up(), 0);
+        const playbooks = calls().map((call) => /prepare|recover-control-plane|verify/.exec(call)?.[0]);
+        expect(playbooks.join(" ")).to.equal("prepare recover-control-plane prepare recover-control-plane verify");
       },
     },
     {

@@ -60,6 +60,12 @@ export async function buildImages(kubernetes: Built, etcd: Built, pause: Built):
   return builtBy(directory, ["images.sh", ...parts, directory]);
 }
 
+/** An archive, image.tar, of the image registry.local/nginx:1 with this machine's nginx. */
+export function buildNginxImage(): Promise<Built | LabSkipped> {
+  const directory = cacheEntry("nginx", ["nginx-image.sh", "image-archive.sh"].map(inputText));
+  return builtBy(directory, ["nginx-image.sh", directory]);
+}
+
 /** kubeadm of a newer Kubernetes release from conda-forge, and archives of its control-plane images with etcd 3.6. */
 export async function buildUpgrade(version: string): Promise<Built | LabSkipped> {
   const etcd = await buildComponent("etcd-3.6");
@@ -118,7 +124,8 @@ function inputText(name: string): string {
   return existsSync(path) ? readFileSync(path, "utf8") : "";
 }
 
-function cacheEntry(name: string, inputs: readonly string[]): string {
+/** Returns the path of the cache entry that is made from these inputs. */
+export function cacheEntry(name: string, inputs: readonly string[]): string {
   const cache = process.env.XDG_CACHE_HOME ?? join(homedir(), ".cache");
   const key = createHash("sha256").update(JSON.stringify(inputs)).digest("hex").slice(0, 12);
   return join(cache, "quorate", "lab", `${name}-${key}`);

@@ -54,7 +54,8 @@ async function prepareMachines(plan: ClusterPlan, first: LabHost): Promise<void>
     const endpointHost = plan.isProductionLike || isSpare ? host : first;
     await host.run(`echo ${endpointHost.address} api.lab >> /etc/hosts`);
     if (!plan.isProductionLike) continue;
-    await writeFile(host, "/etc/haproxy/haproxy.cfg", haproxyConfiguration(machines));
+    // Every machine runs its own haproxy, so that any node may be lost. The spares are backends too, for the day they join.
+    await writeFile(host, "/etc/haproxy/haproxy.cfg", haproxyConfiguration(machines.map(({ name }) => name)));
     await host.run("systemctl enable --now haproxy");
     if (!isSpare) await writeFile(host, encryptionConfig, encryption, "600");
   }
@@ -155,9 +156,9 @@ function encryptionConfiguration(): object {
   };
 }
 
-/** Every machine runs its own haproxy, so that any node may be lost. The spares are backends too, for the day they join. */
-function haproxyConfiguration(machines: readonly LabHost[]): string {
-  const servers = machines.map(({ name }) => `  server ${name} ${name}:6443\n`).join("");
+/** Balances port 8443 over the API servers of these hosts. */
+export function haproxyConfiguration(hostNames: readonly string[]): string {
+  const servers = hostNames.map((name) => `  server ${name} ${name}:6443\n`).join("");
   return `global
   maxconn 1000
   log stdout format raw daemon notice

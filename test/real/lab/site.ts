@@ -22,6 +22,8 @@ export interface SitePlan {
   readonly programs: readonly { readonly from: string; readonly to: string }[];
   /** A containerd root with images, for hosts that run containers. */
   readonly images?: string;
+  /** The first slot to try. A lab that caches its disks asks for a rarely used slot, because the slot determines the addresses. */
+  readonly slot?: number;
 }
 
 /** A host that has a disk and has not been switched on yet. */
@@ -64,7 +66,7 @@ const subnetInUse = 76;
 
 /** Creates the hosts and powers them on. */
 export async function openSite(plan: SitePlan): Promise<Site> {
-  const keeper = await startKeeper();
+  const keeper = await startKeeper(plan.slot ?? firstSlot);
   try {
     return await equip(keeper, plan);
   } catch (error) {
@@ -82,8 +84,8 @@ interface Keeper {
   end(): Promise<void>;
 }
 
-async function startKeeper(): Promise<Keeper> {
-  for (let slot = firstSlot; slot <= lastSlot; slot += 1) {
+async function startKeeper(fromSlot: number): Promise<Keeper> {
+  for (let slot = fromSlot; slot <= lastSlot; slot += 1) {
     const directory = `/run/quorate-lab-${slot}`;
     const subnet = `172.28.${slot}`;
     const script = join(shellDirectory, "keeper.sh");
@@ -101,7 +103,7 @@ async function startKeeper(): Promise<Keeper> {
     };
     return { slot, pid: process.pid, subnet, directory, end };
   }
-  throw new Error(`all lab slots ${firstSlot} to ${lastSlot} are taken`);
+  throw new Error(`all lab slots ${fromSlot} to ${lastSlot} are taken`);
 }
 
 /** Resolves to undefined once the keeper is ready, or to its exit code if it exits first. */

@@ -1,63 +1,35 @@
-// A fake control plane for a lab host: certificates, manifests, and an HTTPS port that responds while the API server's manifest
-// exists. This is enough for quorate's observation and for verify.yml.
+// A fake control plane for lab hosts. The programs in fake/ keep its Nodes and ConfigMaps in the real etcd.
 
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { pkiPlaces } from "../../../../src/backup/backup";
 import { renderPkiStep } from "../../../../src/certificates/text/step-command";
 import { etcdDeclarationSchema } from "../../../../src/etcd/declaration";
 import type { LabHost } from "../../lab/lab";
 
-const kubelet = `import http.server, os, ssl
-manifest = "/etc/kubernetes/manifests/kube-apiserver.yaml"
-class Answer(http.server.BaseHTTPRequestHandler):
-    def do_GET(self):
-        alive = os.path.exists(manifest) and not os.path.exists("/etc/kubernetes/mute")
-        self.send_response(200 if alive and self.path == "/livez" else 500)
-        self.end_headers()
-    def log_message(self, *_):
-        pass
-context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-context.load_cert_chain("/etc/kubelet-standin/tls.pem")
-server = http.server.ThreadingHTTPServer(("0.0.0.0", 6443), Answer)
-server.socket = context.wrap_socket(server.socket, server_side=True)
-server.serve_forever()
-`;
+const unit = "[Service]\nExecStart=/usr/local/bin/kubelet\n[Install]\nWantedBy=multi-user.target\n";
 
-const unit = `[Unit]
-Description=kubelet
-[Service]
-ExecStart=/usr/bin/python3 /etc/kubelet-standin/kubelet.py
-[Install]
-WantedBy=multi-user.target
-`;
+/** Sets up the fake control plane, with the first host's address as its endpoint. */
+export async function installControlPlane(hosts: readonly LabHost[]): Promise<void> {
+  for (const [index, host] of hosts.entries()) {
+    for (const name of ["kubeadm", "kubectl", "kubelet"]) {
+      const input = readFileSync(join(__dirname, "fake", name), "utf8");
+      await host.run(`cat > /usr/local/bin/${name} && chmod +x /usr/local/bin/${name}`, { input });
+    }
+    await host.run("cat > /etc/systemd/system/kubelet.service", { input: unit });
+    await host.run(index === 0 ? `kubeadm init ${host.address}` : "kubeadm join");
+  }
+}
 
-const pods = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"];
-
-/** Installs the fake control plane on a host. */
-export async function installControlPlane(host: LabHost): Promise<void> {
-  const manifests = pods.map(
-    (name) =>
-      `printf 'apiVersion: v1\\nkind: Pod\\nmetadata: {name: ${name}, namespace: kube-system}\\nspec: {containers: [{name: ${name}, image: x}]}\\n' > /etc/kubernetes/manifests/${name}.yaml`,
-  );
-  const script = [
-    "set -e",
-    "mkdir -p /etc/kubelet-standin /etc/kubernetes/manifests /etc/kubernetes/ssl",
-    `cat > /etc/kubelet-standin/kubelet.py <<'END'\n${kubelet}END`,
-    `cat > /etc/systemd/system/kubelet.service <<'END'\n${unit}END`,
-    "openssl req -x509 -nodes -newkey rsa:2048 -keyout /tmp/key.pem -out /tmp/cert.pem -days 2 -subj /CN=kube-apiserver 2>/dev/null",
-    "cat /tmp/key.pem /tmp/cert.pem > /etc/kubelet-standin/tls.pem",
-    "cd /etc/kubernetes/ssl",
-    "for file in ca.crt ca.key front-proxy-ca.crt front-proxy-ca.key sa.key sa.pub; do echo $file of the cluster > $file; done",
-    "ln -sfn /etc/kubernetes/ssl /etc/kubernetes/pki",
-    ...manifests,
-    "systemctl daemon-reload",
-    "systemctl enable --now kubelet 2>/dev/null",
-  ];
-  await host.run("sh", { input: `${script.join("\n")}\n` });
+/** Keeps a copy of etcd's installation, from which the playbooks install etcd on a blank host. */
+export async function mirrorEtcd(host: LabHost): Promise<void> {
+  await host.run("mkdir /opt/mirror && cp /etc/etcd.env /etc/systemd/system/etcd.service /opt/mirror");
+  await host.run("cd /usr/local && tar -c bin/etcd* | gzip -1 > /opt/mirror/etcd.tar.gz");
 }
 
 /** Removes a host's control plane and leaves only the kubelet, as on a reprovisioned node. */
 export async function loseControlPlane(host: LabHost): Promise<void> {
-  await host.run("systemctl stop kubelet; rm -rf /etc/kubernetes");
+  await host.run("systemctl stop kubelet; rm -rf /etc/kubernetes /var/lib/kubelet");
 }
 
 /** Returns a host's certificate archive as a base64 tar.gz, created by the same step that ControlPlaneBackup uses. */

@@ -6,6 +6,7 @@ import { expect } from "chai";
 import { chooseCases } from "../../../matrix";
 import { type LabHost, labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab } from "../../lab/lab";
 import { type AnsibleTools, ansibleTools } from "../ansible";
+import { installControlPlane, mirrorEtcd } from "./control-plane";
 import { type RecoveryBench, recoveryBench } from "./recovery-bench";
 
 const keysCount = 300;
@@ -47,7 +48,7 @@ export interface KubesprayLab {
   /** The digest of the keys that were written before the test. */
   readonly digest: string;
   host(index: number): LabHost;
-  /** Asserts that the started members have exactly these names, and that each has the original keys. */
+  /** Asserts that the started members have exactly these names, and that each has the original keys and CAs. */
   expectRecovered(names: readonly string[]): Promise<void>;
 }
 
@@ -55,6 +56,8 @@ export interface KubesprayLab {
 export function useKubesprayLab(hostNames?: readonly string[]): KubesprayLab {
   let opened: Pick<KubesprayLab, "lab" | "tools" | "bench" | "folder"> | undefined;
   let digest = "";
+  let cas = "";
+  const readCas = (host: LabHost) => host.run("cksum /etc/ssl/etcd/ssl/ca* /etc/kubernetes/pki/*");
   const current = () => opened ?? expect.fail("the lab is not open");
   before(async function () {
     this.timeout(openTimeoutMs);
@@ -66,6 +69,10 @@ export function useKubesprayLab(hostNames?: readonly string[]): KubesprayLab {
     const lab = labOrSkip(this, await openSystemdEtcdLab(hostNames === undefined ? {} : { hostNames }));
     const folder = join(dirname(lab.sshConfig), "kubespray");
     opened = { lab, tools, folder, bench: recoveryBench(lab, tools, folder) };
+    await Promise.all(lab.hosts.map(mirrorEtcd));
+    await installControlPlane(lab.hosts.slice(0, 3));
+    cas = await readCas(opened.bench.host(0));
+    await lab.snapshot();
   });
   after(async () => {
     await opened?.lab.close();
@@ -102,6 +109,7 @@ export function useKubesprayLab(hostNames?: readonly string[]): KubesprayLab {
       const found = [...list.matchAll(/, started, ([^,]+),/g)].map((match) => match[1]).sort();
       expect(found).to.deep.equal([...names].sort());
       for (const each of lab.hosts) expect(await lab.keysDigest(each), each.name).to.equal(digest);
+      for (const each of lab.hosts.slice(0, 3)) expect(await readCas(each), each.name).to.equal(cas);
     },
   };
 }

@@ -1,7 +1,7 @@
-# Reproduces the etcd tasks of kubespray's recovery, so that tests can show a wrong inventory failing without a kubespray checkout.
+# Reproduces what kubespray's recovery assumes and does, so that tests find a wrong inventory or preparation without a kubespray checkout.
 # It keeps the dangerous behaviour of the original: it trusts host order and names, counts lines of output, deletes data before it
-# removes a member, and names members by position.
-# Source of the behaviour: kubespray v2.31.0, roles recover_control_plane/etcd and etcd.
+# removes a member, names members by position, and installs etcd only after its restore.
+# Source of the behaviour: kubespray v2.31.0, as it runs in ../upstream.
 - name: Check the inventory
   hosts: all
   gather_facts: false
@@ -74,6 +74,19 @@
         - has_quorum
         - hostvars[item[0]]['etcd_member_name'] == item[1].replace(' ', '').split(',')[2]
 
+- name: Recover the control plane
+  hosts: kube_control_plane[0]
+  gather_facts: false
+  tasks:
+    - name: Delete the broken Nodes through the endpoint in admin.conf
+      command: "kubectl delete node {{ item }}"
+      loop: "{{ groups['broken_kube_control_plane'] }}"
+
+    - name: Require cached facts of the hosts outside the limit
+      assert:
+        that: hostvars[item].ansible_default_ipv4 is defined
+      loop: "{{ groups['kube_node'] | default([]) | difference(groups['etcd'] + groups['kube_control_plane']) }}"
+
 - name: Rebuild etcd
   hosts: etcd
   gather_facts: false
@@ -82,6 +95,14 @@
   tasks:
     - name: Certificates
       include_tasks: certificates.yml
+
+    - name: Install etcd, without restarting it
+      shell: |
+        set -eu
+        [ -e {{ bin_dir }}/etcd ] || tar -xzf /opt/mirror/etcd.tar.gz -C /usr/local
+        cp /opt/mirror/etcd.env /etc
+        cp /opt/mirror/etcd.service /etc/systemd/system
+        systemctl daemon-reload
 
     - name: Check the cluster health
       shell: "{{ cluster_health_command }}"
@@ -136,36 +157,21 @@
       delay: "{{ retry_stagger | random + 3 }}"
       changed_when: false
 
-# Replaces the tasks that kubeadm performs on real nodes.
+# kubespray runs kubeadm only on a host without the kubelet's configuration.
 - name: Rebuild the control plane
   hosts: kube_control_plane
   gather_facts: false
+  any_errors_fatal: true
   tasks:
-    - name: Check for the kubelet
-      stat: { path: /etc/systemd/system/kubelet.service }
-      register: kubelet_unit
+    - name: Initialize the first host
+      command: "kubeadm init {{ main_ip }}"
+      args: { creates: /var/lib/kubelet/config.yaml }
+      when: inventory_hostname == groups['kube_control_plane'][0]
 
-    - name: Require the certificates, or kubeadm would create a new CA
-      stat: { path: "{{ kube_cert_dir | default('/etc/kubernetes/ssl') }}/ca.key" }
-      register: cluster_authority
-      failed_when: not cluster_authority.stat.exists
-      when: kubelet_unit.stat.exists and inventory_hostname == groups['kube_control_plane'][0]
+    - name: Create a token through the endpoint in admin.conf
+      command: kubectl get --raw /readyz
+      when: inventory_hostname == groups['kube_control_plane'][0]
 
-    - name: Create the manifest directory
-      file: { path: /etc/kubernetes/manifests, state: directory }
-      when: kubelet_unit.stat.exists
-
-    - name: Write the manifests
-      copy:
-        dest: "/etc/kubernetes/manifests/{{ item }}.yaml"
-        content: |
-          apiVersion: v1
-          kind: Pod
-          metadata: {name: {{ item }}, namespace: kube-system}
-          spec: {containers: [{name: {{ item }}, image: "registry.k8s.io/{{ item }}:v1.33.0"}]}
-      loop: [kube-apiserver, kube-controller-manager, kube-scheduler]
-      when: kubelet_unit.stat.exists
-
-    - name: Start the kubelet
-      systemd_service: { name: kubelet, state: restarted, enabled: true }
-      when: kubelet_unit.stat.exists
+    - name: Join the other hosts
+      command: kubeadm join
+      args: { creates: /var/lib/kubelet/config.yaml }

@@ -1,94 +1,81 @@
-// Checks with real Ansible and real etcd that the generated inventory recovers members with all their data.
+// Checks with real Ansible and real etcd that recover.sh recovers the hosts with all their data.
 
-import { readFileSync } from "node:fs";
+import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
-import { deriveRecovery } from "../../../../src/kubespray/prove/recovery";
-import { parseKubesprayVersion } from "../../../../src/kubespray/read/kubespray-version";
-import { readSite } from "../../../../src/kubespray/read/read-site";
-import type { RecoveryRequest } from "../../../../src/kubespray/recovery";
-import { writeRecovery } from "../../../../src/kubespray/write/write-recovery";
+import type { EtcdFacts, RecoveryRequest } from "../../../../src/kubespray/recovery";
+import { loseControlPlane, packCertificates } from "./control-plane";
 import { caseTimeoutMs, chooseRecoveries, type LabCase, useKubesprayLab } from "./kubespray-lab";
 
 describe("a kubespray recovery with real Ansible and real etcd", function () {
   this.timeout(caseTimeoutMs);
   const suite = useKubesprayLab();
 
+  async function recover(request: Partial<RecoveryRequest>, facts?: EtcdFacts): Promise<void> {
+    const result = await suite.bench.recoverByQuorate(request, facts);
+    expect(result.exitCode, result.stdout + result.stderr).to.equal(0);
+  }
+  const preserved = () => readFileSync(join(suite.folder, "out/preserved/etcd-snapshot.db"), "latin1");
+
   const cases: readonly LabCase[] = [
     {
-      name: "recovers node1, the first of three, with the generated inventory",
+      name: "recovers the first host, whose address is the cluster's endpoint",
       run: async () => {
         const facts = await suite.bench.observedWithIds([0]);
         await suite.bench.reprovision(0);
-        const result = await suite.bench.recoverByQuorate({}, facts);
-        expect(result.exitCode, result.stdout + result.stderr).to.equal(0);
+        await loseControlPlane(suite.host(0));
+        await recover({ brokenControlPlane: ["node1"] }, facts);
         await suite.expectRecovered(["etcd2", "etcd3", "node1"]);
-        expect(readFileSync(join(suite.folder, "out", "preserved", "etcd-snapshot.db")).length).to.be.greaterThan(
-          10_000,
-        );
+        expect(preserved()).to.contain("key299");
+        expect(await suite.host(2).run("cat /etc/kubernetes/admin.conf")).to.contain(suite.host(1).address);
       },
     },
     {
-      name: "restores a lost quorum from the survivor, which keeps its name, and the others join it",
+      name: "restores a lost quorum on a mount point, and starts a new recovery for the same outage again",
       run: async () => {
-        await suite.bench.reprovision(0, 1);
-        const result = await suite.bench.recoverByQuorate(
-          { source: { kind: "survivor", host: "node3" } },
-          suite.bench.observed("quorum-lost", [0, 1]),
-        );
-        expect(result.exitCode, result.stdout + result.stderr).to.equal(0);
-        await suite.expectRecovered(["node1", "node2", "etcd3"]);
+        await suite.host(2).run("mount --bind /var/lib/etcd /var/lib/etcd");
+        for (const outage of [1, 2]) {
+          await suite.lab.etcdctl(`put outage before-outage-${outage}`, suite.host(2));
+          await suite.bench.reprovision(0, 1);
+          await recover({ brokenEtcd: ["node1", "node2"], source: { kind: "survivor", host: "node3" } });
+          await suite.expectRecovered(["node1", "node2", "etcd3"]);
+          expect(preserved()).to.contain(`before-outage-${outage}`);
+          const { header, kvs } = JSON.parse(await suite.lab.etcdctl("get outage -w json", suite.host(0)));
+          expect(atob(kvs[0].value)).to.equal(`before-outage-${outage}`);
+          expect(header.revision, "watchers of the old revision must notice").to.be.greaterThan(outage * 1e9);
+          renameSync(join(suite.folder, "out"), join(suite.folder, `out-${outage}`));
+        }
       },
     },
     {
-      name: "restores a lost quorum with quorate's own step if the playbook's restore would fail",
+      name: "restores a snapshot on blank hosts, with the old CAs",
       run: async () => {
-        await suite.bench.reprovision(0, 1);
-        // Nothing observed: the tag installs etcd 3.6, whose etcdctl has no restore.
-        const result = await suite.bench.recoverByQuorate({
-          brokenEtcd: ["node1", "node2"],
-          source: { kind: "survivor", host: "node3" },
-        });
-        expect(result.exitCode, result.stdout + result.stderr).to.equal(0);
-        await suite.expectRecovered(["node1", "node2", "etcd3"]);
-        const revision = /"revision":(\d+)/.exec(
-          await suite.lab.etcdctl("get no-such-key -w json", suite.host(0)),
-        )?.[1];
-        expect(Number(revision), "watchers of the old revision must notice").to.be.greaterThan(1_000_000_000);
+        const [path, pkiBackup] = [join(suite.folder, "snapshot.db"), join(suite.folder, "pki.tar.gz")];
+        await suite.lab.etcdctl("snapshot save /root/snapshot.db", suite.host(0));
+        writeFileSync(path, await suite.host(0).run("base64 -w0 /root/snapshot.db"), "base64");
+        writeFileSync(pkiBackup, await packCertificates(suite.host(0)), "base64");
+        await suite.bench.reprovision(0, 1, 2);
+        for (const host of suite.lab.hosts) {
+          await loseControlPlane(host);
+          await host.run("rm /usr/local/bin/etcd* /etc/etcd.env /etc/systemd/system/etcd.service");
+          await host.run("rm /lib/systemd/system/etcd.service && systemctl daemon-reload");
+        }
+        const all = ["node1", "node2", "node3"];
+        await recover({ brokenEtcd: all, brokenControlPlane: all, source: { kind: "snapshot", path }, pkiBackup });
+        await suite.expectRecovered(["etcd1", "node2", "node3"]);
+        expect(await suite.host(0).run("cat /proc/$(pgrep -x etcd)/environ")).to.not.contain("QUORATE");
       },
     },
     {
-      name: "refuses to remove a healthy member, regardless of its name in the inventory",
+      name: "removes the broken host's member, although the inventory gives that host a healthy member's name",
       run: async () => {
         await suite.bench.reprovision(0);
-        // The name etcd2 is pinned to the broken host; the real etcd2 is alive.
-        const hosts = suite.lab.hosts
-          .map((each, index) => `${each.name} ip=${each.address} etcd_member_name=etcd${[2, 1, 3][index]}`)
-          .join("\n");
-        const path = suite.bench.writeInventory(
-          "wrong.ini",
-          `[etcd]\n${hosts}\n[kube_control_plane]\nnode1\nnode2\nnode3\n`,
-        );
-        const site = readSite(path, { paths: [], playbookFolder: undefined });
-        const tree = parseKubesprayVersion("v2.30.0");
-        const request: RecoveryRequest = {
-          brokenEtcd: ["node1"],
-          replacements: [],
-          source: { kind: "none" },
-          flavor: "kubespray",
-          tree,
-          inventoryAs: join(suite.folder, "out", "hosts.ini"),
-          recoveryVarsAs: join(suite.folder, "out", "recovery-vars.yml"),
-          withFollowUp: false,
-        };
-        const derived = deriveRecovery(site, request, undefined);
-        if (derived.kind === "refused") throw new Error(derived.violations[0]?.message);
-        writeRecovery(join(suite.folder, "out"), derived.files, site);
-        const args = ["-b", "-i", join(suite.folder, "out", "hosts.ini"), join(suite.folder, "out", "prepare.yml")];
+        const out = suite.bench.writeByQuorate({ brokenEtcd: ["node1"] }, undefined, ["etcd2", "etcd1", "etcd3"]);
+        const args = ["-b", "-i", join(out, "hosts.ini"), join(out, "prepare.yml")];
         const result = await suite.bench.runClean(suite.tools.playbook, args);
-        expect(result.exitCode).to.not.equal(0);
-        expect(result.stdout).to.match(/refusing to remove member [0-9a-f]+ /);
-        expect((await suite.lab.etcdctl("member list", suite.host(1))).trim().split("\n")).to.have.length(3);
+        expect(result.exitCode, result.stdout + result.stderr).to.equal(0);
+        const members = await suite.lab.etcdctl("member list", suite.host(1));
+        expect(members.match(/etcd\d/g)).to.have.members(["etcd2", "etcd3"]);
       },
     },
   ];

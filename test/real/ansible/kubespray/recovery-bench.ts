@@ -44,7 +44,7 @@ export function recoveryBench(lab: SystemdEtcdLab, tools: AnsibleTools & { reado
   }
 
   function connection(): string {
-    return `[all:vars]\nansible_user=root\nansible_python_interpreter=/usr/bin/python3\nansible_ssh_common_args=-F ${lab.sshConfig}\n`;
+    return `[all:vars]\nansible_user=root\nansible_pipelining=true\nquorate_wait_seconds=45\nansible_python_interpreter=/usr/bin/python3\nansible_ssh_common_args=-F ${lab.sshConfig}\n`;
   }
 
   function writeInventory(name: string, text: string): string {
@@ -89,9 +89,12 @@ export function recoveryBench(lab: SystemdEtcdLab, tools: AnsibleTools & { reado
   }
 
   /** Writes the verified recovery and returns its directory. */
-  function writeByQuorate(request: Partial<RecoveryRequest>, facts?: EtcdFacts): string {
-    const hosts = lab.hosts.map((each) => `${each.name} ip=${each.address}`).join("\n");
-    const path = writeInventory("hosts.ini", `[etcd]\n${hosts}\n[kube_control_plane]\nnode1\nnode2\nnode3\n`);
+  function writeByQuorate(request: Partial<RecoveryRequest>, facts?: EtcdFacts, memberNames?: readonly string[]): string {
+    const pinned = (index: number) => (memberNames === undefined ? "" : ` etcd_member_name=${memberNames[index]}`);
+    const hosts = lab.hosts.map((each, index) => `${each.name} ip=${each.address}${pinned(index)}`).join("\n");
+    // The worker is down: nothing listens on this port.
+    const worker = `[kube_node]\nw1 ansible_host=${host(0).address} ansible_port=1\n`;
+    const path = writeInventory("hosts.ini", `[etcd]\n${hosts}\n[kube_control_plane]\nnode1\nnode2\nnode3\n${worker}`);
     const out = join(folder, "out");
     const tree = parseKubesprayVersion(kubesprayTag());
     const site = readSite(path, { paths: [], playbookFolder: undefined });
@@ -114,7 +117,7 @@ export function recoveryBench(lab: SystemdEtcdLab, tools: AnsibleTools & { reado
     return out;
   }
 
-  /** Returns facts with etcd 3.5, although the tag installs 3.6. The observed version takes precedence. */
+  /** Returns the facts of a cluster with these broken hosts. */
   function observed(verdict: EtcdFacts["verdict"], broken: readonly number[]): EtcdFacts {
     return {
       verdict,

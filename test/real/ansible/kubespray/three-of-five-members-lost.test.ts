@@ -4,7 +4,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
-import { installControlPlane, loseControlPlane, packCertificates } from "./control-plane";
+import { loseControlPlane, packCertificates } from "./control-plane";
 import { caseTimeoutMs, chooseRecoveries, type LabCase, useKubesprayLab } from "./kubespray-lab";
 
 const masters = ["taco-m1", "taco-m2", "taco-m3"];
@@ -22,7 +22,6 @@ describe("quorate up with three of five members lost", function () {
   async function loseMasters(): Promise<string> {
     const { bench, folder, lab } = suite;
     bench.writeSite(masters);
-    for (const index of [0, 1, 2]) await installControlPlane(suite.host(index));
     const backup = join(folder, "pki.tar.gz");
     writeFileSync(backup, Buffer.from(await packCertificates(suite.host(0)), "base64"), { mode: 0o600 });
     await suite.host(3).run("systemctl stop etcd");
@@ -34,9 +33,7 @@ describe("quorate up with three of five members lost", function () {
   }
 
   async function expectCertificates(): Promise<void> {
-    expect(await suite.host(0).run("cat /etc/kubernetes/ssl/ca.key; readlink /etc/kubernetes/pki")).to.equal(
-      "ca.key of the cluster\n/etc/kubernetes/ssl",
-    );
+    expect(await suite.host(0).run("stat -c %a /etc/kubernetes/pki/ca.key")).to.equal("600");
     expect(await suite.host(0).run("stat -c %a /etc/kubernetes"), "no 777").to.not.equal("777");
   }
 
@@ -105,7 +102,7 @@ describe("quorate up with three of five members lost", function () {
           await stack.init();
           await suite.bench.interruptUp(stack, "TASK [Add the member");
           const output = await stack.run("up", "--yes", "--skip-preview");
-          expect(output).to.contain("out.earlier-1");
+          expect(output).to.contain("resuming the recovery");
           await suite.lab.waitHealthy();
           expect(await suite.lab.etcdctl("get late-key", suite.host(0))).to.contain("written-while-taco-w1-was-down");
         } finally {

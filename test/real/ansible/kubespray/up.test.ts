@@ -3,17 +3,14 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
-import { installControlPlane, loseControlPlane } from "./control-plane";
+import { loseControlPlane } from "./control-plane";
 import { caseTimeoutMs, chooseRecoveries, type LabCase, useKubesprayLab } from "./kubespray-lab";
 
 describe("quorate up on a kubespray site", function () {
   this.timeout(caseTimeoutMs);
   const suite = useKubesprayLab();
 
-  async function install(): Promise<void> {
-    await Promise.all(suite.lab.hosts.map(installControlPlane));
-    suite.bench.writeSite(["node1", "node2", "node3"]);
-  }
+  beforeEach(() => void suite.bench.writeSite(["node1", "node2", "node3"]));
 
   async function lose(index: number): Promise<void> {
     await suite.bench.reprovision(index);
@@ -24,7 +21,6 @@ describe("quorate up on a kubespray site", function () {
     {
       name: "detects and recovers the broken host, runs cluster.yml without a limit, and then has nothing to do",
       run: async () => {
-        await install();
         const stack = suite.bench.openStack({ observe: true, followUp: true });
         try {
           await stack.init();
@@ -32,7 +28,7 @@ describe("quorate up on a kubespray site", function () {
           await lose(0);
           const preview = await stack.run("preview");
           expect(preview)
-            .to.contain("verified: etcd has quorum")
+            .to.contain("plan: etcd has quorum")
             .and.to.contain("node1: the kube-apiserver manifest is missing or invalid");
           expect(await suite.lab.etcdctl("member list", suite.host(2)), "a preview changes nothing").to.match(
             /, etcd1, /,
@@ -45,7 +41,7 @@ describe("quorate up on a kubespray site", function () {
           const output = await stack.run("up", "--yes", "--skip-preview");
           expect(output)
             .to.match(/PLAY RECAP/)
-            .and.to.contain("TASK [Query /livez]");
+            .and.to.contain("TASK [Check the leases and the Nodes]");
           await suite.expectRecovered(["etcd2", "etcd3", "node1"]);
           for (const host of suite.lab.hosts)
             expect(await host.run("cat /etc/nginx-proxy.conf")).to.equal("node2 node3 node1");
@@ -56,17 +52,15 @@ describe("quorate up on a kubespray site", function () {
       },
     },
     {
-      name: "fails if an API server is unhealthy after the playbook, although every etcd member votes",
+      name: "fails if an API server cannot read the Secrets after the playbook, although every etcd member votes",
       run: async () => {
-        await install();
         await suite.bench.reprovision(0);
-        // The API server is running but returns an error.
-        await suite.host(1).run("touch /etc/kubernetes/mute");
+        await suite.host(1).run("touch /etc/kubernetes/wrong-key");
         const stack = suite.bench.openStack({ observe: true });
         try {
           await stack.init();
           const output = await stack.refused("up", "--yes", "--skip-preview");
-          expect(output, output).to.match(/TASK \[Query \/livez\] failed on node2/);
+          expect(output, output).to.match(/node2: the API server cannot read the Secrets/);
           expect(existsSync(join(suite.folder, "out", "finished"))).to.equal(false);
         } finally {
           stack.project.remove();
@@ -76,16 +70,15 @@ describe("quorate up on a kubespray site", function () {
     {
       name: "stops Ansible on ^C in the middle of the playbook, and the next up recovers the member",
       run: async () => {
-        await install();
         await lose(0);
         const stack = suite.bench.openStack({ observe: true });
         try {
           await stack.init();
           await suite.bench.interruptUp(stack, "TASK [Add the member");
           const output = await stack.run("up", "--yes", "--skip-preview");
-          expect(output).to.match(/previously started recovery to \S*out\.earlier-1/);
+          expect(output).to.contain("resuming the recovery");
           await suite.expectRecovered(["etcd2", "etcd3", "node1"]);
-          expect(existsSync(join(suite.folder, "out.earlier-1", "preserved", "etcd-snapshot.db"))).to.equal(true);
+          expect(existsSync(join(suite.folder, "out", "preserved", "etcd-snapshot.db"))).to.equal(true);
           await stack.run("preview", "--expect-no-changes");
         } finally {
           stack.project.remove();

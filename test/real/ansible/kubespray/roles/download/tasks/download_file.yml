@@ -1,0 +1,2 @@
+- name: Download the file
+  command: "cp {{ download.url }} {{ download.dest }}"

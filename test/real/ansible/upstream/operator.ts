@@ -1,0 +1,92 @@
+// What an operator does with Quorate on the upstream lab, and the checks of the result.
+
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+import { expect } from "chai";
+import { labOrSkip, openTimeoutMs } from "../../lab/lab";
+import { logCommand, Project } from "../../lab/project";
+import type { Layout } from "./blank-hosts";
+import { openUpstreamLab, type UpstreamLab } from "./upstream-lab";
+
+/** A case takes about ten minutes, and the first one may have to set the cluster up. */
+export const caseTimeoutMs = 3_600_000;
+
+export type Operator = Awaited<ReturnType<typeof startOperator>>;
+
+/** Brings up the healthy cluster and writes a Secret. */
+export async function startOperator(lab: UpstreamLab, project: Project, options = {}) {
+  await lab.reset(options);
+  await lab.kubectl("create secret generic before --from-literal=password=written-before");
+  const ca = await lab.host("node1").run("cat /etc/kubernetes/ssl/ca.crt");
+  const output = join(lab.directory, "recovery");
+  const script = join(output, "recover.sh");
+
+  /** Runs recover.sh, and kills it with Ansible once it prints `killAt`. */
+  async function runScript(args: readonly string[] = [], killAt?: string) {
+    const env = { ...process.env, ...lab.environment };
+    const startedAt = Date.now();
+    const child = spawn(script, args, { env, detached: true, stdio: ["ignore", "pipe", "pipe"] });
+    let printed = "";
+    let isKilled = false;
+    for (const stream of [child.stdout, child.stderr]) {
+      stream.setEncoding("utf8").on("data", (text: string) => {
+        printed += text;
+        if (!isKilled && killAt !== undefined && printed.includes(killAt))
+          isKilled = process.kill(-Number(child.pid), "SIGKILL");
+      });
+    }
+    const [exitCode] = await once(child, killAt === undefined ? "close" : "exit");
+    logCommand(`$ recover.sh\n${printed.slice(-3000)}--> ${exitCode} after ${(Date.now() - startedAt) / 1000} s\n\n`);
+    return { exitCode, printed, tail: printed.slice(-8000) };
+  }
+
+  return {
+    lab,
+    project,
+    output,
+    runScript,
+    generate: (...args: readonly string[]) =>
+      project.succeed(
+        ...["inventory", "-i", lab.inventory, "--extra-vars", lab.extraVars],
+        ...["--kubespray-dir", lab.checkout, "-o", output, ...args],
+      ),
+    async recover(): Promise<string> {
+      const { exitCode, printed, tail } = await runScript();
+      expect(exitCode, tail).to.equal(0);
+      return printed;
+    },
+    /** Expects that all members vote, all Nodes are Ready, and every API server has the old CA and reads the Secret. */
+    async expectRecovered(): Promise<void> {
+      await lab.waitReady();
+      for (const name of lab.layout.etcd) {
+        const members = await lab.host(name).run("etcdctl.sh endpoint health --cluster >&2 && etcdctl.sh member list");
+        expect(members.split("\n").map((line) => /, started, .*, false$/.test(line)), members).to.deep.equal(
+          lab.layout.etcd.map(() => true),
+        );
+      }
+      for (const name of lab.layout.controlPlane) {
+        const read = "--server https://127.0.0.1:6443 get secret before -o jsonpath={.data.password}";
+        expect(atob(await lab.kubectl(read, name)), name).to.equal("written-before");
+        expect(await lab.host(name).run("cat /etc/kubernetes/ssl/ca.crt"), name).to.equal(ca);
+      }
+    },
+  };
+}
+
+/** Adds the hooks to the calling suite. Each test calls the returned function once. */
+export function useUpstreamLab(layout: Layout) {
+  let lab: UpstreamLab;
+  let project: Project | undefined;
+  before(async function () {
+    this.timeout(openTimeoutMs);
+    lab = labOrSkip(this, await openUpstreamLab(layout));
+  });
+  after(() => lab?.close());
+  afterEach(() => project?.remove());
+  return (options: Parameters<UpstreamLab["reset"]>[0] = {}): Promise<Operator> => {
+    project = new Project("prod");
+    Object.assign(project.environment, lab.environment);
+    return startOperator(lab, project, options);
+  };
+}

@@ -1,0 +1,159 @@
+// A cluster that the unmodified kubespray in QUORATE_TEST_KUBESPRAY set up on lab hosts. Its disks are cached, because that takes minutes.
+
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { expect } from "chai";
+import { stringify } from "yaml";
+import { cacheEntry } from "../../lab/binaries";
+import { type LabHost, waitUntil } from "../../lab/lab";
+import { skipped } from "../../lab/requirements";
+import { outputOf, runProcess } from "../../lab/run-process";
+import { kubesprayTools } from "../ansible";
+import { inventoryHosts, type Layout, openBlankHosts } from "./blank-hosts";
+
+export type UpstreamLab = Extract<Awaited<ReturnType<typeof openUpstreamLab>>, { kind: "upstream" }>;
+
+/** The roles that need a network, and the add-ons that the site has turned off. */
+const skippedTags = [
+  "system-packages",
+  "container-engine",
+  "external-cloud-controller",
+  "external-provisioner",
+  "ingress-controller",
+  "policy-controller",
+];
+
+export async function openUpstreamLab(layout: Layout) {
+  const kubespray = await kubesprayTools();
+  if (kubespray.kind === "missing") return skipped(kubespray.reason);
+  const blank = await openBlankHosts(layout);
+  if (blank.kind === "skipped") return blank;
+  const { site, etcdChecksum } = blank;
+  const { directory: checkout, tools } = kubespray;
+  const directory = join(dirname(site.sshConfig), "operator");
+  const inventory = join(directory, "site/hosts.ini");
+  const extraVars = join(directory, "site/extra-vars.yml");
+  const siteVars = readFileSync(join(__dirname, "site-vars.yml"), "utf8");
+  const host = (name: string): LabHost => site.hosts.find((each) => each.name === name) ?? expect.fail(`no ${name}`);
+  const [python = ""] = readdirSync(join(tools.home, "lib"));
+  const environment = {
+    PATH: `${dirname(tools.playbook)}:${process.env.PATH}`,
+    LC_ALL: "C.UTF-8",
+    ANSIBLE_STRATEGY_PLUGINS: join(tools.home, "lib", python, "site-packages/ansible_mitogen/plugins/strategy"),
+    ANSIBLE_STRATEGY: "mitogen_linear",
+    ANSIBLE_SKIP_TAGS: skippedTags.join(","),
+    ANSIBLE_CACHE_PLUGIN_CONNECTION: join(directory, "facts"),
+    ANSIBLE_SSH_CONTROL_PATH_DIR: join(directory, "ssh"),
+  };
+
+  /** Runs a program in the checkout. */
+  function run(...words: readonly string[]) {
+    const settings = Object.entries(environment).map(([name, value]) => `${name}=${value}`);
+    return runProcess("env", ["-C", checkout, ...settings, ...words]);
+  }
+
+  /** Runs cluster.yml with the site's own inventory. */
+  async function runClusterPlaybook(): Promise<void> {
+    const result = await run(tools.playbook, "-b", "-i", inventory, "-e", `@${extraVars}`, "cluster.yml");
+    expect(result.exitCode, result.stdout.slice(-8000) + result.stderr).to.equal(0);
+  }
+
+  /** Writes the operator's files as a fresh clone has them: without credentials and cached facts. */
+  function writeSite(): void {
+    rmSync(directory, { recursive: true, force: true });
+    cpSync(join(checkout, "inventory/sample/group_vars"), join(directory, "site/group_vars"), { recursive: true });
+    const sections = {
+      all: inventoryHosts(layout).map((name) => `${name} ansible_host=${host(name).address} ip=${host(name).address}`),
+      kube_control_plane: layout.controlPlane,
+      etcd: layout.etcd,
+      kube_node: layout.workers,
+      "k8s_cluster:children": ["kube_control_plane", "kube_node"],
+      "all:vars": [
+        "ansible_user=root",
+        "ansible_python_interpreter=/usr/bin/python3",
+        `ansible_ssh_common_args=-F ${site.sshConfig}`,
+      ],
+    };
+    const lines = Object.entries(sections).flatMap(([name, entries]) => [`[${name}]`, ...entries, ""]);
+    writeFileSync(inventory, lines.join("\n"));
+    const balancer = layout.loadBalancer && { address: host(layout.loadBalancer).address, port: 8443 };
+    writeFileSync(
+      extraVars,
+      siteVars + stringify({ etcd_binary_checksum: etcdChecksum, loadbalancer_apiserver: balancer }),
+    );
+  }
+
+  async function blankDisk(each: LabHost): Promise<void> {
+    await each.powerOff();
+    await each.restoreDisk();
+    await each.erase("/var/lib/containerd");
+  }
+
+  // The month is an input, because the cluster's certificates expire.
+  const month = new Date().toISOString().slice(0, 7);
+  const release = readFileSync(join(checkout, "galaxy.yml"), "utf8");
+  const disks = cacheEntry("kubespray", [release, JSON.stringify(layout), siteVars, site.subnet, etcdChecksum, month]);
+  const tar = (each: LabHost, ...args: readonly string[]) =>
+    outputOf("tar", ["--numeric-owner", "-C", dirname(each.diskDirectory), ...args]);
+
+  async function install(): Promise<void> {
+    await runClusterPlaybook();
+    await Promise.all(site.hosts.map((each) => each.powerOff()));
+    mkdirSync(`${disks}.partial`, { recursive: true });
+    // Every lab has its own ssh keys, and starts without containers.
+    const excluded = [".ssh", "disk/etc/ssh", "disk/var/log/*", "var-lib-containerd", "var-lib-kubelet/pods"];
+    for (const each of site.hosts) {
+      const options = excluded.map((path) => `--exclude=${path}`);
+      await tar(each, "-cf", join(`${disks}.partial`, each.name), ...options, "disk", "mounts");
+    }
+    renameSync(`${disks}.partial`, disks);
+  }
+
+  const kubectl = (command: string, name = layout.controlPlane[0] ?? "") =>
+    host(name).run(`kubectl --kubeconfig /etc/kubernetes/admin.conf --request-timeout=10s ${command}`);
+
+  /** Waits until every Node is Ready, and its kubelet has renewed its lease since this call. */
+  async function waitReady(): Promise<void> {
+    const since = Date.now();
+    for (const name of [...layout.controlPlane, ...layout.workers]) {
+      const isReady = async () => {
+        await kubectl(`wait --for=condition=Ready node/${name}`);
+        return Date.parse(await kubectl(`-n kube-node-lease get lease ${name} -o jsonpath={.spec.renewTime}`)) > since;
+      };
+      await waitUntil(`${name} is Ready`, isReady, { deadlineMs: 240_000 });
+    }
+  }
+
+  return {
+    ...site,
+    kind: "upstream" as const,
+    layout,
+    checkout,
+    directory,
+    inventory,
+    extraVars,
+    environment,
+    host,
+    run,
+    runClusterPlaybook,
+    kubectl,
+    waitReady,
+    /** Brings up the healthy cluster. With `isDataMounted`, /var/lib/etcd is a mount point. */
+    async reset({ isDataMounted = false } = {}): Promise<void> {
+      writeSite();
+      if (!existsSync(disks)) await install();
+      writeSite();
+      await Promise.all(site.hosts.map(blankDisk));
+      for (const each of site.hosts) await tar(each, "-xf", join(disks, each.name));
+      for (const { diskDirectory } of isDataMounted ? layout.etcd.map(host) : [])
+        renameSync(join(diskDirectory, "var/lib/etcd"), join(diskDirectory, "../mounts/var-lib-etcd"));
+      await Promise.all(site.hosts.map((each) => each.powerOn()));
+      await waitReady();
+    },
+    /** Reinstalls machines: they come back blank, with their addresses and host keys. */
+    async reinstall(...names: readonly string[]): Promise<void> {
+      await Promise.all(names.map((name) => blankDisk(host(name))));
+      await Promise.all(names.map((name) => host(name).powerOn()));
+    },
+  };
+}
