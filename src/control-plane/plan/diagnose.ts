@@ -9,6 +9,7 @@ import { isManifestDrift } from "../../nodes/drift";
 import { type NodeObservation, observedNode } from "../../nodes/observation";
 import type { Drift, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
+import type { ControlPlaneWithRoles } from "./discover-roles";
 import { findFaults } from "./findings";
 
 interface DiagnosisOptions {
@@ -28,7 +29,7 @@ interface Diagnosis {
 
 /** Finds the faults on the observed nodes and their causes. Causes are found only in observations that include diagnostics. */
 export function diagnoseNodes(
-  controlPlane: ControlPlaneDeclaration,
+  controlPlane: ControlPlaneWithRoles,
   observations: readonly NodeObservation[],
   { etcdNextStep, history, counts = () => true }: DiagnosisOptions = {},
 ): Diagnosis {
