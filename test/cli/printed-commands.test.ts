@@ -67,6 +67,7 @@ const typed: readonly Typed[] = [
   { printed: "explain", by: "explain no-such-code", shows: /etcd-quorum-lost/ },
   { printed: "explain etcd-quorum-lost", shows: /restore/ },
   { printed: "explain certificates-not-signable", shows: /expired-authority/ },
+  { printed: "explain certificates-ca-replaced", shows: /acceptAuthorities/ },
   { printed: "config get quorate:nodes", shows: /cp-0/ },
   { printed: "config set --path quorate:certificates.renewBeforeDays 30" },
 ];
