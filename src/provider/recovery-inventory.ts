@@ -96,7 +96,9 @@ export function recoveryInventoryResource(observe: ObserveSite): ResourceType {
         // The recovery is withdrawn, so recover.sh will not delete the copies.
         removeDecrypted(order.folder);
       } else if (derived.isKept) {
-        const state = earlier.isFinished ? "has finished and is not run again" : "did not finish; its recover.sh resumes it";
+        const state = earlier.isFinished
+          ? "has finished and is not run again"
+          : "did not finish; its recover.sh resumes it";
         await context.log("info", `the recovery in ${order.folder} ${state}`);
       } else if (result.kind === "refused") {
         const count = result.violations.length;
@@ -136,7 +138,10 @@ async function write(derived: DerivedRecovery, result: Proven, context: Resource
     await context.log("info", ...summary);
     await context.log("warning", ...warnings);
   }
-  await context.log("info", `wrote ${order.folder} and checked its inventory against ${result.proof.rules.length} rules`);
+  await context.log(
+    "info",
+    `wrote ${order.folder} and checked its inventory against ${result.proof.rules.length} rules`,
+  );
 }
 
 /** The inputs that do not affect which hosts are recovered, or from which source. */

@@ -84,7 +84,12 @@ export const refusals: readonly (readonly [guard: string, script: string, condit
   ["node-not-deleted", "delete-nodes", "etcd is silent", { ...on("* del *", timesOut), actions: [/ del /] }],
   ["keys-not-placed", "place-keys", "the CA's key is missing", { files: { "certs/ca.pem": "certificate" } }],
   ["reset-working-control-plane", "reset-control-plane", "the control plane works", {}],
-  ["node-unreadable", "reset-control-plane", "kubectl fails", { ...on("* get node *"), variables: { PROGRESS: "prepared" } }],
+  [
+    "node-unreadable",
+    "reset-control-plane",
+    "kubectl fails",
+    { ...on("* get node *"), variables: { PROGRESS: "prepared" } },
+  ],
   ["api-server-down", "repoint-endpoint", "the API server is not ready", on("* /readyz")],
   ["endpoint-not-changed", "repoint-endpoint", "a ConfigMap is unreadable", on("* get configmap *")],
   [

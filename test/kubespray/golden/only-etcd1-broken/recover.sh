@@ -145,6 +145,7 @@ remove_working_files() {
 if [ -e "$here/finished" ]; then
   remove_working_files
   echo "this recovery already finished ($(cat "$here/finished")), so no host was checked; for a new outage, run quorate inventory with a new output directory"
+  [ "$only_preflight" = no ] || exit 1
   exit 0
 fi
 
@@ -170,6 +171,7 @@ if [ -n "${QUORATE_TIED:-}" ]; then
   log=$here/ansible.log
   group=$(ps -o pgid= -p $$ | tr -d ' ')
   if [ "$group" != "$$" ] && command -v setsid >/dev/null; then
+    [ "$only_preflight" = no ] || set -- --preflight "$@"
     exec setsid sh "$here/$(basename "$0")" "$@"
   fi
   # Stop the playbook when the caller exits, because nothing else could stop it then.

@@ -76,8 +76,8 @@
         quorate_scripts: [verify-cluster]
         quorate_nodes: "{{ groups['all'] | map('extract', hostvars) | selectattr('quorate_expected', 'defined') | map(attribute='quorate_expected') | list }}"
         quorate_with:
-          NODES: "{{ quorate_nodes | selectattr('state', 'equalto', 'active') | map(attribute='node') | join(' ') }}"
-          OTHER_NODES: "{{ quorate_nodes | rejectattr('state', 'equalto', 'active') | map(attribute='node') | join(' ') }}"
+          NODES: "{{ quorate_nodes | selectattr('state', 'match', 'activ(e|ating)') | map(attribute='node') | join(' ') }}"
+          OTHER_NODES: "{{ quorate_nodes | rejectattr('state', 'match', 'activ(e|ating)') | map(attribute='node') | join(' ') }}"
       register: quorate_result
       changed_when: false
 

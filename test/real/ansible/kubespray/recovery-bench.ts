@@ -89,7 +89,11 @@ export function recoveryBench(lab: SystemdEtcdLab, tools: AnsibleTools & { reado
   }
 
   /** Writes the verified recovery and returns its directory. */
-  function writeByQuorate(request: Partial<RecoveryRequest>, facts?: EtcdFacts, memberNames?: readonly string[]): string {
+  function writeByQuorate(
+    request: Partial<RecoveryRequest>,
+    facts?: EtcdFacts,
+    memberNames?: readonly string[],
+  ): string {
     const pinned = (index: number) => (memberNames === undefined ? "" : ` etcd_member_name=${memberNames[index]}`);
     const hosts = lab.hosts.map((each, index) => `${each.name} ip=${each.address}${pinned(index)}`).join("\n");
     // The worker is down: nothing listens on this port.

@@ -61,9 +61,10 @@ export async function startOperator(lab: UpstreamLab, project: Project, options 
       await lab.waitReady();
       for (const name of lab.layout.etcd) {
         const members = await lab.host(name).run("etcdctl.sh endpoint health --cluster >&2 && etcdctl.sh member list");
-        expect(members.split("\n").map((line) => /, started, .*, false$/.test(line)), members).to.deep.equal(
-          lab.layout.etcd.map(() => true),
-        );
+        expect(
+          members.split("\n").map((line) => /, started, .*, false$/.test(line)),
+          members,
+        ).to.deep.equal(lab.layout.etcd.map(() => true));
       }
       for (const name of lab.layout.controlPlane) {
         const read = "--server https://127.0.0.1:6443 get secret before -o jsonpath={.data.password}";
