@@ -18,7 +18,10 @@ import { type Proven, requestKey } from "./recovery-source";
 import { type ResourceContext, type ResourceType, resourceType } from "./resource";
 
 /** Loaded lazily: most recoveries use no backup. */
-const backups = () => require("./recovery-backup") as typeof import("./recovery-backup");
+function backups() {
+  const { previewBackup, writeRecoveryFromBackup }: typeof import("./recovery-backup") = require("./recovery-backup");
+  return { previewBackup, writeRecoveryFromBackup };
+}
 
 interface Observed extends DerivedRecovery {
   readonly unproven: JsonObject;
