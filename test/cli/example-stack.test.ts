@@ -55,7 +55,7 @@ describe("the example of a kubespray site", function () {
   it("is verified by preview, and written by up without running anything", async () => {
     const { exitCode, output } = await project.preview();
     expect(exitCode, output).to.equal(0);
-    expectLines(output, /\bchecked in the inventory:/);
+    expectLines(output, /RecoveryInventory recovery:/, "checked in the inventory:");
     const up = await project.up();
     expect(up.exitCode, up.output).to.equal(0);
     const written = path.join(project.folder, "stacks/kubespray-recovery");
