@@ -7,6 +7,7 @@ import type { ChangeReason } from "../nodes/change-reasons";
 import type { AssessedMember, EtcdAssessment, EtcdHistory, EtcdNodeView, EtcdQuorum } from "./assessment";
 import type { etcdReasons } from "./blocker-reasons";
 import type { EtcdDeclaration } from "./declaration";
+import type { EtcdWriter } from "./declared-fields";
 import { isSameId } from "./member-id";
 import { answered, type EtcdObservation, isStartable } from "./observation";
 import { isRetired, withRetiredMembers } from "./retired";
@@ -46,6 +47,14 @@ export interface EtcdPlanInput {
   readonly pendingRestarts?: readonly string[];
   /** Absent if no node is retired (marked for removal in `etcd.retired`). */
   readonly retirement?: Retirement | undefined;
+  readonly separateWriters?: readonly SeparateWriters[];
+}
+
+/** The API servers that may be running on a node without an etcd member. */
+export interface SeparateWriters {
+  readonly node: string;
+  readonly writers: readonly EtcdWriter[];
+  readonly isReachable: boolean;
 }
 
 /** What was observed of the nodes in `etcd.retired`. */

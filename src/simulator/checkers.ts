@@ -87,7 +87,12 @@ function checkOthers({ result }: CheckedRun): readonly Violation[] {
     ...plan.problems.map(({ where }) => where),
     ...failureFindings.map(({ where }) => where),
   ]);
-  const left = [...new Set(plan.drifts.map((drift) => drift.node))].filter((node) => !excused.has(node));
+  // The pods of a node without a member need the quorum too.
+  const lacksQuorum = members.length > 0 && plan.etcd?.assessment.quorum === undefined;
+  const unexplained = plan.drifts.filter(
+    ({ kind, node }) => !lacksQuorum || kind !== "pod-not-running" || members.some((member) => member.node === node),
+  );
+  const left = [...new Set(unexplained.map((drift) => drift.node))].filter((node) => !excused.has(node));
   return left.map((node) => ({
     checker: "others-repaired",
     text: `node ${node} still has ${plan.drifts

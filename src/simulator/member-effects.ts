@@ -8,6 +8,7 @@ import type { ManifestMove } from "../etcd/steps/manifests";
 import { podIdentity } from "../nodes/pod";
 import { archiveManifest, putManifest, removeManifestFile } from "../nodes/world/manifest-files";
 import type { EffectResult } from "../nodes/world/node-world";
+import { stopService } from "../nodes/world/services";
 import { podFile } from "./bare-nodes";
 import { terminateProgram } from "./containers";
 import { etcdNow, memberOn, syncMembersWithNodes, withEtcd } from "./etcd-on-nodes";
@@ -21,13 +22,21 @@ export function applyMemberEffect(
 ): EffectResult<World> {
   const etcd = etcdNow(world);
   const member = memberOn(world, step.node);
+  if (member === undefined && step.kind === "etcdStopWriters") {
+    const services = step.writers.flatMap((writer) => (writer.kind === "service" ? [writer.name] : []));
+    const stopped = services.reduce((next, service) => stopService(next, step.node, service), world);
+    return moveManifests(stopped, step.node, etcdStepKind(step).moveManifests?.(step, effect) ?? []);
+  }
   if (etcd === undefined || member === undefined) return { world, error: `${step.node} has no etcd member` };
   const moves = member.isHosted === true ? etcdStepKind(step).moveManifests?.(step, effect) : undefined;
-  if (moves !== undefined)
-    return { world: syncMembersWithNodes(moves.reduce((next, move) => moveManifest(next, step.node, move), world)) };
+  if (moves !== undefined) return moveManifests(world, step.node, moves);
   const { world: next, refusal } = applyEtcd(etcd, step, effect);
   const followed = syncMembersWithNodes(withEtcd(world, next));
   return refusal === undefined ? { world: followed } : { world: followed, error: refusal };
+}
+
+function moveManifests(world: World, node: string, moves: readonly ManifestMove[]): EffectResult<World> {
+  return { world: syncMembersWithNodes(moves.reduce((next, move) => moveManifest(next, node, move), world)) };
 }
 
 function moveManifest(world: World, node: string, move: ManifestMove): World {

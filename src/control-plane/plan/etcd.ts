@@ -25,6 +25,7 @@ import { isAboutServer, isWaitForServer, type Step } from "../step";
 import { insertPauses } from "./boot-order";
 import { restoresApiServer } from "./harmless-steps";
 import { retiredPods, retirementOf } from "./retirement";
+import { findSeparateWriters } from "./separate-writers";
 import { isRestartPending } from "./stopping-etcd";
 
 export const noHistory: EtcdHistory = { lastRevision: undefined, backups: [] };
@@ -114,6 +115,7 @@ export function etcdInputOf(
         : viewOf(observation);
     }),
     retirement: retirementOf(controlPlane, observations),
+    separateWriters: findSeparateWriters(controlPlane.nodes, etcd, observations),
     history,
     repairSeveral: controlPlane.repairSeveral,
     probeTimeoutSeconds: controlPlane.probeTimeoutSeconds,

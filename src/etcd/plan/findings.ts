@@ -55,8 +55,26 @@ export function notesOf(planning: Planning): readonly Finding[] {
     ...hashNotes(planning),
     ...etcdctlNotes(planning),
     ...restoreNotes(planning),
+    ...unreachableWriterNotes(planning),
     ...retirementNotes(planning),
   ];
+}
+
+/** A lost node without a member holds no data, so it does not block a restore. */
+function unreachableWriterNotes({ input: { etcd, separateWriters = [] } }: Planning): readonly Finding[] {
+  if (etcd.restore === undefined) return [];
+  return separateWriters
+    .filter(({ isReachable }) => !isReachable)
+    .map(({ node }) =>
+      note(
+        "etcd-writer-unreachable",
+        node,
+        "the restore cannot stop this API server, which may keep serving old data",
+        {
+          nextStep: `if ${node} is running, restart its API server after the restore`,
+        },
+      ),
+    );
 }
 
 function adoptionNotes(planning: Planning): readonly Finding[] {

@@ -68,7 +68,9 @@ function fullDiskBlockers(planning: Planning, goal: RestoreGoal): readonly EtcdB
 
 function stopAllWriters(planning: Planning): readonly EtcdStep[] {
   const isWriting = (node: string) => etcdOf(planning, node)?.writers.some((writer) => writer.isRunning) === true;
-  return planning.settings.filter(({ node }) => isWriting(node)).map(({ node }) => stopWriters(planning, node));
+  const members = planning.settings.filter(({ node }) => isWriting(node));
+  const separate = planning.input.separateWriters?.filter(({ isReachable }) => isReachable) ?? [];
+  return [...members, ...separate].map(({ node }) => stopWriters(planning, node));
 }
 
 /** Copies the snapshot off its source node and onto the nodes that need it. */

@@ -11,9 +11,13 @@ import { changeOwnNode, type EtcdStepKind, keepVotes, stepOn } from "./step-kind
 export function stopWriters(planning: Planning, node: string) {
   const { input } = planning;
   const reason = `nothing on ${node} may write to etcd during the restore`;
+  const separate = input.separateWriters?.find((each) => each.node === node);
+  // A node without a member has no settings. The script needs only the runner, which all members share.
+  const member = separate === undefined ? node : (planning.settings[0]?.node ?? node);
   return {
-    ...stepOn("etcdStopWriters", planning, node, "writers", reason),
-    writers: writersOf(input.etcd),
+    ...stepOn("etcdStopWriters", planning, member, "writers", reason),
+    node,
+    writers: separate?.writers ?? writersOf(input.etcd),
     manifestDirectory: input.manifestDirectory,
     pausedDirectory: pausedDirectoryOf(input),
   };

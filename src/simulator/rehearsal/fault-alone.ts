@@ -4,7 +4,7 @@ import { majorityOf } from "../../core/majority";
 import { memoized } from "../../core/memoized";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import { type EtcdFault, injectEtcdFault } from "../../etcd/simulated/etcd-fault";
-import { endProcess, passTime, pausedFields } from "../../etcd/world/boot";
+import { endProcess, passTime, pausedFields, settle } from "../../etcd/world/boot";
 import { changeNode, type EtcdWorld, votersOf, worldNodes } from "../../etcd/world/etcd-world";
 import type { Fault } from "../faults";
 import type { Violation } from "../violation";
@@ -100,14 +100,16 @@ function findFaultAlone(start: EtcdWorld, fault: EtcdFault) {
       (world, node) => changeNode(world, node.name, { ...endProcess(undefined), ...pausedFields(world, node) }),
       start,
     );
-  const lone = injectEtcdFault(alone, fault);
+  const hitsMember = !("node" in fault) || Object.hasOwn(start.nodes, fault.node);
+  const inject = (world: EtcdWorld): EtcdWorld => (hitsMember ? injectEtcdFault(world, fault) : settle(world));
+  const lone = inject(alone);
   const group = trueCluster(lone);
   const voters = Math.max(worldNodes(start).length, group === undefined ? 0 : votersOf(group).length);
   // A member that starts with an empty disk under its old id has forgotten its votes, so it does not count.
   const forgetful = fault.kind === "disk-lost" ? fault.node : undefined;
   const keepsQuorum = healthyVoterNames(lone).filter((name) => name !== forgetful).length >= majorityOf(voters);
   // Let time pass, because a member that is starting can cause damage without any repair.
-  return { keepsQuorum, harm: harmOf(passTime(injectEtcdFault(start, fault))) };
+  return { keepsQuorum, harm: harmOf(passTime(inject(start))) };
 }
 
 function harmOf({ harm }: EtcdWorld): ReadonlySet<string> {

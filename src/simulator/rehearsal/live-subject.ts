@@ -7,7 +7,7 @@ import { etcdInputOf } from "../../control-plane/plan/etcd";
 import { type PlannerInput, planOnce } from "../../control-plane/plan/planner";
 import { type ChangeStep, isWait, subjectOf } from "../../control-plane/step";
 import { copyEtcdWorld } from "../../etcd/simulated/copy-world";
-import { isEtcdStep } from "../../etcd/steps";
+import { type EtcdStep, isEtcdStep } from "../../etcd/steps";
 import { settle } from "../../etcd/world/boot";
 import type { RehearsalSummary } from "../../reports/rehearsal";
 import { worldOfMembers } from "../bare-nodes";
@@ -61,15 +61,16 @@ function copiesOf(given: PlannerInput, real: Plan): readonly RehearsalSetup[] {
 
 /** Returns the differences between the plans for the nodes and for their copy. With `isWhole`, files and services are compared too. */
 function compare(real: Plan, copied: Plan, isWhole: boolean): readonly string[] {
+  const isCopied = ({ kind, node, at }: EtcdStep): boolean => kind !== "etcdStopWriters" || at.node === node;
   const rows: readonly (readonly [string, (plan: Plan) => readonly string[]])[] = [
     ["cluster state", ({ etcd }) => (etcd === undefined ? [] : [etcd.assessment.clusterState.kind])],
     [
       "steps",
       // If the copy has only the etcd members, compare only the etcd repair steps. The plan for such a copy lacks the steps that move
-      // manifests away before a kubelet starts.
+      // manifests away before a kubelet starts, and those on nodes without a member.
       // Waits are ignored because they depend on timing.
       ({ steps, etcd }) =>
-        (isWhole ? steps.filter((step) => !isWait(step)) : (etcd?.chain ?? [])).map(
+        (isWhole ? steps.filter((step) => !isWait(step)) : (etcd?.chain.filter(isCopied) ?? [])).map(
           (step) => `${step.kind}${isEtcdStep(step) ? "" : ` ${subjectOf(step)}`} on ${step.node}`,
         ),
     ],

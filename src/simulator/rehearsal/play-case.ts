@@ -237,6 +237,8 @@ export class Cases {
     if (!isEtcdStep(step) || subject === undefined || firstSeen === undefined) return [];
     const effect = etcdStepKind(step).effects[index];
     if (effect === undefined || before.etcd === undefined || after.etcd === undefined) return [];
+    // On a node without a member, a step can only stop the API server.
+    if (!Object.hasOwn(before.etcd.nodes, step.node)) return [];
     const act = {
       subject,
       firstSeen,

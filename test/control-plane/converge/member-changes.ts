@@ -10,10 +10,20 @@ import { createEtcdWorld } from "../../../src/etcd/simulated/create-etcd-world";
 import type { EtcdFault } from "../../../src/etcd/simulated/etcd-fault";
 import { type EtcdWorld, memberData, worldNode } from "../../../src/etcd/world/etcd-world";
 import { hasQuorum, writeOnce } from "../../../src/etcd/world/raft";
+import { isEtcdPod } from "../../../src/nodes/etcd-pod";
 import type { RehearsalSummary } from "../../../src/reports/rehearsal";
-import { injectFault, memoryWorld, observeNode, type World } from "../../../src/simulator";
+import {
+  createWorld,
+  injectFault,
+  kubeadmNodes,
+  kubeadmTopology,
+  memoryWorld,
+  observeNode,
+  type World,
+} from "../../../src/simulator";
 import { addMachine } from "../../../src/simulator/add-machine";
 import { worldOfMembers } from "../../../src/simulator/bare-nodes";
+import { declarationOf } from "../../../src/simulator/drill/kubeadm-drill";
 import { rehearseLive, summariseLive } from "../../../src/simulator/rehearsal/live-subject";
 import { controlPlaneOfMembers } from "../../../src/simulator/rehearsal/scenario-subject";
 import { planOf, runUp } from "../../../src/simulator/rehearsal/subject";
@@ -43,6 +53,15 @@ export class ChangingCluster {
   static async ofKubeadm(count: number): Promise<ChangingCluster> {
     const controlPlane = controlPlaneSchema.parse({ ...etcdDeclaration({}, count), certificates: {} });
     return new ChangingCluster(kubeadmWorld(count), controlPlane).adopt();
+  }
+
+  /** Returns an adopted cluster of four kubeadm nodes, of which cp-3 has no etcd member. */
+  static async withSeparateApiServer(): Promise<ChangingCluster> {
+    const nodes = kubeadmNodes(4).map((node) =>
+      node.name === "cp-3" ? { ...node, pods: node.pods.filter((pod) => !isEtcdPod(pod)) } : node,
+    );
+    const controlPlane = controlPlaneSchema.parse({ ...declarationOf(nodes), etcd: etcdDeclaration().etcd });
+    return new ChangingCluster(createWorld(kubeadmTopology(nodes), "test"), controlPlane).adopt();
   }
 
   get etcd(): EtcdWorld {
