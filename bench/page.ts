@@ -18,6 +18,7 @@ const descriptions: Readonly<Record<string, string>> = {
   drift: "A drift check of 30 real hosts, each with its own sshd, systemd and containerd.",
   member:
     "One of three PKS masters has lost its etcd data, and its member is replaced. The script runs the same commands without checks.",
+  kubespray: "An etcd-only host of a cluster that kubespray set up has lost its data, and its member is replaced.",
   quorum:
     "Two of three kubeadm control-plane nodes have lost their etcd data. The cluster is rebuilt from the third node. The time ends when three members vote and three API servers are ready.",
   "node-cpu":

@@ -15,6 +15,7 @@ import { drift } from "./targets/drift";
 import { fleet } from "./targets/fleet";
 import { foundation } from "./targets/foundation";
 import { inventory } from "./targets/inventory";
+import { kubespray } from "./targets/kubespray";
 import { listing } from "./targets/listing";
 import { member } from "./targets/member";
 import { nodeCpu } from "./targets/node-cpu";
@@ -26,6 +27,7 @@ import { rehearsal } from "./targets/rehearsal";
 const benchmarks = {
   member,
   quorum,
+  kubespray,
   pod,
   "node-cpu": nodeCpu,
   database,

@@ -3,6 +3,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
+import { readHostStates } from "../host-state";
 import { caseTimeoutMs, useKubesprayLab } from "./kubespray-lab";
 
 describe("the guards of a kubespray recovery", function () {
@@ -11,12 +12,10 @@ describe("the guards of a kubespray recovery", function () {
 
   /** Runs a program, expects its exit code and that no host has changed, and returns its output. */
   async function runUnchanging(exitCode: number, program: string, ...args: readonly string[]): Promise<string> {
-    const state = "pgrep -x etcd; ls -d /var/lib/etcd*/* /var/lib/quorate; cksum /etc/etcd.env /etc/ssl/etcd/ssl/*";
-    const read = () => Promise.all(suite.lab.hosts.map((host) => host.ssh(state)));
-    const before = await read();
+    const before = await readHostStates(suite.lab.hosts);
     const result = await suite.bench.runClean(program, args);
     expect(result.exitCode, result.stdout + result.stderr).to.equal(exitCode);
-    expect(await read()).to.deep.equal(before);
+    expect(await readHostStates(suite.lab.hosts)).to.deep.equal(before);
     expect(existsSync(join(suite.folder, "out/started"))).to.equal(false);
     return result.stdout;
   }

@@ -1,11 +1,8 @@
 // Adopts a cluster that the unmodified kubespray set up, and repairs it without an edit of the captured nodes.
 
-import { mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
-import { parse } from "yaml";
-import { declare } from "../../lab/etcd-project";
-import { waitUntil } from "../../lab/lab";
 import { expectExit } from "../../lab/project";
 import { declareBackups } from "../../lab/restore-project";
 import { balancedLayout, plainLayout } from "./blank-hosts";
@@ -21,21 +18,10 @@ for (const { title, layout, etcdHost, role } of cases) {
     this.timeout(caseTimeoutMs);
     const start = useUpstreamLab(layout);
 
-    it("is adopted without a finding, backed up, and repaired after a member is wiped", async () => {
-      const { lab, project, expectRecovered } = await start();
-      const inventory = ["--inventory", lab.inventory];
-      const expectHealthy = (...nodes: readonly string[]) =>
-        waitUntil("doctor finds nothing", () => project.succeed("doctor", ...nodes), { deadlineMs: 240_000 });
-      await expectHealthy(...inventory);
-
-      // init needs an empty directory.
-      project.remove();
-      mkdirSync(project.folder, { mode: 0o700 });
-      expect(await project.succeed("init", ...inventory))
-        .to.contain("etcd: 3 voters")
-        .and.not.contain("is broken");
-      mkdirSync(join(project.folder, "state"));
-      const { config } = parse(readFileSync(join(project.folder, "stacks/Pulumi.prod.yaml"), "utf8"));
+    it("is adopted without a finding, backed up, repaired after a member is wiped, and restored", async () => {
+      const { lab, project, adopt, expectHealthy, expectRecovered } = await start();
+      const { printed, config } = await adopt();
+      expect(printed).to.contain("etcd: 3 voters").and.not.contain("is broken");
       expect(config["quorate:nodes"][etcdHost].role).to.equal(role);
       expect(config["quorate:etcd"].members).to.have.all.keys(...layout.etcd);
       expect(readdirSync(join(project.folder, "stacks/prod/manifests"))).to.have.members([
@@ -44,11 +30,7 @@ for (const { title, layout, etcdHost, role } of cases) {
         "kube-scheduler.yaml",
       ]);
 
-      declare(project, {
-        "quorate:etcd": { ...config["quorate:etcd"], storedSnapshots: join(project.folder, "snapshots") },
-      });
-      await declareBackups(project, { kind: "directory", path: join(lab.directory, "backups") });
-      await project.succeed("stack", "init", "prod");
+      const identity = await declareBackups(project, { kind: "directory", path: join(lab.directory, "backups") });
       expect(await project.succeed("backup", "create", "-s", "prod", "--json")).to.match(/"isComplete": ?true/);
       const processes = () =>
         Promise.all(lab.hosts.map((host) => host.run("pgrep -x 'etcd|kubelet|kube-apiserver' || true")));
@@ -60,16 +42,22 @@ for (const { title, layout, etcdHost, role } of cases) {
 
       for (const name of ["node1", etcdHost]) {
         await lab.host(name).run("systemctl stop etcd && rm -r /var/lib/etcd/member");
-        const startedAtMs = Date.now();
         expectExit(await project.up(), 0);
-        console.log(`      up replaced the member on ${name} in ${(Date.now() - startedAtMs) / 1000} s`);
         await expectRecovered();
         await expectHealthy("--stack", "prod");
       }
       expectExit(await project.preview("--expect-no-changes"), 0);
 
+      const apiServers = () =>
+        Promise.all(layout.controlPlane.map((name) => lab.host(name).run("pgrep -x kube-apiserver")));
+      const stale = await apiServers();
+      await lab.kubectl("delete secret before");
+      await project.succeed("restore", "-s", "prod", "--identity", identity, "--roll-back", "--yes");
+      await expectRecovered();
+      for (const [index, pid] of (await apiServers()).entries()) expect(pid).to.not.equal(stale[index]);
+
       await lab.host("node2").run("rm /etc/kubernetes/manifests/*");
-      expect(expectExit(await project.run("doctor", ...inventory), 2)).to.contain(
+      expect(expectExit(await project.run("doctor", "--inventory", lab.inventory), 2)).to.contain(
         "manifest for kube-apiserver not found",
       );
     });

@@ -2,9 +2,12 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
-import { labOrSkip, openTimeoutMs } from "../../lab/lab";
+import { parse } from "yaml";
+import { declare } from "../../lab/etcd-project";
+import { labOrSkip, openTimeoutMs, waitUntil } from "../../lab/lab";
 import { logCommand, Project } from "../../lab/project";
 import type { Layout } from "./blank-hosts";
 import { openUpstreamLab, type UpstreamLab } from "./upstream-lab";
@@ -16,6 +19,7 @@ export type Operator = Awaited<ReturnType<typeof startOperator>>;
 
 /** Brings up the healthy cluster and writes a Secret. */
 export async function startOperator(lab: UpstreamLab, project: Project, options = {}) {
+  Object.assign(project.environment, lab.environment);
   await lab.reset(options);
   await lab.kubectl("create secret generic before --from-literal=password=written-before");
   const ca = await lab.host("node1").run("cat /etc/kubernetes/ssl/ca.crt");
@@ -41,7 +45,28 @@ export async function startOperator(lab: UpstreamLab, project: Project, options 
     return { exitCode, printed, tail: printed.slice(-8000) };
   }
 
+  const expectHealthy = (...nodes: readonly string[]) =>
+    waitUntil("doctor finds nothing", () => project.succeed("doctor", ...nodes), { deadlineMs: 240_000 });
+
+  /** Runs `init` with the site's inventory, and returns its output and the stack's config. */
+  async function adopt() {
+    await expectHealthy("--inventory", lab.inventory);
+    // init needs an empty directory.
+    project.remove();
+    mkdirSync(project.folder, { mode: 0o700 });
+    const printed = await project.succeed("init", "--inventory", lab.inventory);
+    mkdirSync(join(project.folder, "state"));
+    const { config } = parse(readFileSync(join(project.folder, "stacks/Pulumi.prod.yaml"), "utf8"));
+    declare(project, {
+      "quorate:etcd": { ...config["quorate:etcd"], storedSnapshots: join(project.folder, "snapshots") },
+    });
+    await project.succeed("stack", "init", "prod");
+    return { printed, config };
+  }
+
   return {
+    adopt,
+    expectHealthy,
     lab,
     project,
     output,
@@ -87,7 +112,6 @@ export function useUpstreamLab(layout: Layout) {
   afterEach(() => project?.remove());
   return (options: Parameters<UpstreamLab["reset"]>[0] = {}): Promise<Operator> => {
     project = new Project("prod");
-    Object.assign(project.environment, lab.environment);
     return startOperator(lab, project, options);
   };
 }

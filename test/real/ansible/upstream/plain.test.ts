@@ -8,6 +8,7 @@ import { stringify } from "yaml";
 import { waitUntil } from "../../lab/lab";
 import { expectExit } from "../../lab/project";
 import { declareBackups } from "../../lab/restore-project";
+import { readHostStates } from "../host-state";
 import { plainLayout } from "./blank-hosts";
 import { caseTimeoutMs, type Operator, useUpstreamLab } from "./operator";
 
@@ -16,13 +17,11 @@ describe("a recovery with the real kubespray", function () {
   const start = useUpstreamLab(plainLayout);
 
   async function expectRefused({ lab, runScript, output }: Operator, ...problems: readonly string[]) {
-    const state = "pgrep -x etcd; ls -d /var/lib/etcd*/* /var/lib/quorate; cksum /etc/etcd.env /etc/ssl/etcd/ssl/*";
-    const read = () => Promise.all(lab.hosts.filter(({ isOn }) => isOn).map((host) => host.ssh(state)));
-    const before = await read();
+    const before = await readHostStates(lab.hosts);
     const { exitCode, tail } = await runScript();
     expect(exitCode, tail).to.equal(2);
     for (const problem of problems) expect(tail).to.contain(`  problem: ${problem}`);
-    expect(await read()).to.deep.equal(before);
+    expect(await readHostStates(lab.hosts)).to.deep.equal(before);
     expect(existsSync(join(output, "started"))).to.equal(false);
   }
 
