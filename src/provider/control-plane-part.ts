@@ -16,6 +16,7 @@ import { liveEtcd } from "../control-plane/plan/live-etcd";
 import { type DeclaredPodNames, liveInputs } from "../control-plane/plan/live-inputs";
 import { plannedSteps } from "../control-plane/plan/planned-steps";
 import { Planner, type PlannerInput, type PlannerOptions } from "../control-plane/plan/planner";
+import { uncheckedCaNotes } from "../control-plane/plan/replaced-cas";
 import { withoutRetired } from "../control-plane/plan/retirement";
 import { findingsOf } from "../control-plane/text/findings";
 import { renderStepLine, renderWaitLine } from "../control-plane/text/plan-text";
@@ -76,6 +77,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
     return overrideProbeTimeout(withRestore(declared, restore), probeTimeoutSeconds);
   };
   const isWhole = part.declares === undefined;
+  const caNotes = (controlPlane: ControlPlaneDeclaration) => (isWhole ? uncheckedCaNotes(controlPlane) : []);
   const cache = new ObservationCache();
   /** The declarations whose etcd had no quorum when it was last observed. */
   const withoutQuorum = new Set<string>();
@@ -107,16 +109,18 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         const observations = withoutRetired(controlPlane, observed);
         if (!isToBeShown) cache.keep(controlPlane, clock, observed);
         const planner = plannerFor(controlPlane, context, { onlyNodes: record?.order.nodes });
-        const floor = planner.recorded;
+        const { recorded } = planner;
         const checkApi = isWhole ? (seen: readonly NodeObservation[]) => withApiChecks(seen, nodes) : undefined;
         const input = planner.inputFor(observed);
         const fullPlan = await planWithApiChecks(observed, (seen) => planner.plan(seen), checkApi);
         if (fullPlan.etcd !== undefined && fullPlan.etcd.assessment.quorum === undefined)
           withoutQuorum.add(declarationKey(controlPlane));
+        const floor = { ...recorded, ...planner.adoptCas(fullPlan) };
         const plan = isToBeShown ? fullPlan : withoutChangeRefusals(fullPlan);
         const { notes, ...backup } = await observeBackups(observations, clock.nowMs());
         record?.add({ ...seenEntry(controlPlane, observations, plan), ...backup });
-        const causes = [...(isToBeShown ? await diagnosePlan(controlPlane, nodes, plan, observations) : []), ...notes];
+        const diagnosed = isToBeShown ? await diagnosePlan(controlPlane, nodes, plan, observations) : [];
+        const causes = [...diagnosed, ...notes, ...caNotes(controlPlane)];
         record?.add(planEntry(plan, planSecrets(part.podPath, context.isSecret), record.order, causes));
         const podNames = podNamesOf(controlPlane, context.recorded);
         return { controlPlane, podNames, observations, floor, input, plan, causes, record };
@@ -225,7 +229,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         if (plan.etcd !== undefined && result.applied.some(isEtcdStep))
           await context.log("info", renderEndpoints(plan.etcd.assessment, observations));
         const outcome = repairOutcome(result, { reasons: reasonsOf(plan), unresolved: unresolvedOf(plan) });
-        record?.add({ ...planEntry(plan, secrets, record.order), ...outcome });
+        record?.add({ ...planEntry(plan, secrets, record.order, caNotes(controlPlane)), ...outcome });
         const podNames = podNamesOf(controlPlane, {});
         retireSnapshotsAfterRestore(controlPlane, plan, planner.recorded);
         const settled = planner.settle(plan);

@@ -1,6 +1,6 @@
 import { expect } from "chai";
 import { RunDirectory } from "../../src/cli/run-directory";
-import { type JsonObject, valueAt } from "../../src/core/json";
+import { type JsonObject, mapValues, valueAt } from "../../src/core/json";
 import type { OpenNodes } from "../../src/provider/open-nodes";
 import { unwrapProperties } from "../../src/provider/property-value";
 import {
@@ -69,6 +69,28 @@ describe("the ControlPlane resource", () => {
     const read = await provider.read("ControlPlane", inputs, outputs);
     expect((await provider.diff("ControlPlane", read.inputs, inputs)).paths).to.deep.equal([]);
     expect(read.properties).to.deep.equal(outputs);
+  });
+
+  it("adds the CAs to a state that has none when it reads a healthy control plane", async () => {
+    await provider.close();
+    provider = await openProvider(async (controlPlane) => ({
+      nodes: simulatedNodes(world, { controlPlane }),
+      clock: simulatedClock(world),
+    }));
+    const { lastAuthorities, ...earlier } = (await provider.create("ControlPlane", inputs, false)).properties;
+    expect(lastAuthorities).to.be.an("object");
+    expect((await readEither(inputs, earlier)).properties.lastAuthorities).to.deep.equal(lastAuthorities);
+    await inject(typo);
+    expect((await readEither(inputs, earlier)).properties.lastAuthorities).to.equal(undefined);
+  });
+
+  it("says that the CAs of real nodes are not checked unless certificates are declared", async () => {
+    const nodes = mapValues(kubeadmDeclaration(3).nodes, (node, host) => ({ ...node, access: { kind: "ssh", host } }));
+    const real = { nodes } as unknown as JsonObject;
+    await provider.create("ControlPlane", { ...real, certificates: {} }, true);
+    expect(provider.logged).to.deep.equal([]);
+    await provider.create("ControlPlane", real, true);
+    expect(JSON.stringify(provider.logged)).to.contain("not checked for a replaced CA");
   });
 
   it("does not report a manifest as undeclared when it returns after a read found it missing", async () => {

@@ -100,6 +100,15 @@ export class Planner {
     return { ...this.settleEtcd(plan), ...knownFields({ lastApplied, lastAuthorities }) };
   }
 
+  /**
+   * Returns the CAs to record after a refresh. An `up` that finds no difference only refreshes, so a state without CAs would never get
+   * them from `settle`.
+   */
+  adoptCas({ drifts, blockers }: Plan): Pick<RecordedState, "lastAuthorities"> {
+    if (this.known.lastAuthorities !== undefined || drifts.length + blockers.length > 0) return {};
+    return knownFields({ lastAuthorities: recordCas(this.options.controlPlane, this.lastObservations, undefined) });
+  }
+
   private settleEtcd(plan: Plan): RecordedState {
     const { etcd } = this.options.controlPlane;
     const quorum = plan.etcd?.assessment.quorum;

@@ -10,10 +10,13 @@ import {
 import { issuingCaOf } from "../../certificates/plan/ca-comparison";
 import { isCaCertificatePath, predatesCa } from "../../certificates/rules";
 import { stepWithSnippet } from "../../core/blocker";
+import { type Finding, note } from "../../core/finding";
 import { isEtcdStep } from "../../etcd/steps";
 import { type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
 import type { Blocker, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
+import type { Step } from "../step";
+import type { ScopeFacts } from "./holds/facts";
 import { type Hold, noHold } from "./holds/hold";
 
 export interface ReplacedCa {
@@ -39,7 +42,11 @@ export function findReplacedCas(
     if (!isCaCertificatePath(path) || sharesFingerprint(keyIds, [...accepted, ...(known ?? [])])) return [];
     if (known !== undefined) return [{ path, keyIds, evidence: "has another key than at the last `up`" }];
     const [older] = certificatesOf(controlPlane, observations).flatMap((seen) => olderCertificates(seen, keyIds));
-    return older === undefined ? [] : [{ path, keyIds, evidence: `is newer than ${older} and did not sign it` }];
+    if (older !== undefined) return [{ path, keyIds, evidence: `is newer than ${older} and did not sign it` }];
+    const holder = Object.keys(controlPlane.nodes).find((name) =>
+      valueIn(observedNode(observations, name)?.certificates)?.authorities.some((other) => isEarlierCa(other, ca)),
+    );
+    return holder === undefined ? [] : [{ path, keyIds, evidence: `is newer than the CA on ${holder}` }];
   });
 }
 
@@ -61,6 +68,19 @@ export function recordCas(
     if (shared.length > 0) record[ca.path] = shared;
   }
   return record;
+}
+
+/** Returns a note for each API server node if certificates are not declared. A simulated node has no real clients to lock out. */
+export function uncheckedCaNotes({ certificates, nodes }: ControlPlaneDeclaration): readonly Finding[] {
+  if (certificates !== undefined) return [];
+  return Object.entries(nodes)
+    .filter(([, { access, staticPods }]) => access.kind !== "simulated" && "kube-apiserver" in staticPods)
+    .map(([name]) =>
+      note("certificates-undeclared", name, "not checked for a replaced CA, because certificates are not declared", {
+        nextStep:
+          "to check the CAs and let `up` renew certificates, run `quorate config set --path quorate:certificates.renewBeforeDays 30`",
+      }),
+    );
 }
 
 export function replacedCaBlocker(
@@ -89,10 +109,37 @@ export function replacedCaBlocker(
   };
 }
 
-/** Holds the etcd steps and every step on a node with a replaced CA. A process that restarts would load that CA and reject its clients. */
-export function holdForReplacedCa({ steps, blockers }: Plan): Hold {
+/**
+ * Holds the etcd steps and every step on a node with a replaced CA. A process that restarts would load that CA and reject its clients.
+ * A node whose CAs could not be checked is not changed either. It already has a blocker for the section that was not read.
+ */
+export function holdForReplacedCa({ steps, blockers }: Plan, { observations }: ScopeFacts): Hold {
   const nodes = blockers.filter(({ reason }) => reason === "certificates-ca-replaced").map(({ where }) => where);
-  return nodes.length === 0 ? noHold : { steps: steps.filter((step) => isEtcdStep(step) || nodes.includes(step.node)) };
+  const unchecked = steps.filter(({ kind, node }) => !snapshotKinds.includes(kind) && isUnchecked(observations, node));
+  if (nodes.length + unchecked.length === 0) return noHold;
+  // The etcd steps depend on each other, so they are held together.
+  const holdsEtcd = nodes.length > 0 || unchecked.some(isEtcdStep);
+  return {
+    steps: steps.filter(
+      (step) => (holdsEtcd && isEtcdStep(step)) || nodes.includes(step.node) || unchecked.includes(step),
+    ),
+  };
+}
+
+/** These steps start no process, and may save the last copy of the data. */
+const snapshotKinds: readonly Step["kind"][] = ["etcdSaveSnapshot", "etcdCollectSnapshot"];
+
+/** Checks whether certificates are declared, but a section that `planCertificates` needs could not be read. */
+function isUnchecked(observations: readonly NodeObservation[], name: string): boolean {
+  const node = observedNode(observations, name);
+  return node?.certificates !== undefined && (node.certificates.kind === "unknown" || node.host.kind === "unknown");
+}
+
+/** Checks whether `other` is an older CA for the same path. A copy without its key, such as a worker's, does not count. */
+function isEarlierCa(other: ObservedCa, ca: ObservedCa): boolean {
+  const { path, keyPath, subject: issuer, notBeforeSeconds } = other;
+  if (path !== ca.path || keyPath === undefined || notBeforeSeconds === undefined) return false;
+  return !sharesFingerprint(keyIdsOf(other), keyIdsOf(ca)) && predatesCa({ issuer, notBeforeSeconds }, ca);
 }
 
 /** Simulated CAs and older observations have only fingerprints. */
@@ -100,6 +147,7 @@ function keyIdsOf({ keyIds, fingerprints }: ObservedCa): readonly string[] {
   return keyIds ?? fingerprints;
 }
 
+/** Leaves out the nodes that were not read. Each of them has a blocker, and keeps the CAs from being recorded. */
 function certificatesOf({ nodes }: ControlPlaneDeclaration, observations: readonly NodeObservation[]) {
   return Object.keys(nodes).flatMap((name) => valueIn(observedNode(observations, name)?.certificates) ?? []);
 }

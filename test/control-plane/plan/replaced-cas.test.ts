@@ -5,12 +5,13 @@ import type { CertificatesObservation } from "../../../src/certificates/observat
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
 import type { RecordedState } from "../../../src/control-plane/plan/history";
 import { Planner } from "../../../src/control-plane/plan/planner";
-import { seen } from "../../../src/nodes/observation";
+import { seen, unknown } from "../../../src/nodes/observation";
 import { type Fault, injectFault, observeNode } from "../../../src/simulator";
 import { etcdDeclaration, kubeadmWorld } from "../../simulator/worlds";
 import { expectWording } from "../../wording";
 
-type Change = (own: CertificatesObservation) => CertificatesObservation;
+/** Returns undefined if the certificates cannot be read. */
+type Change = (own: CertificatesObservation) => CertificatesObservation | undefined;
 
 const intact: Change = (own) => own;
 
@@ -35,12 +36,13 @@ function run(changes: readonly Change[], recorded = unrecorded, certificates = {
   const observations = changes.map((change, index) => {
     const node = observeNode(world, `cp-${index}`, controlPlane);
     if (node.kind !== "observed" || node.certificates?.kind !== "seen") return node;
-    return { ...node, certificates: seen(change(node.certificates.value)) };
+    const changed = change(node.certificates.value);
+    return { ...node, certificates: changed === undefined ? unknown("cut off") : seen(changed) };
   });
   const planner = new Planner({ controlPlane, recorded, listSnapshots: () => ({ backups: [] }) });
   const plan = planner.plan(observations);
   const refused = plan.blockers.filter(({ reason }) => reason === "certificates-ca-replaced");
-  return { refused, kinds: plan.steps.map(({ kind }) => kind), state: planner.settle(plan) };
+  return { plan, refused, kinds: plan.steps.map(({ kind }) => kind), state: planner.settle(plan) };
 }
 
 describe("a replaced CA", () => {
@@ -81,6 +83,49 @@ describe("a replaced CA", () => {
   it("is found by the record alone if it is older than the certificates", () => {
     expect(run([otherCas(-60)]).refused).to.deep.equal([]);
     expect(run([otherCas(-60)], run([intact]).state).refused).to.have.length(1);
+  });
+
+  describe("after a complete regeneration, without recorded CAs", () => {
+    const createdAt =
+      (notBeforeSeconds: number): Change =>
+      (own) => ({
+        ...own,
+        authorities: own.authorities.map((ca) => ({
+          ...ca,
+          notBeforeSeconds,
+          fingerprints: [`${notBeforeSeconds} ${ca.subject}`],
+        })),
+      });
+    const [old, fresh] = [createdAt(1), createdAt(2)];
+
+    it("is not copied over the last old CA", () => {
+      const { refused, kinds } = run([old, fresh, fresh]);
+      expect(kinds).to.deep.equal([]);
+      expect(refused.map(({ where }) => where)).to.deep.equal(["cp-1", "cp-2"]);
+    });
+
+    it("is repaired from two nodes that have the old CA", () => {
+      const { refused, kinds } = run([old, fresh, old]);
+      expect(refused).to.deep.equal([]);
+      expect(kinds).to.include("copyAuthorities");
+    });
+  });
+
+  describe("on a node whose certificates cannot be read", () => {
+    const unread: Change = () => undefined;
+    const stopped: Fault = { kind: "service-stopped", node: "cp-0", service: "kubelet" };
+
+    it("is not ruled out, so nothing is started there", () => {
+      const { plan, kinds } = run([unread], run([intact]).state, {}, [stopped]);
+      expect(plan.blockers.map(({ reason }) => reason)).to.include("observation-unknown");
+      expect(kinds).to.deep.equal([]);
+    });
+
+    it("keeps the CAs from being recorded, but not another node from being repaired", () => {
+      const { kinds, state } = run([intact, unread, intact], unrecorded, {}, [stopped]);
+      expect(kinds).to.include("startService");
+      expect(state.lastAuthorities).to.equal(undefined);
+    });
   });
 
   it("is not reported if the CA was renewed with its key", () => {
