@@ -8,6 +8,7 @@ import { ResourceProviderService } from "@pulumi/pulumi/proto/provider_grpc_pb";
 import * as wire from "@pulumi/pulumi/proto/provider_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
+import { systemClock } from "../adapters/system-clock";
 import { maskInVerboseLog } from "../adapters/verbose-log";
 import { blockedError, inputError, unsupportedError } from "../core/errors";
 import type { JsonObject } from "../core/json";
@@ -197,6 +198,7 @@ class Provider {
     } else if (plain.unknownPaths.length > 0) {
       const paths = plain.unknownPaths.join(", ");
       await context.log("info", `cannot plan yet: ${paths} will be known after other resources are updated`);
+      if (type.hasNodes === true) this.contextOf(urn, "deferred", plain).openRecord(systemClock());
       response.setProperties(properties);
     } else {
       response.setProperties(structOf(wrapSecrets(await type.preview(plain.value, context), plain)));

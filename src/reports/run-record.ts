@@ -70,7 +70,9 @@ export const runEntrySchema = z.discriminatedUnion("kind", [
     wallMs: z.number(),
     type: z.string(),
     name: z.string(),
-    phase: z.enum(["read", "preview", "converge"]),
+    phase: z
+      .enum(["read", "preview", "deferred", "converge"])
+      .describe("`deferred` is a preview that compared nothing, because an input was unknown. No entries follow it."),
   }),
   z.object({
     kind: z.literal("seen"),

@@ -65,9 +65,19 @@ describe("a program whose nodes are an Output", function () {
     }
   });
 
-  it("plans nothing while a value is unknown", async () => {
+  it("says that the nodes were not compared while a value is unknown", async () => {
     declare("pulumi.output(pulumi.unknown)");
-    expect((await run("preview")).output).to.contain("cannot plan yet");
+    const { exitCode, output } = await run("preview");
+    expect(exitCode).to.equal(0);
+    expect(output).to.contain("cannot plan yet").and.not.contain("in sync");
+    expect(output).to.contain("3 nodes were not compared with the new declaration");
+  });
+
+  it("lists a new control plane as a resource to create while a value is unknown", async () => {
+    declare("pulumi.output(pulumi.unknown)");
+    await project.run("stack", "init", "new");
+    const { output } = await project.run("preview", "--stack", "new");
+    expect(output).to.contain("to create").and.not.contain("interrupted").and.not.contain("in sync");
   });
 
   it("writes nothing to a node when the program converts an Output to a string", async () => {

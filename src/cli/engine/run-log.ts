@@ -107,7 +107,8 @@ export class RunLog {
 /** Returns the type and name of the resource that wrote the record. Returns an empty list if the record is incomplete. */
 function resourceOfRecord(record: readonly RunEntry[]): readonly string[] {
   const began = record.findLast((entry) => entry.kind === "began");
-  return began === undefined || record.at(-1)?.kind !== "ended" ? [] : [`${began.type} ${began.name}`];
+  const last = record.findLast((entry) => entry.kind !== "began" || entry.phase !== "deferred");
+  return began === undefined || last?.kind !== "ended" ? [] : [`${began.type} ${began.name}`];
 }
 
 /**

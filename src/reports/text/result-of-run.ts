@@ -38,7 +38,8 @@ export function resultOfRun({
     ends.flatMap((end) => end.findings),
     machines,
   );
-  const nodes = machines.now.map((node) => withFaults(node, findings));
+  const uncompared = [...new Set(machinesOf(runs.filter(({ isDeferred }) => isDeferred)).now.map(({ name }) => name))];
+  const nodes = machines.now.map((node) => markUncompared(withFaults(node, findings), uncompared));
   const resources = run.resources.map((resource) => {
     const { type, name, operation, isDone, changes } = resource;
     const isTold = isRecorded(resource, runs);
@@ -67,6 +68,7 @@ export function resultOfRun({
     hasChanges,
     expectsNoChanges,
     isNew: resources.some(({ operation, isTold }) => operation === "create" && isTold),
+    uncompared,
     first: machines.first,
     changed: [...new Set(changed.map(machines.nameOf))],
     skipped: machines.skipped,
@@ -135,6 +137,11 @@ function findingsOfMachines(findings: RunResult["findings"], machines: Machines)
 function withFaults(node: ResultPart, findings: RunResult["findings"]): ResultPart {
   const hasFault = findings.some(({ severity, where }) => severity === "fault" && where === node.name);
   return hasFault && node.health === "up" ? { ...node, health: "partial", detail: "running, but has drifted" } : node;
+}
+
+function markUncompared(node: ResultPart, uncompared: readonly string[]): ResultPart {
+  if (node.health !== "up" || !uncompared.includes(node.name)) return node;
+  return { ...node, detail: "running, but not compared with the new declaration" };
 }
 
 /** Returns a cluster's current health and its health at each observation. */

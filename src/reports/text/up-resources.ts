@@ -10,6 +10,8 @@ export interface ResourceRun {
   readonly type: string;
   readonly name: string;
   readonly entries: readonly Timed[];
+  /** True if an input was unknown in the preview. The entries then come from the refresh, which uses the previous declaration. */
+  readonly isDeferred: boolean;
 }
 
 /**
@@ -27,7 +29,10 @@ export function resourceRunsOf({ records, startedAtMs }: UpRun): readonly Resour
         entries.push({ ...entry, atSeconds: Math.max(0, atMs / 1000) });
       }
     }
-    return began === undefined ? [] : [{ type: began.type, name: began.name, entries }];
+    const isDeferred = began?.phase === "deferred";
+    // A new resource has no refresh, so it has nothing to report.
+    if (began === undefined || (isDeferred && entries.length === 0)) return [];
+    return [{ type: began.type, name: began.name, entries, isDeferred }];
   });
 }
 

@@ -34,6 +34,8 @@ export interface RunOutcome
   readonly expectsNoChanges: boolean;
   /** The stack has no earlier state for these nodes. */
   readonly isNew: boolean;
+  /** The nodes of the resources that have an unknown input. */
+  readonly uncompared: readonly string[];
   /** The nodes at the first observation. */
   readonly first: readonly ResultPart[];
   /** The names of what the completed steps changed: nodes, instances, the deployment or the director. */
@@ -142,7 +144,11 @@ function interruptionClauses({ isCancelled, isCutOff }: RunOutcome): readonly st
 
 /** Reports how many nodes have drifted or are in sync. A failed run never says "all are in sync", because that sounds like success. */
 function stateClauses(outcome: RunOutcome, exitCode: number): readonly string[] {
-  const { nodes, noun } = outcome;
+  const { nodes, noun, uncompared } = outcome;
+  if (uncompared.length > 0) {
+    const subject = `${countText(uncompared.length, noun)} ${uncompared.length === 1 ? "was" : "were"}`;
+    return [`${subject} not compared with the new declaration, because an input is not known yet`];
+  }
   const inSync = nodes.filter(isHealthy).length;
   const total = countText(nodes.length, noun);
   const isSingle = nodes.length === 1;
@@ -175,6 +181,7 @@ function workClauses(outcome: RunOutcome, exitCode: number): readonly string[] {
   const unobserved = nodes.every(isUnobserved) ? [] : nodes.filter(isUnobserved).map(({ name }) => name);
   const verb = unobserved.length === 1 ? "was" : "were";
   const rest = unobserved.length === 0 ? [] : [`${listOrCount(unobserved, noun)} ${verb} not observed`];
+  if (outcome.uncompared.length > 0) return rest;
   if (isPreview) {
     if (plan.length > 0) return [...rest, `\`up\` would take ${countText(plan.length, "step")}`];
     const onlyRecords = isNew && nodes.every(isHealthy) && isAllClear(exitCode);
