@@ -19,6 +19,10 @@ export const clusterIdentitySchema = z.object({
       "Only without `kubeSystem`: the create revision and a hash of the name of each of the oldest keys, sorted.",
     ),
   etcdCas: z.array(z.string()).describe("SHA-256 of each etcd CA certificate. Empty if unknown."),
+  etcdCaKeyIds: z
+    .record(z.string(), z.array(z.string()))
+    .optional()
+    .describe("Path -> the key IDs of etcd's CA, as the stack's state records them. Absent or empty if unknown."),
   members: z.array(z.object({ id: z.string(), name: z.string(), peerUrls: z.array(z.string()) })),
   removedMemberIds: z.array(z.string()),
 });

@@ -14,8 +14,15 @@ import {
   type VerifiedBackup,
 } from "../backup/plan/backup";
 import { planSnapshot } from "../backup/plan/backup-source";
-import { etcdCaFingerprints, sharedCaFingerprints } from "../backup/plan/ca-fingerprints";
-import { areOtherCas, type Cluster, foreignStoreProblem, ownBackups } from "../backup/plan/ownership";
+import { etcdCaFingerprints, mayHaveCasOf, sharedCaFingerprints } from "../backup/plan/ca-fingerprints";
+import {
+  areOtherCas,
+  type Cluster,
+  compareCas,
+  foreignStoreProblem,
+  ownBackups,
+  possiblyOwnBackups,
+} from "../backup/plan/ownership";
 import { renderOpenCommand } from "../backup/text/guide";
 import { observeAll } from "../control-plane/converge/round";
 import { controlPlaneSchema } from "../control-plane/declaration";
@@ -58,8 +65,10 @@ export function controlPlaneBackupResource(openNodes: OpenNodes, openStore: Open
       const observations = await observeAll(controlPlane, nodes);
       const answering = observations.filter(({ kind }) => kind === "observed").map(({ node }) => node);
       const isCurrent = (backup: VerifiedBackup) => !isFromFuture(backup, clock.nowMs());
-      const { verified, notes } = await listBackups(store, (found) => found.some(isCurrent));
-      const newest = verified.find(isCurrent) ?? verified[0];
+      // In a shared directory, another cluster's newer backup must not stand in for this cluster's.
+      const mayBeOwn = (backup: VerifiedBackup) => isCurrent(backup) && mayHaveCasOf(backup.record, observations);
+      const { verified, notes } = await listBackups(store, (found) => found.some(mayBeOwn));
+      const newest = verified.find(mayBeOwn) ?? verified.find(isCurrent) ?? verified[0];
       const planning = assessMembersForBackup(declared, observations.map(viewOf), newest);
       const clusterId = planning.assessment.quorum?.clusterId;
       const need = { clusterId, answering, maxAgeHours: declared.maxAgeHours, nowMs: clock.nowMs() };
@@ -93,6 +102,7 @@ export function controlPlaneBackupResource(openNodes: OpenNodes, openStore: Open
           );
         };
         const etcdCas = etcdCaFingerprints(observed.observations);
+        const authorities = sharedCaFingerprints(observed.observations);
         if (observed.overdue === undefined) {
           // Without a new snapshot, only the quorum's cluster ID and the CA show that these backups are this cluster's.
           if (areOtherCas(newest?.record.identity?.etcdCas ?? [], etcdCas))
@@ -103,7 +113,11 @@ export function controlPlaneBackupResource(openNodes: OpenNodes, openStore: Open
                 `check that no other control plane uses ${declared.directory}`,
               ),
             );
-          else if (newest !== undefined && observed.planning.assessment.quorum !== undefined)
+          else if (
+            newest !== undefined &&
+            observed.planning.assessment.quorum !== undefined &&
+            hasSameCas(newest, etcdCas, authorities)
+          )
             await rotate(newest.record);
           return { inputs, outputs: outputsOf(inputs, newest), reasons: [] };
         }
@@ -111,7 +125,6 @@ export function controlPlaneBackupResource(openNodes: OpenNodes, openStore: Open
         if (plan.kind === "blocked") throw blockedError(plan.message, [`${plan.message}; ${plan.nextStep}`]);
         const { isCancelled } = context;
         const onProgress = (text: string) => void context.log("info", text);
-        const authorities = sharedCaFingerprints(observed.observations);
         const checkCluster = (cluster: Cluster) => requireOwnDirectory(observed, cluster);
         const outcome = await takeBackup({
           declared,
@@ -139,6 +152,12 @@ export function controlPlaneBackupResource(openNodes: OpenNodes, openStore: Open
   });
 }
 
+/** A CA that was not read is no match. */
+function hasSameCas({ record }: VerifiedBackup, etcdCas: readonly string[], authorities: Cluster["authorities"]) {
+  const sharesEtcdCa = etcdCas.some((ca) => record.identity?.etcdCas.includes(ca));
+  return sharesEtcdCa || compareCas(record.authorities, authorities) === "same";
+}
+
 async function requireOwnDirectory({ declared, store, observations }: Observed, cluster: Cluster): Promise<void> {
   const backups = (await store.list()).filter((backup) => backup.kind === "recorded").map(({ record }) => record);
   let problem = foreignStoreProblem(cluster, backups);
@@ -148,7 +167,9 @@ async function requireOwnDirectory({ declared, store, observations }: Observed, 
     ownBackups(cluster, backups).length === 0
   ) {
     // Nothing identifies the cluster, so the revisions decide.
-    const plan = planSnapshot(declared.etcd, observations.map(viewOf), { backups });
+    const plan = planSnapshot(declared.etcd, observations.map(viewOf), {
+      backups: possiblyOwnBackups(cluster, backups),
+    });
     if (plan.kind === "blocked") problem = plan.message;
   }
   if (problem === undefined) return;

@@ -6,18 +6,21 @@ import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { expect } from "chai";
 import { localFiles } from "../../src/adapters/local-files";
+import { mayHaveCasOf } from "../../src/backup/plan/ca-fingerprints";
 import { foreignStoreProblem, ownBackups } from "../../src/backup/plan/ownership";
 import { createBackup } from "../../src/backup/store/create-backup";
 import { localBackupStore } from "../../src/backup/store/local-backup-store";
 import { openStore } from "../../src/backup/store/open-store";
+import { openPoint } from "../../src/backup/store/point-in-time";
 import { originFindings } from "../../src/backup/store/verify-origin";
 import type { NodeAccess } from "../../src/control-plane/node-access";
 import type { JsonObject } from "../../src/core/json";
 import { writeMessage } from "../../src/core/protobuf";
 import type { KeyValue } from "../../src/etcd-data/key-space";
 import { writeSnapshot } from "../../src/etcd-data/write-snapshot";
+import { seen } from "../../src/nodes/observation";
 import { controlPlaneBackupResource } from "../../src/provider/control-plane-backup";
-import { controlPlane } from "../builders";
+import { controlPlane, observed } from "../builders";
 import { change, declare, fields, healthyViews, id, kept, membership, status } from "../etcd/plan/builders";
 import { keySpaceOf, keyValue } from "../etcd-data/key-spaces";
 import { encrypted, field, protobufObject, testKey } from "../objects/stored-objects";
@@ -153,13 +156,49 @@ for (const format of ["policy", "stack"] as const) {
     });
 
     describe("without a recorded identity", () => {
-      it("refuses a cluster that is newer than the backup, and lets the original prune it", async () => {
+      it("refuses a cluster that is newer than the backup, and accepts the original", async () => {
         await backUp(1, 1000, [kubeSystem("a")]);
         const old = removeIdentity();
         await expectRefused(1, 5000, [kubeSystem("b", nowMs + 1000)]);
         await backUp(1, 2000, [kubeSystem("a")]);
-        expect(stored()).to.have.length(1).and.not.include(old);
+        expect(stored()).to.have.length(2).and.include(old);
       });
+
+      for (const [title, secondId, firstId, revision] of [
+        ["with the same cluster ID", 1, 1, 9000],
+        ["with a higher revision", 2, 1, 2000],
+        ["that came while the first was restored", 2, 3, 9000],
+      ] as const) {
+        it(`neither prunes nor locks out the first cluster after a second one ${title}`, async () => {
+          await backUp(1, 1000, [kubeSystem("a")]);
+          const old = removeIdentity();
+          await backUp(secondId, 5000, [kubeSystem("b")]);
+          await backUp(firstId, revision, [kubeSystem("a")]);
+          expect(stored()).to.have.length(3).and.include(old);
+        });
+      }
+
+      it("still refuses a cluster that went back or was emptied", async () => {
+        await backUp(1, 1000, keys("old"));
+        removeIdentity();
+        await backUp(1, 2000, keys("old"));
+        await expectRefused(1, 1500, keys("old"));
+        await expectRefused(1, 5000, keys("new"));
+      });
+
+      if (format === "policy")
+        it("warns that the latest backup may be a second cluster's, and refuses it once that is known", async () => {
+          const store = openStore({ kind: "directory", path: directory() }, {});
+          await backUp(1, 1000, [kubeSystem("a")]);
+          const old = removeIdentity();
+          await backUp(1, 2000, [kubeSystem("b")]);
+          const point = await openPoint(store, { kind: "latest" }, []);
+          point.close();
+          expect(point.warnings.join()).to.contain(old);
+          await backUp(1, 1500, [kubeSystem("a")]);
+          expect(await openPoint(store, { kind: "latest" }, []).catch(({ code }) => code)).to.equal("blocked");
+          (await openPoint(store, { kind: "backup", id: old }, [])).close();
+        });
 
       it("lets two clusters that already share the store prune only their own backups", async () => {
         await backUp(1, 1000, [kubeSystem("a")]);
@@ -168,7 +207,7 @@ for (const format of ["policy", "stack"] as const) {
         expect(stored()).to.include(old);
         const other = stored().at(-1);
         await backUp(1, 3000, [kubeSystem("a")]);
-        expect(stored()).to.include(other).and.not.include(old);
+        expect(stored()).to.include(other).and.include(old);
       });
 
       it("goes by the revision, and keeps the last backup, if nothing identifies the cluster", async () => {
@@ -182,11 +221,39 @@ for (const format of ["policy", "stack"] as const) {
   });
 }
 
+describe("mayHaveCasOf", () => {
+  it("rejects a backup with other CAs, and one that is older than the nodes' CAs", () => {
+    const ca = {
+      path: "/ca.crt",
+      subject: "",
+      fingerprints: ["a"],
+      notBeforeSeconds: startMs / 1000,
+      notAfterSeconds: 0,
+    };
+    const node = observed("cp-0", [], { certificates: seen({ canSign: true, authorities: [ca], certificates: [] }) });
+    const fits = (takenAt: string, ...cas: string[]) =>
+      mayHaveCasOf({ takenAt, authorities: { "/ca.crt": cas } }, [node]);
+    expect([fits("2027", "a"), fits("2027", "b"), fits("2027"), fits("2025")]).to.deep.equal([
+      true,
+      false,
+      true,
+      false,
+    ]);
+  });
+});
+
 describe("a backup with the same kube-system UID", () => {
   const declaredUrl = declare(1).members["cp-0"]?.peerUrl ?? "";
   const record = (clusterId: string, etcdCas: string[], url = declaredUrl) => {
     const members = [{ id: "1", name: declare(1).members["cp-0"]?.name ?? "", peerUrls: [url] }];
-    const identity = { kubeSystem: { uid: "a" }, isKubernetes: true, etcdCas, members, removedMemberIds: [] };
+    const identity = {
+      kubeSystem: { uid: "a" },
+      isKubernetes: true,
+      etcdCas,
+      etcdCaKeyIds: { "/ca.crt": etcdCas },
+      members,
+      removedMemberIds: [],
+    };
     return recordAt(startMs, { clusterId, identity });
   };
   const backup = record("c1", ["old"]);
@@ -194,6 +261,7 @@ describe("a backup with the same kube-system UID", () => {
     ["belongs to a cluster that rotates its CA", record("c1", ["old", "new"]), true, false],
     ["is kept after the CA was replaced", record("c1", ["new"]), false, false],
     ["is kept by a copy on other machines", record("c2", ["old"], "https://other:2380"), false, false],
+    ["is kept by a copy whose CA was not read", record("c2", []), false, false],
     ["keeps out a copy that has its own CA", record("c2", ["new"]), false, true],
   ] as const) {
     it(title, () => {
@@ -202,9 +270,39 @@ describe("a backup with the same kube-system UID", () => {
     });
   }
 
+  it("passes verification only with the recorded CA, or if a later backup has that CA", () => {
+    const kinds = (ca?: string, records = [backup]) => {
+      const recordedCas = ca === undefined ? undefined : { "/ca.crt": [ca] };
+      return originFindings(backup, { etcd: declare(1), recordedId: undefined, recordedCas, records }).map(
+        ({ kind }) => kind,
+      );
+    };
+    expect([kinds("old"), kinds("new"), kinds()]).to.deep.equal([
+      [],
+      ["backup-other-cluster"],
+      ["backup-cluster-unconfirmed"],
+    ]);
+    expect(kinds("new", [{ ...record("c1", ["new"]), id: "20270101T000000Z" }, backup])).to.deep.equal([]);
+  });
+
+  it("owns a backup without an identity only if all CAs were read and match", () => {
+    const authorities = { "/ca.crt": ["a"], "/oidc.crt": ["shared"] };
+    const old = { ...recordAt(startMs, { clusterId: "c1" }), authorities };
+    const identity = backup.identity && { ...backup.identity, kubeSystem: { uid: "a", createdAtMs: 0 } };
+    const counts = [authorities, { ...authorities, "/ca.crt": ["b"] }, {}].map(
+      (live) => ownBackups({ clusterId: "c1", identity, authorities: live }, [old]).length,
+    );
+    expect(counts).to.deep.equal([1, 0, 0]);
+  });
+
   it("passes verification with other members only if a later backup links it to the declared ones", () => {
     const earlier = record("c1", ["old"], "https://other:2380");
-    const declared = { etcd: declare(1), recordedId: undefined, records: [earlier] };
+    const declared = {
+      etcd: declare(1),
+      recordedId: undefined,
+      recordedCas: { "/ca.crt": ["old"] },
+      records: [earlier],
+    };
     expect(originFindings(earlier, declared).map(({ kind }) => kind)).to.deep.equal(["backup-other-cluster"]);
     expect(originFindings(earlier, { ...declared, records: [backup, earlier] })).to.deep.equal([]);
   });

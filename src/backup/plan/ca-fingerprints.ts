@@ -1,12 +1,13 @@
 // Compares the CAs in a backup with the CAs on the nodes. If a cluster has only one node, there is no peer to compare with, so only the
 // backup can show that the node created a new CA.
 
-import { sharesFingerprint } from "../../certificates/observation";
-import { readCertificates } from "../../certificates/pem";
+import { type RecordedCas, sharesFingerprint } from "../../certificates/observation";
+import { keyIdOf, readCertificates } from "../../certificates/pem";
 import type { Finding } from "../../core/finding";
 import { quoteWord } from "../../core/quote";
 import { type NodeObservation, valueIn } from "../../nodes/observation";
 import type { VerifiedBackup } from "./backup";
+import { compareCas } from "./ownership";
 
 /** Returns, for each path, the CA fingerprints that all nodes share. The list is empty if the nodes disagree. */
 export function sharedCaFingerprints(observations: readonly NodeObservation[]): Record<string, string[]> {
@@ -18,14 +19,40 @@ export function sharedCaFingerprints(observations: readonly NodeObservation[]): 
   );
 }
 
-/** Returns the fingerprints of the etcd CA certificates on the nodes. */
+/** Returns the fingerprints of the etcd CA certificates on the nodes. An empty list means unknown, and not that etcd has no CA. */
 export function etcdCaFingerprints(observations: readonly NodeObservation[]): readonly string[] {
-  const certificates = observations
+  const certificates = etcdCaFiles(observations).flatMap(([, pem]) => readCertificates(pem));
+  return [...new Set(certificates.map(({ fingerprint256 }) => fingerprint256))].sort();
+}
+
+type PemFile = readonly [path: string, pem: string | Buffer];
+
+/** Returns the etcd CA files that could be read. */
+export function etcdCaFiles(observations: readonly NodeObservation[]) {
+  return observations
     .filter((observation) => observation.kind === "observed")
     .flatMap(({ etcd }) => valueIn(etcd)?.certificates ?? [])
-    .filter(({ role }) => role === "ca")
-    .flatMap(({ pem }) => readCertificates(pem ?? ""));
-  return [...new Set(certificates.map(({ fingerprint256 }) => fingerprint256))].sort();
+    .flatMap(({ role, path, pem }) => (role === "ca" && pem !== undefined ? [[path, pem] as const] : []));
+}
+
+/** Returns the key IDs of the certificates at each path. Several nodes may have the same path. */
+export function keyIdsByPath(files: readonly PemFile[]): RecordedCas {
+  const ids: RecordedCas = {};
+  for (const [path, pem] of files)
+    ids[path] = [...new Set([...(ids[path] ?? []), ...readCertificates(pem.toString()).map(keyIdOf)])];
+  return ids;
+}
+
+/** Checks whether a backup has the nodes' CAs. If that is unknown, checks that those CAs already existed when it was taken. */
+export function mayHaveCasOf(
+  record: Pick<VerifiedBackup["record"], "authorities" | "takenAt">,
+  observations: readonly NodeObservation[],
+): boolean {
+  const match = compareCas(record.authorities, sharedCaFingerprints(observations));
+  if (match !== "unknown") return match === "same";
+  return observations
+    .flatMap(authoritiesOf)
+    .every(({ notBeforeSeconds = 0 }) => notBeforeSeconds * 1000 <= Date.parse(record.takenAt));
 }
 
 /** Reports nodes whose CAs differ from the backup. These are notes, not faults: a CA may have been rotated on purpose. */

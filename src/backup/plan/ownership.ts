@@ -33,9 +33,61 @@ export function foreignStoreProblem(
   for (const backup of backups) {
     const owner = ownerOf(backup, cluster, backups);
     if (owner.kind !== "foreign" || (acceptsOlder && owner.mayBeRollback === true)) continue;
+    if (mayHaveBeenFirst(cluster, backup, backups)) continue;
     return `the running cluster is not the cluster in the backup of ${backup.takenAt}: ${oneLine(owner.evidence)}`;
   }
   return undefined;
+}
+
+/** Returns the backups that are not known to belong to another cluster, including those from before a rollback. */
+export function possiblyOwnBackups<T extends Backup>(cluster: Cluster, backups: readonly T[]): readonly T[] {
+  return backups.filter((backup) => {
+    const owner = ownerOf(backup, cluster, backups);
+    return owner.kind !== "foreign" || owner.mayBeRollback === true;
+  });
+}
+
+/** Returns a backup whose data proves that it is from another cluster than `chosen`. A rollback or a new CA alone is no proof. */
+export function findOtherCluster<T extends Backup>(
+  { identity: chosen }: Cluster,
+  backups: readonly T[],
+): T | undefined {
+  return backups.find(({ identity, revision }) => {
+    if (identity === undefined || chosen === undefined) return false;
+    const owner = compareData(identity, revision, chosen);
+    return owner.kind === "foreign" && (owner.mayBeRollback !== true || areOtherCas(identity.etcdCas, chosen.etcdCas));
+  });
+}
+
+/** Compares CAs by path. The result is "unknown" if no path was read on both sides, or if only some of the CAs match. */
+export function compareCas(
+  left: Cluster["authorities"] = {},
+  right: Cluster["authorities"] = {},
+): "same" | "other" | "unknown" {
+  const matches = Object.entries(left).flatMap(([path, ids]) => {
+    const others = right[path] ?? [];
+    return ids.length === 0 || others.length === 0 ? [] : [sharesFingerprint(ids, others)];
+  });
+  if (new Set(matches).size !== 1) return "unknown";
+  return matches.includes(true) ? "same" : "other";
+}
+
+/** Checks whether the backups without an identity may be this cluster's, so that `other` is from a cluster that came second. */
+function mayHaveBeenFirst(cluster: Cluster, other: Backup, all: readonly Backup[]): boolean {
+  const { identity: live } = cluster;
+  if (live === undefined) return false;
+  const isElsewhere = other.identity !== undefined && hasMoved(other.identity, live);
+  const hasOtherCa = areOtherCas(other.identity?.etcdCas ?? [], live.etcdCas);
+  // This may be the cluster of `other` after it was emptied.
+  if (live.kubeSystem?.createdAtMs === undefined && !isElsewhere && !hasOtherCa) return false;
+  return all.some((old) => {
+    if (old.identity !== undefined || ownerOf(old, cluster, all).kind === "foreign") return false;
+    const hasCasOf = ({ authorities }: Cluster) => compareCas(old.authorities, authorities) === "same";
+    if (hasCasOf(cluster) !== hasCasOf(other)) return hasCasOf(cluster);
+    if (old.clusterId === cluster.clusterId) return true;
+    // Clusters with the same URLs can have the same ID, so the ID speaks for `other` only if its URLs differ.
+    return other.identity !== undefined && !(isElsewhere && old.clusterId === other.clusterId);
+  });
 }
 
 /** Checks whether both lists of CA fingerprints are known and have no CA in common. */
@@ -55,6 +107,9 @@ function ownerOf(backup: Backup, cluster: Cluster, all: readonly Backup[]): Owne
     const isReplaced = hasSameId && byData.kind === "own" && live.kubeSystem !== undefined;
     return isReplaced ? unknown : foreign("etcd has a different CA");
   }
+  // A CA that was not read may be another one.
+  const isCaUnread = (stored.etcdCas.length === 0) !== (live.etcdCas.length === 0);
+  if (byData.kind === "own" && isCaUnread && !(hasSameId && live.kubeSystem !== undefined)) return unknown;
   // A copy that was restored on other machines may run next to the original.
   return byData.kind === "own" && !hasSameId && hasMoved(stored, live) ? unknown : byData;
 }
@@ -92,6 +147,8 @@ function ownerWithoutIdentity(backup: Backup, cluster: Cluster, all: readonly Ba
   const hasSameId = backup.clusterId === cluster.clusterId;
   const casOf = ({ authorities = {} }: Cluster) => Object.values(authorities).flat();
   if (areOtherCas(casOf(backup), casOf(cluster))) return hasSameId ? unknown : foreign("the nodes have different CAs");
+  // Two clusters with the same member URLs have the same ID, so only the CAs prove that the backup is this cluster's.
+  if (cluster.identity !== undefined && compareCas(backup.authorities, cluster.authorities) !== "same") return unknown;
   // Later backups show which cluster had this cluster ID.
   const withSameId = all.filter(({ clusterId }) => clusterId === backup.clusterId);
   const identified = withSameId.filter(({ identity }) => identity !== undefined);

@@ -34,12 +34,19 @@ const lastingReasons: readonly string[] = [
   "address-not-changed",
 ];
 
-/** `input` declares the restore, and `plan` is its plan for the nodes with their current files. */
-export function checkBeforeFiles(input: PlannerInput, plan: Plan, files: readonly NodeFilePlan[]): FilePreflight {
+/** `input` declares the restore, and `plan` is its plan for the nodes with their current files. `rejected` is from the check of the certificates. */
+export function checkBeforeFiles(
+  input: PlannerInput,
+  plan: Plan,
+  files: readonly NodeFilePlan[],
+  rejected: readonly Blocker[] = [],
+): FilePreflight {
   if (files.every((node) => writtenPaths(node).length === 0)) return { blockers: [], stops: [] };
+  const withActions = (blockers: readonly Blocker[]) =>
+    withNextActions({ ...plan, blockers }, input.controlPlane).blockers;
   const ofRestore = remainingRestoreBlockers(input, files);
   if (files.every(({ replaced }) => replaced.length === 0))
-    return { blockers: missingFileBlockers(plan, ofRestore), stops: [] };
+    return { blockers: [...missingFileBlockers(plan, ofRestore), ...withActions(rejected)], stops: [] };
 
   // A certificate repair holds back the etcd steps. The backup's files take the place of that repair.
   const { certificates: _certificates, ...controlPlane } = input.controlPlane;
@@ -47,16 +54,17 @@ export function checkBeforeFiles(input: PlannerInput, plan: Plan, files: readonl
   const lasting = plan.blockers.filter((blocker) => isLasting(blocker, files));
   const isReported = ({ reason, where }: Blocker) =>
     lasting.some((other) => other.where === where && (other.reason === reason || accessReasons.includes(other.reason)));
-  const found = [...lasting, ...ofRestore.filter((blocker) => !isReported(blocker))];
+  const found = [...lasting, ...ofRestore.filter((blocker) => !isReported(blocker)), ...rejected];
   const blockers = found.length > 0 ? found : runningMemberBlockers(input, plan, files, stops);
-  return { blockers: withNextActions({ ...plan, blockers }, input.controlPlane).blockers, stops };
+  return { blockers: withActions(blockers), stops };
 }
 
 function writtenPaths({ missing, replaced }: FilePlan): readonly string[] {
   return [...missing, ...replaced];
 }
 
-function getsFile(files: readonly NodeFilePlan[], node: string, kind: "certificate" | "settings"): boolean {
+/** Checks whether a file of this kind would be written to the node. */
+export function getsFile(files: readonly NodeFilePlan[], node: string, kind: "certificate" | "settings"): boolean {
   const kindOf = (path: string) => (/\.(pem|crt|cert|cer|key|pub)$/.test(path) ? "certificate" : "settings");
   return files.some((own) => own.node === node && writtenPaths(own).some((path) => kindOf(path) === kind));
 }

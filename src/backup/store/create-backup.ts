@@ -12,14 +12,15 @@ import type { NodeAccess } from "../../control-plane/node-access";
 import type { Clock } from "../../core/clock";
 import { blockedError, inputError, invariantError, isRecoveryError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
+import { viewOf } from "../../etcd/plan/views";
 import { type NodeObservation, valueIn } from "../../nodes/observation";
 import { keyStatus } from "../../objects/encryption";
 import type { ObjectStore } from "../object-store";
 import { isFromFuture } from "../plan/backup";
-import type { ClusterPoint } from "../plan/backup-source";
-import { etcdCaFingerprints } from "../plan/ca-fingerprints";
+import { type ClusterPoint, planSnapshot } from "../plan/backup-source";
+import { etcdCaFiles, etcdCaFingerprints, keyIdsByPath } from "../plan/ca-fingerprints";
 import { collectNodeFiles } from "../plan/files";
-import { foreignStoreProblem, ownBackups } from "../plan/ownership";
+import { foreignStoreProblem, ownBackups, possiblyOwnBackups } from "../plan/ownership";
 import { isComplete, type PolicyFile, type PolicyRecord, policyRecordVersion } from "../policy-record";
 import { renderPolicyGuide } from "../text/policy-guide";
 import { type LiveSnapshot, realEtcdOf, saveLiveSnapshot, throwIfCancelled } from "./live-snapshot";
@@ -70,7 +71,9 @@ export async function createBackup(request: BackupRequest): Promise<CreatedBacku
   const { controlPlane, policy, nodes, store, clock, onProgress, signal, recorded } = request;
   const { records } = await listPolicyBackups(store);
   const backups = records.filter((record) => !isFromFuture({ record }, clock.nowMs()));
-  const past = request.acceptsOlder === true ? {} : { backups, recorded };
+  // Another cluster's revisions say nothing about this one, and only the snapshot shows which backups are another's.
+  const mayBeShared = backups[0]?.identity !== undefined && ownBackups(backups[0], backups).length < backups.length;
+  const past = request.acceptsOlder === true ? {} : { backups: mayBeShared ? [] : backups, recorded };
   const uploads: Upload[] = [];
   // The snapshot is compressed and stored while it is downloaded, because each takes about half of the time.
   const onData = (data: Readable, takenAtMs: number): void => {
@@ -89,6 +92,7 @@ export async function createBackup(request: BackupRequest): Promise<CreatedBacku
     const file = join(directory.path, "snapshot.db");
     const snapshot = await saveLiveSnapshot(controlPlane, nodes, file, { clock, past, onProgress, signal, onData });
     const scan = await scanOwnSnapshot(request, snapshot, file, records);
+    if (mayBeShared && request.acceptsOlder !== true) requireNewerData(request, { ...snapshot, ...scan }, backups);
     // Files come second: a new encryption key is added to the configuration before any value is encrypted with it.
     archives = await archiveNodes(request, snapshot.observations, directory.path);
     const upload = uploads.at(-1);
@@ -133,10 +137,21 @@ async function scanOwnSnapshot(
 ): Promise<SnapshotScan> {
   const scan = await scanSnapshot(file, etcdCaFingerprints(observations));
   const problem = foreignStoreProblem({ clusterId, identity: scan.identity }, records, acceptsOlder);
-  if (problem === undefined) return scan;
+  const etcdCaKeyIds = keyIdsByPath(etcdCaFiles(observations));
+  if (problem === undefined) return { ...scan, identity: { ...scan.identity, etcdCaKeyIds } };
   throw blockedError(`cannot back up to ${store.location}: ${problem}`, [], {
     hint: "if etcd has lost its data, run `quorate restore`; if this is another cluster or a rebuilt one, give it its own store in quorate:backupPolicy",
   });
+}
+
+function requireNewerData(
+  { controlPlane, recorded }: BackupRequest,
+  snapshot: LiveSnapshot & SnapshotScan,
+  all: readonly PolicyRecord[],
+): void {
+  const past = { backups: possiblyOwnBackups(snapshot, all), recorded };
+  const plan = planSnapshot(realEtcdOf(controlPlane), snapshot.observations.map(viewOf), past);
+  if (plan.kind === "blocked") throw blockedError(plan.message, [], { hint: plan.nextStep });
 }
 
 /** The suffix keeps two backups apart that start in the same second, such as a timer's and the stream's. */

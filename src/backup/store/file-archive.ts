@@ -56,6 +56,18 @@ function withLinks(files: Map<string, Buffer>, links: ReadonlyMap<string, string
   return files;
 }
 
+/** Returns a backup's files with the node's content at the `kept` paths. Omits a kept file whose content is unknown. */
+export function withKeptFiles(backup: ArchivedFiles, onNode: ArchivedFiles, kept: readonly string[]): ArchivedFiles {
+  // A file shares its buffer with every link that leads to it.
+  const keptContent = new Map(kept.map((path) => [backup.get(path), onNode.get(path)]));
+  return new Map(
+    [...backup].flatMap(([path, content]) => {
+      const final = keptContent.has(content) ? keptContent.get(content) : content;
+      return final === undefined ? [] : [[path, final] as const];
+    }),
+  );
+}
+
 /** A file that a flag of the API server names. `content` is undefined if the archive does not have the file. */
 export interface FlagFile {
   readonly path: string;

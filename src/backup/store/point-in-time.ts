@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { privateDirectory } from "../../adapters/private-directory";
-import { inputError, isRecoveryError, type RecoveryError } from "../../core/errors";
+import { blockedError, inputError, isRecoveryError, type RecoveryError } from "../../core/errors";
 import { oneLine } from "../../core/printable";
 import { type KeyChanges, withChanges } from "../../etcd-data/changes";
 import type { KeySpace } from "../../etcd-data/key-space";
@@ -15,6 +15,7 @@ import type { PolicyRecord } from "../policy-record";
 import { damagedLastSegment, type JournalIndex, type JournalRun, reachOf, readJournalIndex } from "./journal-reach";
 import { foldJournal, type JournalSource, revisionAt } from "./journal-replay";
 import { fetchBackupFile, listPolicyBackups, type PolicyBackups } from "./repository";
+import { sharedStoreAdvice, sharedStoreProblem, sharedStoreWarnings } from "./verify-origin";
 
 export type { PointRequest };
 
@@ -44,9 +45,20 @@ export async function openPoint(
   identities: readonly string[],
 ): Promise<OpenedPoint> {
   const backups = await listPolicyBackups(store);
+  const point = await openListed(store, backups, request, identities);
+  return { ...point, warnings: [...point.warnings, ...sharedStoreWarnings(point.record, backups.records)] };
+}
+
+async function openListed(
+  store: ObjectStore,
+  backups: PolicyBackups,
+  request: PointRequest,
+  identities: readonly string[],
+): Promise<OpenedPoint> {
   const { records } = backups;
   if (request.kind === "backup") return openBackup(store, namedBackup(store, backups, request.id), identities);
-  const newest = namedBackup(store, backups, "latest");
+  // A time is the only way to reach the journal of a shared store, so it gets a warning and is not refused.
+  const newest = (request.kind === "time" ? records[0] : undefined) ?? namedBackup(store, backups, "latest");
   const index = await readJournalIndex(store, records);
   if (request.kind === "latest") {
     const run = index.runs.findLast(({ bases }) => bases.length > 0);
@@ -72,8 +84,13 @@ export async function openPoint(
   return openBackup(store, exact, identities);
 }
 
-/** `id` may be "latest". @throws RecoveryError if there is no such backup. */
+/** `id` may be "latest". @throws RecoveryError if there is no such backup, or if "latest" could be another cluster's. */
 export function namedBackup(store: ObjectStore, { records, unreadable }: PolicyBackups, id: string): PolicyRecord {
+  const shared = id === "latest" ? sharedStoreProblem(records) : undefined;
+  if (shared !== undefined)
+    throw blockedError(`cannot choose the latest backup in ${store.location}: ${shared}`, [], {
+      hint: sharedStoreAdvice,
+    });
   const record = records.find((candidate) => id === "latest" || candidate.id === id);
   if (record !== undefined) return record;
   if (id === "latest")

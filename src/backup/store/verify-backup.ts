@@ -55,7 +55,8 @@ const newBackup = "take a new backup with `quorate backup create`";
 /** Returns what is wrong with the backup as findings. @throws RecoveryError if the key, the store or this machine is the problem. */
 export async function verifyBackup(request: VerifyRequest): Promise<Verification> {
   const { store, record, declared, identities, programs, onProgress } = request;
-  const origin = (opened?: SnapshotMembers) => (declared === undefined ? [] : originFindings(record, declared, opened));
+  const origin = (opened?: SnapshotMembers, archives?: readonly ArchivedFiles[]) =>
+    declared === undefined ? [] : originFindings(record, declared, opened, archives);
   // The node that sent the snapshot has an archive or is listed as missing, unless the record was changed.
   const hasFiles = (node: string) => record.files.some((file) => file.role === "files" && file.node === node);
   const unlisted = record.files.map(({ node }) => node).filter((node) => !hasFiles(node));
@@ -78,7 +79,11 @@ export async function verifyBackup(request: VerifyRequest): Promise<Verification
     const opened = await openBackup(request, snapshotFile);
     if ("cause" in opened) return { record, findings: [opened, ...recorded] };
     const { nodes, inventory, content, fetchedMs } = opened;
-    const findings = [...origin(readSnapshotMembers(snapshotFile)), ...recorded, ...opened.findings];
+    const findings = [
+      ...origin(readSnapshotMembers(snapshotFile), [...nodes.values()]),
+      ...recorded,
+      ...opened.findings,
+    ];
     if (programs === undefined) return { record, findings, content };
     const fetchSeconds = (fetchedMs - startMs) / 1000;
     const scratch = { record, snapshotFile, nodes, inventory, programs, fetchSeconds, onProgress };

@@ -102,7 +102,8 @@ function checkTokenKeys(node: string, files: ArchivedFiles): readonly Finding[] 
   return [fault("backup-key-mismatch", node, cause, { path: verifying.path, nextStep })];
 }
 
-function flaggedPairs(files: ArchivedFiles): ReadonlyMap<string, string> {
+/** Returns certificate path -> key path for the pairs in the API server's flags. */
+export function flaggedPairs(files: ArchivedFiles): ReadonlyMap<string, string> {
   const pairs = new Map<string, string>();
   for (const flags of pairFlags) {
     const [certificate, key] = flags.map((flag) => apiServerFile(files, flag));
@@ -112,7 +113,7 @@ function flaggedPairs(files: ArchivedFiles): ReadonlyMap<string, string> {
 }
 
 /** Returns certificate path -> key path, by the API server's flags and by the file names of kubeadm and kubespray. */
-function pairsIn(files: ArchivedFiles): ReadonlyMap<string, string> {
+export function pairsIn(files: ArchivedFiles): ReadonlyMap<string, string> {
   const named = [...files.keys()]
     .map((path) => [path, path.replace(/\.pem$/, "-key.pem").replace(/\.crt$/, ".key")] as const)
     .filter(([path, keyPath]) => keyPath !== path && files.has(keyPath));

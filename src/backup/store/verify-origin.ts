@@ -1,10 +1,13 @@
-// Checks that a backup comes from the declared cluster, with the rule that `restore` uses. No node is contacted.
+// Checks that a backup comes from the declared cluster, by its members and by the CAs in the stack's state. No node is contacted.
 
+import type { RecordedCas } from "../../certificates/observation";
 import { type Finding, fault, note } from "../../core/finding";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import type { MemberId } from "../../etcd/member-id";
-import { ownBackups } from "../plan/ownership";
+import { keyIdsByPath } from "../plan/ca-fingerprints";
+import { compareCas, findOtherCluster, ownBackups, possiblyOwnBackups } from "../plan/ownership";
 import type { PolicyRecord } from "../policy-record";
+import type { ArchivedFiles } from "./file-archive";
 import { membersOf, type SnapshotMembers } from "./snapshot-members";
 import { originOf } from "./snapshot-origin";
 
@@ -12,12 +15,82 @@ export interface DeclaredCluster {
   readonly etcd: EtcdDeclaration;
   /** The cluster ID that the last `up` recorded. */
   readonly recordedId: MemberId | undefined;
+  /** The CAs that the last `up` recorded. */
+  readonly recordedCas?: RecordedCas | undefined;
   /** All backups in the store, newest first. */
   readonly records: readonly PolicyRecord[];
 }
 
-/** `opened` is the member list in the snapshot itself, which may need the key. */
+/** Returns why the newest backup may be another cluster's: the store is known to have backups of two clusters. */
+export function sharedStoreProblem(records: readonly PolicyRecord[]): string | undefined {
+  const newest = records.find(({ identity }) => identity !== undefined);
+  const other = newest && findOtherCluster(newest, records);
+  return other && `backups ${newest.id} and ${other.id} are from different clusters`;
+}
+
+export const sharedStoreAdvice =
+  "name a backup by its ID from `quorate backup list`, and move the other cluster's backups to a store of their own";
+
+/** Warns if the store may belong to another cluster than the one in this backup. */
+export function sharedStoreWarnings(record: PolicyRecord, records: readonly PolicyRecord[]): readonly string[] {
+  if (record.identity === undefined) return [];
+  const possible = possiblyOwnBackups(record, records);
+  const other = records.find((backup) => backup.identity === undefined || !possible.includes(backup));
+  if (other === undefined) return [];
+  return [
+    `backups ${record.id} and ${other.id} may be from different clusters; check which is this cluster's with \`quorate backup verify --all\``,
+  ];
+}
+
+/** Returns no finding only if the backup is known to be this cluster's. `opened` and `archives` are its content, which may need the key. */
 export function originFindings(
+  record: PolicyRecord,
+  declared: DeclaredCluster,
+  opened?: SnapshotMembers,
+  archives?: readonly ArchivedFiles[],
+): readonly Finding[] {
+  const byMembers = memberFindings(record, declared, opened);
+  return byMembers.length > 0 ? byMembers : caFindings(record, declared, archives);
+}
+
+/** Two clusters can have the same member names and URLs, and therefore the same cluster ID. */
+function caFindings(
+  { id, identity }: PolicyRecord,
+  { recordedCas, records }: DeclaredCluster,
+  archives: readonly ArchivedFiles[] | undefined,
+): readonly Finding[] {
+  const unchecked = (reason: string, nextStep: string) => [
+    note("backup-cluster-unconfirmed", id, `ownership was not checked: ${reason}`, { nextStep }),
+  ];
+  if (recordedCas === undefined)
+    return unchecked(
+      "the stack's state records no CA",
+      "set quorate:certificates and run `quorate up`, which records the CAs of a kubeadm or kubespray cluster",
+    );
+  const files = archives?.flatMap((archive) => [...archive].filter(([path]) => path in recordedCas));
+  const match = compareCas({ ...identity?.etcdCaKeyIds, ...keyIdsByPath(files ?? []) }, recordedCas);
+  if (match === "same") return [];
+  // A CA may have been replaced since this backup.
+  const uid = identity?.kubeSystem?.uid;
+  const related = records.filter(
+    (other) => other.id > id && uid !== undefined && other.identity?.kubeSystem?.uid === uid,
+  );
+  if (related.some((other) => compareCas(other.identity?.etcdCaKeyIds, recordedCas) === "same")) return [];
+  const nextStep =
+    "check that no other control plane uses this store; if a CA was replaced on purpose, run `quorate up`, then `quorate backup create`";
+  if (match === "other") {
+    const cause = "the backup may be from another cluster: its CAs are not the ones that the last `up` recorded";
+    return [fault("backup-other-cluster", id, cause, { nextStep })];
+  }
+  return archives === undefined
+    ? unchecked(
+        "the backup's record lists no CA that can be compared",
+        "pass --identity to compare the CAs in its files",
+      )
+    : unchecked("the backup lacks some of the CAs that the last `up` recorded", nextStep);
+}
+
+function memberFindings(
   record: PolicyRecord,
   { etcd, recordedId, records }: DeclaredCluster,
   opened?: SnapshotMembers,
@@ -40,10 +113,5 @@ export function originFindings(
   if (record.clusterId === recordedId) return [];
   const declared = Object.keys({ ...etcd.members, ...etcd.retired });
   if (!record.files.some(({ node }) => declared.includes(node))) return [foreign("none of its nodes is declared")];
-  if (listed !== undefined) return [];
-  return [
-    note("backup-cluster-unconfirmed", record.id, "the backup's cluster was not checked: its record lists no members", {
-      nextStep: "pass --identity to check the members in the snapshot",
-    }),
-  ];
+  return [];
 }

@@ -6,6 +6,7 @@ import { openStore } from "../../backup/store/open-store";
 import { findScratchPrograms, type ScratchPrograms } from "../../backup/store/rehearse-restore-programs";
 import { listPolicyBackups, type PolicyBackups } from "../../backup/store/repository";
 import { type Verification, verifyBackup } from "../../backup/store/verify-backup";
+import { sharedStoreAdvice, sharedStoreProblem } from "../../backup/store/verify-origin";
 import { inputError } from "../../core/errors";
 import { fault, hasFault } from "../../core/finding";
 import { runResult } from "../../reports/run-result";
@@ -45,10 +46,14 @@ export async function verify(context: CommandContext, id: string | undefined, op
   const print = (text: string) => options.json === true || context.stdout.write(text);
   const nextStep = "do not rely on this backup; take a new backup with `quorate backup create`";
   const broken = unreadable.map((backup) => fault("backup-damaged", backup.id, backup.reason, { nextStep }));
-  const early = [...broken, ...(id === undefined || id === "latest" ? unfinishedFindings(backups) : [])];
+  const isNewest = id === undefined || id === "latest";
+  const shared = isNewest ? sharedStoreProblem(backups.records) : undefined;
+  const early = [...broken, ...(isNewest ? unfinishedFindings(backups) : [])];
+  if (shared !== undefined) early.push(fault("backup-other-cluster", "store", shared, { nextStep: sharedStoreAdvice }));
   if (early.length > 0) print(`${findingsText(early)}\n`);
   const { etcd } = site.controlPlane;
-  const declared = etcd && { etcd, recordedId: site.history().lastClusterId, records: backups.records };
+  const { lastClusterId: recordedId, lastAuthorities: recordedCas } = site.history();
+  const declared = etcd && { etcd, recordedId, recordedCas, records: backups.records };
   const results: Verification[] = [];
   for (const record of records) {
     const onProgress = (text: string) => context.stderr.isTTY && context.stderr.write(`${record.id}: ${text}\n`);
@@ -64,7 +69,10 @@ export async function verify(context: CommandContext, id: string | undefined, op
     print(journal.isGood ? `Journal: ${journal.summary}\n\n` : `${findingsText(journalFaults)}\n`);
   const findings = [...early, ...results.flatMap((result) => result.findings), ...journalFaults];
   const exitCode = hasFault(findings) ? exitCodes.findings : exitCodes.asWanted;
-  const verdict = journalFaults.length > 0 ? "The journal failed verification." : verdictOf(results, broken.length);
+  let verdict = journalFaults.length > 0 ? "The journal failed verification." : verdictOf(results, broken.length);
+  const isUnchecked = declared === undefined || findings.some(({ kind }) => kind === "backup-cluster-unconfirmed");
+  if (shared !== undefined) verdict = "Verification failed: the store has backups of more than one cluster.";
+  else if (isUnchecked && !hasFault(findings)) verdict += " Ownership was not checked.";
   print(`${verdict}\n`);
   if (options.json === true) {
     const seconds = (performance.now() - startMs) / 1000;

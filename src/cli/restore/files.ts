@@ -12,7 +12,13 @@ import {
   planFiles,
   restorablePaths,
 } from "../../backup/plan/restore-files";
-import { encryptionConfigIn, encryptionKeysIn, readArchive } from "../../backup/store/file-archive";
+import {
+  type ArchivedFiles,
+  encryptionConfigIn,
+  encryptionKeysIn,
+  readArchive,
+  withKeptFiles,
+} from "../../backup/store/file-archive";
 import { fetchBackupFile } from "../../backup/store/repository";
 import { listArchive } from "../../backup/store/restore-archive";
 import { keyIdOf, readCertificates } from "../../certificates/pem";
@@ -32,6 +38,8 @@ export interface NodeFiles extends FilePlan {
 
 export interface FileComparison {
   readonly nodes: readonly NodeFiles[];
+  /** Node -> what the backup's paths would hold after the files are written. */
+  readonly finalFiles: ReadonlyMap<string, ArchivedFiles>;
   /** The keys for encryption at rest in the backup and on the nodes. */
   readonly encryptionKeys: EncryptionKeys;
   /** The key IDs of the CAs in the backup. */
@@ -39,7 +47,13 @@ export interface FileComparison {
   readonly warnings: readonly string[];
 }
 
-export const noFiles: FileComparison = { nodes: [], encryptionKeys: [], authorities: [], warnings: [] };
+export const noFiles: FileComparison = {
+  nodes: [],
+  finalFiles: new Map(),
+  encryptionKeys: [],
+  authorities: [],
+  warnings: [],
+};
 
 /** @throws RecoveryError "blocked" if a node would keep another CA, or an encryption configuration that cannot read the backup. */
 export async function compareFiles(
@@ -66,6 +80,7 @@ export async function compareFiles(
   const unarchived = reachable.filter((_, index) => compared[index] === undefined);
   return {
     nodes: found.map(({ files }) => files),
+    finalFiles: new Map(found.map(({ files, finalFiles }) => [files.node, finalFiles])),
     encryptionKeys: found.flatMap(({ backupKeys, finalKeys }) => [...backupKeys, ...finalKeys]),
     authorities: [...new Set(found.flatMap(({ authorities }) => authorities))],
     warnings: [
@@ -101,16 +116,18 @@ async function compareNode(
   const step = deliverFilesStep(node, plan, inBackup, await compress(backupTar), archiveDirectory);
 
   const contents = await readArchive(backupTar);
+  const current = await readArchive(nodeTar);
   const config = encryptionConfigIn(contents);
   // The path may be a link, so the node's file is found by the content of the backup's.
   const keptPath = plan.kept.find((path) => config !== undefined && contents.get(path)?.equals(config.content));
-  const keptConfig = keptPath === undefined ? undefined : (await readArchive(nodeTar)).get(keptPath);
+  const keptConfig = keptPath === undefined ? undefined : current.get(keptPath);
   const final = config && keptConfig ? new Map([...contents, [config.path, keptConfig]]) : contents;
   const files: NodeFiles = { node, ...plan, step };
   const authorities = [...contents]
     .filter(([path]) => isCaCertificatePath(path))
     .flatMap(([, content]) => readCertificates(content.toString()).map(keyIdOf));
-  return { files, authorities, backupKeys: encryptionKeysIn(contents), finalKeys: encryptionKeysIn(final) };
+  const finalFiles = withKeptFiles(contents, current, plan.kept);
+  return { files, finalFiles, authorities, backupKeys: encryptionKeysIn(contents), finalKeys: encryptionKeysIn(final) };
 }
 
 /** Downloads the paths that exist on the node into `tarFile`. Changes nothing on the node. */

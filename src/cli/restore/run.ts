@@ -35,6 +35,7 @@ import { type CommandContext, confirm, locate, renderResult, requireConsent } fr
 import { checkWritable } from "../engine/run-log";
 import { resultOfError } from "../error-result";
 import { writeData } from "../screen";
+import { checkFinalCertificates } from "./certificates";
 import { costOfSnapshot, costOfSurvivor, highestStoredRevision, type RestoreCost, salvageAdvice } from "./cost";
 import { compareFiles, fileLines, noFiles } from "./files";
 import type { RestoreOptions } from "./options";
@@ -137,7 +138,7 @@ async function restoreFrom(opened: RestoreSession, source: RestoreData): Promise
     });
   }
   if (options.rollBack === true && !isUnderWay) requireCopy(session, cost);
-  const { blockers, stops } = checkBeforeFiles(input, plan, files.nodes);
+  const { blockers, stops } = checkBeforeFiles(input, plan, files.nodes, checkFinalCertificates(input, files));
   if (blockers.length > 0) return refused(session, blockers);
 
   const details = {

@@ -5,6 +5,7 @@ import type { PolicyRecord } from "../../backup/policy-record";
 import { openStore } from "../../backup/store/open-store";
 import { namedBackup, type PointRequest } from "../../backup/store/point-in-time";
 import { listPolicyBackups } from "../../backup/store/repository";
+import { sharedStoreWarnings } from "../../backup/store/verify-origin";
 import { blockedError, inputError, unsupportedError } from "../../core/errors";
 import type { KeySpace } from "../../etcd-data/key-space";
 import { openSnapshot, verifySnapshotHash } from "../../etcd-data/snapshot";
@@ -66,10 +67,11 @@ export function openPolicyStore({ context, options, site }: RestoreSession): Ope
   return { store: openStore(policyOf(site).store, context.env), identities: readIdentities(context, options) };
 }
 
-async function backupWithFiles(session: RestoreSession, id: string): Promise<NonNullable<SnapshotData["backup"]>> {
+async function backupWithFiles(session: RestoreSession, id: string) {
   const opened = openPolicyStore(session);
-  const record = namedBackup(opened.store, await listPolicyBackups(opened.store), id);
-  return { ...opened, record, isLatest: false };
+  const backups = await listPolicyBackups(opened.store);
+  const record = namedBackup(opened.store, backups, id);
+  return { ...opened, record, isLatest: false, warnings: sharedStoreWarnings(record, backups.records) };
 }
 
 async function openFile(session: RestoreSession, given: string): Promise<SnapshotData> {
@@ -86,7 +88,15 @@ async function openFile(session: RestoreSession, given: string): Promise<Snapsho
   }
   const files = backup === undefined ? "" : `, with the files of backup ${backup.record.id}`;
   const title = `the snapshot ${file} (revision ${keys.revision})${files}`;
-  return { kind: "snapshot", file, sha256, keys, title, key: `snapshot ${sha256}`, ...(backup && { backup }) };
+  return {
+    kind: "snapshot",
+    file,
+    sha256,
+    keys,
+    title,
+    key: `snapshot ${sha256}`,
+    ...(backup && { backup, warnings: backup.warnings }),
+  };
 }
 
 async function openBackup(session: RestoreSession, request: PointRequest): Promise<SnapshotData> {

@@ -7,7 +7,9 @@ import { expect } from "chai";
 import { openStore } from "../../../src/backup/store/open-store";
 import { listPolicyBackups } from "../../../src/backup/store/repository";
 import { verifyBackup } from "../../../src/backup/store/verify-backup";
+import { keyIdOf, readCertificates } from "../../../src/certificates/pem";
 import { readIdentities } from "../../../src/cli/backup/identity";
+import { declare } from "../../etcd/plan/builders";
 import { keyValue } from "../../etcd-data/key-spaces";
 import { coreEntry, encrypted, encryptionConfig, testKey } from "../../objects/stored-objects";
 import { Authority } from "../../real/lab/certificates";
@@ -38,12 +40,18 @@ describe("backup verify", () => {
   const storedFile = (id: string, name: string) => join(project.storeDirectory, "snapshots", id, name);
 
   /** Verifies the newest backup without running the stack's program. */
-  async function findings(hasKey = true): Promise<readonly string[]> {
+  async function findings(hasKey = true, recordedCa?: string[]): Promise<readonly string[]> {
     const store = openStore({ kind: "directory", path: project.storeDirectory }, {});
     const [record] = (await listPolicyBackups(store)).records;
     if (record === undefined) throw new Error("no backup");
     const identities = hasKey ? readIdentities({ cwd: "/", env: {} }, { identity: project.identityFile }) : [];
-    const result = await verifyBackup({ store, record, identities, onProgress: () => undefined });
+    const declared = recordedCa && {
+      etcd: declare(1),
+      recordedId: undefined,
+      recordedCas: { [`${pki}/ca.crt`]: recordedCa },
+      records: [record],
+    };
+    const result = await verifyBackup({ store, record, declared, identities, onProgress: () => undefined });
     return result.findings.map(({ severity, kind }) => `${severity} ${kind}`);
   }
 
@@ -51,6 +59,21 @@ describe("backup verify", () => {
     await project.store(1, snapshot, files);
     const without = await project.run("backup", "verify", "--stack", "prod");
     expectWording([expectExit(await project.backup("verify"), 0), expectExit(without, 0)]);
+  });
+
+  it("compares the CA in the backup's files with the recorded one", async () => {
+    await project.store(1, snapshot, files);
+    expect(await findings(true, readCertificates(authority.own.certificate).map(keyIdOf))).to.deep.equal([]);
+    expect(await findings(true, ["sha256:other"])).to.deep.equal(["fault backup-other-cluster"]);
+    expect(await findings(false, ["sha256:other"])).to.deep.equal(["note backup-cluster-unconfirmed"]);
+  });
+
+  it("needs an ID if the store has backups of two clusters", async () => {
+    const rest = { isKubernetes: true, etcdCas: [], members: [], removedMemberIds: [] };
+    const id = await project.store(1, snapshot, files, { identity: { ...rest, kubeSystem: { uid: "a" } } });
+    await project.store(2, snapshot, files, { identity: { ...rest, kubeSystem: { uid: "b" } } });
+    expectWording(expectExit(await project.backup("verify"), 2));
+    expectExit(await project.backup("verify", id), 0);
   });
 
   it("fails if the record no longer lists a node's archive", async () => {

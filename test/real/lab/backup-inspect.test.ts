@@ -34,6 +34,9 @@ describe("the backup of a real kubeadm node", function () {
     writeFileSync(join(project.folder, "key.txt"), identity);
     const store = { kind: "directory", path: join(project.folder, "store") };
     declare(project, { "quorate:backupPolicy": { store, recipients: [await identityToRecipient(identity)] } });
+    // `up` records the CAs that `backup verify` compares.
+    declare(project, { "quorate:certificates": {} });
+    expectExit(await project.up(), 0);
     await lab.kubectl("create namespace shop");
     await lab.kubectl("-n shop create secret generic db --from-literal=password=hunter2");
     await lab.kubectl("-n shop create configmap settings");

@@ -1,0 +1,121 @@
+// Checks the certificates that each node would have once the backup's files are written. Changes nothing.
+
+import { createPublicKey } from "node:crypto";
+import { getsFile } from "../../backup/plan/restore-preflight";
+import type { ArchivedFiles } from "../../backup/store/file-archive";
+import { flaggedPairs, pairsIn, privateKeyIn } from "../../backup/store/verify-certificates";
+import type { CertificateFault } from "../../certificates/fault";
+import { describeMemberFault } from "../../certificates/fault-text";
+import { factsOf, readCertificates } from "../../certificates/pem";
+import { describeCertificates } from "../../certificates/probe/certificates";
+import { checkKey, checkNames, checkValidity, isTrusted } from "../../certificates/rules";
+import type { Blocker, BlockerReason } from "../../control-plane/control-plane-plan";
+import { planCertificates } from "../../control-plane/plan/certificates";
+import type { PlannerInput } from "../../control-plane/plan/planner";
+import { resolveMember } from "../../etcd/settings";
+import { type NodeObservation, observedNode, seen, valueIn } from "../../nodes/observation";
+import type { FileComparison, NodeFiles } from "./files";
+
+/** Returns a blocker for each certificate that would be rejected and that the restore would not renew. */
+export function checkFinalCertificates(
+  input: PlannerInput,
+  { nodes, finalFiles }: Pick<FileComparison, "nodes" | "finalFiles">,
+): readonly Blocker[] {
+  const observations = input.observations.map((node) => withFiles(node, finalFiles.get(node.node)));
+  return nodes.flatMap((plan) => {
+    const files = finalFiles.get(plan.node);
+    if (files === undefined || !getsFile(nodes, plan.node, "certificate")) return [];
+    return checkNode({ ...input, observations }, plan, files);
+  });
+}
+
+function checkNode(
+  { controlPlane, observations, history }: PlannerInput,
+  { node, replaced }: NodeFiles,
+  files: ArchivedFiles,
+): readonly Blocker[] {
+  const observed = observedNode(observations, node);
+  const nowSeconds = valueIn(observed?.host)?.timeSeconds ?? Date.now() / 1000;
+  const steps = planCertificates(controlPlane, node, observations, history.lastAuthorities)?.steps ?? [];
+  const renewals = steps.flatMap((step) => (step.kind === "renewCertificates" ? step.certificates : []));
+  const current = (path: string) => valueIn(observed?.etcd)?.certificates.find((file) => file.path === path);
+  const chainAt = (path: string) => readCertificates(files.get(path)?.toString() ?? current(path)?.pem ?? "");
+  const keyPaths = pairsIn(files);
+
+  const absence = (path: string): CertificateFault | undefined => {
+    const state = files.has(path) ? "unreadable" : current(path)?.state;
+    return state === undefined || state === "readable" ? undefined : { kind: state };
+  };
+  const caFault = (path: string): CertificateFault | undefined => {
+    const faults = chainAt(path).map((ca) => checkValidity(factsOf(ca), nowSeconds));
+    if (faults.length > 0) return faults.includes(undefined) ? undefined : faults[0];
+    return steps.some(({ kind }) => kind === "copyAuthorities") ? undefined : absence(path);
+  };
+  const leafFault = (path: string, hosts: readonly string[], caPath?: string): CertificateFault | undefined => {
+    const renewal = renewals.find((renewed) => renewed.path === path);
+    if (renewal !== undefined) return checkNames(renewal.names, hosts);
+    const chain = chainAt(path);
+    const [certificate] = chain;
+    if (certificate === undefined) return absence(path);
+    const cas = caPath === undefined ? [] : chainAt(caPath);
+    if (cas.length > 0 && !isTrusted(chain, cas)) return { kind: "wrong-issuer" };
+    const facts = factsOf(certificate);
+    const keyPath = keyPaths.get(path);
+    const keyFault = keyPath === undefined ? undefined : checkKey(certificate, keyAt(files, keyPath));
+    return checkValidity(facts, nowSeconds) ?? keyFault ?? checkNames(facts.names, hosts);
+  };
+  const renew = controlPlane.certificates === undefined ? "set `quorate:certificates: {}` to renew it, " : "";
+  const blockers = (reason: BlockerReason, path: string, fault: CertificateFault | undefined): readonly Blocker[] => {
+    if (fault === undefined) return [];
+    const message = `node ${node}: with the backup's files, ${describeMemberFault(path, fault)}`;
+    const nextStep = `${renew}choose another backup, or put a valid certificate and key on ${node} and use --files missing`;
+    return [{ reason, where: node, message, nextStep }];
+  };
+
+  const member = controlPlane.etcd && resolveMember(controlPlane.etcd, node);
+  const caPath = member?.certificates.find(({ role }) => role === "ca")?.path;
+  const ofEtcd = member?.certificates.flatMap(({ role, path }) => {
+    const urls = { server: [member.clientUrl], peer: [member.peerUrl], ca: [], client: [] }[role];
+    const hosts = urls.map((url) => new URL(url).hostname);
+    return blockers("etcd-certificates", path, role === "ca" ? caFault(path) : leafFault(path, hosts, caPath));
+  });
+  // etcd is restored without the API server's certificates, so these are refused only if they would replace the node's own.
+  const isReplaced = (path: string) => replaced.some((other) => files.get(other) === files.get(path));
+  const ofApiServer = [...flaggedPairs(files)]
+    .filter((pair) => pair.some(isReplaced))
+    .flatMap(([path]) => blockers("certificates-not-signable", path, leafFault(path, [])));
+  return [...(ofEtcd ?? []), ...ofApiServer];
+}
+
+/** Returns the observation with the certificates that the probe would find in these files. */
+function withFiles(node: NodeObservation, files: ArchivedFiles | undefined): NodeObservation {
+  if (node.kind !== "observed" || files === undefined) return node;
+  const before = valueIn(node.certificates);
+  if (before === undefined) return node;
+  const after = describeCertificates({
+    certificates: [...files].map(([path, content]) => ({ path, pem: content.toString() })),
+    keys: [...files]
+      .filter(([, content]) => content.includes("PRIVATE KEY"))
+      .map(([path]) => keyAt(files, path))
+      .filter(({ publicKey }) => publicKey !== ""),
+    hasKeys: before.canSign,
+    kubeconfigs: [],
+  });
+  // The operator may have put a CA's key on the node for this restore.
+  const unchanged = before.authorities.filter(
+    ({ path, keyPath, fingerprints }) =>
+      !files.has(path) ||
+      (keyPath !== undefined &&
+        !files.has(keyPath) &&
+        after.authorities.some((ca) => ca.path === path && ca.fingerprints[0] === fingerprints[0])),
+  );
+  const written = after.authorities.filter(({ path }) => !unchanged.some((ca) => ca.path === path));
+  const certificates = [...after.certificates, ...before.certificates.filter(({ path }) => !files.has(path))];
+  return { ...node, certificates: seen({ ...after, authorities: [...unchanged, ...written], certificates }) };
+}
+
+function keyAt(files: ArchivedFiles, path: string) {
+  const key = privateKeyIn(files.get(path));
+  const pem = key && createPublicKey(key).export({ type: "spki", format: "pem" });
+  return { path, publicKey: pem?.toString() ?? "" };
+}

@@ -1,0 +1,80 @@
+// A restore checks the backup's certificates before it writes them.
+
+import { join } from "node:path";
+import { expect } from "chai";
+import { checkBeforeFiles } from "../../src/backup/plan/restore-preflight";
+import { withKeptFiles } from "../../src/backup/store/file-archive";
+import { checkFinalCertificates } from "../../src/cli/restore/certificates";
+import { controlPlaneSchema } from "../../src/control-plane/declaration";
+import { planOnce } from "../../src/control-plane/plan/planner";
+import { seen } from "../../src/nodes/observation";
+import { useDirectory } from "../backup/store/stored-backups";
+import { observed } from "../builders";
+import { declare } from "../etcd/plan/builders";
+import { Authority, type Certificate } from "../real/lab/certificates";
+
+type Files = Record<string, string>;
+
+describe("the certificates that a restore would write", () => {
+  const directory = useDirectory();
+  const ssl = "/etc/ssl/etcd/ssl";
+  const expired = { validFrom: new Date("2020-01-01"), validUntil: new Date("2021-01-01") };
+  const pair = (name: string, { certificate, key }: Certificate): Files => ({
+    [`${ssl}/${name}.pem`]: certificate,
+    [`${ssl}/${name}-key.pem`]: key,
+  });
+  const archive = (files: Files) => new Map(Object.entries(files).map(([path, text]) => [path, Buffer.from(text)]));
+  let ca: Authority;
+  let good: Files;
+  const issue = async (name: string, change = {}) =>
+    pair(name, await ca.issue({ commonName: name, alternativeNames: ["DNS:cp-0.lab"], ...change }));
+  beforeEach(async () => {
+    ca = await Authority.create(join(directory(), "ca"));
+    good = { ...pair("ca", ca.own), ...(await issue("member-cp-0")), ...(await issue("admin-cp-0")) };
+  });
+
+  function refusals(changed: Files, { renews = false, kept = {} as Files, replaced = [] as string[] } = {}): string {
+    const controlPlane = controlPlaneSchema.parse({
+      nodes: { "cp-0": { access: { kind: "local" } } },
+      etcd: declare(1, "systemd", { certificates: undefined }),
+      ...(renews && { certificates: {} }),
+    });
+    const node = observed("cp-0", [], { certificates: seen({ canSign: true, authorities: [], certificates: [] }) });
+    const host = node.host.kind === "seen" ? seen({ ...node.host.value, timeSeconds: Date.now() / 1000 }) : node.host;
+    const input = { controlPlane, observations: [{ ...node, host }], history: { lastRevision: 2, backups: [] } };
+    const files = withKeptFiles(archive({ ...good, ...changed }), archive(kept), Object.keys(kept));
+    const nodes = [{ node: "cp-0", missing: [`${ssl}/ca.pem`], replaced, kept: [], step: undefined }];
+    const rejected = checkFinalCertificates(input, { nodes, finalFiles: new Map([["cp-0", files]]) });
+    return checkBeforeFiles(input, planOnce(input), nodes, rejected)
+      .blockers.map(({ message }) => message)
+      .join("\n");
+  }
+
+  it("pass if they are valid", () => expect(refusals({})).to.equal(""));
+
+  it("are refused if expired, unless the restore renews them or the node keeps its own", async () => {
+    const old = await issue("member-cp-0", expired);
+    expect(refusals(old)).to.contain("expired");
+    expect(refusals(old, { renews: true })).to.equal("");
+    expect(refusals(old, { kept: good })).to.equal("");
+    expect(refusals({ ...old, [`${ssl}/ca-key.pem`]: "" }, { renews: true })).to.contain("expired");
+  });
+
+  it("are refused if they lack a name that no renewal adds", async () => {
+    const moved = await issue("member-cp-0", { ...expired, alternativeNames: ["DNS:old.lab"] });
+    expect(refusals(moved, { renews: true })).to.contain("cp-0.lab");
+  });
+
+  it("are refused with another key or CA, or if they are damaged", async () => {
+    expect(refusals({}, { kept: { [`${ssl}/member-cp-0-key.pem`]: ca.own.key } })).to.contain("not match");
+    expect(refusals(pair("ca", (await Authority.create(join(directory(), "other"))).own))).to.contain("not signed");
+    expect(refusals({ [`${ssl}/ca.pem`]: "" })).to.contain("readable");
+  });
+
+  it("do not replace an API server's certificate with an expired one", async () => {
+    const flags = `--tls-cert-file=${ssl}/api.pem --tls-private-key-file=${ssl}/api-key.pem`;
+    const files = { ...(await issue("api", expired)), "/etc/kube-apiserver.env": flags };
+    expect(refusals(files, { replaced: [`${ssl}/api.pem`] })).to.contain("expired");
+    expect(refusals(files)).to.equal("");
+  });
+});
