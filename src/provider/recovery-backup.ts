@@ -49,9 +49,10 @@ export async function previewBackup(source: BackupSource): Promise<string> {
   const opened = open(source);
   const { store, identities } = opened;
   const point = await pointOf(source, opened);
-  const record = namedBackup(store, await listPolicyBackups(store), point.kind === "backup" ? point.id : "latest");
-  if (point.kind === "time")
+  const backups = await listPolicyBackups(store);
+  if (point.kind === "time" && backups.records.length > 0)
     return `source: the state at ${zonedTimeText(point.atMs)} in ${store.location}; up checks that the store has it`;
+  const record = namedBackup(store, backups, point.kind === "backup" ? point.id : "latest");
   await requireKeyFor(record, identities);
   const journal = point.kind === "latest" ? ", and any newer writes in the journal" : "";
   const subject = suppliesSnapshot(source) ? "source" : "source of the certificates only";
