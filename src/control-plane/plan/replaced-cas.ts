@@ -25,7 +25,7 @@ export interface ReplacedCa {
   readonly evidence: string;
 }
 
-/** Returns the replaced CAs among those that one node would sign with. */
+/** Returns which of a node's signing CAs were replaced. */
 export function findReplacedCas(
   authorities: readonly ObservedCa[],
   controlPlane: ControlPlaneDeclaration,
