@@ -28,6 +28,10 @@ check_control_plane() {
       # guard: control-plane-down
       problem control-plane-down "$host is not listed as broken, but $(fact "$host" "$fault")" \
         "repair it, or generate the recovery with $host in --broken-control-plane"
+    elif [ "$PROGRESS" = new ] && [ "$RESTORES" = yes ] && has "$host" missing-api-file; then
+      # guard: api-file-missing
+      problem api-file-missing "the API server on $host could not start after the restore without $(values missing-api-file "$host")" \
+        "put these files back, or stop the kubelet on $host and generate the recovery with $host in --broken-control-plane"
     elif has "$host" endpoint && ! has "$host" endpoint-works && ! is_lost_endpoint "$(fact "$host" endpoint)"; then
       # guard: endpoint-down
       problem endpoint-down "the API server on $host works, but the cluster's endpoint $(fact "$host" endpoint) does not" \

@@ -117,7 +117,17 @@ inspect_peers() {
   done
 }
 
+# A running API server does not show that one of its certificates or keys is gone.
+inspect_api_files() {
+  [ -f "$MANIFESTS/kube-apiserver.yaml" ] || return 0
+  sed -n 's/^ *- --[a-z-]*=\(\/[^ ,]*\)$/\1/p' "$MANIFESTS/kube-apiserver.yaml" | while read -r file; do
+    # Only these directories are known to have the same path in the container.
+    case $file in "$ETCD_CERTS"/* | "$KUBE_CERTS"/*) [ -s "$file" ] || fact missing-api-file "$file" ;; esac
+  done
+}
+
 inspect_control_plane() {
+  inspect_api_files
   fact installation-fault "$(installation_fault)"
   fault=$(control_plane_fault)
   fact control-plane-fault "$fault"

@@ -111,6 +111,12 @@ export const refusedAssessments: readonly (Assessment & { readonly problems: rea
     problems: ["quorum-not-lost"],
   },
   {
+    when: "a surviving API server has lost its etcd certificate, and the restore would restart it",
+    outage: twoLost,
+    hosts: { cp1: leaderless(1, { "missing-api-file": "/etc/ssl/etcd/ssl/node-cp1.pem" }) },
+    problems: ["api-file-missing"],
+  },
+  {
     when: "a resumed restore finds a serving peer",
     outage: twoLost,
     files: started,

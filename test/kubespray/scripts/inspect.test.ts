@@ -109,6 +109,17 @@ describe("inspect.sh", () => {
     });
   });
 
+  it("reports the missing certificates of the API server, but no path that may exist only in its container", () => {
+    const flags = [
+      `etcd-cafile=${host.path("tls/ca")}`,
+      `etcd-certfile=${host.path("tls/node")}`,
+      "audit-log-path=/no/log",
+    ];
+    const manifest = flags.map((flag) => `    - --${flag}\n`).join("");
+    const files = { "tls/ca": "ca", "kube/manifests/kube-apiserver.yaml": manifest };
+    expect(inspect({ files, variables: { ETCD_CERTS: "~/tls" } })).to.include({ "missing-api-file": "~/tls/node" });
+  });
+
   it("reports the progress of this recovery, but not of an earlier one", () => {
     const files = { "kept/a1/restored": "", "data.quorate-a1-staged/member/wal/0": "" };
     expect(inspect({ files })).to.include.keys("staged", "restored");

@@ -23,7 +23,9 @@ export async function installControlPlane(hosts: readonly LabHost[]): Promise<vo
 
 /** Keeps a copy of etcd's installation, from which the playbooks install etcd on a blank host. */
 export async function mirrorEtcd(host: LabHost): Promise<void> {
-  await host.run("mkdir /opt/mirror && cp /etc/etcd.env /etc/systemd/system/etcd.service /opt/mirror");
+  await host.run(
+    "mkdir /opt/mirror && cp -r /etc/ssl/etcd/ssl /etc/etcd.env /etc/systemd/system/etcd.service /opt/mirror",
+  );
   await host.run("cd /usr/local && tar -c bin/etcd* | gzip -1 > /opt/mirror/etcd.tar.gz");
 }
 
