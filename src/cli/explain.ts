@@ -59,7 +59,10 @@ function explain(asked: string | undefined): string {
   const found = Object.hasOwn(all, code) ? all[code] : undefined;
   if (found === undefined) {
     const similar = Object.keys(all).filter((name) => code !== "" && name.includes(code));
-    const hint = similar.length > 0 ? `did you mean ${similar.join(", ")}?` : "run `quorate explain` to list all codes";
+    const hint =
+      similar.length > 0
+        ? `did you mean ${similar.join(", ")}?`
+        : "run `quorate explain` to list all codes; the problems that recover.sh finds are explained in its preflight.txt";
     throw inputError(`unknown code "${asked}"`, { hint });
   }
   const { meaning, cause, act, avoid } = found;

@@ -128,7 +128,7 @@ export const violationCodes = {
   },
   "replacement-name": {
     meaning: "The specified host replacement is invalid.",
-    cause: "The old host is not in the inventory, or the new name is already in use.",
+    cause: "The old host is not in the inventory, or the new name or address is already in use.",
     act: "Correct the replacement as described in the message.",
   },
   "unknown-host": {

@@ -3,6 +3,7 @@
 import { editDistance } from "../../core/edit-distance";
 import { note } from "../../core/finding";
 import type { Site } from "../inventory";
+import { EffectiveVariables } from "../read/effective-variables";
 import type { EtcdFacts, HostFacts, HostReplacement, RecoveryRequest, Violation } from "../recovery";
 
 /** A component of a host (etcd or the control plane) that can fail independently. */
@@ -209,7 +210,28 @@ function replacementViolations(site: Site, replacements: readonly HostReplacemen
     if (!/^[0-9A-Fa-f:.]+$/.test(address)) {
       refuse(`--replace: '${address}' is not an IP address`, `use --replace ${oldHost}=${newHost}:ADDRESS`);
     }
+    const owner = ownerOfAddress(site, replacements, oldHost, address);
+    if (owner !== undefined) {
+      refuse(`--replace: ${address} is the address of ${owner}`, `specify the address of the new machine ${newHost}`);
+    }
     taken.add(newHost);
   }
   return violations;
+}
+
+/** Returns the other host that has a replacement's address. The recovery would reset that host. */
+function ownerOfAddress(
+  site: Site,
+  replacements: readonly HostReplacement[],
+  replaced: string,
+  address: string,
+): string | undefined {
+  const variables = new EffectiveVariables(site);
+  const keys = ["ansible_host", "ip", "access_ip", "ip6", "access_ip6"];
+  const hasAddress = (host: string): boolean =>
+    host === address || keys.some((key) => variables.text(host, key) === address);
+  return (
+    site.inventory.hosts.find(({ name }) => name !== replaced && hasAddress(name))?.name ??
+    replacements.find((other) => other.oldHost !== replaced && other.address === address)?.newHost
+  );
 }

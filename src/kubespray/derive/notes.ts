@@ -13,7 +13,7 @@ export function recoveryNotes(
   derived: DerivedInventory,
 ): readonly Finding[] {
   const { traits, request } = situation;
-  const notes = [...situation.notes, ...derived.names.notes];
+  const notes = [...dataLossNotes(situation), ...situation.notes, ...derived.names.notes];
   const { before, after } = derived.names;
   const renamed = situation.etcdHosts.filter((host) => after.has(host) && after.get(host) !== before.get(host));
   const colliding = renamed.filter((host) => isPositionalName(before.get(host) ?? "", derived.etcd.length));
@@ -50,7 +50,7 @@ export function recoveryNotes(
       );
     }
   }
-  if (request.flavor === "taco" || !situation.hasQuorum) {
+  if (request.flavor === "taco") {
     notes.push(
       note(
         "chmod-not-needed",
@@ -70,6 +70,17 @@ export function recoveryNotes(
     );
   }
   return notes;
+}
+
+function dataLossNotes({ hasQuorum, request: { source }, etcdHosts, brokenEtcd }: Situation): readonly Finding[] {
+  if (hasQuorum || source.kind !== "snapshot") return [];
+  const survivor = etcdHosts.find((host) => !brokenEtcd.includes(host));
+  const instead =
+    survivor === undefined
+      ? ""
+      : ` ${survivor} is not broken and may have them: to keep them, use --source-survivor instead.`;
+  const text = `etcd is restored from ${source.path}, so all writes since that snapshot are lost.${instead}`;
+  return [note("snapshot-loses-writes", "etcd", text)];
 }
 
 /** Returns the edits that make the site's own inventory describe the recovered cluster. */

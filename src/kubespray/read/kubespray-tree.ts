@@ -7,7 +7,7 @@ import { inputError } from "../../core/errors";
 import { readUserText } from "../../core/user-file";
 import { parseVersion } from "../../core/version";
 import type { AnsibleBound, Flavor, KubesprayTree } from "../recovery";
-import { parseKubesprayVersion } from "./kubespray-version";
+import { parseKubesprayVersion, tagOf } from "./kubespray-version";
 
 /** Possible paths of the recovery playbook. The first is the usual one. */
 export const playbookNames: Readonly<Record<Flavor, readonly [string, ...string[]]>> = {
@@ -17,7 +17,7 @@ export const playbookNames: Readonly<Record<Flavor, readonly [string, ...string[
 
 /**
  * Detects a checkout's playbook and version. An explicit version overrides the detected version.
- * @throws RecoveryError "input" if the directory has no recovery playbook, or its version cannot be determined.
+ * @throws RecoveryError "input" if the directory has no recovery playbook, or its version is unknown or far from the given one.
  */
 export function readKubesprayTree(directory: string, flavor: Flavor, given: KubesprayTree | undefined): KubesprayTree {
   const playbook = playbookNames[flavor].find((name) => existsSync(join(directory, name)));
@@ -27,6 +27,7 @@ export function readKubesprayTree(directory: string, flavor: Flavor, given: Kube
     });
   }
   const root = flavor === "taco" && existsSync(join(directory, "kubespray")) ? join(directory, "kubespray") : directory;
+  if (given !== undefined && flavor === "kubespray") refuseOtherRelease(root, given);
   const version = given ?? describedVersion(root) ?? collectionVersion(root);
   if (version === undefined) {
     throw inputError(`could not determine the kubespray version in ${root}`, {
@@ -34,6 +35,15 @@ export function readKubesprayTree(directory: string, flavor: Flavor, given: Kube
     });
   }
   return { ...version, playbook, directory: resolve(directory), ansibleBound: statedAnsibleBound(root) };
+}
+
+/** galaxy.yml can be one release off, and a fork may have its own numbers. */
+function refuseOtherRelease(root: string, given: KubesprayTree): void {
+  const stated = collectionVersion(root);
+  if (stated?.major !== given.major || Math.abs(stated.minor - given.minor) <= 1) return;
+  throw inputError(`${root} is kubespray ${tagOf(stated)}, but ${tagOf(given)} was specified`, {
+    hint: "use the checkout of the release that deployed the cluster, and leave out the version",
+  });
 }
 
 /** The playbook that checks the Ansible version in kubespray v2.22 and later. */

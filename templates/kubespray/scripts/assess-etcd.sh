@@ -140,6 +140,9 @@ check_restore() {
     check_repeated_restore
   elif [ -n "$SNAPSHOT" ]; then
     restore_from=snapshot
+    for host in $(having has-data "$everywhere"); do
+      echo "not checked: whether $host has newer data than the snapshot; its data is moved aside"
+    done
   else
     restore_from=member
     check_source_survivor

@@ -105,6 +105,12 @@ check_machines() {
     problem address-differs "$host does not have its inventory address, $(fact "$host" foreign-address)" \
       "give the machine that address, or correct ip and ansible_host in the inventory"
   done
+  # A host's last address is its own. The one before may be an ssh gateway's.
+  for address in $(for host in $seen; do fact "$host" address | tail -n 1; done | awk 'seen[$0]++ == 1'); do
+    # guard: address-shared
+    problem address-shared "several etcd or control-plane hosts have the address $address, so they may be one machine" \
+      "correct --replace, or ip and ansible_host in the inventory"
+  done
 }
 
 # need_space HOST kept|data KILOBYTES

@@ -58,6 +58,12 @@ export const refusedAssessments: readonly (Assessment & { readonly problems: rea
     problems: ["survivor-down", "etcd-not-broken", "control-plane-not-broken", "control-plane-down"],
   },
   {
+    when: "a new host has the address of the survivor",
+    outage: twoLost,
+    hosts: { cp3: blank(1) },
+    problems: ["address-shared"],
+  },
+  {
     when: "only its peers see that the broken member serves",
     hosts: { cp1: serving(1, { member: memberList("serves", "serves", "serves") }) },
     problems: ["etcd-not-broken"],
