@@ -65,6 +65,14 @@ describe("recover.sh", () => {
     expect(calls).to.deep.equal([]);
   });
 
+  it("says how to resume after ^C, and runs no later playbook", async () => {
+    const { code, error, calls } = await recover("only-etcd1-broken", {
+      whilePreparing: "echo noon >out/started; kill -INT $PPID",
+    });
+    expect([code, calls.length]).to.deep.equal([130, 1]);
+    expect(error).to.contain("recover.sh again to resume it");
+  });
+
   for (const failing of ["--limit", "verify.yml"]) {
     it(`resumes from the preparation when ${failing === "--limit" ? "the playbook" : "the check"} failed`, async () => {
       const failed = await recover("only-etcd1-broken", {

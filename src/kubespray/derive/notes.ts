@@ -112,6 +112,9 @@ export function followUpWork(situation: Situation, derived: DerivedInventory): r
       "Update the replaced addresses in any load balancer, and in the etcd endpoints of the ConfigMap kubeadm-config.",
     );
   }
+  const rebuilt = situation.brokenControlPlane.map((host) => situation.renamed.get(host) ?? host);
+  if (rebuilt.length > 0)
+    work.push(`Add the Node labels and taints of ${rebuilt.join(", ")} that the inventory does not set.`);
   if (!situation.hasQuorum)
     work.push(
       "Restart your own controllers and operators, because their caches may hold data from before the restore.",

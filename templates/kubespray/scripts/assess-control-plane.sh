@@ -31,7 +31,7 @@ check_control_plane() {
     elif [ "$PROGRESS" = new ] && [ "$RESTORES" = yes ] && has "$host" missing-api-file; then
       # guard: api-file-missing
       problem api-file-missing "the API server on $host could not start after the restore without $(values missing-api-file "$host")" \
-        "put these files back, or stop the kubelet on $host and generate the recovery with $host in --broken-control-plane"
+        "copy these files from a backup or another host that has them, or stop the kubelet on $host and generate the recovery with $host in --broken-control-plane"
     elif has "$host" endpoint && ! has "$host" endpoint-works && ! is_lost_endpoint "$(fact "$host" endpoint)"; then
       # guard: endpoint-down
       problem endpoint-down "the API server on $host works, but the cluster's endpoint $(fact "$host" endpoint) does not" \

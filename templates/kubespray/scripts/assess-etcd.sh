@@ -30,15 +30,30 @@ host_of_member() {
   done
 }
 
+report_down_survivor() {
+  state="does not serve (the unit is $(fact "$1" etcd-unit))"
+  if has "$1" member-id && ! has "$1" has-leader; then
+    state="runs without quorum"
+    advice="leave it running, because it may have the newest data; bring the other members back, or $regenerate"
+  elif ! has "$1" has-data; then
+    state="has no data"
+    advice="do not start it; mount its data directory, or $regenerate"
+  elif [ "$(fact "$1" etcd-unit)" = inactive ]; then
+    advice="start etcd on $1, or $regenerate"
+  else
+    advice="find the cause with quorate doctor --inventory, or $regenerate"
+  fi
+  # guard: survivor-down
+  problem survivor-down "$1 is not listed as broken, but its etcd member $state" "$advice"
+}
+
 check_survivors() {
   for host in $(having inspected "$1"); do
     if has "$host" alarm; then
       # guard: etcd-alarm
       problem etcd-alarm "etcd on $host reports the alarm $(fact "$host" alarm)" "resolve it first; quorate doctor --inventory shows how"
     elif ! has "$host" serves; then
-      # guard: survivor-down
-      problem survivor-down "$host is not listed as broken, but its etcd member does not serve (the unit is $(fact "$host" etcd-unit))" \
-        "start etcd on $host, or $regenerate"
+      report_down_survivor "$host"
     fi
   done
   if [ "$(count "$(values cluster-id "$1")")" -gt 1 ]; then

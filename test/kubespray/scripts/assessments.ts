@@ -64,6 +64,11 @@ export const refusedAssessments: readonly (Assessment & { readonly problems: rea
     problems: ["address-shared"],
   },
   {
+    when: "a second member has lost its data, so that the last one has no quorum",
+    hosts: { cp1: leaderless(1), cp2: stopped(2, { "has-data": "" }) },
+    problems: ["survivor-down", "survivor-down"],
+  },
+  {
     when: "only its peers see that the broken member serves",
     hosts: { cp1: serving(1, { member: memberList("serves", "serves", "serves") }) },
     problems: ["etcd-not-broken"],

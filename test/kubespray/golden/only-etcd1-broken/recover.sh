@@ -202,6 +202,8 @@ print_result() {
     print_report "Live checks after the recovery" verify.txt
     printf '\n%s\n' "The recovery finished. Left for you:"
     printf '  - %s\n' 'In hosts.ini, set etcd_member_name=cp1 for cp1.'
+    printf '  - %s\n' 'Add the Node labels and taints of cp1 that the inventory does not set.'
+    [ ! -d "$here/preserved" ] || echo "$here/preserved has the cluster's keys. Delete it when you no longer need it."
   elif [ "$only_preflight" = no ] && [ -e "$here/started" ]; then
     printf '\n%s\n' "The recovery did not finish. Fix the error above, then run $here/recover.sh again to resume it." >&2
   fi
@@ -213,6 +215,8 @@ on_exit() {
   [ "$has_played" = no ] || print_result
 }
 trap on_exit EXIT
+# dash skips the EXIT trap when a signal ends it. With a watcher that is wanted, because the watcher must outlive this script.
+[ -n "$watcher" ] || trap 'exit 130' INT
 
 # Ansible inherits the lock, so a playbook that outlives this script keeps a second run out. macOS has no flock, but Ansible needs Python.
 take_lock() {

@@ -205,7 +205,9 @@ print_result() {
     printf '  - %s\n' 'In hosts.ini, set etcd_member_name=taco-m2 for taco-m2.'
     printf '  - %s\n' 'In hosts.ini, set etcd_member_name=taco-m3 for taco-m3.'
     printf '  - %s\n' 'In hosts.ini, set etcd_member_name=taco-w2 for taco-w2.'
+    printf '  - %s\n' 'Add the Node labels and taints of taco-m1, taco-m2, taco-m3 that the inventory does not set.'
     printf '  - %s\n' 'Restart your own controllers and operators, because their caches may hold data from before the restore.'
+    [ ! -d "$here/preserved" ] || echo "$here/preserved has the cluster's keys. Delete it when you no longer need it."
   elif [ "$only_preflight" = no ] && [ -e "$here/started" ]; then
     printf '\n%s\n' "The recovery did not finish. Fix the error above, then run $here/recover.sh again to resume it." >&2
   fi
@@ -217,6 +219,8 @@ on_exit() {
   [ "$has_played" = no ] || print_result
 }
 trap on_exit EXIT
+# dash skips the EXIT trap when a signal ends it. With a watcher that is wanted, because the watcher must outlive this script.
+[ -n "$watcher" ] || trap 'exit 130' INT
 
 # Ansible inherits the lock, so a playbook that outlives this script keeps a second run out. macOS has no flock, but Ansible needs Python.
 take_lock() {
