@@ -112,6 +112,8 @@ for (const { name: etcdVersion } of chooseCases("quorate restore", versions, () 
       let wantedMs: number;
       try {
         await backUp();
+        // The stream may take a backup of its own when it starts, and that one must not have the write.
+        await reaches(Date.now() + 1000);
         await put("wanted");
         await reaches(Date.now() + 1000);
         wantedMs = Date.now();
