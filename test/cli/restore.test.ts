@@ -55,6 +55,22 @@ describe("quorate restore on simulated nodes", function () {
     expect(await site.project.succeed("history", "-s", "prod")).to.match(/ restore .*regained quorum/);
     expect(config()).to.equal(declared);
   });
+
+  it("restores a stack whose acceptance checks have the command provider of an earlier release", async () => {
+    const checks =
+      'new (require("../src/resources").AcceptanceChecks)("after", { triggers: [], checks: [{ name: "ok", command: "true" }] });';
+    fs.appendFileSync(path.join(site.project.folder, "stacks/index.ts"), checks);
+    expectExit(await site.project.up(), 0);
+    const file = path.join(site.project.folder, "state/.pulumi/stacks/quorate/prod.json");
+    const { version } = require("@pulumi/command/package.json");
+    const state = fs.readFileSync(file, "utf8").replaceAll(`default_${version.replaceAll(".", "_")}`, "default_4_5_0");
+    expect(state).to.contain("default_4_5_0");
+    fs.writeFileSync(file, state.replaceAll(`"${version}"`, '"4.5.0"'));
+    for (const node of ["cp-0", "cp-2"])
+      await site.inject({ kind: "member-fault", node, fault: { kind: "etcd-data-damaged", node } });
+    expect(expectExit(await restore("--survivor", "cp-1", "--yes"), 0)).to.contain("regained quorum");
+    expectExit(await site.project.up(), 0);
+  });
 });
 
 describe("the advice to repeat a restore", () => {
