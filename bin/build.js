@@ -22,9 +22,11 @@
 //   build.js --remember NAME [ARG...]   runs dist/NAME with these arguments and saves its V8 code cache
 
 const { spawnSync } = require("node:child_process");
+const { once } = require("node:events");
 const fs = require("node:fs");
 const Module = require("node:module");
 const path = require("node:path");
+const { isMainThread, Worker, workerData } = require("node:worker_threads");
 const esbuild = require("esbuild");
 const lockfile = require("proper-lockfile");
 const { isBuilt, load, stamp, stateOfSources, writeStamp } = require("./compiled.js");
@@ -162,19 +164,25 @@ function saveCodeCache(name, args) {
   });
 }
 
+/**
+ * Builds in a thread, because a timer on this one keeps the lock fresh. Parts of the build block their thread for many seconds, and
+ * another build would then take over the lock as stale.
+ */
 async function buildWithLock(option) {
   fs.mkdirSync(dist, { recursive: true });
   const retries = { retries: 300, minTimeout: 200, maxTimeout: 200 };
   const release = await lockfile.lock(dist, { lockfilePath: path.join(dist, ".lock"), retries });
   try {
-    if (option !== "--if-changed" || !isBuilt()) await build(option === "--package");
+    if (option !== "--if-changed" || !isBuilt())
+      await once(new Worker(__filename, { workerData: { forPackage: option === "--package" } }), "exit");
   } finally {
     await release();
   }
 }
 
 const [option, name, ...args] = process.argv.slice(2);
-if (option === "--remember") saveCodeCache(name, args);
+if (!isMainThread) void build(workerData.forPackage);
+else if (option === "--remember") saveCodeCache(name, args);
 else
   buildWithLock(option).catch((error) => {
     // esbuild has already printed compile errors, with their locations.
