@@ -1,166 +1,164 @@
-// Runs test tiers (`npm test`, `npm run test:lab`, ...) and prints the totals on the last line.
-//
-//   run.ts TIER...            run the tiers in order
-//   run.ts --changed [BASE]   run the fast and long tiers, plus the tests that test/changes.ts selects for the changes since BASE
-//   --whole                   run every case of every matrix, instead of one of each kind
-//   --within MINUTES          after this time, start only the fast tier; the commit hash determines the order of the other files.
-//                             A test that would have to build a kubeadm lab beyond this time is skipped.
-//
-// QUORATE_TEST_TOTALS=FILE adds up several runs: the totals in that file count too, and the sum is written back.
+// Runs the tests (`npm test`, `npm run test:lab`, ...), and prints the totals on the last line.
 
 import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { createHash } from "node:crypto";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { createPrng } from "../src/core/prng";
-import { changedFiles, filesFor } from "./changes";
-import { testSeed } from "./matrix";
-import { describeFailures, describeFailuresInFull, lastLine, type RunTotals } from "./reporter";
-import { type MochaEnd, runMocha, Stopped } from "./run-mocha";
-import { fastTierBudgetSeconds, filesOf, specOf, type Tier, tierOf, tiers } from "./tiers";
-import { setTimeLimit } from "./time-limit";
+import { parseArgs } from "node:util";
+import { core } from "./core-list";
+import { filesFor } from "./runner/changes";
+import { saveDurations, secondsOf } from "./runner/durations";
+import { changedFiles, currentCommit, recentChanges, workTreeName } from "./runner/git";
+import { print, runMain, UsageError } from "./runner/main";
+import { type FileResult, ResultStore } from "./runner/result-store";
+import { hasFailure } from "./runner/results";
+import { runCoreEntry, runFiles } from "./runner/run-files";
+import { cacheHome } from "./runner/run-mocha";
+import { inBatches, withinLimit } from "./runner/schedule";
+import { summarize } from "./runner/summary";
+import { minutesLeft, setTimeLimit } from "./runner/time-limit";
+import { allFiles, fastTierBudgetSeconds, filesOf, specOf, tierOf, tiers } from "./tiers";
 
 const root = resolve(__dirname, "..");
+const recentCommits = 30;
 
-interface TierRun {
-  readonly tier: Tier;
-  /** Paths relative to test/. */
-  readonly files: readonly string[];
+const usage = `usage: test/run.ts (all | core | ${tiers.map(({ name }) => name).join(" | ")})... [test/PATH...] [OPTION...]
+       test/run.ts --changed [BASE]
+
+  test/PATH          run only the files whose path starts like this
+  --changed [BASE]   run the fast and long tiers, and the real tests that the changes since BASE affect
+  --whole            run every case of every matrix, instead of one of each kind
+  --within MINUTES   run what fits: the tests of the last ${recentCommits} commits' changes, then a sample
+  --resume           keep the results, and skip the files that have one for this commit
+  --retry            with kept results: run the files with a failed or skipped test again
+  --summary          with kept results: print them, and run nothing
+  --save-durations   record how long the files took, in test/durations.json`;
+
+function parse(args: readonly string[]) {
+  const flag = { type: "boolean" } as const;
+  const flags = {
+    changed: flag,
+    whole: flag,
+    resume: flag,
+    retry: flag,
+    summary: flag,
+    "save-durations": flag,
+    help: flag,
+  };
+  const { values, positionals } = parseArgs({
+    args,
+    allowPositionals: true,
+    options: { ...flags, within: { type: "string" } },
+  });
+  if (values.within !== undefined && !(Number(values.within) >= 0 && Number(values.within) < 10_000))
+    throw new UsageError(`invalid --within '${values.within}': must be a number of minutes`);
+  return { ...values, words: positionals };
 }
 
-interface TierEnd {
-  readonly tier: Tier;
-  readonly ends: readonly MochaEnd[];
-  readonly seconds: number;
-  /** The number of files that did not start before the time limit. */
-  readonly leftOut: number;
-}
+type Options = ReturnType<typeof parse>;
 
-function fail(problem: string): never {
-  process.stderr.write(`error: ${problem}\n`);
-  process.exit(2);
-}
-
-function chooseRuns(words: readonly string[]): readonly TierRun[] {
-  if (words[0] !== "--changed") {
-    const unknown = words.find((word) => !tiers.some(({ name }) => name === word));
-    if (unknown !== undefined || words.length === 0)
-      fail(`unknown test tier '${unknown ?? ""}': must be one of ${tiers.map(({ name }) => name).join(", ")}`);
-    return tiers.filter(({ name }) => words.includes(name)).map((tier) => ({ tier, files: filesOf(tier.name) }));
+function select({ changed, words }: Options) {
+  if (changed) {
+    const affected = filesFor(changedFiles(root, words[0]));
+    return { entries: [], files: [...new Set([...filesOf("fast"), ...filesOf("long"), ...affected])] };
   }
-  const changed = changedOrFail(words[1]);
-  process.stdout.write(
-    `changed files: ${changed.length}; running the fast and long tiers and the affected real tests\n`,
-  );
-  const files = filesFor(changed);
-  const chosen = [...new Set([...filesOf("fast"), ...filesOf("long"), ...files])];
-  return tiers
-    .map((tier) => ({ tier, files: chosen.filter((file) => tierOf(file) === tier.name) }))
-    .filter((run) => run.files.length > 0);
+  const paths = words.filter((word) => !["all", "core", ...tiers.map(({ name }) => name)].includes(word));
+  const isWanted = (file: string) => paths.length === 0 || paths.some((path) => specOf(file).startsWith(path));
+  const entries = words.includes("core") ? core.filter(({ file }) => isWanted(file)) : [];
+  const files = allFiles().filter((file) => (words.includes("all") || words.includes(tierOf(file))) && isWanted(file));
+  const specs = [...entries.map(({ file }) => file), ...files].map(specOf);
+  const unknown = paths.find((path) => !specs.some((spec) => spec.startsWith(path)));
+  if (unknown !== undefined || words.length === 0)
+    throw new UsageError(`no test of the selected tiers matches '${unknown ?? ""}'\n${usage}`);
+  return { entries, files };
 }
 
-function changedOrFail(base: string | undefined): readonly string[] {
-  try {
-    return changedFiles(root, base);
-  } catch (error) {
-    return fail(`could not list the changed files: ${error instanceof Error ? error.message : String(error)}`);
-  }
+/** Results are reused only for the same sources and the same settings. */
+function keptResultsDirectory({ whole }: Options): string {
+  const variables = Object.entries(process.env).filter(([name]) => name.startsWith("QUORATE_TEST_"));
+  const settings = createHash("sha256").update(JSON.stringify([whole, process.version, variables.sort()]));
+  return join(cacheHome, "quorate/test-results", `${workTreeName(root)}-${settings.digest("hex").slice(0, 6)}`);
 }
 
-/** Runs the fast tier in one batch. Interleaves the other tiers in batches of `jobs` files, so that the time limit can apply between batches. */
-function inTurns(runs: readonly TierRun[]): readonly TierRun[] {
-  const drawn = runs
-    .filter(({ tier }) => tier.name !== "fast")
-    .map(({ tier, files }) => ({ tier, files: createPrng(`${testSeed} ${tier.name}`).shuffle(files) }));
-  const longest = Math.max(0, ...drawn.map(({ files }) => files.length));
-  const turns = Array.from({ length: longest }, (_, turn) =>
-    drawn
-      .map(({ tier, files }) => ({ tier, files: files.slice(turn * tier.jobs, (turn + 1) * tier.jobs) }))
-      .filter(({ files }) => files.length > 0),
-  );
-  return [...runs.filter(({ tier }) => tier.name === "fast"), ...turns.flat()];
-}
-
-async function runAll(runs: readonly TierRun[], isWhole: boolean, untilMs = Infinity): Promise<readonly TierEnd[]> {
-  const byTier = new Map<Tier, TierEnd>();
-  for (const { tier, files } of runs) {
-    const { ends, seconds, leftOut } = byTier.get(tier) ?? { ends: [], seconds: 0, leftOut: 0 };
-    const startMs = Date.now();
-    if (startMs > untilMs && tier.name !== "fast") {
-      byTier.set(tier, { tier, ends, seconds, leftOut: leftOut + files.length });
-      continue;
-    }
-    const what = files.length === 1 ? files[0] : `${files.length} files`;
-    process.stdout.write(`\n== ${tier.name}: ${what}; needs ${tier.needs}\n`);
-    const mayBeEmpty = files.length === 1;
-    const end = await runMocha({ name: tier.name, files: files.map(specOf), jobs: tier.jobs, isWhole, mayBeEmpty });
-    const took = (Date.now() - startMs) / 1000;
-    process.stdout.write(`== ${tier.name} took ${took.toFixed(0)} s\n`);
-    if (tier.name === "fast" && took > fastTierBudgetSeconds)
-      process.stdout.write(
-        `== over the budget of ${fastTierBudgetSeconds} s: run the slowest files in process, or list them in longFiles (test/tiers.ts)\n`,
-      );
-    byTier.set(tier, { tier, ends: [...ends, end], seconds: seconds + took, leftOut });
-  }
-  return [...byTier.values()];
-}
-
-function sum(ends: readonly MochaEnd[]): RunTotals {
-  const add = (key: "passed" | "failed" | "skipped") => ends.reduce((all, { totals }) => all + totals[key], 0);
+/** Returns what has no result yet. A file that the core ran whole has one. */
+function remaining({ entries, files }: ReturnType<typeof select>, results: readonly FileResult[]) {
+  const whole = results.filter((result) => core.find(({ name }) => name === result.core)?.only === undefined);
   return {
-    passed: add("passed"),
-    failed: add("failed"),
-    skipped: add("skipped"),
-    failures: ends.flatMap(({ totals }) => totals.failures),
+    entries: entries.filter(({ name }) => !results.some((result) => result.core === name)),
+    files: files.filter((file) => !whole.some((result) => result.file === file)),
   };
 }
 
-const describeTier = ({ tier, ends, seconds, leftOut }: TierEnd): string => {
-  const late = leftOut === 0 ? "" : `; no time for ${leftOut} more files`;
-  return `  ${seconds.toFixed(0).padStart(5)} s  ${tier.name.padEnd(8)} ${lastLine(sum(ends))}${late}`;
-};
+/** The fast tier has fixed seeds. The other tiers vary with the commit. */
+const varyingSeed = process.env.QUORATE_TEST_SEED ?? currentCommit(root) ?? "no commit";
 
-/** Extracts `--within MINUTES` from the arguments. */
-function takeLimit(words: readonly string[]): { readonly rest: readonly string[]; readonly limitMs?: number } {
-  const at = words.indexOf("--within");
-  if (at < 0) return { rest: words };
-  const minutes = Number(words[at + 1]);
-  if (!(minutes > 0)) fail(`invalid --within '${words[at + 1] ?? ""}': must be a positive number of minutes`);
-  return { rest: words.filter((_, index) => index !== at && index !== at + 1), limitMs: minutes * 60_000 };
+function schedule(files: readonly string[], { within }: Options, stopped: AbortSignal) {
+  if (within === undefined) return { batches: inBatches(files), signal: stopped };
+  const limitMs = Math.round(Number(within) * 60_000);
+  setTimeLimit(Date.now() + limitMs);
+  const limit = new AbortController();
+  setTimeout(() => limit.abort(), limitMs).unref();
+  const affected = recentChanges(root, recentCommits).map(filesFor);
+  return {
+    batches: withinLimit({ files, affected, seed: varyingSeed, secondsLeft: () => minutesLeft() * 60, secondsOf }),
+    signal: AbortSignal.any([stopped, limit.signal]),
+  };
 }
 
-async function main(words: readonly string[]): Promise<number> {
-  const startMs = Date.now();
-  const { rest, limitMs } = takeLimit(words);
-  const isWhole = rest.includes("--whole");
-  const runs = chooseRuns(rest.filter((word) => word !== "--whole"));
+async function* runSelected({ entries, files }: ReturnType<typeof select>, options: Options, stopped: AbortSignal) {
   // Build once here, because many tests start the compiled CLI in parallel.
   const built = spawnSync(process.execPath, [join(root, "bin/build.js")], { stdio: "inherit" });
-  if (built.status !== 0) fail("could not build dist/");
-  if (limitMs !== undefined) setTimeLimit(startMs + limitMs);
-  const tierEnds =
-    limitMs === undefined ? await runAll(runs, isWhole) : await runAll(inTurns(runs), isWhole, startMs + limitMs);
-  const ends = tierEnds.flatMap((tier) => tier.ends);
-  const totalsFile = process.env.QUORATE_TEST_TOTALS;
-  const earlier: readonly RunTotals[] =
-    totalsFile !== undefined && existsSync(totalsFile) ? [JSON.parse(readFileSync(totalsFile, "utf8"))] : [];
-  const totals = sum([...earlier.map((one) => ({ totals: one, unreported: [] })), ...ends]);
-  if (totalsFile !== undefined) writeFileSync(totalsFile, JSON.stringify(totals));
-  // For a single run, the reporter has already printed everything except failures outside the tests.
-  if (earlier.length + ends.length !== 1 || ends.some(({ unreported }) => unreported.length > 0)) {
-    const failures = [...describeFailuresInFull(totals), ...describeFailures(totals)];
-    const lines = ["tiers:", ...tierEnds.map(describeTier), "", ...failures, lastLine(totals)];
-    process.stdout.write(`\n${lines.join("\n")}\n`);
+  if (built.status !== 0) throw new UsageError("could not build dist/");
+  for (const entry of entries) {
+    if (stopped.aborted) return;
+    yield* await runCoreEntry(entry, Boolean(process.env.CI), { signal: stopped });
   }
-  return totals.failed > 0 ? 1 : 0;
+  const { batches, signal } = schedule(files, options, stopped);
+  for (const batch of batches) {
+    if (signal.aborted) return;
+    const isFast = tierOf(batch[0] ?? "") === "fast";
+    const variables = {
+      ...(isFast ? {} : { QUORATE_TEST_SEED: varyingSeed }),
+      ...(options.whole && { QUORATE_TEST_ALL: "1" }),
+    };
+    const startMs = Date.now();
+    yield* await runFiles(batch, { variables, signal });
+    const note = isFast
+      ? `the budget of the fast tier is ${fastTierBudgetSeconds} s`
+      : `QUORATE_TEST_SEED=${varyingSeed}`;
+    print(`== ${signal.aborted ? "stopped after" : "took"} ${Math.round((Date.now() - startMs) / 1000)} s; ${note}`);
+  }
 }
 
-void main(process.argv.slice(2)).then(
-  (code) => {
-    process.exitCode = code;
-  },
-  (error: unknown) => {
-    if (!(error instanceof Stopped)) throw error;
-    process.stderr.write(`error: stopped by ${error.message}\n`);
-    process.exitCode = 1;
-  },
-);
+async function main(args: readonly string[], stopped: AbortSignal): Promise<number> {
+  const options = parse(args);
+  if (options.help) {
+    print(usage);
+    return 0;
+  }
+  const selected = select(options);
+  const kept = process.env.QUORATE_TEST_RESULTS ?? (options.resume ? keptResultsDirectory(options) : undefined);
+  const folder = mkdtempSync(join(tmpdir(), "qr-"));
+  process.env.QUORATE_TEST_LABS ??= join(folder, "labs");
+  try {
+    const store = new ResultStore(kept ?? folder);
+    const settled = store
+      .read()
+      .filter(({ tests }) => !options.retry || tests.every(({ state }) => state === "passed"));
+    if (!options.summary) {
+      for await (const result of runSelected(remaining(selected, settled), options, stopped)) store.save(result);
+    }
+    const results = store.read();
+    if (options["save-durations"]) saveDurations(results);
+    if (options.resume)
+      print("", `The results are kept in ${kept}. The same command continues with the files left out.`);
+    const { entries, files } = remaining(selected, results);
+    print(...summarize(results, [...entries.map(({ file }) => file), ...files]));
+    return results.some(({ tests }) => hasFailure(tests)) ? 1 : 0;
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+runMain(main);

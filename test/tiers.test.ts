@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
 import { reachedFrom } from "./imports";
-import { filesOf, longest, longFiles, specOf, tiers } from "./tiers";
+import { filesOf, longFiles, specOf, tiers } from "./tiers";
 
 const root = path.resolve(__dirname, "..");
 
@@ -14,9 +14,8 @@ describe("the test tiers", () => {
     expect([...listed].sort()).to.deep.equal(all.filter((name) => name.endsWith(".test.ts")).sort());
   });
 
-  it("start with the longest files, which all exist", () => {
-    expect(filesOf("fast").slice(0, longest.length)).to.deep.equal(longest);
-    expect(filesOf("long")).to.deep.equal(longFiles);
+  it("list only long files that exist", () => {
+    expect(filesOf("long")).to.have.members(longFiles);
   });
 
   it("each have an npm script and test files", () => {

@@ -28,7 +28,7 @@ export const tiers = [
   },
   {
     name: "lab",
-    needs: "kubeadm, PKS and systemd hosts in namespaces, root and cgroup v1; builds Kubernetes",
+    needs: "kubeadm, PKS and systemd hosts in namespaces, and root; builds Kubernetes",
     jobs: 1,
   },
   { name: "ansible", needs: "Ansible in a virtual environment, and the lab's hosts", jobs: 1 },
@@ -36,14 +36,14 @@ export const tiers = [
   { name: "clis", needs: "a pulumi or a bosh CLI on PATH; installs neither", jobs: 1 },
 ] as const satisfies readonly Tier[];
 
-/** How long `npm test` may take on two idle cores. A slower run prints a reminder, and does not fail. */
+/** How long `npm test` may take on two idle cores. A slower run does not fail. */
 export const fastTierBudgetSeconds = 360;
 
 export type TierName = (typeof tiers)[number]["name"];
 
 const testFolder = resolve(__dirname);
 
-/** The long tier, longest first: searches, rehearsals, long scenarios, repeated builds, fleets and the examples in the docs. */
+/** The long tier: searches, rehearsals, long scenarios, repeated builds, fleets and the examples in the docs. */
 export const longFiles: readonly string[] = [
   "simulator/rehearsal/rehearse.test.ts",
   "pages/simulated-pages.test.ts",
@@ -86,16 +86,6 @@ export const longFiles: readonly string[] = [
   "etcd/plan/lost-quorum.test.ts",
 ];
 
-/** The slowest fast-tier files. They start first, so that a parallel run does not end up waiting for one of them. */
-export const longest: readonly string[] = [
-  "cli/example-stack.test.ts",
-  "conformance/replay.test.ts",
-  "cli/bad-input.test.ts",
-  "engine/deployment.test.ts",
-  "cli/bosh-stacks.test.ts",
-  "cli/up-report.test.ts",
-];
-
 /** Returns the tier of a test file, given its path relative to test/. */
 export function tierOf(file: string): TierName {
   if (longFiles.includes(file)) return "long";
@@ -103,18 +93,14 @@ export function tierOf(file: string): TierName {
   return (folder === "real" ? tiers.find(({ name }) => name === tier)?.name : undefined) ?? "fast";
 }
 
-/** Returns the files of a tier as paths relative to test/: the longest first, then by name. */
-export function filesOf(tier: TierName): readonly string[] {
+/** Returns the sorted paths of all test files, relative to test/. */
+export function allFiles(): readonly string[] {
   return readdirSync(testFolder, { recursive: true, encoding: "utf8" })
-    .filter((file) => file.endsWith(".test.ts") && tierOf(file) === tier)
-    .sort((a, b) => rank(a) - rank(b) || (a < b ? -1 : 1));
+    .filter((file) => file.endsWith(".test.ts"))
+    .sort();
 }
 
-function rank(file: string): number {
-  const first = [...longFiles, ...longest];
-  const at = first.indexOf(file);
-  return at < 0 ? first.length : at;
-}
+export const filesOf = (tier: TierName): readonly string[] => allFiles().filter((file) => tierOf(file) === tier);
 
 /** Converts a path relative to test/ to a path relative to the repository. */
 export const specOf = (file: string): string => join("test", file);

@@ -25,7 +25,7 @@ export function expectWording(text: string | undefined | readonly (string | unde
   texts.push(actual);
   const file = goldenFileOf(test);
   const entries = readEntries(file);
-  const key = `${test.fullTitle().replaceAll("\n", " ")} #${texts.length}`;
+  const key = `${titleOf(test)} #${texts.length}`;
   if (process.env.QUORATE_TEST_GOLDEN === "update") writeEntries(file, entries.set(key, actual), test);
   const hint = `${path.relative(repository, file)} (QUORATE_TEST_GOLDEN=update rewrites it)`;
   expect(actual, hint).to.equal(entries.get(key));
@@ -56,6 +56,13 @@ export function expectErrorWording(error: unknown, code: string): void {
   const { message, problems = [], hint } = error as { message: string; problems?: readonly string[]; hint?: string };
   expectWording([message, ...problems.map((one) => `* ${one}`), ...(hint === undefined ? [] : [`next: ${hint}`])]);
 }
+
+/** Leaves out the guards that the test claims, which are no part of its wording. */
+const titleOf = (test: Runnable): string =>
+  test
+    .fullTitle()
+    .replaceAll("\n", " ")
+    .replace(/ \[guard: [^\]]+\]/, "");
 
 function mask(text: string): string {
   const temporary = [fs.realpathSync(tmpdir()), tmpdir()].map((one) => one.replace(/\W/g, "\\$&")).join("|");
@@ -97,7 +104,7 @@ function titlesBeside(test: Runnable): ReadonlySet<string> {
   let root = test.parent as Suite;
   while (root.parent !== undefined) root = root.parent;
   const titles = new Set<string>();
-  root.eachTest((other) => titles.add(other.fullTitle().replaceAll("\n", " ")));
+  root.eachTest((other) => titles.add(titleOf(other)));
   return titles;
 }
 

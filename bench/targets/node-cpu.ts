@@ -6,7 +6,7 @@
 
 import { deepEqual, ok } from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { readdirSync, readFileSync, symlinkSync, utimesSync } from "node:fs";
+import { readdirSync, symlinkSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { openSshNodes } from "../../src/adapters/open-ssh-node";
@@ -15,6 +15,7 @@ import type { NodeAccess } from "../../src/control-plane/node-access";
 import { packageRoot } from "../../src/core/package-root";
 import { answered } from "../../src/etcd/observation";
 import { valueIn } from "../../src/nodes/observation";
+import { usedCpuMs } from "../../test/real/lab/cgroups";
 import { declareStackedEtcd, kubeadmProject } from "../../test/real/lab/kubeadm-etcd";
 import { type LabHost, openKubeadmLab } from "../../test/real/lab/lab";
 import { alternate, type Bench, measure } from "../measure";
@@ -38,7 +39,7 @@ async function loadRelease(bench: Bench): Promise<typeof openSshNodes | undefine
 
 /** Returns a function that measures the host's CPU time for some work in milliseconds, without what the host uses when idle. */
 async function cpuMeterFor(host: LabHost) {
-  const usedMs = () => Number(readFileSync(`${host.liveDirectory}/sys/fs/cgroup/cpuacct/cpuacct.usage`, "utf8")) / 1e6;
+  const usedMs = () => usedCpuMs(host.liveDirectory);
   const during = async (task: () => Promise<unknown>) => {
     const [startMs, beforeMs] = [performance.now(), usedMs()];
     await task();

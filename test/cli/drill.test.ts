@@ -8,6 +8,7 @@ import { expect } from "chai";
 import { systemClock } from "../../src/adapters/system-clock";
 import { connectDirector } from "../../src/bosh/director/connect-director";
 import { httpsTransport } from "../../src/bosh/director/https-transport";
+import { skip } from "../skip";
 import { expectLines } from "./expect-lines";
 import { quorateDrill } from "./run-drill";
 
@@ -132,10 +133,7 @@ describe("quorate drill --interactive", function () {
   });
 
   it("works on a terminal", async function () {
-    if (!fs.existsSync("/usr/bin/script")) {
-      console.log("    skipped: `script` is needed to create a pseudo-terminal");
-      return this.skip();
-    }
+    if (!fs.existsSync("/usr/bin/script")) return skip(this, "`script` is needed to create a pseudo-terminal");
     const program = path.resolve("bin/quorate.js");
     const typed = `${process.execPath} ${program} drill zone-outage-without-singletons --interactive`;
     const child = spawn("script", ["-qec", typed, "/dev/null"], { stdio: ["pipe", "pipe", "inherit"] });

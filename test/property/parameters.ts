@@ -1,4 +1,4 @@
-// Parameters for property tests. The seed comes from the commit, so each commit tries different cases and any run can be repeated.
+// Parameters for property tests. They derive from the seed of the run, so any run can be repeated.
 
 import * as fc from "fast-check";
 import { createPrng } from "../../src/core/prng";

@@ -8,6 +8,7 @@ import { expect } from "chai";
 import { Command } from "commander";
 import { commandGroups } from "../../../src/cli/command-groups";
 import { renderCompletion } from "../../../src/cli/completion/script";
+import { skip } from "../../skip";
 import { TestContext } from "../test-context";
 
 type Shell = Parameters<typeof renderCompletion>[0];
@@ -73,8 +74,7 @@ describe("quorate completion", function () {
     describe(`in ${shell}`, () => {
       before(function () {
         if (spawnSync(shell, ["-c", "true"]).status === 0) return;
-        process.stdout.write(`skipped: ${shell} is not installed\n`);
-        this.skip();
+        skip(this, `${shell} is not installed`);
       });
 
       for (const [typed, wanted] of [...cases, joined[shell]]) {

@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Context } from "mocha";
+import { skip } from "../../skip";
 
 /** A director and its credentials. */
 export interface CliTarget {
@@ -31,8 +32,7 @@ export interface BoshCli {
 /** Skips the hook's tests and prints the reason if the CLI is not installed. */
 export function boshCliOrSkip(context: Context): void {
   if (spawnSync("bosh", ["--version"]).status === 0) return;
-  process.stdout.write("skipped: no bosh CLI in PATH\n");
-  context.skip();
+  skip(context, "no bosh CLI in PATH");
 }
 
 /** Points the CLI at a director. */

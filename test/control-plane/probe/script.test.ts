@@ -11,6 +11,7 @@ import { etcdDataDirectories } from "../../../src/etcd/probe/script";
 import type { ObservedNode } from "../../../src/nodes/observation";
 import { controlPlane, etcdPod, pod } from "../../builders";
 import { ours } from "../../etcd/plan/ca-samples";
+import { skip } from "../../skip";
 import { expectWording } from "../../wording";
 
 const boundary = "b".repeat(32);
@@ -252,10 +253,8 @@ describe("renderProbe", function () {
   });
 
   it("leaves no file behind when the lock is free", function () {
-    if (spawnSync("unshare", ["--mount", "true"]).status !== 0) {
-      process.stdout.write("skipped: a mount namespace can only be made by root\n");
-      this.skip();
-    }
+    if (spawnSync("unshare", ["--mount", "true"]).status !== 0)
+      skip(this, "a mount namespace can only be made by root");
     writeFileSync(join(root, "probe.sh"), renderProbe(declared, "cp-0", boundary));
     const command =
       'mount -t tmpfs none /run && mkdir -m 0700 /run/quorate && : > /run/quorate/node.lock && sh "$0" > /dev/null; ls -AR /run';

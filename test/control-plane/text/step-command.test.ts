@@ -24,6 +24,7 @@ import { type NodeStep, nodeSteps } from "../../../src/nodes/steps";
 import type { WriteManifestStep } from "../../../src/nodes/steps/write-manifest";
 import { pod } from "../../builders";
 import { firstCases } from "../../simulator/contract";
+import { skip } from "../../skip";
 
 const base = { node: "cp-0", reason: "the manifest differs" };
 const place = { manifestDirectory: "/etc/kubernetes/manifests", archiveDirectory: "/var/lib/quorate/archive" };
@@ -152,10 +153,8 @@ describe("the commands of a manifest step", () => {
   it("keep the old manifest's extended attributes", function () {
     const attribute = (what: string) =>
       spawnSync("python3", ["-c", `import os, sys; ${what}`, target()], { encoding: "utf8" });
-    if (attribute("os.setxattr(sys.argv[1], 'user.label', b'kept')").status !== 0) {
-      process.stdout.write("skipped: this file system has no extended attributes, or python3 was not found\n");
-      this.skip();
-    }
+    if (attribute("os.setxattr(sys.argv[1], 'user.label', b'kept')").status !== 0)
+      skip(this, "this file system has no extended attributes, or python3 was not found");
     expect(run(step).status).to.equal(0);
     expect(attribute("print(os.getxattr(sys.argv[1], 'user.label'))").stdout).to.equal("b'kept'\n");
     expect(statSync(target()).mode & 0o7777).to.equal(0o600);
@@ -233,10 +232,7 @@ describe("the commands of a manifest step", () => {
       const probe = mkdtempSync(join(tmpdir(), "quorate-tmpfs-"));
       const mounted = spawnSync("unshare", ["--mount", "mount", "-t", "tmpfs", "none", probe]).status === 0;
       rmSync(probe, { recursive: true });
-      if (!mounted) {
-        process.stdout.write("skipped: a small file system can only be mounted by root\n");
-        this.skip();
-      }
+      if (!mounted) skip(this, "a small file system can only be mounted by root");
     });
 
     it("leave the old manifest as it was and nothing staged", () => {

@@ -28,6 +28,7 @@ import { resolveMember } from "../../../src/etcd/settings";
 import type { EtcdStep } from "../../../src/etcd/steps";
 import { renderEtcdStep } from "../../../src/etcd/text/step-command";
 import { etcdClientVariables } from "../../../src/etcd/text/variables";
+import { skip } from "../../skip";
 import { expectWording } from "../../wording";
 import { declare, id } from "../plan/builders";
 
@@ -117,8 +118,7 @@ describe("etcd's directories on a node", () => {
   describe("on separate mounts", () => {
     before(function () {
       if (spawnSync("unshare", ["--mount", "true"]).status === 0) return;
-      process.stdout.write("skipped: only root can create a mount namespace\n");
-      this.skip();
+      skip(this, "only root can create a mount namespace");
     });
 
     function onMount(mounts: readonly string[], text: string) {
@@ -169,8 +169,7 @@ describe("etcd's directories on a node", () => {
     let secret: string;
     before(function () {
       if (isRoot) return;
-      process.stdout.write("skipped: only root can act as another user\n");
-      this.skip();
+      skip(this, "only root can act as another user");
     });
     beforeEach(() => {
       secret = join(root, "secret");

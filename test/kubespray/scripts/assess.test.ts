@@ -97,7 +97,7 @@ describe("the preflight's assessment", () => {
   }
 
   for (const assessment of refusedAssessments) {
-    it(`refuses if ${assessment.when}`, () => {
+    it(`refuses if ${assessment.when} [guard: ${[...new Set(assessment.problems)].join(", ")}]`, () => {
       const { status, out } = assess(assessment);
       expect(out.match(/(?<=^problem: )[a-z-]+/gm), out).to.deep.equal(assessment.problems);
       expect(status).to.equal(3);

@@ -14,6 +14,7 @@ import { requestOf, type SituationCase, situations } from "../../kubespray/situa
 import { chooseCases } from "../../matrix";
 import { inventories } from "../../property/inventories";
 import { propertyParameters, replayWith } from "../../property/parameters";
+import { skip } from "../../skip";
 import {
   type AnsibleLister,
   type AnsibleListing,
@@ -91,10 +92,7 @@ describe("ansible-inventory --list", function () {
 
   before(async function () {
     const found = await ansibleTools();
-    if (found.kind === "missing") {
-      console.log(`    skipped: ${found.reason}`);
-      return this.skip();
-    }
+    if (found.kind === "missing") return skip(this, found.reason);
     tools = found;
     lister = openLister(found);
     folder = mkdtempSync(join(tmpdir(), "quorate-inventory-"));

@@ -11,6 +11,7 @@ import { EffectiveVariables } from "../../../src/kubespray/read/effective-variab
 import { loadRecoveryOptions } from "../../../src/kubespray/read/recovery-options";
 import { writeRecovery } from "../../../src/kubespray/write/write-recovery";
 import { sourceCases, writeFiles } from "../../kubespray/source-cases";
+import { skip } from "../../skip";
 import { type AnsibleListing, type AnsibleTools, ansibleEnvironment, ansibleTools, kubesprayTags } from "./ansible";
 
 const ignoreRules = {
@@ -26,10 +27,7 @@ for (const [version, kubesprayVersion] of Object.entries(kubesprayTags)) {
 
     before(async function () {
       const found = await ansibleTools(version);
-      if (found.kind === "missing") {
-        console.log(`    skipped: ${found.reason}`);
-        return this.skip();
-      }
+      if (found.kind === "missing") return skip(this, found.reason);
       tools = found;
     });
     beforeEach(() => {

@@ -9,6 +9,7 @@ import { deriveRecovery } from "../../../src/kubespray/prove/recovery";
 import { loadRecoveryOptions } from "../../../src/kubespray/read/recovery-options";
 import { writeRecovery } from "../../../src/kubespray/write/write-recovery";
 import { threeNodes, writeFiles } from "../../kubespray/source-cases";
+import { skip } from "../../skip";
 import { type AnsibleTools, ansibleEnvironment, ansibleTools, kubesprayTag } from "./ansible";
 
 describe("recover.sh with real Ansible", function () {
@@ -18,10 +19,7 @@ describe("recover.sh with real Ansible", function () {
 
   before(async function () {
     const found = await ansibleTools();
-    if (found.kind === "missing") {
-      console.log(`    skipped: ${found.reason}`);
-      return this.skip();
-    }
+    if (found.kind === "missing") return skip(this, found.reason);
     tools = found;
   });
   beforeEach(() => {

@@ -15,6 +15,7 @@ import { failedRehearsal } from "../../reports/text/rehearsals";
 import { hostileReport, textsOf } from "../../reports/text/reports";
 import { kim, upRun } from "../../reports/text/up-runs";
 import { play } from "../../simulator/drill/drills";
+import { skip } from "../../skip";
 import { waitUntil } from "../lab/wait-until";
 import { findChromium, type OpenBrowser, openBrowser } from "./chromium";
 
@@ -103,10 +104,7 @@ describe("a report in the browser", function () {
   before(async function () {
     this.timeout(600_000);
     const found = await findChromium();
-    if ("missing" in found) {
-      console.log(`    skipped: ${found.missing}`);
-      return this.skip();
-    }
+    if ("missing" in found) return skip(this, found.missing);
     executable = found.path;
     folder = fs.mkdtempSync(path.join(os.tmpdir(), "quorate-report-"));
   });

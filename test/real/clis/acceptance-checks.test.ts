@@ -6,6 +6,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { expect } from "chai";
 import { ChecksProject } from "../../engine/fixture/checks-project";
+import { skip } from "../../skip";
 
 const { version } = require("@pulumi/command/package.json") as { readonly version: string };
 const pluginFolder = `plugins/resource-command-v${version}`;
@@ -17,8 +18,7 @@ describe("AcceptanceChecks under the Pulumi CLI", function () {
 
   before(function () {
     if (spawnSync("pulumi", ["version"]).status === 0 && fs.existsSync(installedPlugin)) return;
-    console.log(`    skipped: needs pulumi on PATH and \`pulumi plugin install resource command ${version}\``);
-    this.skip();
+    skip(this, `needs pulumi on PATH and \`pulumi plugin install resource command ${version}\``);
   });
   beforeEach(() => {
     project = new ChecksProject();

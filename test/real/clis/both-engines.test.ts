@@ -6,6 +6,7 @@ import * as path from "node:path";
 import { expect } from "chai";
 import type { Fault } from "../../../src/simulator";
 import { createSimulatedControlPlane, type SimulatedControlPlane } from "../../scenarios/simulated-control-plane";
+import { skip } from "../../skip";
 import type { Project } from "../lab/project";
 import { waitUntil } from "../lab/wait-until";
 
@@ -40,10 +41,8 @@ describe("the kubeadm stack under the Pulumi CLI and the embedded engine", funct
   const pulumi = (...args: readonly string[]) => project.startPulumi(args).ended;
 
   before(async function () {
-    if (spawnSync("pulumi", ["version"]).status !== 0) {
-      console.log("    skipped: no pulumi on PATH, so the kubeadm stack was not run through both engines");
-      this.skip();
-    }
+    if (spawnSync("pulumi", ["version"]).status !== 0)
+      skip(this, "no pulumi on PATH, so the kubeadm stack was not run through both engines");
     ({ project, inject } = createSimulatedControlPlane("both"));
   });
   after(() => project?.remove());

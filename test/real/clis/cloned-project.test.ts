@@ -3,6 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { expect } from "chai";
 import { writeProject } from "../../../src/cli/init";
+import { skip } from "../../skip";
 import { packTarball, Workstation } from "../workstation";
 
 describe("a cloned project under the Pulumi CLI", function () {
@@ -10,10 +11,7 @@ describe("a cloned project under the Pulumi CLI", function () {
   let colleague: Workstation;
 
   before(function () {
-    if (spawnSync("pulumi", ["version"]).status !== 0) {
-      process.stdout.write("skipped: no pulumi on PATH\n");
-      this.skip();
-    }
+    if (spawnSync("pulumi", ["version"]).status !== 0) skip(this, "no pulumi on PATH");
     colleague = new Workstation();
     colleague.runOnline(`npm install -g ${packTarball(colleague.home)}`);
     writeProject(colleague.at("site"));

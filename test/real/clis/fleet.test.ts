@@ -2,13 +2,13 @@
 
 import { spawnSync } from "node:child_process";
 import { fleetContract } from "../../cli/fleet-contract";
+import { skip } from "../../skip";
 
 describe("quorate fleet on the Pulumi CLI", function () {
   this.timeout(600_000);
   before(function () {
     if (spawnSync("pulumi", ["version"]).status === 0) return;
-    console.log("      skipped: no pulumi on PATH, so no fleet was run through the Automation API");
-    this.skip();
+    skip(this, "no pulumi on PATH, so no fleet was run through the Automation API");
   });
   fleetContract("pulumi");
 });

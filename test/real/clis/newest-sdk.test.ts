@@ -5,6 +5,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { expect } from "chai";
+import { skip } from "../../skip";
 
 const repository = path.resolve(__dirname, "../../..");
 const cache = path.join(process.env.XDG_CACHE_HOME ?? path.join(os.homedir(), ".cache"), "quorate");
@@ -43,10 +44,7 @@ describe("the installed package", function () {
 
   before(function () {
     newest = spawnSync("npm", ["view", "@pulumi/pulumi", "version"], { encoding: "utf8" }).stdout?.trim() ?? "";
-    if (!/^\d/.test(newest)) {
-      console.log("    skipped: npm cannot reach a registry, so the package was not installed");
-      this.skip();
-    }
+    if (!/^\d/.test(newest)) skip(this, "npm cannot reach a registry, so the package was not installed");
     folder = fs.mkdtempSync(path.join(os.tmpdir(), "quorate-sdks-"));
     run(repository, process.env, process.execPath, "bin/build.js", "--if-changed");
     run(repository, process.env, "npm", "pack", "--ignore-scripts", "--pack-destination", folder);
@@ -94,8 +92,7 @@ describe("the installed package", function () {
     before(function () {
       node24 = findNode24() ?? "";
       if (node24 !== "") return;
-      console.log("      skipped: this is not Node.js 24, and micromamba could not install it");
-      this.skip();
+      skip(this, "this is not Node.js 24, and micromamba could not install it");
     });
 
     it("runs with the newest SDK, and with every other version whose imports are deferred", () => {

@@ -8,16 +8,14 @@ import { stringify } from "yaml";
 import { systemClock } from "../../../src/adapters/system-clock";
 import { servePracticeDirector } from "../../../src/bosh/simulated/practice";
 import { pksBrokenMaster, pksDeploymentName } from "../../../src/bosh/simulated/scenarios";
+import { skip } from "../../skip";
 import { expectExit, Project } from "../lab/project";
 
 describe("a pks stack config file with `quorate:masters: null`", function () {
   this.timeout(600_000);
 
   it("loads under the Pulumi CLI, with the default group of masters", async function () {
-    if (spawnSync("pulumi", ["version"]).status !== 0) {
-      console.log("    skipped: no pulumi on PATH");
-      this.skip();
-    }
+    if (spawnSync("pulumi", ["version"]).status !== 0) skip(this, "no pulumi on PATH");
     const authentication = { kind: "basic", client: "ops_manager", secret: "not-a-secret" } as const;
     const options = {
       scenario: "pks-lost-job-directory",

@@ -8,6 +8,7 @@ import { expect } from "chai";
 import { packageRoot } from "../../../src/core/package-root";
 import { simulatedFleet } from "../../cli/simulated-fleet";
 import { createSimulatedControlPlane } from "../../scenarios/simulated-control-plane";
+import { skip } from "../../skip";
 import { expectExit } from "../lab/project";
 
 describe("QUORATE_VERBOSE under the Pulumi CLI", function () {
@@ -15,8 +16,7 @@ describe("QUORATE_VERBOSE under the Pulumi CLI", function () {
 
   before(function () {
     if (spawnSync("pulumi", ["version"]).status === 0) return;
-    console.log("    skipped: no pulumi on PATH");
-    this.skip();
+    skip(this, "no pulumi on PATH");
   });
 
   it("shows the provider's log in the diagnostics, and notes that destroy changes no nodes", async () => {

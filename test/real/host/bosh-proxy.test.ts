@@ -42,6 +42,7 @@ import {
   testAuthentication,
   testCertificate,
 } from "../../bosh/simulated/practice-director";
+import { skip } from "../../skip";
 import { installTimeoutMs, prepareSshd, RealSshd } from "./open-ssh-node/real-sshd";
 
 describe("BOSH through a jumpbox or proxy", () => {
@@ -59,10 +60,7 @@ describe("BOSH through a jumpbox or proxy", () => {
   before(async function () {
     this.timeout(installTimeoutMs);
     const missing = await prepareSshd();
-    if (missing !== undefined) {
-      process.stdout.write(`skipped: ${missing}\n`);
-      this.skip();
-    }
+    if (missing !== undefined) skip(this, missing);
     await jumpbox.start();
     await instance.start();
     const config = join(programs, "config");

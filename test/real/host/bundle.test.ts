@@ -10,6 +10,7 @@ import { demoNodes } from "../../../src/cli/demo-project";
 import { writeProject } from "../../../src/cli/init";
 import { createWorldFile, injectFault } from "../../../src/simulator";
 import { kubeadmWorld, misspeltScheduler } from "../../simulator/worlds";
+import { skip } from "../../skip";
 
 const repository = path.resolve(__dirname, "../../..");
 
@@ -17,10 +18,7 @@ describe("the archive for machines without a network", function () {
   this.timeout(600_000);
   let folder = "";
   before(function () {
-    if (process.getuid?.() !== 0) {
-      process.stdout.write("skipped: creating a network namespace requires root\n");
-      this.skip();
-    }
+    if (process.getuid?.() !== 0) skip(this, "creating a network namespace requires root");
     folder = fs.mkdtempSync(path.join(os.tmpdir(), "quorate-bundle-test-"));
     execFileSync(process.execPath, [path.join(repository, "bin/bundle.js"), folder], { stdio: "pipe" });
     const [archive = ""] = fs.readdirSync(folder);

@@ -24,6 +24,7 @@ import type { EtcdStep } from "../../../src/etcd/steps";
 import { renderEtcdStep } from "../../../src/etcd/text/step-command";
 import { etcdClientVariables } from "../../../src/etcd/text/variables";
 import { declare } from "../../etcd/plan/builders";
+import { skip } from "../../skip";
 
 const otherUid = 65534;
 const base = { node: "cp-0", subject: "cp-0", reason: "a test" };
@@ -38,8 +39,7 @@ describe("a root-owned symlink that points to another user's symlink", function 
 
   before(function () {
     if (process.getuid?.() === 0) return;
-    process.stdout.write("skipped: acting as another user requires root\n");
-    this.skip();
+    skip(this, "acting as another user requires root");
   });
 
   beforeEach(() => {

@@ -11,6 +11,7 @@ import { parseCertificates as parseMemberFiles } from "../../../src/etcd/probe/c
 import { parseCertificates } from "../../../src/nodes/probe/diagnostics/certificates";
 import { parseHost } from "../../../src/nodes/probe/host";
 import { toolOutput } from "../../etcd/probe/tool-output";
+import { skip } from "../../skip";
 import { Authority, type Certificate } from "../lab/certificates";
 
 describe("the probes that read certificates", () => {
@@ -119,10 +120,7 @@ describe("the probes that read certificates", () => {
   it("are clean under shellcheck", function () {
     for (const input of Object.values(scripts())) {
       const { error, status, stdout } = spawnSync("shellcheck", ["-s", "sh", "-"], { input, encoding: "utf8" });
-      if (error !== undefined) {
-        console.log("    skipped: shellcheck is not on PATH");
-        return this.skip();
-      }
+      if (error !== undefined) return skip(this, "shellcheck is not on PATH");
       expect(status, stdout).to.equal(0);
     }
   });

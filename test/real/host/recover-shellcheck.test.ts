@@ -8,6 +8,7 @@ import { provenSituations } from "../../kubespray/proven-situations";
 import { templates } from "../../kubespray/scripts/fake-host";
 import { treeOfTag } from "../../kubespray/trees";
 import { hasShellcheck } from "../../shell/shellcheck";
+import { skip } from "../../skip";
 
 function expectClean(input: string | undefined, ...options: readonly string[]): void {
   expect(input).to.be.a("string");
@@ -23,8 +24,7 @@ describe("shellcheck on a kubespray recovery", function () {
   this.timeout(120_000);
   before(function () {
     if (hasShellcheck()) return;
-    console.log("    skipped: shellcheck is not on PATH");
-    this.skip();
+    skip(this, "shellcheck is not on PATH");
   });
 
   it("accepts recover.sh", () => {

@@ -5,6 +5,7 @@ import { type TrustOptions, trustHost } from "../../../src/cli/trust";
 import { isRecoveryError } from "../../../src/core/errors";
 import { terminalUser } from "../../cli/terminal-user";
 import { TestContext } from "../../cli/test-context";
+import { skip } from "../../skip";
 import { freePort } from "../free-port";
 import { installTimeoutMs, prepareSshd, RealSshd } from "./open-ssh-node/real-sshd";
 
@@ -16,10 +17,7 @@ describe("trustHost against a real sshd", function () {
   before(async function () {
     this.timeout(installTimeoutMs);
     const missing = await prepareSshd();
-    if (missing !== undefined) {
-      process.stdout.write(`skipped: ${missing}\n`);
-      this.skip();
-    }
+    if (missing !== undefined) skip(this, missing);
     sshd = new RealSshd();
     await sshd.start();
   });

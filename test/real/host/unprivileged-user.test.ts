@@ -25,6 +25,7 @@ import type { EtcdStep } from "../../../src/etcd/steps";
 import { renderEtcdStep } from "../../../src/etcd/text/step-command";
 import { schedulerStep } from "../../builders";
 import { declare } from "../../etcd/plan/builders";
+import { skip } from "../../skip";
 
 const boundary = "c".repeat(32);
 const operator = { user: "alice", host: "desk" };
@@ -38,10 +39,8 @@ describe("another user of the node", function () {
   let children: ChildProcess[];
 
   before(function () {
-    if (process.getuid?.() !== 0 || spawnSync("useradd", ["-M", "-s", "/bin/sh", user]).status !== 0) {
-      process.stdout.write("skipped: creating a user requires root\n");
-      this.skip();
-    }
+    if (process.getuid?.() !== 0 || spawnSync("useradd", ["-M", "-s", "/bin/sh", user]).status !== 0)
+      skip(this, "creating a user requires root");
   });
 
   after(() => void spawnSync("userdel", ["-f", user]));
@@ -228,10 +227,7 @@ describe("another user of the node", function () {
   });
 
   it("can serve as the operator's account with the sudoers line from the guide", function () {
-    if (!existsSync("/usr/bin/sudo")) {
-      process.stdout.write("skipped: sudo is not installed\n");
-      this.skip();
-    }
+    if (!existsSync("/usr/bin/sudo")) skip(this, "sudo is not installed");
     const line = /^.* ALL=\(root\) NOPASSWD: .*$/m.exec(
       readFileSync(join(__dirname, "../../../docs/how-to/jump-hosts-and-sudo.md"), "utf8"),
     )?.[0];

@@ -3,6 +3,7 @@
 import { spawnSync } from "node:child_process";
 import * as path from "node:path";
 import { expect } from "chai";
+import { skip } from "../../skip";
 
 const setUp = `set -e
 for directory in /run /var/lib /usr/local/bin; do mount -t tmpfs tmpfs "$directory"; done
@@ -26,8 +27,7 @@ describe("a k3s node", function () {
   this.timeout(120_000);
   before(function () {
     if (spawnSync("unshare", ["-mn", "true"]).status === 0) return;
-    console.log("    skipped: unshare is missing or not permitted");
-    this.skip();
+    skip(this, "unshare is missing or not permitted");
   });
 
   it("gets one finding from doctor", () => {

@@ -7,6 +7,7 @@ import * as path from "node:path";
 import { expect } from "chai";
 import { parse } from "yaml";
 import { chooseCases } from "../../matrix";
+import { skip } from "../../skip";
 import type { EtcdLab } from "./etcd-lab";
 import { loseData } from "./kubeadm-etcd";
 import {
@@ -122,10 +123,8 @@ describe("an undeclared control plane: three kubeadm nodes", function () {
   });
 
   it("is repaired by the Pulumi CLI, if installed, from the same directory and state", async function () {
-    if (spawnSync("pulumi", ["version"]).status !== 0) {
-      console.log("      skipped: no pulumi on PATH, so the adopted project was not run by it");
-      return this.skip();
-    }
+    if (spawnSync("pulumi", ["version"]).status !== 0)
+      return skip(this, "no pulumi on PATH, so the adopted project was not run by it");
     const pulumi = (code: number, ...words: readonly string[]) => {
       const { exitCode, output } = project.pulumi(...words, "--stack", "prod");
       expect(exitCode, output).to.equal(code);

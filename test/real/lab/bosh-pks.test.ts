@@ -8,6 +8,7 @@ import * as path from "node:path";
 import { expect } from "chai";
 import { boshCli } from "../../conformance/bosh/bosh-cli";
 import { chooseCases } from "../../matrix";
+import { skip } from "../../skip";
 import { BoshProject, expectExit, expectFailure } from "./bosh-project";
 import { labOrSkip, openPksLab, openTimeoutMs, type PksLab, waitUntil } from "./lab";
 import { installFluentd, type LabDirector, labDeployment, labSecret, serveLabDirector } from "./pks-director";
@@ -175,10 +176,7 @@ describe("PKS masters behind a director", function () {
   for (const { name, run } of chooseCases("access to a master", ways, () => "way")) it(name, run);
 
   it("accepts `bosh ssh` from the real bosh CLI, which also leaves no user", async function () {
-    if (spawnSync("bosh", ["--version"]).status !== 0) {
-      process.stdout.write("skipped: no bosh CLI in PATH\n");
-      this.skip();
-    }
+    if (spawnSync("bosh", ["--version"]).status !== 0) skip(this, "no bosh CLI in PATH");
     const environment = `https://127.0.0.1:${front.served.port}`;
     const cli = boshCli({ environment, caCertificate: front.caCertificate, client: "ops_manager", secret: labSecret });
     const words = `bosh -n --no-color -d ${labDeployment} ssh master/${lab.instanceIds[1]} --results --json -c hostname`;

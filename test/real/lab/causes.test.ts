@@ -4,6 +4,7 @@ import { spawnSync } from "node:child_process";
 import * as path from "node:path";
 import { expect } from "chai";
 import { fullRunOnly } from "../../matrix";
+import { skip } from "../../skip";
 import { fail, faultsOn, isFirst, isNothing, matchesCause } from "./causes/doctor";
 import { type CauseFault, pairs, singles, tools } from "./causes/faults";
 import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
@@ -76,7 +77,7 @@ END`);
   // Each case takes half a minute. In a default run, test/causes covers them.
   for (const fault of fullRunOnly("causes that doctor names", singles))
     it(`reports ${fault.name} first`, async function () {
-      if (fault.onlyOn !== undefined && fault.onlyOn !== lab.release) return this.skip();
+      if (fault.onlyOn !== undefined && fault.onlyOn !== lab.release) skip(this, `only on Kubernetes ${fault.onlyOn}`);
       await shell(fault.make);
       await waitUntil("doctor reports it first", async () => isFirst(fault, await faults()), { deadlineMs: 120_000 });
     });

@@ -6,6 +6,7 @@ import { once } from "node:events";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
+import { skip } from "../../skip";
 import { packTarball, Workstation } from "../workstation";
 import type { EtcdLab } from "./etcd-lab";
 import { labOrSkip, openSystemdEtcdLab, openTimeoutMs } from "./lab";
@@ -89,10 +90,7 @@ describe("a project cloned on a colleague's machine", function () {
   });
 
   it("repairs a wiped member with the Pulumi CLI, if installed", async function () {
-    if (spawnSync("pulumi", ["version"]).status !== 0) {
-      process.stdout.write("skipped: no pulumi on PATH\n");
-      return this.skip();
-    }
+    if (spawnSync("pulumi", ["version"]).status !== 0) return skip(this, "no pulumi on PATH");
     await wipeMember(1);
     inClone("rm -rf node_modules && npm ci && pulumi up --yes --skip-preview");
     await lab.waitHealthy();

@@ -4,7 +4,6 @@
 import { expect } from "chai";
 import { type EtcdStep, etcdSteps } from "../../../src/etcd/steps";
 import { chooseCases } from "../../matrix";
-import { describeEtcd } from "./describe-one";
 import { findLeader } from "./etcd-lab";
 import { systemdProject } from "./etcd-project";
 import { HeldUps, victims } from "./held-up";
@@ -26,7 +25,7 @@ const all = victims.flatMap((victim) =>
   effects.map((effect, point) => ({ name: `${victim} before ${effect} (effect ${point})`, victim, effect, point })),
 );
 
-describeEtcd("an interrupted member replacement on real etcd", function () {
+describe("an interrupted member replacement on real etcd", function () {
   this.timeout(15 * 60_000);
   let lab: SystemdEtcdLab;
   let project: Project;

@@ -3,7 +3,6 @@
 import { expect } from "chai";
 import type { RehearsalSummary } from "../../../src/reports/rehearsal";
 import { chooseCases } from "../../matrix";
-import { describeEtcd } from "./describe-one";
 import { keysDigestOf, leadThrough, writeKeysThrough } from "./etcd-lab";
 import { EtcdSampler } from "./etcd-sampler";
 import { breakManifest, declareStackedEtcd, fetchSnapshot, kubeadmProject, type Loss, loseData } from "./kubeadm-etcd";
@@ -36,7 +35,7 @@ const all: readonly { readonly name: string; readonly fault: Fault }[] = [
   { name: "recovers a lost quorum from a snapshot once a restore is declared", fault: { kind: "snapshot" } },
 ];
 
-describeEtcd("stacked etcd of three real kubeadm nodes", function () {
+describe("stacked etcd of three real kubeadm nodes", function () {
   this.timeout(20 * 60_000);
   let lab: KubeadmLab;
   let project: Project;

@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { expect } from "chai";
 import type { EtcdClusterStateKind } from "../../../src/etcd/assessment";
 import { chooseCases } from "../../matrix";
-import { describeEtcd } from "./describe-one";
 import { declareEtcdctl, systemdProject } from "./etcd-project";
 import {
   Authority,
@@ -138,7 +137,7 @@ const network: readonly Refusal[] = [
 ];
 const all = [...tools, ...certificates, ...authorities, ...network];
 
-describeEtcd("etcd faults that up refuses to repair", function () {
+describe("etcd faults that up refuses to repair", function () {
   this.timeout(10 * 60_000);
   let lab: SystemdEtcdLab;
   let project: Project;

@@ -2,7 +2,6 @@
 
 import { expect } from "chai";
 import { chooseCases } from "../../matrix";
-import { describeEtcd } from "./describe-one";
 import { systemdProject } from "./etcd-project";
 import { labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab, waitUntil } from "./lab";
 import { expectExit, type Project } from "./project";
@@ -34,7 +33,7 @@ const all = versions.flatMap((version) =>
 );
 
 for (const version of versions) {
-  describeEtcd(`etcd ${version} under real systemd`, function () {
+  describe(`etcd ${version} under real systemd`, function () {
     this.timeout(15 * 60_000);
     let lab: SystemdEtcdLab;
     let project: Project;

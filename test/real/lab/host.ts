@@ -2,9 +2,9 @@
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
+import { limitCpu } from "./cgroups";
 import { shellDirectory } from "./requirements";
 import { outputOf, type ProcessResult, runProcess } from "./run-process";
 import { waitUntil } from "./wait-until";
@@ -98,7 +98,7 @@ export class LabHost {
         if (this.power !== power) throw new Error(`the host ended: ${complaints}`);
         return sshdGreets(this.address);
       },
-      { deadlineMs: 30_000 },
+      { deadlineMs: 120_000 },
     );
   }
 
@@ -114,12 +114,7 @@ export class LabHost {
 
   /** Limits the whole host to this share of one CPU; undefined lifts the limit. */
   limitCpu(share: number | undefined): void {
-    const [, controller, own] = /^\d+:(cpu(?:,cpuacct)?):(.*)$/m.exec(readFileSync("/proc/self/cgroup", "utf8")) ?? [];
-    if (controller === undefined || own === undefined) throw new Error("this machine has no cpu cgroup of version 1");
-    const group = join("/sys/fs/cgroup", controller, own, `quorate-lab-${this.place.slot}-${this.name}`);
-    const periodMicroseconds = 1_000_000;
-    writeFileSync(join(group, "cpu.cfs_period_us"), String(periodMicroseconds));
-    writeFileSync(join(group, "cpu.cfs_quota_us"), share === undefined ? "-1" : String(share * periodMicroseconds));
+    limitCpu(this.liveDirectory, share);
   }
 
   /** Takes the network link down, so that packets are dropped silently. */

@@ -2,6 +2,7 @@
 
 import { expect } from "chai";
 import { chooseCases } from "../../matrix";
+import { skip } from "../../skip";
 import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
 import { killNow, processes, sshProcesses } from "./processes";
 import { Project, type RunningCommand } from "./project";
@@ -91,8 +92,7 @@ describe("an up on a real node that is interrupted", function () {
         "etcd.yaml\nkube-apiserver.yaml\nkube-controller-manager.yaml\nkube-scheduler.yaml",
       );
       if (isInterrupted) return;
-      console.log("      skipped: the up had ended, or had nothing to kill, before it could be interrupted");
-      return this.skip();
+      return skip(this, "the up had ended, or had nothing to kill, before it could be interrupted");
     });
   }
 

@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { stringify } from "yaml";
+import { isCgroupV2 } from "./cgroups";
 import type { LabHost } from "./host";
 import { type KubernetesRelease, releases } from "./kubeadm-releases";
 
@@ -51,6 +52,10 @@ async function prepareMachines(plan: ClusterPlan, first: LabHost): Promise<void>
   for (const [index, host] of machines.entries()) {
     const isSpare = plan.spares.includes(host);
     await writeFile(host, "/etc/cni/net.d/10-lab.conflist", network.replace("NODE_INDEX", String(index)));
+    if (isCgroupV2)
+      await host.run(
+        "sed -i '/SystemdCgroup/s/false/true/' /etc/containerd/config.toml && systemctl restart containerd",
+      );
     const endpointHost = plan.isProductionLike || isSpare ? host : first;
     await host.run(`echo ${endpointHost.address} api.lab >> /etc/hosts`);
     if (!plan.isProductionLike) continue;
@@ -125,8 +130,8 @@ function initConfiguration(plan: ClusterPlan, host: LabHost): readonly object[] 
     {
       apiVersion: "kubelet.config.k8s.io/v1beta1",
       kind: "KubeletConfiguration",
-      cgroupDriver: "cgroupfs",
-      // The lab needs cgroup v1, which the kubelet refuses by default since 1.35.
+      cgroupDriver: isCgroupV2 ? "systemd" : "cgroupfs",
+      // The kubelet refuses cgroup v1 by default since 1.35.
       failCgroupV1: false,
       failSwapOn: false,
       enforceNodeAllocatable: [],

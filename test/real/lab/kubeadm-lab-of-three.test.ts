@@ -4,11 +4,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
 import { parse } from "yaml";
-import { describeLab } from "./describe-one";
 import { type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
 import { Project } from "./project";
 
-describeLab("openKubeadmLab (three nodes)", function () {
+describe("openKubeadmLab (three nodes)", function () {
   this.timeout(300_000);
   let lab: KubeadmLab;
 

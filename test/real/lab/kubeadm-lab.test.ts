@@ -5,11 +5,10 @@ import { decodeText, recordsOf } from "../../../src/core/probe-output";
 import { renderTemplate } from "../../../src/core/template";
 import { parseKubeletRejections } from "../../../src/nodes/probe/manifests";
 import { rejected, run } from "../../nodes/probe/kubelet-manifests";
-import { describeLab } from "./describe-one";
 import { type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
 import { runProcess } from "./run-process";
 
-describeLab("openKubeadmLab (one node)", function () {
+describe("openKubeadmLab (one node)", function () {
   this.timeout(180_000);
   let lab: KubeadmLab;
 

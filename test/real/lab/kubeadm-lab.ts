@@ -1,11 +1,14 @@
 // One or three control-plane nodes made by the real kubeadm: containerd, kubelet, stacked etcd, API server.
 
+import { statSync } from "node:fs";
 import { join } from "node:path";
+import { missingControllers } from "./cgroups";
 import type { LabHost } from "./host";
 import { formCluster } from "./kubeadm-cluster";
 import { buildRelease, chosenRelease, type KubernetesRelease, releases } from "./kubeadm-releases";
-import { type LabSkipped, prepareMachine } from "./requirements";
+import { type LabSkipped, prepareMachine, skipped } from "./requirements";
 import { outputOf } from "./run-process";
+import { loadDisks, saveDisks } from "./saved-disks";
 import { openSite, type Site } from "./site";
 import { waitUntil } from "./wait-until";
 
@@ -33,6 +36,10 @@ const etcdPki = "/etc/kubernetes/pki/etcd";
 const etcdClient =
   `ETCDCTL_API=3 ${labTools}/etcdctl --endpoints=https://127.0.0.1:2379 --cacert=${etcdPki}/ca.crt` +
   ` --cert=${etcdPki}/healthcheck-client.crt --key=${etcdPki}/healthcheck-client.key`;
+/** Away from the other labs, so that the addresses of a saved cluster are usually free. */
+const kubeadmSlot = 30;
+/** kubeadm deletes the certificates that it uploads for joining nodes after two hours. */
+const savedClusterLifetimeMs = 60 * 60_000;
 const staticPods = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"] as const;
 
 /**
@@ -73,20 +80,42 @@ export async function openKubeadmLab(options: {
       ]);
     },
     images: built.images.directory,
+    slot: kubeadmSlot,
   });
   try {
     const hosts = site.hosts.slice(0, options.nodes);
     const spares = site.hosts.slice(options.nodes);
-    await formCluster({ release, hosts, spares, isProductionLike: options.nodes === 3 && release !== "1.33" });
+    const missing = missingControllers(hosts[0]?.liveDirectory ?? "");
+    if (missing.length > 0) {
+      await site.close();
+      return skipped(`the kubelet needs cgroup controllers that this machine cannot delegate: ${missing.join(", ")}`);
+    }
     const lab = kubeadmLab({ ...site, hosts }, spares, release);
-    await lab.waitHealthy();
-    await site.snapshot();
+    await startCluster(lab);
     await Promise.all(lab.spares.map((host) => host.powerOff()));
     return lab;
   } catch (error) {
     await site.close();
     throw error;
   }
+}
+
+/** The first lab of a run sets up its cluster, and saves it in QUORATE_TEST_LABS. Labs of the same shape then boot that cluster. */
+async function startCluster(lab: KubeadmLab): Promise<void> {
+  const { release, hosts, spares } = lab;
+  const machines = [...hosts, ...spares];
+  const labs = process.env.QUORATE_TEST_LABS;
+  const saved = labs && join(labs, [release, hosts.length, spares.length, lab.subnet].join("-"));
+  if (saved && Date.now() - (statSync(saved, { throwIfNoEntry: false })?.mtimeMs ?? 0) < savedClusterLifetimeMs) {
+    await Promise.all(machines.map((host) => host.powerOff()));
+    await loadDisks(machines, saved);
+    await lab.snapshot();
+    return lab.reset();
+  }
+  await formCluster({ release, hosts, spares, isProductionLike: hosts.length === 3 && release !== "1.33" });
+  await lab.waitHealthy();
+  await lab.snapshot();
+  if (saved) await saveDisks(machines, "snapshot", saved);
 }
 
 function kubeadmLab(site: Site, spares: readonly LabHost[], release: KubernetesRelease): KubeadmLab {

@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
-import { setTimeLimit } from "../../time-limit";
+import { setTimeLimit } from "../../runner/time-limit";
 import { buildRelease } from "./kubeadm-releases";
 
 describe("a kubeadm lab that is not cached", function () {

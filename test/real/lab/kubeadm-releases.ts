@@ -1,6 +1,6 @@
 // The Kubernetes releases of the kubeadm lab, each with the container runtime, etcd and crictl of its time.
 
-import { minutesLeft } from "../../time-limit";
+import { minutesLeft } from "../../runner/time-limit";
 import { type Built, buildComponent, buildImages, type Component, installKubernetes, isCached } from "./binaries";
 import { type LabSkipped, skipped } from "./requirements";
 

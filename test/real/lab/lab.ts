@@ -1,6 +1,7 @@
 // The lab's API: real hosts with a real control plane, for the duration of a test.
 
 import type { Context } from "mocha";
+import { skip } from "../../skip";
 import type { LabSkipped } from "./requirements";
 
 export { Authority, type Certificate, type CertificateRequest } from "./certificates";
@@ -25,10 +26,7 @@ export { waitUntil } from "./wait-until";
  * ```
  */
 export function labOrSkip<L extends { readonly kind: string }>(context: Context, opened: L | LabSkipped): L {
-  if (isSkipped(opened)) {
-    process.stdout.write(`skipped: ${opened.reason}\n`);
-    return context.skip();
-  }
+  if (isSkipped(opened)) return skip(context, opened.reason);
   return opened;
 }
 

@@ -1,7 +1,6 @@
 // Tests the PKS lab itself: three masters that follow the etcd job's start rules.
 
 import { expect } from "chai";
-import { describeLab } from "./describe-one";
 import { type EtcdVersion, labOrSkip, openPksLab, openTimeoutMs, type PksLab, waitUntil } from "./lab";
 
 const versions: readonly { readonly etcdVersion: EtcdVersion; readonly reported: RegExp }[] = [
@@ -10,7 +9,7 @@ const versions: readonly { readonly etcdVersion: EtcdVersion; readonly reported:
 ];
 
 for (const { etcdVersion, reported } of versions) {
-  describeLab(`openPksLab (etcd ${etcdVersion})`, function () {
+  describe(`openPksLab (etcd ${etcdVersion})`, function () {
     this.timeout(180_000);
     let lab: PksLab;
 

@@ -2,6 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { isCgroupV2 } from "./cgroups";
 import { runProcess } from "./run-process";
 
 /** This machine cannot run the lab. This is not a test failure. */
@@ -50,9 +51,8 @@ export async function prepareMachine(): Promise<LabSkipped | undefined> {
   if (process.env.QUORATE_TEST_LAB === "0") return skipped("QUORATE_TEST_LAB=0 asks for no lab");
   if (process.platform !== "linux") return skipped(`the lab needs Linux, this is ${process.platform}`);
   if (process.getuid?.() !== 0) return skipped("the lab needs root, to make namespaces and mounts");
-  if (!existsSync("/sys/fs/cgroup/systemd") || !existsSync("/sys/fs/cgroup/memory")) {
-    return skipped("the lab needs the cgroup v1 hierarchies below /sys/fs/cgroup; this machine has only cgroup v2");
-  }
+  const { exitCode } = await runProcess("test", ["-w", isCgroupV2 ? "/sys/fs/cgroup" : "/sys/fs/cgroup/systemd"]);
+  if (exitCode !== 0) return skipped("the lab needs to create cgroups below /sys/fs/cgroup");
   return installPrograms(programs);
 }
 

@@ -1,10 +1,9 @@
 // The systemd lab itself: etcd as a unit that systemd restarts, masks and gives up on.
 
 import { expect } from "chai";
-import { describeLab } from "./describe-one";
 import { labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab, waitUntil } from "./lab";
 
-describeLab("openSystemdEtcdLab", function () {
+describe("openSystemdEtcdLab", function () {
   this.timeout(180_000);
   let lab: SystemdEtcdLab;
 

@@ -21,7 +21,8 @@ describe("the guards of a kubespray recovery", function () {
   }
   const play = (out: string, name: string) =>
     runUnchanging(2, suite.tools.playbook, "-i", join(out, "hosts.ini"), join(out, name));
-  const fires = (guard: string, when: string, test: () => Promise<void>) => it(`${guard} fires ${when}`, test);
+  const fires = (guard: string, when: string, test: () => Promise<void>) =>
+    it(`stop the playbook ${when} [guard: ${guard}]`, test);
 
   fires("preflight-failed", "for the wrong host, also if prepare.yml is run by hand", async () => {
     await suite.host(1).run("systemctl stop etcd");

@@ -4,6 +4,7 @@ import { mkdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect } from "chai";
 import { chooseCases } from "../../../matrix";
+import { skip } from "../../../skip";
 import { type LabHost, labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab } from "../../lab/lab";
 import { type AnsibleTools, ansibleTools } from "../ansible";
 import { installControlPlane, mirrorEtcd } from "./control-plane";
@@ -20,21 +21,8 @@ export interface LabCase {
   readonly run: () => Promise<void>;
 }
 
-/** The suites whose cases recover a cluster. */
-const recoverySuites = ["recover.sh", "quorate up", "three of five members lost"] as const;
-const chosenSuites = chooseCases(
-  "kubespray recoveries in the lab",
-  recoverySuites.map((name) => ({ name })),
-  // The incident from the tacoplay guide always runs.
-  ({ name }) => (name === "three of five members lost" ? name : "recovery"),
-);
-
-/** Returns the cases to run. Each takes minutes, so by default only the chosen suites run, with one case each. */
-export function chooseRecoveries(
-  suite: (typeof recoverySuites)[number],
-  cases: readonly LabCase[],
-): readonly LabCase[] {
-  if (!chosenSuites.some(({ name }) => name === suite)) return [];
+/** Returns the cases to run. Each takes minutes, so by default a suite runs one. */
+export function chooseRecoveries(suite: string, cases: readonly LabCase[]): readonly LabCase[] {
   return chooseCases(suite, cases, () => suite);
 }
 
@@ -62,10 +50,7 @@ export function useKubesprayLab(hostNames?: readonly string[]): KubesprayLab {
   before(async function () {
     this.timeout(openTimeoutMs);
     const tools = await ansibleTools();
-    if (tools.kind === "missing") {
-      process.stdout.write(`skipped: ${tools.reason}\n`);
-      return this.skip();
-    }
+    if (tools.kind === "missing") return skip(this, tools.reason);
     const lab = labOrSkip(this, await openSystemdEtcdLab(hostNames === undefined ? {} : { hostNames }));
     const folder = join(dirname(lab.sshConfig), "kubespray");
     opened = { lab, tools, folder, bench: recoveryBench(lab, tools, folder) };

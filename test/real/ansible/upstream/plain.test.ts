@@ -5,6 +5,7 @@ import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs
 import { join } from "node:path";
 import { expect } from "chai";
 import { stringify } from "yaml";
+import { skip } from "../../../skip";
 import { waitUntil } from "../../lab/lab";
 import { expectExit } from "../../lab/project";
 import { declareBackups } from "../../lab/restore-project";
@@ -88,10 +89,8 @@ describe("a recovery with the real kubespray", function () {
   });
 
   it("rebuilds all control-plane hosts from one etcd survivor, as in the tacoplay guide, through pulumi up", async function () {
-    if (spawnSync("sh", ["-c", "command -v pulumi && command -v pulumi-resource-command"]).status !== 0) {
-      console.log("    skipped: needs pulumi and pulumi-resource-command on PATH");
-      this.skip();
-    }
+    if (spawnSync("sh", ["-c", "command -v pulumi && command -v pulumi-resource-command"]).status !== 0)
+      skip(this, "needs pulumi and pulumi-resource-command on PATH");
     const { lab, project, output, expectRecovered } = await start();
     const pkiBackup = join(lab.directory, "pki.tar.gz");
     const packed = await lab.host("node1").run("tar -cz -C / etc/kubernetes/ssl etc/kubernetes/pki | base64 -w0");

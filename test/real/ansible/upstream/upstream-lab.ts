@@ -1,13 +1,14 @@
 // A cluster that the unmodified kubespray in QUORATE_TEST_KUBESPRAY set up on lab hosts. Its disks are cached, because that takes minutes.
 
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect } from "chai";
 import { stringify } from "yaml";
 import { cacheEntry } from "../../lab/binaries";
 import { type LabHost, waitUntil } from "../../lab/lab";
 import { skipped } from "../../lab/requirements";
-import { outputOf, runProcess } from "../../lab/run-process";
+import { runProcess } from "../../lab/run-process";
+import { loadDisks, saveDisks } from "../../lab/saved-disks";
 import { kubesprayTools } from "../ansible";
 import { inventoryHosts, type Layout, openBlankHosts } from "./blank-hosts";
 
@@ -93,20 +94,11 @@ export async function openUpstreamLab(layout: Layout) {
   const month = new Date().toISOString().slice(0, 7);
   const release = readFileSync(join(checkout, "galaxy.yml"), "utf8");
   const disks = cacheEntry("kubespray", [release, JSON.stringify(layout), siteVars, site.subnet, etcdChecksum, month]);
-  const tar = (each: LabHost, ...args: readonly string[]) =>
-    outputOf("tar", ["--numeric-owner", "-C", dirname(each.diskDirectory), ...args]);
 
   async function install(): Promise<void> {
     await runClusterPlaybook();
     await Promise.all(site.hosts.map((each) => each.powerOff()));
-    mkdirSync(`${disks}.partial`, { recursive: true });
-    // Every lab has its own ssh keys, and starts without containers.
-    const excluded = [".ssh", "disk/etc/ssh", "disk/var/log/*", "var-lib-containerd", "var-lib-kubelet/pods"];
-    for (const each of site.hosts) {
-      const options = excluded.map((path) => `--exclude=${path}`);
-      await tar(each, "-cf", join(`${disks}.partial`, each.name), ...options, "disk", "mounts");
-    }
-    renameSync(`${disks}.partial`, disks);
+    await saveDisks(site.hosts, "host", disks);
   }
 
   const kubectl = (command: string, name = layout.controlPlane[0] ?? "") =>
@@ -144,7 +136,7 @@ export async function openUpstreamLab(layout: Layout) {
       if (!existsSync(disks)) await install();
       writeSite();
       await Promise.all(site.hosts.map(blankDisk));
-      for (const each of site.hosts) await tar(each, "-xf", join(disks, each.name));
+      await loadDisks(site.hosts, disks);
       for (const { diskDirectory } of isDataMounted ? layout.etcd.map(host) : [])
         renameSync(join(diskDirectory, "var/lib/etcd"), join(diskDirectory, "../mounts/var-lib-etcd"));
       await Promise.all(site.hosts.map((each) => each.powerOn()));

@@ -9,6 +9,7 @@ import type { NodeAccess } from "../../../../src/control-plane/node-access";
 import type { NodeObservation, UnreachableNode } from "../../../../src/nodes/observation";
 import type { WriteManifestStep } from "../../../../src/nodes/steps/write-manifest";
 import { pod, schedulerStep } from "../../../builders";
+import { skip } from "../../../skip";
 import { installTimeoutMs, prepareSshd, RealSshd } from "./real-sshd";
 
 /** Overrides for the default ssh access. */
@@ -23,10 +24,7 @@ class Operator {
   async start(context: Context): Promise<void> {
     context.timeout(installTimeoutMs);
     const missing = await prepareSshd();
-    if (missing !== undefined) {
-      process.stdout.write(`skipped: ${missing}\n`);
-      context.skip();
-    }
+    if (missing !== undefined) skip(context, missing);
     await this.sshd.start();
   }
 

@@ -5,8 +5,14 @@
 # another, which is what containerd needs.
 # Everything that a power cut loses (processes, network namespace, /run, /tmp) is made anew here.
 set -euo pipefail
+source "$(dirname "$0")/cgroups.sh"
 
 # --- outside: network, cgroups, namespaces ----------------------------------------------------------------------
+# Only pid 1 joins the host's cgroup. With v2, a process that its systemd cannot see would keep it from enabling controllers.
+if [ "$1" = join ]; then
+  join_groups "$2-$3"
+  exec unshare --cgroup bash "$0" inside "$3" "$4"
+fi
 if [ "$1" != inside ]; then
   slot=$1 host=$2 address=$3 subnet=$4 machines=$5
   namespace=q$slot-$host port=q$slot-$host
@@ -22,22 +28,9 @@ if [ "$1" != inside ]; then
   ip -n "$namespace" link set eth0 up
   ip -n "$namespace" route add default via "$subnet.1"
 
-  # Read in one go: it changes while we move.
-  own=$(cat /proc/self/cgroup)
-  while IFS=: read -r _ controller path; do
-    mounted=/sys/fs/cgroup/${controller#name=}
-    if [ -z "$controller" ] || [ ! -d "$mounted" ]; then continue; fi
-    group=$mounted${path%/}/quorate-lab-$slot-$host
-    mkdir -p "$group"
-    if [ "$controller" = cpuset ]; then
-      cat "${group%/*}/cpuset.cpus" >"$group/cpuset.cpus"
-      cat "${group%/*}/cpuset.mems" >"$group/cpuset.mems"
-    fi
-    echo $$ >"$group/cgroup.procs"
-  done <<<"$own"
   # Not `ip netns exec`: it remounts /sys, which hides the cgroup mounts.
   exec nsenter --net="/run/netns/$namespace" \
-    unshare --mount --uts --ipc --pid --cgroup --fork --kill-child=KILL bash "$0" inside "$host" "$machines"
+    unshare --mount --uts --ipc --pid --fork --kill-child=KILL bash "$0" join "$slot" "$host" "$machines"
 fi
 
 # --- inside: the host's own file system --------------------------------------------------------------------------
@@ -73,16 +66,7 @@ ln -s fd/2 "$root/dev/stderr"
 
 mount -t proc proc "$root/proc"
 mount -t sysfs -o ro sysfs "$root/sys"
-mount -t tmpfs -o mode=755 cgroups "$root/sys/fs/cgroup"
-# Read in one go: its length changes with every cgroup that is made meanwhile.
-controllers=$(cat /proc/cgroups)
-while read -r controller hierarchy _; do
-  if [ "${controller:0:1}" = "#" ] || [ "$hierarchy" = 0 ]; then continue; fi
-  mkdir "$root/sys/fs/cgroup/$controller"
-  mount -t cgroup -o "$controller" cgroup "$root/sys/fs/cgroup/$controller"
-done <<<"$controllers"
-mkdir "$root/sys/fs/cgroup/systemd"
-mount -t cgroup -o none,name=systemd cgroup "$root/sys/fs/cgroup/systemd"
+mount_groups "$root/sys/fs/cgroup"
 mount -t tmpfs -o mode=755 run "$root/run"
 mount -t tmpfs -o mode=1777 tmp "$root/tmp"
 
@@ -108,10 +92,11 @@ pivot_root . run/old-root
 umount --lazy /run/old-root
 rmdir /run/old-root
 mount --make-rshared /
-# Only the v1 hierarchies are the host's own, so its systemd must not mount the machine's v2 hierarchy beside them; it
-# takes its own arguments for the kernel's command line.
-legacy='systemd.unified_cgroup_hierarchy=no systemd.legacy_systemd_cgroup_controller=yes'
+# With cgroup v1, systemd must not mount the machine's v2 hierarchy beside the host's own. It takes its arguments for the kernel's
+# command line.
+legacy=()
+is_v2 || legacy=(systemd.unified_cgroup_hierarchy=no systemd.legacy_systemd_cgroup_controller=yes)
 # Without these the host could set the machine's clock or load a module; `container` tells systemd as much.
 exec setpriv --bounding-set=-sys_time,-sys_module,-sys_rawio \
   env -i container=lxc PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
-  /lib/systemd/systemd --system --log-target=journal --show-status=no $legacy
+  /lib/systemd/systemd --system --log-target=journal --show-status=no "${legacy[@]}"

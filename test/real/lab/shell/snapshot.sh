@@ -4,15 +4,15 @@
 set -euo pipefail
 slot=$1 machines=$2
 shift 2
+source "$(dirname "$0")/cgroups.sh"
 
-freezers() { local host; for host in "$@"; do find /sys/fs/cgroup/freezer -type d -name "quorate-lab-$slot-$host"; done; }
-mapfile -t groups < <(freezers "$@")
-thaw() { local group; for group in "${groups[@]}"; do echo THAWED >"$group/freezer.state"; done; }
-trap thaw EXIT
-for group in "${groups[@]}"; do echo FROZEN >"$group/freezer.state"; done
+mapfile -t groups < <(for host in "$@"; do freezer_of "$slot-$host"; done)
+thaw_all() { local group; for group in "${groups[@]}"; do thaw "$group"; done; }
+trap thaw_all EXIT
+for group in "${groups[@]}"; do freeze "$group"; done
 deadline=$((SECONDS + 20))
 for group in "${groups[@]}"; do
-  until [ "$(cat "$group/freezer.state")" = FROZEN ]; do
+  until is_frozen "$group"; do
     if [ $SECONDS -ge $deadline ]; then echo "$group does not freeze" >&2; exit 1; fi
   done
 done

@@ -19,9 +19,10 @@ describe("runMocha", function () {
       fs.writeFileSync(file, body);
       return file;
     });
-    const { totals } = await runMocha({ name: "some", files, jobs, isWhole: false, output: "ignore" });
-    const { passed, failed, failures } = totals;
-    return { passed, failed, lines: failures.map(({ line }) => line) };
+    const options = jobs > 1 ? ["--parallel", "--jobs", String(jobs)] : [];
+    const { tests } = await runMocha({ files, options, output: "ignore" });
+    const lines = tests.filter(({ state }) => state === "failed").map(({ details }) => details[0]);
+    return { passed: tests.length - lines.length, failed: lines.length, lines };
   };
   const good = 'it("passes", () => {});';
 
@@ -48,7 +49,7 @@ describe("runMocha", function () {
     const waits = `${mark} it("waits", function (done) { this.timeout(60000); ${poll} });`;
     const { failed, lines } = await run(2, late, waits);
     expect(failed).to.equal(1);
-    expect(lines.join()).to.match(/^FAILED some: .* in or after "forgets" \(.*0\.test\.cjs\): Error: unheard/);
+    expect(lines.join()).to.match(/^.* in or after "forgets" \(.*0\.test\.cjs\): Error: unheard/);
   });
 
   it("fails if mocha crashes after it reports success", async () => {
@@ -57,16 +58,16 @@ describe("runMocha", function () {
       `${good}\nprocess.on("exit", () => process.kill(process.pid, "SIGKILL"));`,
     );
     expect([passed, failed]).to.deep.equal([1, 1]);
-    expect(lines).to.deep.equal(["FAILED some: no test failed, but mocha exited with SIGKILL"]);
+    expect(lines).to.deep.equal(["no test failed, but mocha exited with SIGKILL"]);
   });
 
   it("fails if mocha exits without a result", async () => {
     expect((await run(1, 'it("leaves", () => process.exit(0));')).lines).to.deep.equal([
-      "FAILED some: mocha exited with 0 and reported no result",
+      "mocha exited with 0 and reported no result",
     ]);
   });
 
   it("fails if there are no tests", async () => {
-    expect((await run(1, "")).lines).to.deep.equal(["FAILED some: no tests found"]);
+    expect((await run(1, "")).lines).to.deep.equal(["no tests found"]);
   });
 });

@@ -1,8 +1,7 @@
-// Maps changed files to the tests to run in addition to the fast tier. Used by `npm run test:changed` and shown in CONTRIBUTING.md.
+// Maps changed files to the tests to run in addition to the fast tier. Used by `--changed` and `--within`, and shown in CONTRIBUTING.md.
 
-import { spawnSync } from "node:child_process";
-import { reachedFrom } from "./imports";
-import { filesOf, specOf, tierOf, tiers } from "./tiers";
+import { reachedFrom } from "../imports";
+import { allFiles, specOf, tierOf } from "../tiers";
 
 export interface ChangeRule {
   /** Path prefixes, relative to the repository. */
@@ -128,42 +127,28 @@ export const fastTierOnly: readonly string[] = [
   ...["bench", "scenarios", "schemas", "src/cli", "templates/completion"],
 ];
 
-/** Excluded because nearly every real test imports it, and the fast tests cover it. */
-const forEveryTier = "test/matrix.ts";
+/** Excluded because nearly every real test imports them, and the fast tests cover them. */
+const forEveryTier = /^test\/(matrix\.ts|skip\.ts|runner\/)/;
 
-/** Returns the real tests to run for the changed files, as paths relative to test/. */
+/** Returns the tests beyond the fast tier to run for the changed files, as paths relative to test/. */
 export function filesFor(changed: readonly string[]): readonly string[] {
   const rules = changeRules.filter(({ change }) =>
     change.some((place) => changed.some((file) => file.startsWith(place))),
   );
   const wanted = rules.flatMap(({ run }) => run);
-  const own = changed.filter((file) => file.startsWith("test/") && file !== forEveryTier);
+  const own = changed.filter((file) => file.startsWith("test/") && !forEveryTier.test(file));
   const modules = own.filter((file) => file.endsWith(".ts"));
   // Any test of a tier may read the tier's data files (scripts, host files, recordings).
   const data = own.filter((file) => !/\.(ts|md)$/.test(file)).map((file) => tierOf(file.replace(/^test\//, "")));
-  return tiers
-    .filter(({ name }) => name !== "fast" && name !== "long")
-    .flatMap(({ name }) => filesOf(name))
+  return allFiles()
+    .filter((file) => tierOf(file) !== "fast")
     .filter(
       (file) =>
         wanted.some((prefix) => file.startsWith(prefix)) ||
         data.includes(tierOf(file)) ||
-        (modules.length > 0 && modules.some((one) => reachedFrom(specOf(file)).has(one))),
+        (modules.length > 0 && [...reachedFrom(specOf(file))].some((one) => modules.includes(one))),
     )
     .sort();
-}
-
-/** Returns the files that differ from `base`, including untracked files and both names of a renamed file. */
-export function changedFiles(root: string, base = "HEAD"): readonly string[] {
-  const git = (...words: readonly string[]) => {
-    const { status, stdout, stderr } = spawnSync("git", words, { cwd: root, encoding: "utf8" });
-    if (status !== 0) throw new Error(`git ${words.join(" ")}: ${stderr.trim()}`);
-    return stdout.split("\0").filter((name) => name !== "");
-  };
-  return [
-    ...git("diff", "--name-only", "--no-renames", "-z", base, "--"),
-    ...git("ls-files", "--others", "--exclude-standard", "-z"),
-  ].sort();
 }
 
 /** Renders the table for CONTRIBUTING.md. */

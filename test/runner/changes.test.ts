@@ -3,11 +3,12 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { expect } from "chai";
-import { changedFiles, changeRules, fastTierOnly, filesFor, renderChangeRules } from "./changes";
-import { skip } from "./skip";
-import { filesOf, tierOf, tiers } from "./tiers";
+import { skip } from "../skip";
+import { filesOf, tierOf, tiers } from "../tiers";
+import { changeRules, fastTierOnly, filesFor, renderChangeRules } from "./changes";
+import { changedFiles } from "./git";
 
-const root = path.resolve(__dirname, "..");
+const root = path.resolve(__dirname, "../..");
 
 describe("the tests to run for a change", () => {
   it("match the table in CONTRIBUTING.md (QUORATE_TEST_GOLDEN=update writes it)", () => {

@@ -1,10 +1,10 @@
 // Loaded by mocha. Fails the run on an unhandled promise rejection, which mocha's own listener would drop.
 
-import { appendFileSync } from "node:fs";
 import { relative } from "node:path";
 import { setImmediate as turn } from "node:timers/promises";
 import { inspect } from "node:util";
 import type { Context, RootHookObject } from "mocha";
+import { report } from "./events";
 
 /** Needed because mocha re-emits each rejection. */
 const seen = new WeakSet<Promise<unknown>>();
@@ -16,11 +16,10 @@ function note(reason: unknown, promise: Promise<unknown>): void {
   if (seen.has(promise)) return;
   seen.add(promise);
   const message = `unhandled promise rejection ${latest}: ${inspect(reason)}`;
-  const lateFile = process.env.QUORATE_TEST_LATE;
   // After a file has finished, none of its tests can fail, so report the rejection to the parent process.
   if (!isFileOver) unreported.push(message);
-  else if (lateFile !== undefined) appendFileSync(lateFile, `${JSON.stringify(message)}\n`);
-  else throw reason;
+  else if (!report({ kind: "test", test: { file: "", title: "", state: "failed", details: message.split("\n") } }))
+    throw reason;
 }
 
 process.on("unhandledRejection", note);

@@ -1,0 +1,36 @@
+// The core: the tests beyond `npm test` that CI runs on every commit. Add the main case of each new feature.
+
+export interface CoreEntry {
+  readonly name: string;
+  /** Relative to test/. */
+  readonly file: string;
+  /** Selects tests by their full title, among all cases of the file's matrices. Default: every test. */
+  readonly only?: RegExp;
+}
+
+export const core: readonly CoreEntry[] = [
+  { name: "incident: a PKS master lost a job directory", file: "real/lab/pks-lost-job-directory.test.ts" },
+  {
+    name: "incident: a PKS master lost etcd's data",
+    file: "real/lab/pks-lost-etcd-data.test.ts",
+    only: /master-1 wiped while running \(etcd 3\.4\)/,
+  },
+  { name: "incident: broken static pods", file: "real/lab/broken-static-pods.test.ts", only: /all three at once/ },
+  {
+    name: "incident: kubespray lost three of five members",
+    file: "real/ansible/kubespray/three-of-five-members-lost.test.ts",
+    only: /restores from the other survivor/,
+  },
+  { name: "incident: a zone outage (simulated)", file: "simulator/drill/zone-outage.test.ts" },
+  {
+    name: "a lost quorum",
+    file: "real/lab/lost-quorum.test.ts",
+    only: /two machines return with the old one \(etcd 3\.5\)/,
+  },
+  { name: "a backup and a restore", file: "real/lab/restore.test.ts", only: /etcd 3\.5 .* restores wiped nodes/ },
+  { name: "the kubespray guards", file: "real/ansible/kubespray/guards.test.ts" },
+  { name: "the broken planners", file: "simulator/rehearsal/broken-planners.test.ts" },
+  { name: "the installed package", file: "real/host/install.test.ts", only: /from the tarball, into a project/ },
+  { name: "shellcheck of the templates", file: "real/host/shellcheck.test.ts" },
+  { name: "shellcheck of a recovery", file: "real/host/recover-shellcheck.test.ts" },
+];

@@ -1,0 +1,46 @@
+// Rewrites a file so that one guard lets everything pass.
+
+import ts from "typescript";
+import { commandStart, type Guard, refusingFunctions } from "./markers";
+
+/** Returns the text of the guard's file with the guard disabled. @throws if the marked code has no form that can be disabled. */
+export function disableGuard(guard: Guard, text: string): string {
+  const disabled = guard.file.endsWith(".ts") ? inTypeScript(text, guard.offset) : inTemplate(text, guard.offset);
+  if (disabled === undefined) throw new Error(`${guard.file}: cannot disable the code below guard ${guard.name}`);
+  return disabled;
+}
+
+const stop = new RegExp(`${commandStart}(?:${refusingFunctions}|exit|return|continue)(?=[ ;]|$)`, "m");
+
+function inTemplate(text: string, offset: number): string | undefined {
+  const [line = ""] = /^(?:.*\\\n)*.*/.exec(text.slice(offset)) ?? [];
+  const replaceWith = (other: string) => text.slice(0, offset) + other + text.slice(offset + line.length);
+  const [, taskIndent] = /^( *)- name: /.exec(line) ?? [];
+  if (taskIndent !== undefined) return replaceWith(`${line}\n${taskIndent}  ignore_errors: true`);
+  if (stop.test(line)) return replaceWith(line.replace(stop, ":"));
+  const isWholeCommand = !/^ *(#|\{\{|$)| #|(\bthen|\bdo|\bin|[{(|&;])$/.test(line);
+  // This command stops the script through `set -e`.
+  return isWholeCommand ? replaceWith(`${line} || :`) : undefined;
+}
+
+function inTypeScript(text: string, offset: number): string | undefined {
+  const source = ts.createSourceFile("guarded.ts", text, ts.ScriptTarget.Latest, true);
+  const firstAfter = (node: ts.Node): ts.Node | undefined =>
+    ts.forEachChild(node, (child) => (child.getStart() >= offset ? child : firstAfter(child)));
+  const replace = (node: ts.Node, other: string) => text.slice(0, node.getStart()) + other + text.slice(node.end);
+  const node = firstAfter(source);
+  if (node === undefined) return undefined;
+  if (ts.isIfStatement(node)) return replace(node.expression, "false");
+  if (ts.isThrowStatement(node) || ts.isExpressionStatement(node)) return replace(node, ";");
+  if (ts.isArrayLiteralExpression(node.parent)) return replace(node, "...[]");
+  if (!ts.isFunctionDeclaration(node) || node.body === undefined) return undefined;
+  const result = emptyResult(node.type?.getText() ?? "");
+  return result === undefined ? undefined : replace(node.body, `{ return ${result}; }`);
+}
+
+/** Returns what a function with this return type returns when it has no objection. */
+function emptyResult(type: string): string | undefined {
+  if (/^\w*Hold$/.test(type)) return "{ steps: [] }";
+  if (/\b(void|undefined)>?$/.test(type)) return "undefined";
+  return /\[\]>?$/.test(type) ? "[]" : undefined;
+}
