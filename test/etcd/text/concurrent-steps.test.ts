@@ -39,7 +39,7 @@ for (const shell of ["dash", "bash"])
     const hash = (revision: number, value: number) =>
       `echo '[{"HashKV":{"header":{"revision":${revision}},"hash":${value},"compact_revision":-1}}]'`;
 
-    it("compare the hashes of both members at one revision", () => {
+    it("compare the hashes of both members at one revision [guard: promoted-voter-has-other-hash]", () => {
       expect(promote(hash(7, 11), hash(7, 11))).to.include({ status: 0, stdout: "equal hashes at revision 7\n" });
       const { status, stderr } = promote(hash(7, 11), hash(7, 12));
       expect(status).to.equal(1);
@@ -64,7 +64,7 @@ for (const shell of ["dash", "bash"])
       expect(run(remove, `[ "$(wc -l < ${directory}/calls)" -gt 20 ]`, 0).status).to.equal(0);
     });
 
-    it("install restored data only if the restore succeeds and the checksum matches", () => {
+    it("install restored data only if the restore succeeds and the checksum matches [guard: install-failed-restore, restore-snapshot-wrong-checksum]", () => {
       const path = join(directory, "snapshot.db");
       writeFileSync(path, "snapshot");
       const sha256 = createHash("sha256").update("snapshot").digest("hex");

@@ -98,7 +98,7 @@ describe("etcd's directories on a node", () => {
     expect(marks).to.deep.equal(["2a", "ff"]);
   });
 
-  it("moves the data behind a symlink, and reports files that could not be moved", () => {
+  it("moves the data behind a symlink, and reports files that could not be moved [guard: archive-leaves-data-behind]", () => {
     const real = join(root, "disk");
     fill(real);
     symlinkSync(real, data);

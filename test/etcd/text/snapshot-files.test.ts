@@ -63,7 +63,7 @@ esac
     utimesSync(join(snapshots, name), time, time);
   };
 
-  it("are verified once, and later recognized by size and modification time", () => {
+  it("are verified once, and later recognized by size and modification time [guard: prune-new-snapshot]", () => {
     expect(observe()).to.deep.equal([]);
     expect(save("abc-r1000.db", 1000).stderr).to.equal("");
     const { length } = readdirSync(directory);
@@ -80,7 +80,7 @@ esac
     expect(observe()).to.deep.equal([["abc-r1000.db", 1000, true]]);
   });
 
-  it("do not accumulate: a new snapshot replaces older ones and no other files", () => {
+  it("do not accumulate: a new snapshot replaces older ones and no other files [guard: prune-later-snapshot, prune-restore-snapshot, prune-last-snapshot-of-other-cluster]", () => {
     put("abc-r900.db", 500);
     put("abc-r1200.db", 400);
     put("abc-routine.db", 300);
@@ -101,7 +101,7 @@ esac
     ]);
   });
 
-  it("are refused without disk space for the database plus a margin", () => {
+  it("are refused without disk space for the database plus a margin [guard: save-snapshot-without-space]", () => {
     const { status, stderr } = save("abc-r1000.db", 1000, 10 ** 15);
     expect([status, existsSync(join(directory, "used"))]).to.deep.equal([65, false]);
     expect(stderr)
@@ -111,7 +111,7 @@ esac
     expect(readdirSync(snapshots)).to.deep.equal([]);
   });
 
-  it("leave nothing on the disk when the save fails half-way", () => {
+  it("leave nothing on the disk when the save fails half-way [guard: keep-partial-snapshot]", () => {
     writeFileSync(join(directory, "fails"), "");
     expect(save("abc-r1000.db", 1000).status).to.not.equal(0);
     expect(readdirSync(snapshots)).to.deep.equal([]);

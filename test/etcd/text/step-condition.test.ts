@@ -69,7 +69,7 @@ describe("the condition of a step", () => {
     expectDone({ data: { kind: "present", directory: data(), identity } });
   });
 
-  it("fails if the data is gone or belongs to another member", () => {
+  it("fails if the data is gone or belongs to another member [guard: etcd-data-is-gone, etcd-data-of-another-member]", () => {
     const identity = identityOf(walHead);
     const other = { memberId: identity.clusterId, clusterId: identity.memberId };
     expectChanged({ data: { kind: "present", directory: data(), identity: other } }, data());
@@ -77,14 +77,14 @@ describe("the condition of a step", () => {
     expectChanged({ data: { kind: "present", directory: data() } }, data());
   });
 
-  it("lets a member join only without data, and a BOSH job only if its member directory exists", () => {
+  it("lets a member join only without data, and a BOSH job only if its member directory exists [guard: etcd-join-with-data, etcd-join-without-member-directory]", () => {
     expectChanged({ data: { kind: "blank", directory: data(), isJoining: false } }, data());
     rmSync(join(data(), "member"), { recursive: true });
     expectChanged({ data: { kind: "blank", directory: data(), isJoining: true } }, data());
     expectDone({ data: { kind: "blank", directory: data(), isJoining: false } });
   });
 
-  it("fails if a paused manifest is back in place", () => {
+  it("fails if a paused manifest is back in place [guard: etcd-manifest-is-back]", () => {
     const manifest = join(root, "etcd.yaml");
     writeFileSync(manifest, "");
     expectChanged({ data: { kind: "paused", manifest } }, manifest);
@@ -92,7 +92,7 @@ describe("the condition of a step", () => {
     expectDone({ data: { kind: "paused", manifest } });
   });
 
-  it("fails if a leaderless member has a leader again", () => {
+  it("fails if a leaderless member has a leader again [guard: etcd-leader-is-back, etcd-leader-check-cannot-run, etcd-leader-check-timed-out]", () => {
     const tool = join(root, "etcdctl");
     const members = { "cp-0": { name: "cp-0", peerUrl: "http://cp-0:2380", clientUrl: "http://cp-0:2379" } };
     const declared = { runner: { kind: "systemd" }, members, client: { command: [tool] } };
@@ -105,11 +105,13 @@ describe("the condition of a step", () => {
     expectChanged({ leaderless });
     rmSync(tool);
     expectChanged({ leaderless });
+    writeFileSync(tool, "#!/bin/sh\necho 'Error: context deadline exceeded' >&2; exit 1\n", { mode: 0o755 });
+    expectChanged({ leaderless }, "timed out");
     answer('"version":"3.4.23","raftTerm":4,"errors":["etcdserver: no leader"]');
     expectDone({ leaderless });
   });
 
-  it("passes if enough voters respond individually, and otherwise names the failing voters", () => {
+  it("passes if enough voters respond individually, and otherwise names the failing voters [guard: etcd-too-few-voters, etcd-voter-is-behind]", () => {
     const tool = join(root, "etcdctl");
     // cp-4 was bootstrapped again and has another cluster ID. cp-5 has the same cluster ID but no data.
     const header = (clusterId: number, revision: number) =>
@@ -154,7 +156,7 @@ case "$*" in
     expectDone(voters(["http://cp-1:2379"], ["http://guarded:2379"]));
   });
 
-  it("does not count a voter whose address is answered by another member, as behind a load balancer", () => {
+  it("does not count a voter whose address is answered by another member, as behind a load balancer [guard: etcd-voter-is-silent-or-foreign]", () => {
     const tool = join(root, "etcdctl");
     const respondAs = (memberId: number) => `echo '{"header":{"cluster_id":99,"member_id":${memberId},"revision":5}}'`;
     const routeSecondTo = (memberId: number) =>
