@@ -137,6 +137,24 @@ describe("the commands of a clone", function () {
     expect(quorate("--help").stdout).to.contain("<as before>");
   });
 
+  it("keep the build lock fresh while the build blocks its thread", () => {
+    // Blocks the build at its first file until the lock has been refreshed.
+    const preload = path.join(clone, "block.js");
+    fs.writeFileSync(
+      preload,
+      `const fs = require("node:fs"), rename = fs.renameSync;
+      const lockTime = () => fs.statSync(__dirname + "/dist/.lock").mtimeMs;
+      fs.renameSync = (from, to) => {
+        for (const first = lockTime(); lockTime() === first; ) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100);
+        console.log("refreshed");
+        (fs.renameSync = rename)(from, to);
+      };`,
+    );
+    const words = ["--require", preload, path.join(clone, "bin/build.js")];
+    const ended = spawnSync(process.execPath, words, { encoding: "utf8", timeout: 150_000, killSignal: "SIGKILL" });
+    expect(ended).to.include({ status: 0, stdout: "refreshed\n" });
+  });
+
   it("are consistent when builds of different sources overlap", async () => {
     const builds = ["first", "second", "third"].map((word) => {
       setDescription(word);

@@ -184,12 +184,12 @@ describe("doctor", () => {
     expect(found.map(({ kind, about }) => `${kind} ${about}`)).to.include("service-not-running kubelet");
   });
 
-  it("parses a line of 100,000 characters quickly", () => {
-    const started = Date.now();
+  // A pattern that backtracks would hang on these lines.
+  it("parses a line of a million characters", () => {
     for (const text of ["invalid argument  for ", "error validating flags ", "strconv.", "password", "a"]) {
-      const message = text.repeat(Math.ceil(100_000 / text.length));
-      diagnose([node("cp-0", { containers: [exitedContainer("kube-scheduler", message)] })]);
+      const message = text.repeat(Math.ceil(1_000_000 / text.length));
+      const found = diagnose([node("cp-0", { containers: [exitedContainer("kube-scheduler", message)] })]);
+      expect(found.map(({ about }) => about)).to.include("kube-scheduler");
     }
-    expect(Date.now() - started).to.be.lessThan(5000);
   });
 });

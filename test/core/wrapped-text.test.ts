@@ -1,6 +1,7 @@
 import { expect } from "chai";
 import fc from "fast-check";
 import { fittedLines, wrappedLines } from "../../src/core/wrapped-text";
+import { propertyParameters } from "../property/parameters";
 
 describe("wrappedLines", () => {
   it("indents continuation lines, and does not split a long word", () => {
@@ -20,6 +21,7 @@ describe("wrappedLines", () => {
         expect(lines.flatMap((line) => line.trim().split(" "))).to.deep.equal(all);
         for (const line of lines) if (line.trim().includes(" ")) expect(line.length).to.be.at.most(width);
       }),
+      propertyParameters("wrapped words"),
     );
   });
 });

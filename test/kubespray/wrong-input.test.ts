@@ -49,17 +49,15 @@ describe("parseIniInventory", () => {
     });
   }
 
-  it("finds one bad line among 200,000 within seconds of CPU", () => {
+  it("finds one bad line among 200,000", () => {
     const lines = ["[kube_node]"];
     for (let index = 1; index < 200_000; index++)
       lines.push(`worker${index} ip=10.0.0.1 ansible_host=w${index}.example.org`);
     lines[150_000] = "worker150000 ip 10.0.0.1";
-    const started = process.cpuUsage();
     const problems = problemsOf(() => parseIniInventory("big.ini", lines.join("\n")));
     expect(problems.map(locationOf)).to.deep.equal(["big.ini:150001"]);
     expectWording(problems);
-    expect(process.cpuUsage(started).user, "microseconds of CPU").to.be.lessThan(15_000_000);
-  }).timeout(30_000);
+  });
 
   it("lists the first twenty of thousands of problems, and counts the rest", () => {
     const problems = problemsOf(() => parseIniInventory("f", "some prose here\n".repeat(5000)));

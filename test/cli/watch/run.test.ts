@@ -88,16 +88,15 @@ describe("quorate watch", function () {
   });
 
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
-    it(`exits immediately on ${signal}, during a check and between checks`, async () => {
+    it(`exits on ${signal} without waiting for the next check, during a check and between checks`, async () => {
       for (const isChecking of [true, false]) {
         const { child, ended } = watch({}, "--every", "1h", "--json");
         // The signal handlers are installed before the first child process starts. A check is over when its result is printed.
         if (!isChecking) await once(child.stdout ?? child, "data");
         else await untilChildren(child.pid ?? 0);
-        const startMs = Date.now();
         child.kill(signal);
         const { exitCode, output } = await ended;
-        expect([exitCode, Date.now() - startMs < 5000], output).to.deep.equal([0, true]);
+        expect(exitCode, output).to.equal(0);
       }
     });
   }

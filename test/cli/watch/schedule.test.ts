@@ -1,6 +1,7 @@
 import { expect } from "chai";
 import fc from "fast-check";
 import { nextCheckMs, parseEvery } from "../../../src/cli/watch/schedule";
+import { propertyParameters } from "../../property/parameters";
 import { expectError } from "../../wording";
 
 describe("parseEvery", () => {
@@ -26,6 +27,7 @@ describe("nextCheckMs", () => {
         expect((next - first) % (every * 1000)).to.equal(0);
         expect(next - (first + passed)).to.be.within(1, every * 1000);
       }),
+      propertyParameters("next check"),
     );
   });
 });

@@ -1,5 +1,14 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
@@ -159,10 +168,9 @@ describe("renderProbe", function () {
   });
 
   it("loses only the section that hangs, after its timeout", () => {
-    shim("hostname", "sleep 60");
-    const started = Date.now();
+    shim("hostname", `sleep 50; touch ${manifests}/finished`);
     const seen = run((script) => script.replace("start_section host 10 ", "start_section host 1 "));
-    expect(Date.now() - started).to.be.lessThan(15_000);
+    expect(existsSync(`${manifests}/finished`), "the probe waited for the command").to.equal(false);
     expect(kinds(seen)).to.deep.equal(["unknown", "seen", "seen", "seen"]);
     expectWording(seen.host.kind === "unknown" ? seen.host.reason : undefined);
   });
