@@ -32,7 +32,13 @@ describe("the test runner", function () {
 
   before(() => {
     folder = fs.mkdtempSync(path.join(os.tmpdir(), "runner-"));
-    const loaded = ["test/skip.ts", "test/runner/reporter.ts", "test/runner/stopwatch.ts", "test/durations.json"];
+    const loaded = [
+      "test/skip.ts",
+      "test/runner/reporter.ts",
+      "test/runner/stopwatch.ts",
+      "test/runner/shared-keys.js",
+      "test/durations.json",
+    ];
     for (const name of [...reachedFrom("test/run.ts"), ...loaded]) fs.cpSync(path.join(root, name), at(name));
     for (const name of ["src", "node_modules"]) fs.symlinkSync(path.join(root, name), at(name));
     write(".mocharc.json", '{ "timeout": 0, "require": ["./src/engine/typescript.js", "./test/runner/stopwatch.ts"] }');

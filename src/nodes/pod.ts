@@ -17,7 +17,7 @@ export function containersIn(pod: JsonObject): readonly JsonObject[] {
 }
 
 export function commandLineOf(container: JsonObject): readonly string[] {
-  return ["command", "args"].flatMap((key) => stringsAt(container, key) ?? []);
+  return (stringsAt(container, "command") ?? []).concat(stringsAt(container, "args") ?? []);
 }
 
 /** Maps a path inside the Pod to its path on the host. Returns undefined if no hostPath volume provides it. */

@@ -24,7 +24,8 @@ type ContainerFate =
 type Commanded = Readonly<{ command?: JsonValue; args?: JsonValue }>;
 
 export function commandOf({ command, args }: Commanded): readonly string[] {
-  return [command, args].flatMap((list) => (isJsonList(list) ? list.map(String) : []));
+  const wordsOf = (list: JsonValue | undefined): readonly string[] => (isJsonList(list) ? list.map(String) : []);
+  return wordsOf(command).concat(wordsOf(args));
 }
 
 /** Returns the file name of the container's program, or an empty string if it uses the image's entrypoint. */

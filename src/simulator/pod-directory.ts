@@ -23,11 +23,15 @@ export function readPodDirectory(directory: string, values: Readonly<Record<stri
   });
 }
 
+/** By node index. Parsing the manifests takes longer than a simulated repair. */
+const demoPods: (readonly JsonObject[])[] = [];
+
 /** Returns nodes cp-0, cp-1, ... of a kubeadm control plane, with the Pods of the demo stack. */
 export function kubeadmNodes(count: number) {
   return Array.from({ length: count }, (_, index) => {
     const values = { name: `cp-${index}`, address: `10.0.0.${11 + index}` };
-    return { ...values, pods: readPodDirectory(demoManifests, values) };
+    demoPods[index] ??= readPodDirectory(demoManifests, values);
+    return { ...values, pods: demoPods[index] };
   });
 }
 

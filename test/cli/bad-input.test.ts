@@ -42,7 +42,7 @@ describe("the command line on bad input", function () {
         config: { "quorate:topology": "kubeadm", "quorate:manifests": "demo/manifests", "quorate:nodes": nodes },
       }),
     );
-    await project.succeed("stack", "init", "demo");
+    await project.initStack("demo");
     healthyConfig = fs.readFileSync(configFile, "utf8");
   });
   after(() => project?.remove());

@@ -30,7 +30,7 @@ describe("a BOSH stack behind BOSH_ALL_PROXY", () => {
         "quorate:masters": "controller",
       };
       writeFileSync(join(project.folder, "stacks/Pulumi.site.yaml"), stringify({ config }));
-      await project.succeed("stack", "init", "site");
+      await project.initStack("site");
       director.uaaOutage.requests = 1;
       const { output } = await project.start(["preview", "--stack", "site"], {
         BOSH_ENVIRONMENT: address,

@@ -26,7 +26,7 @@ describe("the stacks behind a BOSH director", function () {
     practice = await servePracticeDirector({ scenario, port: 0, authentication, wall, speed: 300, seed: "cli" });
     project = new InProcessProject("site");
     declare(config);
-    await project.succeed("stack", "init", "site");
+    await project.initStack("site");
     await project.succeed("config", "set", "--stack", "site", "--secret", "quorate:clientSecret", secret);
     encrypted = stored().config["quorate:clientSecret"];
   };

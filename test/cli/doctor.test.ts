@@ -13,7 +13,7 @@ describe("quorate doctor on a stack", function () {
 
   before(async () => {
     site = createSimulatedControlPlane("prod");
-    await site.project.succeed("stack", "init", "prod");
+    await site.project.initStack("prod");
   });
   after(() => site?.project.remove());
 

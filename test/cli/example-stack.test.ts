@@ -21,7 +21,7 @@ describe("the example stack", function () {
       path.join(project.folder, "stacks/Pulumi.example.yaml"),
       text.replaceAll(".example.org", ".invalid").replace(", jumpHost: bastion.invalid", ""),
     );
-    await project.succeed("stack", "init", "example");
+    await project.initStack("example");
   });
   after(() => project?.remove());
 
@@ -48,7 +48,7 @@ describe("the example of a kubespray site", function () {
     fs.cpSync(path.join(stacks, "demo"), path.join(project.folder, "stacks/demo"), { recursive: true });
     const file = "Pulumi.kubespray-example.yaml";
     fs.copyFileSync(path.join(stacks, file), path.join(project.folder, "stacks", file));
-    await project.succeed("stack", "init", "kubespray-example");
+    await project.initStack("kubespray-example");
   });
   after(() => project?.remove());
 
@@ -88,7 +88,7 @@ describe("the examples behind a BOSH director", function () {
             .replace("https://172.16.1.11", "https://127.0.0.1:1")
             .replace("config:", "config:\n  quorate:clientSecret: x"),
         );
-        await project.succeed("stack", "init", stack);
+        await project.initStack(stack);
         const { output } = await project.preview();
         expect(output.match(/.*(\berrors? in |invalid|must be|is required|unknown key).*/g) ?? []).to.deep.equal([]);
         for (const part of shown) expect(output).to.contain(part);

@@ -13,18 +13,22 @@ export class InProcessProject extends Project {
   }
 
   /** Runs `quorate <args>` with more environment variables. */
-  async runWith(env: NodeJS.ProcessEnv, args: readonly string[]): Promise<CommandEnd> {
-    let output = "";
-    const stream = { write: (text: string) => (output += text) };
-    const context = Object.assign(new TestContext(), {
-      cwd: this.folder,
-      env: { ...process.env, ...this.environment, ...env },
-      stdout: stream,
-      stderr: stream,
-      jsonCommand: jsonCommandOf(args),
-    });
-    const program = new Command().exitOverride().configureOutput({ writeOut: stream.write, writeErr: stream.write });
-    await runCommandLine(args, context, program);
-    return { exitCode: context.code, signal: null, output };
+  runWith(env: NodeJS.ProcessEnv, args: readonly string[]): Promise<CommandEnd> {
+    return runInProcess(this.folder, { ...this.environment, ...env }, args);
   }
+}
+
+export async function runInProcess(cwd: string, env: NodeJS.ProcessEnv, args: readonly string[]): Promise<CommandEnd> {
+  let output = "";
+  const stream = { write: (text: string) => (output += text) };
+  const context = Object.assign(new TestContext(), {
+    cwd,
+    env: { ...process.env, ...env },
+    stdout: stream,
+    stderr: stream,
+    jsonCommand: jsonCommandOf(args),
+  });
+  const program = new Command().exitOverride().configureOutput({ writeOut: stream.write, writeErr: stream.write });
+  await runCommandLine(args, context, program);
+  return { exitCode: context.code, signal: null, output };
 }

@@ -143,7 +143,7 @@ describe("a kubespray recovery from a Quorate backup", function () {
       backupPolicy: { store: store(), recipients: [] },
     };
     const config = Object.fromEntries(Object.entries(settings).map(([name, value]) => [`quorate:${name}`, value]));
-    await project.succeed("stack", "init", "recovery");
+    await project.initStack("recovery");
     fs.appendFileSync(join(project.folder, "stacks/Pulumi.recovery.yaml"), stringify({ config }));
     const output = await project.succeed("up", "-s", "recovery", "--yes");
     expect(output).to.include(`etcd data: backup ${idOf(6)}`);

@@ -5,7 +5,8 @@ import * as path from "node:path";
 import { expect } from "chai";
 import { stringify } from "yaml";
 import { situations } from "../kubespray/situations";
-import { type CommandEnd, Project } from "../real/lab/project";
+import type { CommandEnd, Project } from "../real/lab/project";
+import { InProcessProject } from "./in-process";
 
 /** The expected recovery directory. */
 export const golden = path.join(__dirname, "../kubespray/golden/only-etcd1-broken");
@@ -54,7 +55,7 @@ export function kubesprayProject() {
     fs.writeFileSync(file, `${salt === undefined ? "" : `${salt}\n`}${stringify({ config })}`);
   };
   beforeEach(async () => {
-    project = new Project("site");
+    project = new InProcessProject("site");
     fs.mkdirSync(inStacks("site/group_vars"), { recursive: true });
     fs.writeFileSync(inStacks("site/hosts.ini"), situation?.inventory ?? "");
     fs.writeFileSync(inStacks("site/group_vars/all.yml"), "dns_mode: coredns\n");
@@ -62,7 +63,7 @@ export function kubesprayProject() {
     for (const name of ["recover-control-plane.yml", "cluster.yml"])
       fs.writeFileSync(path.join(project.folder, name), "[]\n");
     declare();
-    await project.succeed("stack", "init", "site");
+    await project.initStack("site");
   });
   afterEach(() => project?.remove());
   return {

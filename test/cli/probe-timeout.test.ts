@@ -14,7 +14,7 @@ describe("a node that needs a probe timeout of 60 s", function () {
 
   before(async () => {
     site = createSimulatedControlPlane("prod");
-    await site.project.succeed("stack", "init", "prod");
+    await site.project.initStack("prod");
     expectExit(await site.project.up(), 0);
     await site.inject({ kind: "member-fault", node: "cp-1", fault: { kind: "node-slow", node: "cp-1", seconds: 60 } });
   });

@@ -14,7 +14,7 @@ describe("quorate restore on simulated nodes", function () {
   before(async () => {
     site = createSimulatedControlPlane("prod");
     const etcd = { ...etcdDeclaration().etcd, storedSnapshots: path.join(site.project.folder, "snapshots") };
-    await site.project.succeed("stack", "init", "prod");
+    await site.project.initStack("prod");
     await site.project.succeed("config", "set", "-s", "prod", "quorate:etcd", JSON.stringify(etcd));
     expectExit(await site.project.up(), 0);
   });

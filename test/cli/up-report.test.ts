@@ -1,7 +1,5 @@
 // Runs `quorate up --report` on the demo stack. The report is written whether or not the run succeeds, and no other file is left.
 
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
@@ -15,18 +13,12 @@ import { threeFaults } from "../provider/recorded-run";
 import { kubeadmWorld } from "../simulator/worlds";
 import { expectWording } from "../wording";
 import { expectLines } from "./expect-lines";
+import { runInProcess } from "./in-process";
 
 const repository = path.resolve(__dirname, "../..");
 
 async function quorate(project: DemoProject, words: readonly string[]) {
-  const child = spawn(process.execPath, [path.join(repository, "bin/quorate.js"), ...words], {
-    cwd: project.folder,
-    env: { ...process.env, ...project.environment },
-    stdio: ["ignore", "pipe", "pipe"],
-  });
-  let output = "";
-  for (const stream of [child.stdout, child.stderr]) stream.setEncoding("utf8").on("data", (text) => (output += text));
-  const [code] = (await once(child, "close")) as [number | null];
+  const { exitCode: code, output } = await runInProcess(project.folder, project.environment, words);
   return { code, output };
 }
 

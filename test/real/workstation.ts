@@ -29,7 +29,9 @@ export class Workstation {
   wrapper: readonly string[] = [];
 
   constructor() {
-    const inherited = Object.entries(process.env).filter(([name]) => !/^(npm_|pulumi_|quorate_|xdg_)/i.test(name));
+    const inherited = Object.entries(process.env).filter(
+      ([name]) => !/^(npm_(?!config_cafile)|pulumi_|quorate_|xdg_)/i.test(name),
+    );
     const programs = (process.env.PATH ?? "")
       .split(":")
       .filter((folder) => !folder.includes("node_modules") && !fs.existsSync(path.join(folder, "quorate")));

@@ -13,11 +13,13 @@ type Settings = Pick<MochaRun, "variables" | "signal" | "options" | "output">;
 /** Runs files of one tier, given relative to test/. */
 export async function runFiles(files: readonly string[], settings: Settings): Promise<readonly FileResult[]> {
   const { name, needs, jobs } = tiers.find((tier) => tier.name === tierOf(files[0] ?? "")) ?? tiers[0];
+  // These tiers are about the operator's own machine.
+  const isBare = name === "host" || name === "clis";
   const isParallel = files.length > 1;
   if (settings.output !== "ignore")
     print("", `== ${name}: ${isParallel ? `${files.length} files` : files[0]}; needs ${needs}`);
   const options = [...(isParallel ? ["--parallel", "--jobs", String(jobs)] : []), ...(settings.options ?? [])];
-  const { tests, seconds, unselected } = await runMocha({ ...settings, options, files: files.map(specOf) });
+  const { tests, seconds, unselected } = await runMocha({ ...settings, options, isBare, files: files.map(specOf) });
   const testsOf = (file: string) => tests.filter((test) => test.file === file);
   const finished = files.filter((file) => seconds.has(file) && testsOf(file).length > 0);
   // A stopped run keeps its failures, so that neither a time limit nor Ctrl-C hides one.

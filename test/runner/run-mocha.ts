@@ -22,6 +22,8 @@ export interface MochaRun {
   readonly variables?: NodeJS.ProcessEnv;
   /** Default: "inherit". */
   readonly output?: "inherit" | "ignore";
+  /** Starts Node.js processes as a user does, without the shortcuts of `quickStart`. Default: false. */
+  readonly isBare?: boolean;
   /** Stops the run. */
   readonly signal?: AbortSignal;
 }
@@ -51,7 +53,14 @@ export async function runMocha(run: MochaRun): Promise<MochaEnd> {
     const mocha = spawn(process.execPath, words, {
       cwd: repository,
       // A test that starts a run of its own must not add to the results of this one.
-      env: { ...process.env, QUORATE_TEST_RESULTS: undefined, XDG_CACHE_HOME: cacheHome, ...run.variables, ...own },
+      env: {
+        ...process.env,
+        QUORATE_TEST_RESULTS: undefined,
+        XDG_CACHE_HOME: cacheHome,
+        ...(run.isBare ? {} : quickStart(folder)),
+        ...run.variables,
+        ...own,
+      },
       stdio: ["ignore", output, output],
       detached: run.signal !== undefined,
     });
@@ -60,6 +69,18 @@ export async function runMocha(run: MochaRun): Promise<MochaEnd> {
   } finally {
     rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
   }
+}
+
+/** Returns the variables that save time in each Node.js process. */
+function quickStart(folder: string): NodeJS.ProcessEnv {
+  const { NODE_OPTIONS = "", NODE_EXTRA_CA_CERTS, npm_config_cafile = NODE_EXTRA_CA_CERTS } = process.env;
+  return {
+    NODE_OPTIONS: `${NODE_OPTIONS} --require ${JSON.stringify(join(__dirname, "shared-keys.js"))}`,
+    QUORATE_TEST_KEYS: folder,
+    // Node.js would parse this machine's CA bundle at every start, and only npm needs it.
+    NODE_EXTRA_CA_CERTS: undefined,
+    npm_config_cafile,
+  };
 }
 
 /** Unless it was stopped, a run passes only if mocha reports its end, exits with 0 and finds a test or an unselected case. */

@@ -18,7 +18,7 @@ describe("a preview of changed flags", function () {
   let site: SimulatedControlPlane;
   before(async () => {
     site = createSimulatedControlPlane("prod");
-    await site.project.succeed("stack", "init", "prod");
+    await site.project.initStack("prod");
     expectExit(await site.project.up(), 0);
   });
   after(() => site?.project.remove());

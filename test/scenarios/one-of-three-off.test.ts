@@ -19,7 +19,7 @@ describe("manifest drift: one node off (3 nodes)", function () {
 
   before(async () => {
     ({ project, world, inject } = createSimulatedControlPlane("three"));
-    await project.succeed("stack", "init", "three");
+    await project.initStack("three");
     const up = await project.up();
     expect(up.exitCode, up.output).to.equal(0);
     await inject(misspeltScheduler("cp-0"), misspeltScheduler("cp-1"), misspeltScheduler("cp-2"), {

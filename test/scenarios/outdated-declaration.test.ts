@@ -15,7 +15,7 @@ describe("a declaration that is outdated by an upgrade", function () {
   let site: SimulatedControlPlane;
   beforeEach(async () => {
     site = createSimulatedControlPlane("prod");
-    await site.project.succeed("stack", "init", "prod");
+    await site.project.initStack("prod");
     await site.project.succeed("config", "set", "-s", "prod", "quorate:etcd", JSON.stringify(etcdDeclaration().etcd));
     expectExit(await site.project.up(), 0);
     for (const node of nodes)

@@ -21,7 +21,7 @@ describe("a preview after a refresh that recorded a fault", function () {
 
   beforeEach(async () => {
     site = createSimulatedControlPlane("prod");
-    await site.project.succeed("stack", "init", "prod");
+    await site.project.initStack("prod");
     expect((await site.project.up()).exitCode).to.equal(0);
     await site.inject(setCommand("kube-schedulerrrr"));
     expect((await site.project.run("refresh", "--stack", "prod", "--yes")).exitCode).to.equal(2);

@@ -87,7 +87,7 @@ export class BackedUpProject extends InProcessProject {
         recipients: [project.recipient],
       },
     };
-    await project.succeed("stack", "init", "prod");
+    await project.initStack("prod");
     appendFileSync(join(project.folder, "stacks/Pulumi.prod.yaml"), stringify({ config }));
     return project;
   }

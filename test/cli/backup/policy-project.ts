@@ -18,7 +18,7 @@ export async function policyProject(storeIn: (folder: string) => StoreDeclaratio
     "quorate:nodes": { "cp-0": { access: { kind: "simulated", world: "world.json" } } },
     "quorate:backupPolicy": { store: storeIn(project.folder), recipients: [] },
   };
-  await project.succeed("stack", "init", "prod");
+  await project.initStack("prod");
   appendFileSync(join(project.folder, "stacks/Pulumi.prod.yaml"), stringify({ config }));
   return project;
 }

@@ -17,7 +17,7 @@ describe("an S3 secret key that the stack config has in plain text", function ()
         accessKeyId: "a",
         secretAccessKey: "swordfish",
       };
-      await project.succeed("stack", "init", "prod");
+      await project.initStack("prod");
       await project.succeed(
         "config",
         "set",

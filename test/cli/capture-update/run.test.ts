@@ -31,7 +31,7 @@ describe("quorate capture --update, on simulated nodes", function () {
   let site: SimulatedControlPlane;
   beforeEach(async () => {
     site = createSimulatedControlPlane("prod");
-    await site.project.succeed("stack", "init", "prod");
+    await site.project.initStack("prod");
   });
   afterEach(() => site.project.remove());
 

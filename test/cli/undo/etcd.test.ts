@@ -14,7 +14,7 @@ describe("quorate undo of an etcd manifest, on simulated nodes", function () {
   let site: SimulatedControlPlane;
   beforeEach(async () => {
     site = createSimulatedControlPlane("prod");
-    await site.project.succeed("stack", "init", "prod");
+    await site.project.initStack("prod");
     await site.project.succeed("config", "set", "-s", "prod", "quorate:etcd", JSON.stringify(etcdDeclaration().etcd));
   });
   afterEach(() => site.project.remove());

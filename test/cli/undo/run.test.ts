@@ -30,7 +30,7 @@ describe("quorate undo, on simulated nodes", function () {
   before(async () => {
     site = createSimulatedControlPlane("prod");
     await site.inject(setLevel("--v=4"));
-    await site.project.succeed("stack", "init", "prod");
+    await site.project.initStack("prod");
     expect((await site.project.up()).exitCode).to.equal(0);
     run = newestRun();
     kept = `${site.project.folder}-kept`;

@@ -18,7 +18,7 @@ describe("quorate watch", function () {
   let site: SimulatedControlPlane;
   before(async () => {
     site = createSimulatedControlPlane("prod");
-    await site.project.succeed("stack", "init", "prod");
+    await site.project.initStack("prod");
     expect((await site.project.up()).exitCode).to.equal(0);
   });
   after(() => site?.project.remove());

@@ -5,6 +5,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { expect } from "chai";
+import { testPassphrase, testSalt } from "../../stack-secrets";
 import { waitUntil } from "./wait-until";
 
 const repository = path.resolve(__dirname, "../../..");
@@ -40,7 +41,7 @@ export class Project {
   readonly folder = fs.mkdtempSync(path.join(os.tmpdir(), "quorate-project-"));
   readonly environment = {
     PULUMI_BACKEND_URL: `file://${this.folder}/state`,
-    PULUMI_CONFIG_PASSPHRASE: "correct-horse",
+    PULUMI_CONFIG_PASSPHRASE: testPassphrase,
   };
 
   constructor(readonly stack: string) {
@@ -103,6 +104,14 @@ export class Project {
     const end = await this.run(...args);
     if (end.exitCode !== 0) throw new Error(`quorate ${args.join(" ")}: exit code ${end.exitCode}\n${end.output}`);
     return end.output;
+  }
+
+  /** Creates a stack, with the shared salt unless its config file has one. */
+  async initStack(name: string): Promise<void> {
+    const file = path.join(this.folder, `stacks/Pulumi.${name}.yaml`);
+    const config = fs.existsSync(file) ? fs.readFileSync(file, "utf8") : "";
+    if (!config.includes("encryptionsalt:")) fs.writeFileSync(file, `encryptionsalt: ${testSalt}\n${config}`);
+    await this.succeed("stack", "init", name);
   }
 
   /**
