@@ -57,7 +57,7 @@ for (const shell of ["dash", "bash"]) {
 
     const run = async (text: string) => (await ask({ sections: [section("a", text)] })).sections.get("a");
 
-    it("ends at a heartbeat without writing, if something else has taken the place of its directory", () => {
+    it("ends at a heartbeat without writing, if something else has taken the place of its directory [guard: renew-replaced-session-directory]", () => {
       const input = `${renderSessionStart()}\nrm -r "$work"\nln -s ${root} "$work"\necho "$work"\nrenew 60\n`;
       const { status, stdout } = spawnSync(shell, ["-s"], { input, encoding: "utf8" });
       rmSync(stdout.trim(), { force: true });
@@ -106,7 +106,7 @@ for (const shell of ["dash", "bash"]) {
       expect(await link.run("planted", 30)).to.include({ exitCode: 0 });
     });
 
-    it("checks a program once, and again as soon as another user can write to it", async () => {
+    it("checks a program once, and again as soon as another user can write to it [guard: program-writable-by-others]", async () => {
       writeFileSync(join(root, "planted"), "#!/bin/sh\n", { mode: 0o755 });
       const library = renderTemplate("core/parts/programs", {});
       expect(await run(`${library}find_program planted`)).to.include({ exitCode: 0 });

@@ -165,11 +165,11 @@ describe("the commands of a manifest step", () => {
     expect(run({ ...step, kind: "archiveStrayManifest", fileName: "gone" }).status).to.equal(0);
   });
 
-  for (const [what, make] of [
-    ["a directory", (path: string) => mkdirSync(path)],
-    ["a symbolic link", (path: string) => symlinkSync("/nowhere", path)],
+  for (const [what, guard, make] of [
+    ["a directory", "write-manifest-over-special-file", (path: string) => mkdirSync(path)],
+    ["a symbolic link", "write-manifest-over-link", (path: string) => symlinkSync("/nowhere", path)],
   ] as const) {
-    it(`refuse to replace ${what} and change nothing`, () => {
+    it(`refuse to replace ${what} and change nothing [guard: ${guard}]`, () => {
       rmSync(target());
       make(target());
       const result = run(step);
@@ -180,7 +180,7 @@ describe("the commands of a manifest step", () => {
     });
   }
 
-  it("refuse to change the owner of a symbolic link's target", () => {
+  it("refuse to change the owner of a symbolic link's target [guard: set-owner-of-linked-manifest]", () => {
     const elsewhere = join(root, "elsewhere");
     writeFileSync(elsewhere, "not a manifest");
     rmSync(target());

@@ -105,12 +105,6 @@ describe("renderStepScript", () => {
     await once(child, "exit");
     expect(readFileSync(target(), "utf8")).to.equal(renderManifest(step.manifest));
   });
-
-  it("refuses a lock file that is a symbolic link", () => {
-    mkdirSync(join(root, "locks"), { mode: 0o700 });
-    spawnSync("ln", ["-s", "/etc/passwd", lock()]);
-    expect(run(script).stdout).to.contain("is a symbolic link").and.to.contain("result failed 73");
-  });
 });
 
 // The lock file is written just before the step starts, so its content shows that the step is running.

@@ -131,8 +131,8 @@ describe("a root-owned symlink that points to another user's symlink", function 
     const data = join(home, "data");
     for (const [kind, scriptOf] of Object.entries(scripts)) {
       mkdirSync(data);
-      const swap = `[ "$1" != ${data} ] || { rmdir ${data}; ln -s ${secret} ${data}; }; cd -P -- "$1";`;
-      const ran = run(scriptOf(data).replace('cd -P -- "$1";', swap));
+      const swap = `[ "$1" != ${data} ] || { rmdir ${data}; ln -s ${secret} ${data}; }; cd -P -- "$1"\n`;
+      const ran = run(scriptOf(data).replace('cd -P -- "$1"\n', swap));
       expect([ran.status, statSync(secret).uid, readdirSync(secret)], kind).to.deep.equal([65, 0, ["keys"]]);
       expect(ran.stderr).to.contain(`${data} changed while it was being checked`);
       rmSync(data);
