@@ -65,23 +65,27 @@ describe("the arguments of recover.sh", () => {
   });
 
   const refused = [
-    [["--check", "-K", "--ask-vault-pass"], "--check"],
-    [["-K", "-C"], "-C"],
-    [["-KC"], "-KC"],
-    [["--limit=cp1"], "--limit"],
-    [["cluster.yml"], "cluster.yml"],
-    [["-e", "a=1"], "-e"],
-    [["-K", "--vault-id"], "--vault-id"],
-    [["-u", "--check"], "-u"],
-    [["--preflight=no"], "--preflight"],
-    [["--ask-pass=no"], "--ask-pass"],
-    [["--vault-id", "prod@none"], "--vault-id"],
-    [["--become-password-file", "-"], "--become-password-file"],
-    [["-u", "a", "--user", "b"], "--user"],
-    [["--become-pass-file", "b", "--become-password-file", "a key"], "--become-password-file"],
+    [["--check", "-K", "--ask-vault-pass"], "--check", "recover-dry-run"],
+    [["-K", "-C"], "-C", "recover-dry-run"],
+    [["-KC"], "-KC", "recover-unknown-option"],
+    [["--limit=cp1"], "--limit", "recover-unknown-option"],
+    [["cluster.yml"], "cluster.yml", "recover-unknown-option"],
+    [["-e", "a=1"], "-e", "recover-other-inventory"],
+    [["-K", "--vault-id"], "--vault-id", "recover-option-without-value"],
+    [["-u", "--check"], "-u", "recover-option-without-value"],
+    [["--preflight=no"], "--preflight", "recover-preflight-with-value"],
+    [["--ask-pass=no"], "--ask-pass", "recover-flag-with-value"],
+    [["--vault-id", "prod@none"], "--vault-id", "recover-unreadable-option-file"],
+    [["--become-password-file", "-"], "--become-password-file", "recover-option-without-value"],
+    [["-u", "a", "--user", "b"], "--user", "recover-conflicting-options"],
+    [
+      ["--become-pass-file", "b", "--become-password-file", "a key"],
+      "--become-password-file",
+      "recover-conflicting-options",
+    ],
   ] as const;
-  for (const [words, option] of refused) {
-    it(`refuses ${words.join(" ")} and runs nothing`, () => {
+  for (const [words, option, guard] of refused) {
+    it(`refuses ${words.join(" ")} and runs nothing [guard: ${guard}]`, () => {
       const { status, error, calls } = recover(words);
       expect({ status, calls }).to.deep.equal({ status: 1, calls: [] });
       expect(error).to.contain(option);

@@ -20,10 +20,10 @@ describe("recover.sh with a backup", () => {
 
   const recover = (situation: string) => runRecover(folder, situation);
 
-  it("refuses to start if the snapshot is missing", async () => {
+  it("refuses to start if the snapshot is missing [guard: recover-missing-snapshot]", async () => {
     const { code, error, calls } = await recover("lost-quorum-etcd-3.5-snapshot");
     expect(code).to.equal(1);
-    expect(error).to.contain("/backup/etcd.db");
+    expect(error).to.contain("/backup/etcd.db").and.to.contain("missing or empty");
     expectWording(error);
     expect(calls).to.deep.equal([]);
   });
@@ -42,7 +42,7 @@ describe("recover.sh with a backup", () => {
     return Buffer.concat([data, createHash("sha256").update(data).digest()]);
   }
 
-  it("refuses a truncated snapshot, and accepts a complete one", async () => {
+  it("refuses a truncated snapshot, and accepts a complete one [guard: recover-corrupt-snapshot]", async () => {
     const situation = "lost-quorum-etcd-3.5-snapshot";
     const backup = moveBackup(situation);
     const complete = snapshotOf(Buffer.alloc(8192, "a page"));
@@ -60,7 +60,7 @@ describe("recover.sh with a backup", () => {
     expect(calls).to.have.length(3);
   });
 
-  it("refuses a certificate backup that is missing or unreadable", async () => {
+  it("refuses a certificate backup that is missing or unreadable [guard: recover-unreadable-pki]", async () => {
     const situation = "all-etcd-lost-with-snapshot-and-pki";
     const backup = moveBackup(situation);
     const pki = join(backup, "pki.tar.gz");

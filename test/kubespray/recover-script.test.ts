@@ -24,7 +24,7 @@ describe("recover.sh", () => {
   const recover = (situation: string, options?: RecoverOptions) => runRecover(folder, situation, options);
   const exists = (name: string) => existsSync(join(folder, "out", name));
 
-  it("prepares, runs the playbook and verifies, and does nothing on a second run", async () => {
+  it("prepares, runs the playbook and verifies, and does nothing on a second run [guard: recover-again-after-finish]", async () => {
     const first = await recover("only-etcd1-broken");
     expect(first).to.deep.include({ code: 0, error: "" });
     expectWording(afterLastRecap(first.out));
@@ -40,7 +40,7 @@ describe("recover.sh", () => {
     expect(second.calls).to.have.length(3);
   });
 
-  it("changes nothing if a syntax check fails, and saves Ansible's output to a file", async () => {
+  it("changes nothing if a syntax check fails, and saves Ansible's output to a file [guard: recover-invalid-playbook]", async () => {
     for (const broken of ["prepare.yml", "recover-control-plane.yml"]) {
       const { code, out, error, calls } = await recover("only-etcd1-broken", { broken });
       const file = join(folder, "out", "syntax-check.log");
@@ -53,7 +53,7 @@ describe("recover.sh", () => {
     }
   });
 
-  it("changes nothing outside the kubespray directory, and explains where to run it", async () => {
+  it("changes nothing outside the kubespray directory, and explains where to run it [guard: recover-outside-kubespray]", async () => {
     const out = join(folder, "out");
     writeFiles(out, recoveryOf("only-etcd1-broken").files);
     const script = join(out, "recover.sh");
@@ -63,6 +63,19 @@ describe("recover.sh", () => {
     expect(error).to.match(/^gone\.yml .*KUBESPRAY_DIR=/);
     expectWording(error);
     expect(calls).to.deep.equal([]);
+  });
+
+  it("changes nothing if the declared kubespray directory lacks the playbook [guard: recover-missing-playbook]", async () => {
+    const tree = { ...treeOfTag("v2.26.0"), directory: join(folder, "bin") };
+    const { code, error, calls } = await recover("only-etcd1-broken", { request: { tree } });
+    expect({ code, calls }).to.deep.equal({ code: 1, calls: [] });
+    expectWording(error);
+  });
+
+  it("fails --preflight after the recovery finished, because it checks no host [guard: recover-preflight-after-finish]", async () => {
+    const first = await recover("only-etcd1-broken");
+    const { code, calls } = await recover("only-etcd1-broken", { args: ["--preflight"] });
+    expect({ code, calls }).to.deep.equal({ code: 1, calls: first.calls });
   });
 
   it("says how to resume after ^C, and runs no later playbook", async () => {
@@ -105,7 +118,7 @@ describe("recover.sh", () => {
     expect((await recover("only-etcd1-broken", { args: ["--preflight"], isTied: true })).calls).to.have.length(1);
   });
 
-  it("refuses a second run while the first is running", async () => {
+  it("refuses a second run while the first is running [guard: recover-while-running]", async () => {
     const whilePreparing = '[ -e second ] || { sh out/recover.sh 9>&-; echo "exit $?"; } >second 2>&1';
     const { code, calls } = await recover("only-etcd1-broken", { whilePreparing });
     expect([code, calls.length, exists("preflight.txt")]).to.deep.equal([0, 3, true]);
@@ -115,7 +128,7 @@ describe("recover.sh", () => {
   });
 
   for (const field of ["inventoryAs", "recoveryVarsAs"]) {
-    it(`refuses to run if the path in ${field} holds another recovery's file`, async () => {
+    it(`refuses to run if the path in ${field} holds another recovery's file [guard: recover-moved-directory]`, async () => {
       writeFiles(folder, { other: "# another recovery\n" });
       const { code, error, calls } = await recover("only-etcd1-broken", {
         request: { [field]: join(folder, "other") },
@@ -125,7 +138,7 @@ describe("recover.sh", () => {
     });
   }
 
-  it("refuses an Ansible that fails the version check of an unknown kubespray release", async () => {
+  it("refuses an Ansible that fails the version check of an unknown kubespray release [guard: recover-failed-version-check]", async () => {
     writeFiles(folder, { [versionCheckPlaybook]: "" });
     const { code, error, calls } = await recover("only-etcd1-broken", {
       request: { tree: treeOfTag("v2.40.0") },
@@ -154,7 +167,7 @@ describe("recover.sh", () => {
     expect(statSync(file).mode & 0o777).to.equal(0o600);
   });
 
-  it("reports the failed task, host and log file, but not the task result, when quorate runs it", async () => {
+  it("reports the failed task, host and log file, but not the task result, when quorate runs it [guard: recover-after-failed-logged-playbook]", async () => {
     const { code, out, error, calls } = await recover("only-etcd1-broken", { isTied: true, failing: "prepare.yml" });
     expect(code).to.equal(2);
     expect(error).to.contain("TASK [etcd : Start {{ item }}]").and.to.contain("cp1");
@@ -176,7 +189,7 @@ describe("recover.sh", () => {
     expect(out + error).not.to.contain("secret");
   });
 
-  it("does not run the playbook when the preparation fails, and can then be started again", async () => {
+  it("does not run the playbook when the preparation fails, and can then be started again [guard: recover-after-failed-playbook]", async () => {
     const failed = await recover("only-etcd1-broken", { failing: "prepare.yml" });
     expect(failed.code).to.equal(2);
     expect(failed.calls).to.have.length(1);
@@ -195,7 +208,8 @@ describe("recover.sh", () => {
     { banner: "command not found", situation: "only-etcd1-broken", isAccepted: false },
   ];
   for (const { banner, situation, isAccepted } of versions) {
-    it(`${isAccepted ? "accepts" : "refuses"} "${banner}" for ${situation}`, async () => {
+    const claim = isAccepted ? "" : " [guard: recover-wrong-ansible-version]";
+    it(`${isAccepted ? "accepts" : "refuses"} "${banner}" for ${situation}${claim}`, async () => {
       const { code, error, calls } = await recover(situation, { banner });
       expect(code, error).to.equal(isAccepted ? 0 : 1);
       expect(calls).to.have.length(isAccepted ? 3 : 0);

@@ -40,6 +40,7 @@ given=$newline
 allow_once() {
   case $given in
     *"$newline$1=$2$newline"*) ;;
+    # guard: recover-conflicting-options
     *"$newline$1="*) refuse "$1 is given more than once, with different values" ;;
   esac
   given=$given$1=$2$newline
@@ -54,6 +55,7 @@ absolute_file() {
   esac
   # A pipe would be empty for the second playbook.
   if [ ! -f "$file" ] || [ ! -r "$file" ]; then
+    # guard: recover-unreadable-option-file
     refuse "$1: $2 is not a readable regular file"
   fi
   printf '%s\n' "$file"
@@ -100,10 +102,12 @@ while [ "$remaining" -gt 0 ]; do
       exit 0
       ;;
     --preflight)
+      # guard: recover-preflight-with-value
       [ "$option" = "$argument" ] || refuse "$option takes no value"
       only_preflight=yes
       ;;
     -K | --ask-become-pass | -k | --ask-pass | -J | --ask-vault-pass | --ask-vault-password | -v | -vv | -vvv | -vvvv | --verbose)
+      # guard: recover-flag-with-value
       [ "$option" = "$argument" ] || refuse "$option takes no value"
       set -- "$@" "$option"
       ;;
@@ -119,18 +123,22 @@ while [ "$remaining" -gt 0 ]; do
         value=
       fi
       case $value in
+        # guard: recover-option-without-value
         "" | -*) refuse "$option needs a value" ;;
       esac
       check_value
       set -- "$@" "$option" "$value"
       ;;
     -C | --check | -D | --diff | --syntax-check | --list-hosts | --list-tasks | --list-tags)
+      # guard: recover-dry-run
       refuse "$option is not supported: a recovery has no dry run, but --preflight checks the hosts and PROOF.md lists the steps"
       ;;
     -e | --extra-vars | -i | --inventory)
+      # guard: recover-other-inventory
       refuse "$option would change the verified inventory or variables: pass it to quorate inventory instead"
       ;;
     *)
+      # guard: recover-unknown-option
       refuse "$option is not supported"
       ;;
   esac
@@ -145,13 +153,16 @@ remove_working_files() {
 if [ -e "$here/finished" ]; then
   remove_working_files
   echo "this recovery already finished ($(cat "$here/finished")), so no host was checked; for a new outage, run quorate inventory with a new output directory"
+  # guard: recover-preflight-after-finish
   [ "$only_preflight" = no ] || exit 1
+  # guard: recover-again-after-finish
   exit 0
 fi
 
 # Detect a missing playbook now, before etcd is stopped.
 for playbook in recover-control-plane.yml "$here/preflight.yml" "$here/prepare.yml" "$here/verify.yml"; do
   if [ ! -f "$playbook" ]; then
+    # guard: recover-outside-kubespray
     fail "$playbook not found in $(pwd). Run this script from the kubespray directory, or run: KUBESPRAY_DIR=DIR $0"
   fi
 done
@@ -160,6 +171,7 @@ done
 version=$(ansible-playbook --version | sed -n '1s/^ansible-playbook [^0-9]*\([0-9][0-9.]*\).*/\1/p')
 below=2.17.0
 if ! printf '%s\n' 2.16.4 "$version" "$below" | sort -V -C || [ "$version" = "$below" ]; then
+  # guard: recover-wrong-ansible-version
   fail "ansible-playbook is version ${version:-unknown}. kubespray v2.28.1 requires ansible-core >= 2.16.4 and < 2.17.0."
 fi
 
@@ -227,6 +239,7 @@ take_lock() {
   fi
 }
 exec 9>"$here/.lock"
+# guard: recover-while-running
 take_lock || fail "this recovery is already running. Wait for it, or stop its ansible-playbook."
 
 # Prints the last task that failed on a host.
@@ -293,6 +306,7 @@ show_progress() {
 # Runs one ansible-playbook, and exits if it fails.
 play() {
   if [ -z "${QUORATE_TIED:-}" ]; then
+    # guard: recover-after-failed-playbook
     "$@"
     return
   fi
@@ -306,6 +320,7 @@ play() {
   if [ -e "$here/.failed" ]; then
     code=$(cat "$here/.failed")
     rm "$here/.failed"
+    # guard: recover-after-failed-logged-playbook
     exit "$code"
   fi
 }
@@ -313,6 +328,7 @@ play() {
 # Checks playbook syntax before any change is made. Ansible's error may quote a line with a secret, so it goes to a file.
 check_syntax() {
   if ! "$@" --syntax-check </dev/null >"$here/syntax-check.log" 2>&1; then
+    # guard: recover-invalid-playbook
     fail "the playbook syntax check failed, and nothing was changed: see $here/syntax-check.log for details"
   fi
   rm "$here/syntax-check.log"
