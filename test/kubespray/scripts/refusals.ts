@@ -103,7 +103,13 @@ export const refusals: readonly (readonly [guard: string, script: string, condit
   ["verify-voters", "verify-etcd", "a member is missing", listing(...members.split("\n").slice(1))],
   ["verify-voters", "verify-etcd", "a member is a learner", listing(members.replace(/false$/, "true"))],
   ["verify-voters", "verify-etcd", "an extra member never started", listing(members, unstartedMember)],
-  ["verify-installation", "verify-control-plane", "there are no manifests", { without: ["kube/manifests"] }],
+  // The next guard reports the same fault, but only after it has slept, which counts as an action.
+  [
+    "verify-installation",
+    "verify-control-plane",
+    "there are no manifests",
+    { without: ["kube/manifests"], variables: { WAIT_SECONDS: "5" } },
+  ],
   ["verify-installation", "verify-control-plane", "the kubelet's state is unknown", on("systemctl is-active *")],
   ["verify-components", "verify-control-plane", "the scheduler is down", on("pgrep -x kube-scheduler")],
   ["verify-components", "verify-control-plane", "only other API servers work", on("* --server * /readyz")],
