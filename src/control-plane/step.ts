@@ -95,9 +95,14 @@ export type CollectStep = EtcdCollectSnapshotStep | CollectPkiStep | CollectArch
 /** A step that takes data from the operator's machine on its standard input. It changes the node. */
 export type DeliverStep = EtcdDeliverSnapshotStep | DeliverPkiStep | CopyAuthoritiesStep;
 
-/** Checks whether a step writes this pod's manifest or waits for the pod. */
+/** Returns the pod that a step waits for, or whose manifest it writes or removes a copy of. */
+export function podOfStep(step: Step): string | undefined {
+  if (step.kind === "archiveStrayManifest") return step.duplicateOf;
+  return step.kind === "writeManifest" || step.kind === "waitForPod" ? step.pod : undefined;
+}
+
 export function isAboutPod(step: Step, node: string, pod: string): boolean {
-  return (step.kind === "writeManifest" || step.kind === "waitForPod") && step.node === node && step.pod === pod;
+  return step.node === node && podOfStep(step) === pod;
 }
 
 /** Checks whether the step's title already identifies its node, because it mentions a member named after the node. */

@@ -198,6 +198,23 @@ export const contract: { readonly [K in NodeStep["kind"]]: readonly [ContractCas
       },
     },
     {
+      title: "touches the manifest of the pod that the duplicate defined",
+      faults: ({ node }) => [{ kind: "manifest-copied", node, fileName, to: stray }],
+      isReady: (before) => manifestIn(before, stray) !== undefined,
+      step: (subject) => ({
+        kind: "archiveStrayManifest",
+        ...place(subject),
+        reason: "contract",
+        fileName: stray,
+        duplicateOf: pod,
+      }),
+      check: (after, before) => {
+        const [old, touched] = [manifestIn(before, fileName), manifestIn(after, fileName)];
+        expect(touched?.content).to.deep.equal(old?.content);
+        expect(touched?.modifiedAtSeconds).to.be.greaterThan(old?.modifiedAtSeconds ?? Infinity);
+      },
+    },
+    {
       title: "succeeds if the file is already gone",
       faults: () => [],
       isReady: () => true,

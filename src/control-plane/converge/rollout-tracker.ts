@@ -2,6 +2,7 @@
 // that failed on one node is not written to a node where the pod is still running.
 
 import type { Clock } from "../../core/clock";
+import { podNameOf } from "../../etcd/runners";
 import { manifestFileName } from "../../nodes/declaration";
 import { type NodeObservation, observedNode } from "../../nodes/observation";
 import { isPodStable, mayPodRun, podStableAfterSeconds } from "../../nodes/plan/pod-stability";
@@ -10,7 +11,7 @@ import type { WriteManifestStep } from "../../nodes/steps/write-manifest";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { describeHeldPod } from "../plan/unproven";
-import type { ChangeStep, Step } from "../step";
+import { type ChangeStep, podOfStep, type Step } from "../step";
 
 /** A pending pod: a pod that this run rewrote or restarted, and that has not yet run long enough to count as stable. */
 type Unproven = Pick<WriteManifestStep, "node" | "pod" | "fileName">;
@@ -33,12 +34,18 @@ export class RolloutTracker {
       this.written.push(step);
       this.unproven.set(step, this.clock.nowMs());
     }
-    // Track the pods that were restarted to load new certificates.
-    if (step.kind === "renewCertificates")
-      for (const pod of step.isOfEtcd ? [] : (step.restarted?.programs ?? []))
-        this.unproven.set({ node: step.node, pod, fileName: manifestFileName(pod) }, this.clock.nowMs());
+    for (const pod of this.restartedBy(step))
+      this.unproven.set({ node: step.node, pod, fileName: manifestFileName(pod) }, this.clock.nowMs());
     for (const earlier of this.unproven.keys())
       if (earlier.node === step.node) this.unproven.set(earlier, this.clock.nowMs());
+  }
+
+  /** Returns the pods that a step restarts without writing their manifest. The etcd planner waits for its own pod. */
+  private restartedBy(step: ChangeStep): readonly string[] {
+    if (step.kind === "renewCertificates") return step.isOfEtcd ? [] : (step.restarted?.programs ?? []);
+    if (step.kind !== "archiveStrayManifest" || step.duplicateOf === undefined) return [];
+    const { etcd } = this.controlPlane;
+    return etcd !== undefined && podNameOf(etcd.runner) === step.duplicateOf ? [] : [step.duplicateOf];
   }
 
   /**
@@ -85,8 +92,9 @@ export class RolloutTracker {
 
   /** Returns the reason to leave a running pod unchanged, if its declared manifest failed on another node. */
   holdBackReason(step: Step, plan: Plan, observations: readonly NodeObservation[]): string | undefined {
-    if (step.kind !== "writeManifest" && step.kind !== "waitForPod") return undefined;
-    const { node, pod } = step;
+    const { node } = step;
+    const pod = podOfStep(step);
+    if (pod === undefined) return undefined;
     const failedOn = this.failedNode(pod, plan);
     if (failedOn === undefined || failedOn === node || !mayPodRun(observations, node, pod)) return undefined;
     if (this.written.some((earlier) => earlier.node === node && earlier.pod === pod)) return undefined;

@@ -12,8 +12,8 @@ import {
 import { describeManifestDrift, isManifestDrift, type NodeDrift } from "../drift";
 import { isEtcdPod, observedMembershipFlags, withMembershipFlags } from "../etcd-pod";
 import { managers } from "../managers";
-import { intendedPod, type ObservedNode, type ServiceObservation } from "../observation";
-import { containerFlag, containersIn } from "../pod";
+import { intendedPod, type ObservedNode, type ServiceObservation, valueIn } from "../observation";
+import { containerFlag, containersIn, podName } from "../pod";
 import type { NodeStep } from "../steps";
 import { podWait } from "../steps/wait-for-pod";
 import { declaredPods, effectiveServiceState, manifestOf } from "./drift";
@@ -103,8 +103,12 @@ function planFile(
 ): readonly NodeStep[] {
   const { manifestDirectory, archiveDirectory } = controlPlane;
   if (drift.kind === "manifest-stray") {
-    const { node, fileName, reason } = drift;
-    return [{ kind: "archiveStrayManifest", node, fileName, manifestDirectory, archiveDirectory, reason }];
+    const { fileName, reason } = drift;
+    const content = valueIn(node.manifests)?.find((file) => file.fileName === fileName)?.content;
+    const pod = content?.kind === "pod" ? podName(content.pod) : "";
+    const isDuplicate = Object.hasOwn(declared.staticPods, pod);
+    const place = { node: node.node, fileName, manifestDirectory, archiveDirectory };
+    return [{ kind: "archiveStrayManifest", ...place, reason, ...(isDuplicate && { duplicateOf: pod }) }];
   }
   if (drift.kind !== "manifest-owner" && !isManifestDrift(drift)) return [];
   const { pod } = drift;

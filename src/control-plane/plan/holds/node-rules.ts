@@ -26,16 +26,19 @@ interface NodeFacts {
 }
 
 /** Holds all steps while another operator's script runs on the node. */
+// guard: hold-locked-node
 export function holdLockedNode(steps: readonly NodeStep[], { observation }: NodeFacts): Hold {
   return valueIn(observation.host)?.lock === undefined ? noHold : { steps };
 }
 
 /** Holds all steps until the machine is verified as the declared one. */
+// guard: hold-unverified-machine
 export function holdUnverifiedMachine(steps: readonly NodeStep[], { machineBlockers }: NodeFacts): Hold {
   return machineBlockers.length === 0 ? noHold : { steps };
 }
 
 /** Holds a certificate renewal that restarts the kubelet, if that restart could start etcd with an empty or unknown data directory. */
+// guard: hold-unsafe-renewals
 export function holdUnsafeRenewals(_steps: readonly NodeStep[], { renewals, canBootEtcd }: NodeFacts): Hold {
   return canBootEtcd ? noHold : { steps: renewals.filter((step) => mayBootMember(step, undefined)) };
 }
@@ -44,6 +47,7 @@ export function holdUnsafeRenewals(_steps: readonly NodeStep[], { renewals, canB
  * Holds a step that starts a service, if a certificate renewal restarts that service anyway. If the service were started before the
  * renewal, it would use the old certificate and fail to authenticate.
  */
+// guard: hold-second-start
 export function holdSecondStart(steps: readonly NodeStep[]): Hold {
   const restarted = steps.flatMap((step) => (step.kind === "renewCertificates" ? (step.restarted?.service ?? []) : []));
   const isSecondStart = (step: NodeStep) =>
@@ -52,6 +56,7 @@ export function holdSecondStart(steps: readonly NodeStep[]): Hold {
 }
 
 /** Holds the steps for etcd's own manifest and service. Only the etcd planner's steps may write or start those. */
+// guard: hold-etcd-owned-steps
 export function holdEtcdOwnedSteps(steps: readonly NodeStep[], { guard }: NodeFacts): Hold {
   if (guard === undefined) return noHold;
   const { runner } = guard.etcd;
@@ -69,6 +74,7 @@ export function holdEtcdOwnedSteps(steps: readonly NodeStep[], { guard }: NodeFa
  * Holds a step that enables a service, if the next boot would then start an etcd member that must not start. A pause of etcd's own unit
  * does not outlast a reboot, so that unit is enabled only while its member is a healthy voter.
  */
+// guard: hold-unsafe-enables
 export function holdUnsafeEnables(steps: readonly NodeStep[], { canBootEtcd, guard, observation }: NodeFacts): Hold {
   const { node } = observation;
   const mayBoot = canBootEtcd && guard?.plan.pauses[node] === undefined && guard?.plan.mustHoldWriters !== true;
@@ -85,6 +91,7 @@ export function holdUnsafeEnables(steps: readonly NodeStep[], { canBootEtcd, gua
 }
 
 /** Holds the steps for the API servers (etcd's clients, called writers here) while a lost cluster is rebuilt. */
+// guard: hold-writers-during-restore
 export function holdWritersDuringRestore(steps: readonly NodeStep[], { guard }: NodeFacts): Hold {
   if (guard?.plan.mustHoldWriters !== true) return noHold;
   const isForWriter = (step: NodeStep) =>
@@ -100,6 +107,7 @@ export function holdWritersDuringRestore(steps: readonly NodeStep[], { guard }: 
  * reconnect to its peers (for example, because its certificate has expired). If a service step is held, all later steps are held too,
  * because they depend on it.
  */
+// guard: hold-member-stops
 export function holdMemberStops(steps: readonly NodeStep[], { guard, observation }: NodeFacts): Hold {
   if (guard === undefined) return noHold;
   const { runner } = guard.etcd;
@@ -139,7 +147,11 @@ function quorumBlockers({ etcd, plan, observations }: EtcdGuard, node: string): 
   const message = isUncounted
     ? `cannot determine whether the member on ${node} is needed for quorum: ${clusterState.summary}`
     : `the member on ${node} is needed for quorum`;
-  const nextStep = "bring the other members back first, then run `quorate up` again";
+  const nextStep =
+    isUncounted || isVoteNeeded(assessment, node)
+      ? "bring the other members back first, then run `quorate up` again"
+      : `etcd on ${stopping.filter((other) => other !== node).join(", ")} may restart, because its manifest has changed or has a copy: ` +
+        "move any copy out of the manifest directory on one node, wait until that member is healthy, then run `quorate up` again";
   return [{ reason: "etcd-quorum-would-be-lost", where: node, message, nextStep }];
 }
 
