@@ -68,6 +68,7 @@ async function restorePki(options: RestoreOptions): Promise<void> {
   const folder = path.resolve(options.backup);
   const passphrase = options.passphraseFile === undefined ? undefined : readPassphrase(options.passphraseFile);
   const record = await readRecord(folder, passphrase, options.unsealed === true);
+  // guard: restore-pki-unshared-cas
   if (isReplacing && options.from === undefined) requireSharedCas(record);
   const file = archiveOf(record, options.from ?? node, options.from === undefined);
   const wrong = options.path.find((wanted) => !/^\/[^\n\0]*[^\n\0/]$/.test(wanted) || wanted.split("/").includes(".."));
@@ -116,17 +117,20 @@ function requireSharedCas({ authorities, files }: BackupRecord): void {
 async function readRecord(folder: string, passphrase: string | undefined, isUnsealed: boolean): Promise<BackupRecord> {
   const record = recordOf(folder);
   if (passphrase === undefined) return record;
+  // guard: restore-pki-unencrypted-backup
   if (!record.isEncrypted)
     throw inputError(`a passphrase was given, but the backup in ${folder} is not encrypted`, {
       hint: "check whether the backup was replaced; if it was never encrypted, remove --passphrase-file",
     });
   const sealed = await readSealedRecord(folder, passphrase);
+  // guard: restore-pki-wrong-seal
   if (sealed === "another's")
     throw inputError(`the backup record in ${folder} was written with a different passphrase, or has been modified`, {
       hint: "check the passphrase; if it is correct, do not trust this backup and use another one",
     });
   if (sealed !== "unsealed") return sealed;
   if (isUnsealed) return record;
+  // guard: restore-pki-without-seal
   throw inputError(`cannot verify the origin of the backup in ${folder}: backup.json.seal not found`, {
     hint: "use a newer backup, or add --unsealed if an older quorate version created this one and no other user can write to the directory",
   });

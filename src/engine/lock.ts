@@ -87,6 +87,7 @@ export function takeLock(backend: FileBackend, project: string, stack: string, s
   const directory = lockDirectory(backend, project, stack);
   const notes: string[] = [];
   for (const { path, holder } of findLocks(directory)) {
+    // guard: take-over-live-state-lock
     if (!isAbandoned(holder)) continue;
     rmSync(path, { force: true });
     notes.push(
@@ -107,6 +108,7 @@ export function takeLock(backend: FileBackend, project: string, stack: string, s
   replaceFile(own, JSON.stringify(holder), { backup: false });
   // Another process may have passed the check above at the same time. If so, each sees the other's lock file now, and both back off.
   const others = findLocks(directory).filter(({ path }) => path !== own);
+  // guard: state-locked-meanwhile
   if (others.length > 0) {
     rmSync(own, { force: true });
     refuse(subject, others);

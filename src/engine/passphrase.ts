@@ -88,6 +88,7 @@ export async function openCrypter(passphrase: string, salt: string | undefined):
     throw stateError("the stack's encryption salt is not in the form v1:<salt>:<check>; restore it from a backup");
   }
   const key = await deriveKey(passphrase, Buffer.from(encoded, "base64"));
+  // guard: state-with-wrong-passphrase
   if (decryptWith(key, rest.join(":")) !== probe) {
     throw inputError("incorrect passphrase for this stack", {
       hint: "set PULUMI_CONFIG_PASSPHRASE or PULUMI_CONFIG_PASSPHRASE_FILE to the stack's passphrase",

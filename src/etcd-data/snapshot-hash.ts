@@ -22,6 +22,7 @@ export function verifySnapshotHash(path: string): { readonly sha256: string; rea
       });
     const hash = hashStart(file, file.bytes - hashBytes);
     const stored = Buffer.alloc(hashBytes);
+    // guard: trust-snapshot-with-wrong-hash
     if (!file.readInto(stored, file.bytes - hashBytes) || !hash.copy().digest().equals(stored))
       throw damagedError(path, "its content does not match the hash at its end");
     return { sha256: hash.update(stored).digest("hex"), bytes: file.bytes };

@@ -123,7 +123,7 @@ for (const format of ["policy", "stack"] as const) {
       return name;
     }
 
-    it("refuses another cluster", async () => {
+    it("refuses another cluster [guard: back-up-to-foreign-store]", async () => {
       await backUp(1, 1000, [kubeSystem("a")]);
       await expectRefused(2, 5000, [kubeSystem("b")]);
       await expectRefused(2, 500, [kubeSystem("b")], format === "policy" ? { acceptsOlder: true } : {});
@@ -187,7 +187,7 @@ for (const format of ["policy", "stack"] as const) {
       });
 
       if (format === "policy")
-        it("warns that the latest backup may be a second cluster's, and refuses it once that is known", async () => {
+        it("warns that the latest backup may be a second cluster's, and refuses it once that is known [guard: latest-backup-of-shared-store]", async () => {
           const store = openStore({ kind: "directory", path: directory() }, {});
           await backUp(1, 1000, [kubeSystem("a")]);
           const old = removeIdentity();

@@ -82,7 +82,7 @@ describe("a node that has certificates", () => {
     expect(found[0]?.remedy).to.deep.include({ isNew: { server: "https://10.0.0.1:6443" } });
   });
 
-  it("keeps its CA if only one other node has a different CA", () => {
+  it("keeps its CA if only one other node has a different CA [guard: overwrite-ca-without-majority]", () => {
     const other = {
       ...ten.certificates,
       authorities: ten.certificates.authorities.map((one) => ({ ...one, fingerprints: ["x"] })),

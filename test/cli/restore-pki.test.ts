@@ -74,13 +74,14 @@ describe("quorate restore-pki", function () {
     await restore(await store(record, passphrase), "--passphrase-file", answer);
   });
 
-  it("refuses an unencrypted backup when a passphrase is given, because it may have replaced the encrypted one", async () => {
+  it("refuses an unencrypted backup when a passphrase is given, because it may have replaced the encrypted one [guard: restore-pki-unencrypted-backup]", async () => {
     const plain = await store({ ...record, isEncrypted: false }, undefined);
     await expectRefusal(plain, "--passphrase-file", answer);
+    await expectRefusal(plain, "--passphrase-file", answer, "--unsealed");
     await restore(plain);
   });
 
-  it("refuses a record that was modified, or sealed with another passphrase", async () => {
+  it("refuses a record that was modified, or sealed with another passphrase [guard: restore-pki-wrong-seal]", async () => {
     const changed = await store(record, passphrase);
     const file = join(changed, "backup.json");
     writeFileSync(file, readFileSync(file, "utf8").replace("b".repeat(64), "c".repeat(64)));
@@ -88,7 +89,7 @@ describe("quorate restore-pki", function () {
     for (const folder of [changed, forged]) await expectRefusal(folder, "--passphrase-file", answer);
   });
 
-  it("accepts an encrypted backup without a seal, as older versions wrote, only with --unsealed", async () => {
+  it("accepts an encrypted backup without a seal, as older versions wrote, only with --unsealed [guard: restore-pki-without-seal]", async () => {
     const folder = await store(record, passphrase);
     rmSync(join(folder, "backup.json.seal"));
     await expectRefusal(folder, "--passphrase-file", answer);
@@ -99,7 +100,7 @@ describe("quorate restore-pki", function () {
     [{}, "the backup does not record the nodes' CAs"],
     [{ authorities: { "/etc/kubernetes/pki/ca.crt": [] as string[] } }, "the nodes had different CAs"],
   ] as const)
-    it(`requires --from to replace the CAs when ${condition}`, async () => {
+    it(`requires --from to replace the CAs when ${condition} [guard: restore-pki-unshared-cas]`, async () => {
       const files = record.files.flatMap((file) => [file, { ...file, node: "cp-1", name: "pki-cp-1.tar.gz.enc" }]);
       const folder = await store({ ...record, files, ...known }, passphrase);
       await expectRefusal(folder, "--replace-authorities");

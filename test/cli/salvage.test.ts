@@ -4,6 +4,7 @@ import { existsSync, readdirSync, readFileSync, statSync, symlinkSync, writeFile
 import { expect } from "chai";
 import { Command } from "commander";
 import { runCommandLine } from "../../src/cli/program";
+import { watchForChanges } from "../../src/cli/salvage/member-files";
 import { openSnapshot, verifySnapshotHash } from "../../src/etcd-data/snapshot";
 import { runResultSchema } from "../../src/reports/run-result";
 import { sortedEntries } from "../etcd-data/key-spaces";
@@ -12,7 +13,7 @@ import { pageBytes, zeroed } from "../etcd-data/salvage/damage";
 import { useScratchDirectory } from "../etcd-data/scratch-directory";
 import { swap, WalWriter } from "../etcd-data/wal/wal-files";
 import { expectExit } from "../real/lab/project";
-import { expectWording } from "../wording";
+import { expectError, expectWording } from "../wording";
 import { BackedUpProject } from "./backup/backed-up-project";
 import { TestContext } from "./test-context";
 
@@ -93,13 +94,26 @@ describe("quorate salvage", () => {
     }
   });
 
+  it("notices a database that changes while it is read [guard: salvage-changing-files]", () => {
+    writeMember(pathOf("copy"), member, {});
+    const databaseFile = pathOf("copy/member/snap/db");
+    const check = watchForChanges({ databaseFile, walDirectory: pathOf("copy/member/wal") });
+    check();
+    writeFileSync(databaseFile, "more", { flag: "a" });
+    expectError(check, "input");
+  });
+
   const refusals: Readonly<Record<string, readonly string[]>> = {
     "a missing directory": ["none", "--out", "out.db"],
     "a file instead of the directory": ["copy/member/snap/db", "--out", "out.db"],
     "a directory without etcd's files": ["copy/member/snap", "--out", "out.db"],
     "a WAL directory without WAL files": ["copy", "--wal-dir", "copy", "--out", "out.db"],
-    "an existing output": ["copy", "--out", "copy.db"],
-    "an output inside the data directory, also through a link": ["copy", "--out", "link/out.db"],
+    "an existing output [guard: salvage-over-existing-file]": ["copy", "--out", "copy.db"],
+    "an output inside the data directory, also through a link [guard: salvage-into-data-directory]": [
+      "copy",
+      "--out",
+      "link/out.db",
+    ],
     "an output in a missing directory": ["copy", "--out", "none/out.db"],
     "a missing backup": ["copy", "--backup", "none.db", "--out", "out.db"],
     "a damaged backup": ["copy", "--backup", "damaged.db", "--out", "out.db"],

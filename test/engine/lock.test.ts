@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import fs, { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
@@ -34,7 +34,7 @@ describe("takeLock", () => {
     expect(readdirSync(folder)).to.deep.equal([]);
   });
 
-  it("fails while a process on this host holds the lock, and names the holder", () => {
+  it("fails while a process on this host holds the lock, and names the holder [guard: take-over-live-state-lock]", () => {
     const status = readFileSync(`/proc/${process.ppid}/stat`, "utf8");
     const started = status.slice(status.lastIndexOf(")") + 2).split(" ")[19];
     hold({ ...thisProcess(), pid: process.ppid, started });
@@ -76,6 +76,20 @@ describe("takeLock", () => {
     expect(() => takeLock(backend(), "demo", "prod")).to.throw("ann@elsewhere");
     writeFileSync(join(folder, "11111111.json"), "{");
     expectError(() => takeLock(backend(), "demo", "prod"), "locked");
+  });
+
+  it("gives way to a process that takes the lock at the same time [guard: state-locked-meanwhile]", () => {
+    const { renameSync } = fs;
+    fs.renameSync = (from, to) => {
+      hold({ pid: 1, hostname: "elsewhere" });
+      renameSync(from, to);
+    };
+    try {
+      expectError(() => takeLock(backend(), "demo", "prod"), "locked");
+    } finally {
+      fs.renameSync = renameSync;
+    }
+    expect(readdirSync(folder)).to.deep.equal(["11111111.json"]);
   });
 
   it("ignores the locks of other stacks", () => {

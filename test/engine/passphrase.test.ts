@@ -14,7 +14,7 @@ describe("openCrypter", () => {
     expect((await openCrypter("correct-horse", salt)).decrypt(ciphertext)).to.equal("s3cr3t");
   });
 
-  it("refuses a wrong passphrase before anything is decrypted", async () => {
+  it("refuses a wrong passphrase before anything is decrypted [guard: state-with-wrong-passphrase]", async () => {
     await expectRejection(openCrypter("wrong", salt), "input");
   });
 

@@ -70,7 +70,7 @@ describe("writeSnapshot", function () {
     expectError(() => writeSnapshot(path("missing/out"), oneKey), "input");
   });
 
-  it("writes a hash that fails after a change or a truncation", () => {
+  it("writes a hash that fails after a change or a truncation [guard: trust-snapshot-with-wrong-hash]", () => {
     writeSnapshot(path("out"), oneKey);
     const bytes = readFileSync(path("out"));
     writeFileSync(path("cut"), bytes.subarray(0, -32));

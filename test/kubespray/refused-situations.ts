@@ -31,6 +31,14 @@ export const refusedSituations: readonly SituationCase[] = [
     refusedWith: ["data-source-missing"],
   },
   {
+    name: "survivor-named-despite-quorum",
+    format: "ini",
+    inventory: three,
+    version: "v2.28.1",
+    request: { brokenEtcd: ["cp2"], source: { kind: "survivor", host: "cp1" } },
+    refusedWith: ["data-source-not-needed"],
+  },
+  {
     name: "kubeadm-etcd",
     format: "ini",
     inventory: three,

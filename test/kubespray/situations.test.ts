@@ -110,8 +110,13 @@ describe("deriveRecovery", () => {
     });
   }
 
+  const claims: Readonly<Record<string, string>> = {
+    verdict: " [guard: recovery-in-unsafe-cluster-state]",
+    "data-source-behind": " [guard: recovery-from-source-behind]",
+    "data-source-not-needed": " [guard: recovery-restore-over-quorum]",
+  };
   for (const situation of refusedSituations) {
-    it(`refuses ${situation.name}`, () => {
+    it(`refuses ${situation.name}${claims[situation.refusedWith.join()] ?? ""}`, () => {
       const result = deriveRecovery(siteOf(situation), requestOf(situation), situation.facts);
       const violations = result.kind === "refused" ? result.violations : [];
       expect(violations.map(({ code }) => code)).to.deep.equal(situation.refusedWith);

@@ -6,6 +6,7 @@ import { expect } from "chai";
 import type { Site } from "../../src/kubespray/inventory";
 import { checkOutputDirectory, writeRecovery } from "../../src/kubespray/write/write-recovery";
 import { useDirectory } from "../backup/store/stored-backups";
+import { expectError } from "../wording";
 
 describe("a recovery directory", () => {
   const folder = useDirectory();
@@ -17,6 +18,13 @@ describe("a recovery directory", () => {
       writeFileSync(join(folder(), "PROOF.md"), text);
       expect(() => checkOutputDirectory(folder())).not.to.throw();
     }
+  });
+
+  it("is not replaced once its recovery has started [guard: recovery-over-existing-directory]", () => {
+    writeFileSync(join(folder(), "PROOF.md"), "<!-- quorate:recovery -->\n");
+    writeFileSync(join(folder(), "started"), "");
+    expectError(() => writeRecovery(folder(), [], {} as Site), "input");
+    expect(readdirSync(folder())).to.have.members(["PROOF.md", "started"]);
   });
 
   it("leaves no file behind if adding the decrypted copies fails", () => {

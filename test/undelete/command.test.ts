@@ -2,10 +2,21 @@
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { readRequest } from "../../src/cli/undelete/request";
 import { policyProject } from "../cli/backup/policy-project";
 import type { InProcessProject } from "../cli/in-process";
+import { TestContext } from "../cli/test-context";
 import { expectExit } from "../real/lab/project";
-import { expectWording } from "../wording";
+import { expectError, expectWording } from "../wording";
+
+describe("readRequest", () => {
+  it("refuses to save the snapshot over an existing file [guard: undelete-over-existing-snapshot]", () => {
+    expectError(
+      () => readRequest(new TestContext(), [], { namespace: ["shop"], keepSnapshot: __filename }, 0),
+      "input",
+    );
+  });
+});
 
 describe("quorate undelete", function () {
   this.timeout(120_000);

@@ -38,7 +38,7 @@ describe("the plan of an undelete", () => {
     expectWording(renderUndeletePlan(found));
   });
 
-  it("has no step for an object that exists, and says if it is another one by that name", () => {
+  it("has no step for an object that exists, and says if it is another one by that name [guard: undelete-existing-object]", () => {
     const live = [namespace, stored("Secret", "shop/a"), stored("Secret", "shop/b", {}, { uid: "newer" })];
     const found = plan([namespace, stored("Secret", "shop/a", { data: {} }), stored("Secret", "shop/b")], live);
     expect(found.steps).to.deep.equal([]);
@@ -110,7 +110,7 @@ describe("the plan of an undelete", () => {
     ["belongs to another claim", [volume("Retain")], [volume("Retain", "other")], "create data", "volume-lost"],
   ];
   for (const [state, source, live, steps, code] of volumeCases)
-    it(`plans a claim whose volume ${state}`, () => {
+    it(`plans a claim whose volume ${state} [guard: undelete-onto-claimed-volume]`, () => {
       const found = plan([claim, ...source], [namespace, ...live]);
       expect([outline(found).join(), codes(found)]).to.deep.equal([steps, [code]]);
       expect(valueAt(created(found, "data"), "spec", "volumeName")).to.equal(
@@ -147,7 +147,7 @@ describe("the plan of an undelete", () => {
     });
   });
 
-  it("refuses a namespace that is still being deleted, an unreadable object, and another cluster's objects", () => {
+  it("refuses a namespace that is still being deleted, an unreadable object, and another cluster's objects [guard: undelete-from-other-cluster]", () => {
     const encrypted = (prefix: string) => keyValue("/registry/secrets/shop/db", `k8s:enc:${prefix}:data`);
     const refused = [
       plan(shop, [stored("Namespace", "shop", {}, terminating)]),

@@ -5,9 +5,9 @@ import type { NodeAccess } from "../../control-plane/node-access";
 import { RecoveryError } from "../../core/errors";
 import type { StepOutcome } from "../../core/step";
 import type { ClientRestart } from "../../nodes/plan/api-health";
-import type { pauseBeforeFiles, StopStep } from "../plan/restore-files";
+import type { PauseStep, StopStep } from "../plan/restore-files";
 
-export type FileStep = DeliverPkiStep | StopStep | ClientRestart | NonNullable<ReturnType<typeof pauseBeforeFiles>>;
+export type FileStep = DeliverPkiStep | StopStep | ClientRestart | PauseStep;
 
 export interface FileStepEvents {
   onStart(step: FileStep): void;

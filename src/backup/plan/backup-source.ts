@@ -40,11 +40,14 @@ export function planSnapshot(etcd: EtcdDeclaration, views: readonly EtcdNodeView
     message: `cannot take a snapshot: ${reason}`,
     nextStep,
   });
+  // guard: back-up-empty-member
   if (isEmptyStore(revision, 0))
     return refuse("etcd is empty", "if etcd has lost its data, run `quorate restore`; existing backups are kept");
   const { backups: [newestBackup, ...olderBackups] = [], recorded } = past;
+  // guard: back-up-behind-newest-backup
   if (newestBackup?.clusterId === clusterId && revision < newestBackup.revision)
     return refuse(`etcd is at revision ${revision}, but the newest backup has revision ${newestBackup.revision}`);
+  // guard: back-up-behind-recorded-revision
   if (recorded?.clusterId === clusterId && revision < recorded.revision)
     return refuse(
       `etcd is at revision ${revision}, but the last \`up\` recorded revision ${recorded.revision}`,
@@ -53,10 +56,12 @@ export function planSnapshot(etcd: EtcdDeclaration, views: readonly EtcdNodeView
   if (newestBackup === undefined || revision >= newestBackup.revision) return { ...found, planning };
   const newest = `the newest backup is from cluster ${newestBackup.clusterId} at revision ${newestBackup.revision}`;
   // `kubeadm init` at the same address brings the first cluster ID back, which a state from before a restore still records.
+  // guard: back-up-replaced-cluster
   if (olderBackups.some((backup) => backup.clusterId === clusterId))
     return refuse(`etcd has the ID of the earlier cluster ${clusterId} and is at revision ${revision}, but ${newest}`);
   // A restore changes the cluster ID too, but it raises the revision (from etcd 3.5.10 on), and it is declared or recorded.
   const isKnown = [recorded?.clusterId, etcd.acceptCluster, ...restoredClusterIds(etcd)].includes(clusterId);
+  // guard: back-up-unknown-single-member
   if (members.length === 1 && !isKnown)
     return refuse(`the only member has started a new cluster ${clusterId} at revision ${revision}, but ${newest}`);
   return { ...found, planning };

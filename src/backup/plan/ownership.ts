@@ -24,6 +24,7 @@ export function ownBackups<T extends Backup>(cluster: Cluster, backups: readonly
 }
 
 /** Returns why the cluster may not use a store: the store has a backup of another cluster, and none of this one. */
+// guard: back-up-to-foreign-store
 export function foreignStoreProblem(
   cluster: Cluster,
   backups: readonly Backup[],

@@ -134,8 +134,11 @@ export function restartsAfterFiles(
   );
 }
 
+export type PauseStep = Extract<EtcdStep, { kind: "etcdPauseMember" | "etcdMakeMemberDirectory" }>;
+
 /** Returns the step that keeps a member without data from starting. Missing files may be all that has kept it from serving an empty cluster. */
-export function pauseBeforeFiles(plan: Plan, views: readonly EtcdNodeView[], node: string) {
+// guard: restore-files-to-unpaused-member
+export function pauseBeforeFiles(plan: Plan, views: readonly EtcdNodeView[], node: string): PauseStep | undefined {
   const etcd = observedViews(views).find((view) => view.node === node)?.etcd;
   const pause = plan.etcd?.boot.pauses[node];
   const isPause = pause?.kind === "etcdPauseMember" || pause?.kind === "etcdMakeMemberDirectory";

@@ -100,6 +100,7 @@ function remainingRestoreBlockers(input: PlannerInput, files: readonly NodeFileP
 }
 
 /** Refuses to replace the CA under a member that works with the current one, unless the restore stops that member first. */
+// guard: replace-ca-under-running-member
 function runningMemberBlockers(
   { observations }: PlannerInput,
   plan: Plan,

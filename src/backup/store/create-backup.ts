@@ -218,6 +218,7 @@ async function storeFiles(
 async function checkStored({ store, onProgress, signal }: BackupRequest, record: PolicyRecord): Promise<void> {
   onProgress?.("read the stored files back");
   const problems = await findStoredDamage(store, record);
+  // guard: record-damaged-backup
   if (problems.length > 0)
     throw inputError(`${store.location} did not keep the backup`, { problems, hint: "check the store, then retry" });
   await store.put(backupKey(record.id, "HOW-TO-OPEN.txt"), Buffer.from(renderPolicyGuide(record)));

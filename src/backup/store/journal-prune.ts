@@ -42,6 +42,7 @@ export async function pruneJournal(
     expired.push(sequence);
     if (header === undefined) continue;
     if (header.observedAtMs >= beforeMs || signal?.aborted === true) break;
+    // guard: prune-journal-behind-damaged-backup
     if (removed === 0 && (await findStoredDamage(store, base)).length > 0) break;
     for (const old of expired) {
       if ((await store.remove(segmentKey(old))) === "locked") return removed;

@@ -91,6 +91,7 @@ export async function foldJournal(source: JournalSource, base: KeySpace, untilRe
   for await (const entries of journalEntries(source, base.revision, untilRevision)) {
     for (const { event } of entries) {
       const key = event.kind === "put" ? event.entry.key : event.key;
+      // guard: replay-journal-with-lost-write
       if (!follows(event, changes.has(key) ? changes.get(key) : base.get(key)))
         throw brokenJournalError(
           `revision ${event.revision} in the journal does not continue the backup at revision ${base.revision}`,

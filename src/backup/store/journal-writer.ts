@@ -72,8 +72,10 @@ export class SegmentWriter {
     if ((await store.put(key, bytes, { onlyIfAbsent: true })) === "exists") {
       const existing = await store.get(key);
       const isOwn = existing !== undefined && bytes.equals(await buffer(existing));
+      // guard: second-journal-writer
       if (!isOwn) throw otherWriterError(store, await readHeader(store, sequence));
     } else if (!this.isStoreChecked && (await store.put(key, bytes, { onlyIfAbsent: true })) === "stored") {
+      // guard: journal-without-conditional-writes
       throw unsupportedError(`${store.location} ignores If-None-Match, so two streams could overwrite each other`, {
         hint: "use a store that supports conditional writes, or schedule `quorate backup create` instead",
       });

@@ -165,6 +165,7 @@ async function saveThroughApi(source: Source): Promise<Attempt> {
 async function download(snapshot: Readable, { intoPath, signal, share }: Source): Promise<Attempt> {
   const sums = new ChecksumStream();
   const verify = (): void => {
+    // guard: back-up-damaged-snapshot
     if (!sums.hasValidTrailer) throw new Error("the snapshot does not match the checksum that etcd appended");
   };
   try {

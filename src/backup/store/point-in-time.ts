@@ -87,6 +87,7 @@ async function openListed(
 /** `id` may be "latest". @throws RecoveryError if there is no such backup, or if "latest" could be another cluster's. */
 export function namedBackup(store: ObjectStore, { records, unreadable }: PolicyBackups, id: string): PolicyRecord {
   const shared = id === "latest" ? sharedStoreProblem(records) : undefined;
+  // guard: latest-backup-of-shared-store
   if (shared !== undefined)
     throw blockedError(`cannot choose the latest backup in ${store.location}: ${shared}`, [], {
       hint: sharedStoreAdvice,

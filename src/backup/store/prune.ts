@@ -36,6 +36,7 @@ function abandonedIds({ objects }: PolicyBackups, beforeMs: number): readonly st
 }
 
 /** Returns the first backup of each part of the journal. After a gap, that backup is not always the first of its hour. */
+// guard: prune-journal-base
 async function journalBases(
   store: ObjectStore,
   records: readonly PolicyRecord[],
@@ -75,6 +76,7 @@ export async function pruneBackups(
   if (expired.length + abandoned.length === 0) return { removed: [], locked: [] };
 
   const [damage] = await findStoredDamage(store, newest);
+  // guard: prune-behind-damaged-backup
   if (damage !== undefined) return { removed: [], locked: [], skipped: `in backup ${newest.id}, ${damage}` };
 
   const removeFiles = async (id: string) => {

@@ -136,6 +136,7 @@ function measured(source: Readable) {
 
 async function putNew(store: ObjectStore, id: string, name: string, data: Readable | Buffer): Promise<void> {
   if ((await store.put(backupKey(id, name), data, { onlyIfAbsent: true })) === "stored") return;
+  // guard: overwrite-stored-backup
   throw lockedError(`another run has already stored ${name} of backup ${id} in ${store.location}`, {
     hint: "wait for that run to finish, then check its backup with `quorate backup list`",
   });
@@ -190,7 +191,9 @@ async function fetchVersion(data: Readable, file: PolicyFile, key: string, keys:
     createWriteStream(path, { flags: "wx", mode: 0o600, highWaterMark: 1024 * 1024 }),
   );
   const mismatch = storedMismatch(file, stored);
+  // guard: fetch-changed-backup-file
   if (mismatch !== undefined) throw damagedFileError(key, mismatch);
+  // guard: fetch-wrong-backup-content
   if (content.sha256() !== file.dataSha256) throw wrongContent();
 }
 

@@ -15,6 +15,7 @@ export async function listArchive(tar: Readable, name: string): Promise<ArchiveL
       const hash = createHash("sha256");
       const onEnd = (): void => {
         // The node's script reads paths line by line.
+        // guard: restore-unsafe-archive-path
         if (header.name.split("/").includes("..") || /\p{Cc}/u.test(header.name))
           throw new Error(`it contains the unsafe path ${JSON.stringify(header.name)}`);
         const target = header.linkname ?? "";

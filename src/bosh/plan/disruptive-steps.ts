@@ -43,6 +43,7 @@ export function disruptiveSteps(given: DeploymentCase, treatments: readonly Inst
   ];
 }
 
+// guard: delete-vm-without-snapshot
 function snapshotSteps(
   { declaration, observation }: DeploymentCase,
   treatments: readonly InstanceRemedy[],

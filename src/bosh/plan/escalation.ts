@@ -60,6 +60,7 @@ function failedAttempts({ steps }: RemedySteps): readonly BoshAttempt[] {
 }
 
 /** Returns a blocker if a remedy is more harmful than what the operator approved. */
+// guard: bosh-unapproved-escalation
 export function notApprovedBlocker(
   { agreed }: Pick<BoshObservation, "agreed">,
   { instance }: DiagnosedInstance,

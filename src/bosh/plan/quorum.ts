@@ -10,6 +10,7 @@ export function quorumGroupOf(declaration: BoshDeploymentDeclaration, instance: 
 }
 
 /** Returns a blocker if taking the instance down now would put its group's quorum at risk. */
+// guard: bosh-repair-without-safe-quorum
 export function quorumBlocker(
   { declaration, observation }: DeploymentCase,
   target: InstanceRef,
@@ -35,6 +36,7 @@ export function quorumBlocker(
   const others = voters.filter(({ instance }) => instance === undefined || !isSameInstance(instance, target));
   const healthyAfter = others.filter(({ isHealthy }) => isHealthy).length;
   const needed = majorityOf(voters.length);
+  // guard: bosh-repair-loses-quorum
   if (healthyAfter < needed) {
     return blocked(
       "quorum-would-be-lost",

@@ -53,6 +53,7 @@ export function findForeignCas(own: CertificatesObservation, peers: readonly Pee
     const isMissing = present === undefined && path.startsWith("/etc/kubernetes/");
     const isKnown = isMissing ? theirs.length === peers.length : present !== undefined && theirs.length > 1;
     const source = theirs.find(({ authority }) => authority.keyPath !== undefined);
+    // guard: overwrite-ca-without-majority
     if (!isAgreed || !isKnown || source?.authority.keyPath === undefined) return [];
     const others = [source, ...theirs.filter((peer) => peer !== source)].map(({ node }) => node);
     return [{ path, isMissing, others, right: { ...source.authority, keyPath: source.authority.keyPath } }];
@@ -63,6 +64,7 @@ export function findForeignCas(own: CertificatesObservation, peers: readonly Pee
  * Returns the paths where this node's CA matches none of the CAs that its peers have at that path. `own` must already include the CAs
  * that will be copied to this node.
  */
+// guard: trust-disputed-ca
 export function findDisputedCas(own: CertificatesObservation, peers: readonly PeerCertificates[]): readonly string[] {
   return own.authorities
     .filter(({ path, fingerprints }) => {

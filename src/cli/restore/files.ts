@@ -72,6 +72,7 @@ export async function compareFiles(
       .filter((values) => lacks(finalKeys, values) && !lacks(backupKeys, values))
       .map(({ prefix }) => `${files.node}: the encryption configuration no longer has the key for ${prefix}`),
   ]);
+  // guard: restore-with-other-keys
   if (problems.length > 0)
     throw blockedError("the files on the nodes do not fit the backup; nothing was changed", problems, {
       hint: "pass --files replace to use the backup's files, or --files none to keep the nodes' files",

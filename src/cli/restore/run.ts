@@ -101,7 +101,8 @@ export async function restore(given: CommandContext, options: RestoreOptions): P
   return result.exitCode;
 }
 
-async function restoreFrom(opened: RestoreSession, source: RestoreData): Promise<RunResult> {
+/** @throws RecoveryError "blocked" if the restore is refused before anything is changed. */
+export async function restoreFrom(opened: RestoreSession, source: RestoreData): Promise<RunResult> {
   const { context, options, stack, site, nodes, print } = opened;
   const named = nameRestore(opened, source.key);
   print(`${named.isResumed ? "Resuming the restore" : "Restoring"} from ${source.title}`);
@@ -127,6 +128,7 @@ async function restoreFrom(opened: RestoreSession, source: RestoreData): Promise
   const input = { controlPlane: withRestore(site.controlPlane, declared), observations, history: site.history() };
   const plan = planOnce(input);
   const needless = isUnderWay ? undefined : whyNotRestored(plan);
+  // guard: restore-not-needed
   if (needless !== undefined) {
     const rollBack = source.kind === "snapshot" ? "; to discard the current data, add --roll-back" : "";
     const hasDeleted =
@@ -137,8 +139,10 @@ async function restoreFrom(opened: RestoreSession, source: RestoreData): Promise
       hint: `run \`quorate up\` to repair the cluster without losing data${undelete}${rollBack}`,
     });
   }
+  // guard: roll-back-without-copy
   if (options.rollBack === true && !isUnderWay) requireCopy(session, cost);
   const { blockers, stops } = checkBeforeFiles(input, plan, files.nodes, checkFinalCertificates(input, files));
+  // guard: restore-files-despite-blockers
   if (blockers.length > 0) return refused(session, blockers);
 
   const details = {

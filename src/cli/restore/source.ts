@@ -59,6 +59,7 @@ export async function openSource(session: RestoreSession, point: PointRequest): 
     });
   const data =
     options.snapshot === undefined ? await openBackup(session, point) : await openFile(session, options.snapshot);
+  // guard: restore-other-clusters-snapshot
   if (options.otherCluster !== true) requireOwnCluster(session, data);
   return data;
 }
@@ -80,6 +81,7 @@ async function openFile(session: RestoreSession, given: string): Promise<Snapsho
   const file = resolve(locate(context, options).cwd, given);
   const { sha256 } = verifySnapshotHash(file);
   const keys = openSnapshot(file);
+  // guard: restore-empty-snapshot
   if (keys.revision <= 1) {
     keys.close();
     throw inputError(`${file} is a snapshot of an empty etcd`, {

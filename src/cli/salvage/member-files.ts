@@ -36,6 +36,7 @@ export function findMemberFiles(directory: string, walDirectory: string | undefi
 
 /** @throws RecoveryError if `out` exists, cannot be created, or is inside one of the directories that are read. */
 export function checkOutput(out: string, directories: readonly string[]): void {
+  // guard: salvage-over-existing-file
   if (lstatSync(out, { throwIfNoEntry: false }) !== undefined)
     throw inputError(`${out} already exists`, {
       hint: "pass a new file name to --out; salvage never overwrites a file",
@@ -47,6 +48,7 @@ export function checkOutput(out: string, directories: readonly string[]): void {
   const parent = directories.find(
     (directory) => existsSync(directory) && target.startsWith(realpathSync(directory) + sep),
   );
+  // guard: salvage-into-data-directory
   if (parent !== undefined)
     throw inputError(`${out} is inside ${parent}`, { hint: "pass a path outside the data directory to --out" });
 }
@@ -61,6 +63,7 @@ export function watchForChanges({ databaseFile, walDirectory }: MemberFiles): ()
   const before = fingerprint();
   return () => {
     if (fingerprint() === before) return;
+    // guard: salvage-changing-files
     throw inputError("the member's files changed while they were being read", {
       hint: "stop etcd or wait for the copy to finish, then run the command again",
     });

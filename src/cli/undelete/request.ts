@@ -80,6 +80,7 @@ function readSource({ from, at }: UndeleteOptions, file: string | undefined): So
 }
 
 function checkNewFile(file: string): void {
+  // guard: undelete-over-existing-snapshot
   if (existsSync(file)) throw inputError(`${file} already exists`, { hint: "pass a new file name to --keep-snapshot" });
   accessSync(dirname(file), constants.W_OK);
 }

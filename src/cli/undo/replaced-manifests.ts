@@ -24,6 +24,7 @@ export function chooseManifests(
   { id, isOver, run }: SavedRun,
   { node, file }: Pick<UndoOptions, "node" | "file">,
 ): readonly RecordedManifest[] {
+  // guard: undo-unfinished-run
   if (!isOver)
     throw inputError(`run ${id} did not finish, so its record is incomplete`, {
       hint: "look for the replaced files in /var/lib/quorate/archive on each node; their names include a timestamp",

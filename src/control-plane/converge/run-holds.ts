@@ -71,6 +71,7 @@ export function stepKey(step: Step): string {
   return `${step.kind} ${step.node} ${subjectOf(step)}`;
 }
 
+// guard: hold-after-failure
 function holdAfterFailure(step: Step, facts: RunFacts): RunHold | undefined {
   return facts.givenUp.has(step.node) || facts.skipped.has(stepKey(step)) ? skipped : undefined;
 }
@@ -79,21 +80,25 @@ function holdAfterFailure(step: Step, facts: RunFacts): RunHold | undefined {
  * Holds a step that could boot etcd until etcd is paused (kept from starting). The step that pauses etcd comes earlier in the plan, but
  * another rule may have held it.
  */
+// guard: hold-until-paused
 function holdUntilPaused(step: Step, { plan }: RunFacts): RunHold | undefined {
   return awaitsPause(step, plan.etcd?.boot) ? skipped : undefined;
 }
 
 /** Holds a forecast: a later step that the plan only displays. It never runs from this plan, even if all earlier steps are held. */
+// guard: hold-forecast
 function holdForecast(step: Step): RunHold | undefined {
   return "isForecast" in step && step.isForecast === true ? skipped : undefined;
 }
 
 /** A member that fails to start gets one retry in each run. */
+// guard: hold-second-retry
 function holdSecondRetry(step: Step, { retried }: RunFacts): RunHold | undefined {
   return isEtcdStep(step) && step.isRetry === true && retried.has(step.node) ? skipped : undefined;
 }
 
 /** If an API server does not start again after a certificate renewal, no other working API server is restarted. */
+// guard: hold-restart-after-failed-renewal
 function holdRestartAfterFailedRenewal(step: Step, facts: RunFacts): RunHold | undefined {
   const restartsApiServer = step.kind === "renewCertificates" && step.restarted !== undefined && !step.isOfEtcd;
   if (!facts.hasFailedRenewal || !restartsApiServer) return undefined;
@@ -104,6 +109,7 @@ function holdRestartAfterFailedRenewal(step: Step, facts: RunFacts): RunHold | u
  * Holds steps on other nodes until the most recently changed pod is running stably. etcd steps are not held, because that pod may need
  * etcd.
  */
+// guard: hold-while-another-node-starts
 function holdWhileAnotherNodeStarts(step: Step, facts: RunFacts): RunHold | undefined {
   const starting = facts.proofs.next();
   if (starting === undefined || starting.node === step.node || isEtcdStep(step)) return undefined;
@@ -111,6 +117,7 @@ function holdWhileAnotherNodeStarts(step: Step, facts: RunFacts): RunHold | unde
 }
 
 /** If a pod failed to start from its new manifest on one node, that manifest is not written on nodes where the pod still runs. */
+// guard: hold-failed-manifest
 function holdFailedManifest(step: Step, { proofs, plan, observations }: RunFacts): RunHold | undefined {
   const message = proofs.holdBackReason(step, plan, observations);
   return message === undefined ? undefined : { kind: "manifest-unproven", node: step.node, message };
@@ -120,6 +127,7 @@ function holdFailedManifest(step: Step, { proofs, plan, observations }: RunFacts
  * A new member that fails to join is not removed and added again in the same run. The snapshot that would precede the removal is held
  * too: a member can look broken for one round while it writes its first files, and a large snapshot takes minutes.
  */
+// guard: hold-repeated-join
 function holdRepeatedJoin(step: Step, { joiners, observations, plan }: RunFacts): RunHold | undefined {
   const find = (candidate: Step | undefined) =>
     candidate !== undefined && isEtcdStep(candidate) && !isWait(candidate)
@@ -130,6 +138,7 @@ function holdRepeatedJoin(step: Step, { joiners, observations, plan }: RunFacts)
 }
 
 /** If an applied step is needed again, something else on the node is reverting it, so the run gives up on the step. */
+// guard: hold-repeated-step
 function holdRepeatedStep(step: Step, { applied }: RunFacts): RunHold | undefined {
   if (isWait(step)) return undefined;
   const count = applied.filter((earlier) => stepKey(earlier) === stepKey(step)).length;

@@ -20,6 +20,7 @@ export interface Agreement {
 }
 
 /** Holds back the steps that the operator did not approve. */
+// guard: hold-unapproved
 export function holdUnapproved(plan: Plan, { agreed }: ScopeFacts): PlanHold {
   return agreed?.judge(plan) ?? noHold;
 }

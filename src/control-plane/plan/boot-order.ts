@@ -27,6 +27,7 @@ export function insertPauses(steps: readonly Step[], guard: BootGuard): readonly
  * Holds back a step that could boot etcd, if the plan no longer contains the step that pauses etcd first. The later wait steps on that
  * node are held back too, except for etcd waits.
  */
+// guard: hold-unpaused-starts
 export function holdUnpausedStarts(plan: Plan): Hold {
   const guard = plan.etcd?.boot;
   const paused = new Set<string>();

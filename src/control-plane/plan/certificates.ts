@@ -55,6 +55,7 @@ export function planCertificates(
   const judged = withCopiedCas(seen, foreign);
   const disputed = disputedCaBlockers(name, findDisputedCas(judged, peers));
   const replaced = findReplacedCas(judged.authorities, controlPlane, observations, recorded);
+  // guard: trust-replaced-ca
   if (replaced.length > 0) {
     // If only the peers have the new CA, they are reported, and this node keeps the old CA.
     const own = replaced.filter(({ path }) => !foreign.some((ca) => ca.path === path));

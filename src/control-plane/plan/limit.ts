@@ -9,6 +9,7 @@ import type { ScopeFacts } from "./holds/facts";
 import { noHold, type PlanHold } from "./holds/hold";
 
 /** Holds back the steps on the nodes that `--node` does not select. */
+// guard: hold-other-nodes
 export function holdOtherNodes(plan: Plan, { onlyNodes = [] }: ScopeFacts): PlanHold {
   return onlyNodes.length === 0 ? noHold : holdAllExcept(plan, onlyNodes, "not selected with --node");
 }
@@ -19,6 +20,7 @@ export function holdOtherNodes(plan: Plan, { onlyNodes = [] }: ScopeFacts): Plan
  * step, because it may depend on them. For example, starting a kubelet may be safe only after a step has kept etcd from starting, and
  * an API server may need a restored etcd.
  */
+// guard: hold-nodes-out-of-scope
 export function holdAllExcept(plan: Plan, nodes: readonly string[], because: string): PlanHold {
   const keepsEtcd =
     plan.drifts.every((drift) => !drift.kind.startsWith("etcd-") || nodes.includes(drift.node)) &&

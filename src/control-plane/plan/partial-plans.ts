@@ -6,6 +6,7 @@ import type { DeclaredPart, ScopeFacts } from "./holds/facts";
 import { type Hold, noHold } from "./holds/hold";
 
 /** Holds back the steps that are outside the resource's scope. */
+// guard: hold-undeclared
 export function holdUndeclared({ steps }: Plan, { declares, observations }: ScopeFacts): Hold {
   if (declares === undefined) return noHold;
   if (declares === "services") return { steps: steps.filter((step) => !("service" in step)) };

@@ -113,6 +113,7 @@ export function replacedCaBlocker(
  * Holds the etcd steps and every step on a node with a replaced CA. A process that restarts would load that CA and reject its clients.
  * A node whose CAs could not be checked is not changed either. It already has a blocker for the section that was not read.
  */
+// guard: hold-for-replaced-ca
 export function holdForReplacedCa({ steps, blockers }: Plan, { observations }: ScopeFacts): Hold {
   const nodes = blockers.filter(({ reason }) => reason === "certificates-ca-replaced").map(({ where }) => where);
   const unchecked = steps.filter(({ kind, node }) => !snapshotKinds.includes(kind) && isUnchecked(observations, node));

@@ -59,6 +59,7 @@ export function checkEarlierManifest(
   const { etcd, nodes } = controlPlane;
   if (etcd !== undefined && pod === etcdPodOf(controlPlane)) {
     const why = describeMemberMismatch(content.pod, etcd, node);
+    // guard: undo-to-other-etcd-member
     if (why !== undefined)
       return refuse(
         "undo-etcd",
@@ -163,6 +164,7 @@ function withOtherPodsAsLive(
   return { ...earlier, nodes };
 }
 
+// guard: undo-over-later-change
 function refuseChanged(
   { node, pod, writtenAtSeconds }: EarlierManifest,
   observations: readonly NodeObservation[],

@@ -18,6 +18,7 @@ import { type Hold, noHold } from "./holds/hold";
  * Holds back the steps that would give a running pod an unproven setting. A setting is unproven if two things are true. First, no node
  * runs the pod with it. Second, another node has (or may have) the setting, and its pod is failing or could not be checked.
  */
+// guard: hold-unproven
 export function holdUnproven(plan: Plan, { controlPlane: { nodes }, observations, onlyNodes = [] }: ScopeFacts): Hold {
   // With --node, the operator has chosen which nodes get the manifest.
   if (onlyNodes.length > 0) return noHold;

@@ -73,6 +73,7 @@ export function checkOrigin(
     inputError(`backup ${backup.name} is from another cluster: ${evidence}`, {
       hint: "pass a backup of this cluster that was taken after its last restore, or leave out --backup",
     });
+  // guard: salvage-backup-with-other-members
   if (memberIds.length > 0 && !backup.snapshot.members.some(({ id }) => memberIds.includes(id)))
     throw refuse(`it has no member with the ID ${memberIds.join(" or ")}`);
   const savedRevisions = new Set([...saved.keys.values()].map(({ modRevision }) => modRevision));
@@ -86,6 +87,7 @@ export function checkOrigin(
       same += 1;
     else if (!mayBeReplaced) different += 1;
   }
+  // guard: salvage-backup-with-other-history
   if (different > Math.min(same, damagedRecordsMax))
     throw refuse(`${different} of ${same + different} compared records differ`);
 }

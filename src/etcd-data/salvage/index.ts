@@ -53,6 +53,7 @@ function checkMember({ databaseFile, walDirectory }: SalvageSources, database: D
   const memberIds = memberIdsIn(database.buckets);
   const memberId = wal?.identity?.memberId;
   if (memberId === undefined || memberIds.length === 0 || memberIds.includes(memberId)) return;
+  // guard: salvage-other-members-wal
   throw inputError(`${walDirectory} belongs to member ${memberId}, which ${databaseFile} does not list`, {
     hint: "copy both from the same member, or remove the wrong one from the copy",
   });

@@ -35,6 +35,7 @@ export function extendChain(planning: QuorumPlanning, start: Chain, parts: reado
   return { steps, blockers, ballot };
 }
 
+// guard: etcd-plan-loses-quorum
 function refuseLoss(
   { quorum, settings }: QuorumPlanning,
   { loss }: ReturnType<typeof project>,

@@ -36,10 +36,12 @@ export function withSnapshotFirst(
   const kept = hasFreshSnapshot(planning, target, counts) ? nothing : save(planning, target);
   // If no snapshot can be saved, refuse only destructive steps. Other steps still run, so that after an interrupted replacement, the
   // member that was already removed can rejoin.
+  // guard: remove-member-without-snapshot
   if (kept.blockers.length > 0 && takesAway) return kept;
   const firstLoss = steps.findIndex((step) => etcdStepKind(step).takesAway);
   if (firstLoss < 0) return act([...kept.steps, ...steps]);
   const copies = copyVariants(planning, target);
+  // guard: replace-variant-without-copy
   if (copies.blockers.length > 0) return refuse(...copies.blockers);
   return act([...copies.steps, ...kept.steps, ...steps.toSpliced(firstLoss, 0, ...copies.afterStop)]);
 }

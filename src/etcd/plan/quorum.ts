@@ -90,6 +90,7 @@ function judgeRestored(context: QuorumContext, quorum: EtcdQuorum): QuorumResult
     quorum,
     views.filter(({ etcd }) => isSameId(clusterHeldBy(etcd), quorum.clusterId)),
   );
+  // guard: trust-restored-cluster-behind-member
   if (newer !== undefined) return { ...doubtful, reason: "newer-elsewhere", text: newer };
   // A single member that bootstrapped alone during the restore can be replaced. But another cluster that runs on several nodes may have
   // clients, so it blocks the repair.
@@ -142,6 +143,7 @@ function isSourceFile(restore: EtcdRestore, node: string, path: string, sha256: 
 /** Returns why a serving cluster may not be the declared one, or undefined if it passes every check. */
 function doubtAbout(context: QuorumContext, quorum: EtcdQuorum): UnverifiedCluster | undefined {
   const { views, history, identity } = context;
+  // guard: trust-foreign-cluster
   if (isForeign(identity, quorum.clusterId) && !isRestoredByHand(context)) {
     const text = `it has cluster id ${quorum.clusterId}, but the ${identity.origin} cluster is ${identity.id}`;
     return { reason: "other-cluster", text };
@@ -152,6 +154,7 @@ function doubtAbout(context: QuorumContext, quorum: EtcdQuorum): UnverifiedClust
   // If this cluster's id is not confirmed, any node may have the real data, so compare with all of them. At worst, this adds a blocker.
   const comparable = isIdentified ? views.filter(({ etcd }) => !isForeign(identity, clusterHeldBy(etcd))) : views;
   const newer = newerElsewhere(quorum, comparable);
+  // guard: trust-cluster-behind-member
   if (newer !== undefined) return { reason: "newer-elsewhere", text: newer };
   // The remaining checks use the recorded revision and members. Skip them if that record belongs to another cluster id.
   if (isIdentified && !isSameId(history.lastClusterId, quorum.clusterId)) return undefined;
@@ -181,6 +184,7 @@ function rivalDoubt(quorum: EtcdQuorum, rival: EtcdQuorum): UnverifiedCluster {
   return { reason: "several", text };
 }
 
+// guard: trust-lower-revision
 function revisionDoubt({ etcd, history }: QuorumContext, quorum: EtcdQuorum): UnverifiedCluster | undefined {
   const minimumRevision = minimumRevisionOf(etcd, history);
   if (minimumRevision === undefined || quorum.revision >= minimumRevision) return undefined;
@@ -199,6 +203,7 @@ function revisionDoubt({ etcd, history }: QuorumContext, quorum: EtcdQuorum): Un
 }
 
 /** Returns why a small cluster may be a member that bootstrapped alone. */
+// guard: trust-minority-cluster
 function sizeDoubt(context: QuorumContext, quorum: EtcdQuorum): UnverifiedCluster | undefined {
   const { etcd, history, identity } = context;
   const declared = Object.values(etcd.members);

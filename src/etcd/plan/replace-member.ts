@@ -71,6 +71,7 @@ export function replaceMember(planning: QuorumPlanning, member: AssessedMember):
     unresponsiveVoterBlocker(member, stuck) ??
     (mayStart ? undefined : replacementSpaceBlocker(planning, member)) ??
     (isAdded ? undefined : undeclaredBlocker(planning, member));
+  // guard: remove-irreplaceable-member
   if (blocking !== undefined) return refuse(blocking);
   if (mayStart && isJoining(planning, replaced))
     return act(waitAndPromote(planning, replaced, entry.isLearner, entry.id));

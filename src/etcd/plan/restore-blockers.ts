@@ -65,6 +65,7 @@ function adviseRetry(text: string, node: string, problem: "performance" | "tools
   return { text, actions: [{ kind: "fix-node", node, problem }, { kind: "retry" }] };
 }
 
+// guard: restore-with-unseen-node
 function nodeBlocker(planning: Planning, node: string): EtcdBlocker | undefined {
   const member = planning.assessment.members.find((candidate) => candidate.node === node);
   const etcd = etcdOf(planning, node);
@@ -81,6 +82,7 @@ function nodeBlocker(planning: Planning, node: string): EtcdBlocker | undefined 
 }
 
 /** Blocks if the snapshot directory is unreadable. Its files show the restore's progress. Without them, the restore would start over. */
+// guard: restore-with-unlisted-snapshots
 function snapshotBlocker(planning: Planning, node: string): EtcdBlocker | undefined {
   const snapshots = etcdOf(planning, node)?.snapshots;
   if (snapshots?.kind !== "failed") return undefined;
@@ -133,6 +135,7 @@ function toolBlocker(planning: Planning, node: string): EtcdBlocker | undefined 
  * leader proves a quorum, even if a read failed or was denied. Learners are ignored: they never start an election, so they keep reporting
  * a dead leader.
  */
+// guard: restore-over-leader
 function hasLeaderBlocker(planning: Planning, goal: RestoreGoal, node: string): EtcdBlocker | undefined {
   const etcd = etcdOf(planning, node);
   const status = answered(etcd?.status);
@@ -152,6 +155,7 @@ function hasLeaderBlocker(planning: Planning, goal: RestoreGoal, node: string): 
 }
 
 /** Blocks reuse of a restore name. The name determines the cluster token, so old and new members would be indistinguishable. */
+// guard: restore-twice
 function reusedNameBlocker(planning: Planning, goal: RestoreGoal): EtcdBlocker | undefined {
   const holder = planning.assessment.members.find(({ node, state }) => {
     const etcd = etcdOf(planning, node);

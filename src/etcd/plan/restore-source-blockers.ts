@@ -48,15 +48,18 @@ function survivorBlocker(planning: Planning, goal: RestoreGoal, node: string): E
   const etcd = etcdOf(planning, node);
   if (etcd === undefined || isRestoredData(etcd, goal)) return undefined;
   const { summary } = planning.assessment.clusterState;
+  // guard: restore-from-serving-survivor
   if (etcd.read.kind === "seen")
     return refuseSource(planning, node, `${node} is already serving and does not need a restore: ${summary}`);
   const serving = findServingPeer(planning, node, etcd);
+  // guard: restore-over-serving-peers
   if (serving !== undefined) {
     const message = `${serving} is serving the same cluster with a quorum, so it is not stopped to restore from ${node}: ${summary}`;
     return refuseSource(planning, node, message);
   }
   if (snapshotOn(planning, goal, node) !== undefined || isUnread(etcd)) return undefined;
   const { state, isQuarantined, damage } = etcd.data;
+  // guard: restore-from-quarantined-data
   if (isQuarantined) {
     const { text, yaml, actions } = adviseRecovery(planning);
     const { archiveDirectory } = settingsOf(planning, node);
@@ -64,6 +67,7 @@ function survivorBlocker(planning: Planning, goal: RestoreGoal, node: string): E
     const message = `the data on ${node} was found to be bad and is quarantined`;
     return refuseSource(planning, node, message, { text: `${unmark}; otherwise ${text}`, yaml, actions });
   }
+  // guard: restore-from-damaged-data
   if (damage !== undefined) return refuseSource(planning, node, `the database on ${node} is damaged: ${damage}`);
   if (state === "present" && revisionHeldBy(etcd) !== undefined) return undefined;
   const why = state === "present" ? "its database could not be read" : state;
@@ -95,6 +99,7 @@ function findServingPeer(planning: Planning, node: string, survivor: EtcdObserva
 }
 
 /** Blocks the restore if this node serves newer data than the snapshot. The declared restore may be left over from an earlier outage. */
+// guard: restore-over-newer-serving-member
 function servingBlocker(
   planning: Planning,
   goal: RestoreGoal,
@@ -110,6 +115,7 @@ function servingBlocker(
 }
 
 /** Blocks the restore if it would stop another cluster that serves on several nodes, unless `etcd.acceptCluster` abandons that cluster. */
+// guard: restore-over-other-cluster
 function otherClusterBlocker(planning: Planning, goal: RestoreGoal): EtcdBlocker | undefined {
   const identity = identityOf(planning);
   const { source } = goal.restore;
@@ -125,6 +131,7 @@ function otherClusterBlocker(planning: Planning, goal: RestoreGoal): EtcdBlocker
 }
 
 /** Refuses a source that is older than another intact copy of the same cluster, unless `etcd.acceptRevision` accepts the loss. */
+// guard: restore-from-source-behind
 function newerDataBlocker(planning: Planning, goal: RestoreGoal): EtcdBlocker | undefined {
   const { source } = goal.restore;
   const isUnderWay = planning.settings.some(({ node }) => {

@@ -31,6 +31,7 @@ export function copyVariants(planning: QuorumPlanning, node: string | undefined)
   const member = planning.assessment.members.find((candidate) => candidate.node === node);
   const id = member?.entry?.id;
   if (member === undefined || id === undefined || !differs(planning, member, id)) return { ...nothing, afterStop: [] };
+  // guard: trust-suspect-majority
   if (wasRecentlyRebuilt(planning, member.node))
     return { ...refuse(suspectMajority(planning, member.node)), afterStop: [] };
   const kept = keptVariants(planning, id);

@@ -210,6 +210,7 @@ function resumePaused(planning: Planning): readonly EtcdStep[] {
   });
 }
 
+// guard: replace-while-several-down
 function severalDown(planning: QuorumPlanning): EtcdBlocker | undefined {
   const down = keptMembers(planning).filter((member) => member.state !== "voting" && !hasYetToJoin(planning, member));
   const [first] = down;

@@ -17,6 +17,7 @@ export function chooseProcedure(situation: Situation): ChosenProcedure | Violati
   if (hasQuorum) {
     const [firstEtcd] = survivors;
     const isDone = (request.attempt ?? 0) > 0 && situation.facts !== undefined;
+    // guard: recovery-restore-over-quorum
     if (request.source.kind !== "none" && !isDone) return sourceNotNeeded(request.source.kind);
     if (firstEtcd === undefined) {
       return {
@@ -90,6 +91,7 @@ function isAhead(left: HostFacts, right: HostFacts): boolean {
   return (left.revision ?? -1n) > (right.revision ?? -1n);
 }
 
+// guard: recovery-from-source-behind
 function behindViolation(situation: Situation, host: string, best: string | undefined): Violation | undefined {
   const own = factsOf(situation.facts, host);
   const ahead = best === undefined ? undefined : factsOf(situation.facts, best);

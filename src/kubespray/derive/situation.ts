@@ -42,6 +42,7 @@ export function assessSituation(site: Site, request: RecoveryRequest, facts: Etc
   const isMajority = survivors >= majorityOf(etcdHosts.length);
   const hasQuorum = facts === undefined ? isMajority : facts.verdict === "healthy" || facts.verdict === "minority-lost";
   const isRestorable = facts?.verdict === "quorum-lost" && facts.canBeStarted !== true;
+  // guard: recovery-in-unsafe-cluster-state
   if (facts !== undefined && !hasQuorum && !isRestorable) return { violations: [...violations, refusedVerdict(facts)] };
   if (broken.violations.length > 0) return { violations };
   const notes: Finding[] = [];

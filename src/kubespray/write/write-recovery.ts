@@ -24,6 +24,7 @@ export function writeRecovery(
   addFiles?: (temporary: string) => void,
 ): void {
   const target = resolve(directory);
+  // guard: recovery-over-existing-directory
   checkOutputDirectory(target);
   mkdirSync(dirname(target), { recursive: true });
   // Create the temporary directory next to the target, so that the rename stays on one file system.

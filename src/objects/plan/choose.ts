@@ -64,6 +64,7 @@ export function choose(source: ObjectIndex, live: ObjectIndex, selection: Select
     // An interrupted undelete may have created an owner, or left an object unfinished.
     const wasDeleted = !exists || uidOf(documentIn(live, idOf(object)) ?? document) !== uidOf(document);
     if (wasDeleted) for (const dependent of dependents.get(uidOf(document)) ?? []) queue.add(dependent);
+    // guard: undelete-existing-object
     if (exists) {
       existing.push(object);
       continue;

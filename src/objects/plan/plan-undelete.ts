@@ -23,6 +23,7 @@ export function clusterUidIn(index: ObjectIndex): string | undefined {
 
 export function planUndelete(source: ObjectIndex, live: ObjectIndex, selection: Selection): UndeletePlan {
   const [sourceUid, liveUid] = [clusterUidIn(source), clusterUidIn(live)];
+  // guard: undelete-from-other-cluster
   if (sourceUid !== undefined && liveUid !== undefined && sourceUid !== liveUid) {
     const message = `the source is from another cluster: its kube-system namespace has UID ${sourceUid}, and this cluster's has ${liveUid}`;
     const nextStep = "check the stack's backup policy, or choose another source";

@@ -47,6 +47,7 @@ export function planClaim(
   if (returning === undefined && isTerminating(volume)) return unbound("is being deleted");
   const holder = valueAt(volume.json, "spec", "claimRef");
   const [holderNamespace, holderName] = [textAt(holder, "namespace"), textAt(holder, "name")];
+  // guard: undelete-onto-claimed-volume
   if (holderName !== undefined && (holderNamespace !== claim.namespace || holderName !== claim.name))
     return unbound(`now belongs to ${holderNamespace}/${holderName}`);
   const policy = textAt(volume.json, "spec", "persistentVolumeReclaimPolicy") ?? "Retain";

@@ -90,7 +90,7 @@ describe("the files of a restore", () => {
     expect(await stepOf(await plan("replace", inBackup))).to.equal(undefined);
   });
 
-  it("rejects an archive with a path that leaves its directory or has a line break", async () => {
+  it("rejects an archive with a path that leaves its directory or has a line break [guard: restore-unsafe-archive-path]", async () => {
     await expectRejection(list({ "etc/../../root/key": "x" }), "input");
     await expectRejection(list({ "etc/a\nb": "x" }), "input");
   });

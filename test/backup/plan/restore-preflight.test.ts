@@ -52,7 +52,7 @@ describe("the checks before a restore writes files", () => {
     expect(rollBack([{ kind: "member-fault", node: "cp-0", fault }]).reasons).to.deep.equal(["etcd-restore-tool"]);
   });
 
-  it("refuse to replace the CA under a member that the plan does not stop", () => {
+  it("refuse to replace the CA under a member that the plan does not stop [guard: replace-ca-under-running-member]", () => {
     expect(rollBack([foreign("cp-1"), foreign("cp-2")]).reasons).to.include("restore-ca-in-use");
   });
 

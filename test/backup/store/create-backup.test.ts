@@ -117,7 +117,7 @@ describe("createBackup", function () {
     }
   });
 
-  it("uses the next member if a snapshot is cut off or damaged", async () => {
+  it("uses the next member if a snapshot is cut off or damaged [guard: back-up-damaged-snapshot]", async () => {
     async function* cutOff(snapshot: Buffer) {
       yield snapshot.subarray(0, 4096);
       throw new Error("connection lost");
@@ -134,6 +134,18 @@ describe("createBackup", function () {
   it("stores nothing if every member sends a truncated snapshot", async () => {
     nodes.send = (_node, snapshot) => Readable.from([snapshot.subarray(0, -32)]);
     await expectFailure("command-failed");
+  });
+
+  it("stores nothing if etcd is empty [guard: back-up-empty-member]", async () => {
+    nodes.views = healthyViews(membership(names, { revision: 1 }), names);
+    nodes.entries = [];
+    await expectFailure("blocked");
+  });
+
+  it("stores nothing if every member is behind the newest backup [guard: back-up-behind-newest-backup]", async () => {
+    await create();
+    nodes.views = healthyViews(membership(names, { revision: 400 }), names);
+    await expectFailure("blocked");
   });
 
   it("stores nothing without a quorum", async () => {
@@ -171,18 +183,18 @@ describe("createBackup", function () {
       expect((await create({ ...single, acceptsOlder: true })).record.revision).to.equal(400);
     });
 
-    it("refuses a lower revision than the last up recorded", async () => {
+    it("refuses a lower revision than the last up recorded [guard: back-up-behind-recorded-revision]", async () => {
       await expectFailure("blocked", { ...single, recorded: { clusterId: id(1), revision: 2000 } });
     });
 
-    it("refuses a new cluster with less data, unless the last up recorded it", async () => {
+    it("refuses a new cluster with less data, unless the last up recorded it [guard: back-up-unknown-single-member]", async () => {
       serve(2, 400);
       await expectFailure("blocked", single);
       const { record } = await create({ ...single, recorded: { clusterId: id(2), revision: 400 } });
       expect(record.clusterId).to.equal(id(2));
     });
 
-    it("refuses the ID from before a restore, even if the state still records it", async () => {
+    it("refuses the ID from before a restore, even if the state still records it [guard: back-up-replaced-cluster]", async () => {
       policy = { ...policy, keep: { hours: 0, days: 7, weeks: 0 } };
       serve(2, 1_000_001_000);
       await create(single);
@@ -211,7 +223,7 @@ describe("createBackup", function () {
       await expectFailure("input", withStore({ put }));
     });
 
-    it("writes no record if a stored file reads back differently", async () => {
+    it("writes no record if a stored file reads back differently [guard: record-damaged-backup]", async () => {
       const get: ObjectStore["get"] = async (key) =>
         key.endsWith("snapshot.db.gz") ? Readable.from([Buffer.from("other")]) : store.get(key);
       await expectFailure("input", withStore({ get }));

@@ -150,7 +150,7 @@ describe("the journal's stream", () => {
     expect((await stream.until("store-failed", 2)).message).to.contain(`the journal ends at revision ${revision},`);
   });
 
-  it("stops one of two streams that start at once", async () => {
+  it("stops one of two streams that start at once [guard: second-journal-writer]", async () => {
     const [etcd, store] = [new MemoryEtcd(), newStore()];
     // Segments name their process, and these two share one. So only the cluster ID tells them apart.
     const streams = [start(etcd, store), start(new MemoryEtcd("c2"), store)];
@@ -162,7 +162,7 @@ describe("the journal's stream", () => {
     ]);
   });
 
-  it("refuses a store that ignores conditional writes", async () => {
+  it("refuses a store that ignores conditional writes [guard: journal-without-conditional-writes]", async () => {
     const store = newStore();
     await expectRejection(
       start(new MemoryEtcd(), { ...store, put: (key, data) => store.put(key, data) }).ended,

@@ -122,7 +122,7 @@ describe("points in time", () => {
       expect((await journal.open(request)).values).to.deep.equal({ a: "restored" });
   });
 
-  it("notices a write that the watch lost within a revision", async () => {
+  it("notices a write that the watch lost within a revision [guard: replay-journal-with-lost-write]", async () => {
     const journal = await openJournal();
     const [put] = journal.etcd.write({ c: "7", a: undefined });
     journal.recorder.record(put === undefined ? [] : [put], startMs + 7000);
@@ -209,7 +209,7 @@ describe("points in time", () => {
     expect(await pruneJournal(journal.store, { hours: 1, days: 0, weeks: 0 }, startMs + 7_300_000)).to.equal(0);
   });
 
-  it("prunes only behind an intact backup, and keeps the rest restorable", async () => {
+  it("prunes only behind an intact backup, and keeps the rest restorable [guard: prune-journal-behind-damaged-backup]", async () => {
     const journal = await openJournal();
     const prune = () => pruneJournal(journal.store, { hours: 1, days: 0, weeks: 0 }, startMs + 7_300_000);
     await journal.write(7000, { a: "7000" });

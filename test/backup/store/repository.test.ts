@@ -43,7 +43,7 @@ describe("the backups in a store", () => {
     expect(error.hint).to.contain(recipient);
   });
 
-  it("never overwrites a backup with the same ID", async () => {
+  it("never overwrites a backup with the same ID [guard: overwrite-stored-backup]", async () => {
     const record = await storeBackup(store(), "2026-03-01");
     await expectRejection(storeBackup(store(), "2026-03-01", {}, Buffer.from("other")), "locked");
     expect(await findStoredDamage(store(), record)).to.deep.equal([]);
@@ -57,6 +57,14 @@ describe("the backups in a store", () => {
       damage();
       expectWording(await findStoredDamage(store(), record));
       await expectRejection(fetch(record), "input");
+      expect(fs.existsSync(out())).to.equal(false);
+    }
+  });
+
+  it("needs both checksums of a file to match [guard: fetch-changed-backup-file, fetch-wrong-backup-content]", async () => {
+    const record = await storeBackup(store(), "2026-03-01");
+    for (const checksum of ["sha256", "dataSha256"]) {
+      await expectRejection(fetch({ ...record, files: [{ ...record.files[0], [checksum]: "0".repeat(64) }] }), "input");
       expect(fs.existsSync(out())).to.equal(false);
     }
   });
@@ -96,7 +104,7 @@ describe("the backups in a store", () => {
     expect(left).to.deep.equal([unreadable.id, "20260309T120000Z", newest.id, "notes"]);
   });
 
-  it("prunes nothing if the newest complete backup is damaged, even if an intact one is dated in the future", async () => {
+  it("prunes nothing if the newest complete backup is damaged, even if an intact one is dated in the future [guard: prune-behind-damaged-backup]", async () => {
     await storeBackup(store(), "2026-03-01");
     fs.writeFileSync(pathOf(await storeBackup(store(), nowMs), "snapshot.db.gz"), sameSize);
     await storeBackup(store(), "2030-01-01");
@@ -122,7 +130,7 @@ describe("the backups in a store", () => {
     expect(await ids()).to.include(second.id);
   });
 
-  it("keeps the backup that the journal continues from after a gap", async () => {
+  it("keeps the backup that the journal continues from after a gap [guard: prune-journal-base]", async () => {
     await storeChain(store(), 0, "2026-03-09T14:00Z", "2026-03-09T14:10Z", "first");
     await storeChain(store(), 2, "2026-03-09T14:20Z", "2026-03-10T00:00Z", "compacted");
     for (const time of ["14:00", "14:21", "14:40", "23:59"]) await storeBackup(store(), `2026-03-09T${time}Z`);

@@ -60,7 +60,7 @@ describe("planBoshDeployment", () => {
     expect(kinds(plan([[m3, { kind: "fails", isLooked: false }]]).steps)[0]).to.equal("restartProcess master/3");
   });
 
-  it("goes straight to delete-vm, after a snapshot and a pause, when the job directory is lost", () => {
+  it("goes straight to delete-vm, after a snapshot and a pause, when the job directory is lost [guard: delete-vm-without-snapshot]", () => {
     const { steps, diagnoses } = plan([[m3, { kind: "fails", hasJobDirectory: false }]]);
     expect(kinds(steps)).to.deep.equal([
       "takeEtcdSnapshot master/3",
@@ -306,7 +306,7 @@ describe("planBoshDeployment", () => {
     ],
   ];
   for (const [name, quorums, reason] of refusals) {
-    it(`refuses a disruptive step on a master when ${name}, and still restarts a process`, () => {
+    it(`refuses a disruptive step on a master when ${name}, and still restarts a process [guard: bosh-repair-loses-quorum, bosh-repair-without-safe-quorum]`, () => {
       const disruptive = plan(
         [
           [m2, { kind: "ignored" }],

@@ -39,7 +39,7 @@ describe("the escalations that may follow a plan", () => {
     expect([preview(undefined).prospects, preview(undefined).text]).to.deep.equal([[], ""]);
   });
 
-  it("limit the run: a more disruptive step, another instance or another VM needs another up", () => {
+  it("limit the run: a more disruptive step, another instance or another VM needs another up [guard: bosh-unapproved-escalation]", () => {
     const { prospects: agreed } = preview({ kind: "silent" });
     const reasons = (trouble: InstanceFault, shown = agreed) =>
       preview(trouble, { agreed: shown }).plan.blockers.map(({ reason }) => reason);

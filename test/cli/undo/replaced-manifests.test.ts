@@ -11,11 +11,11 @@ function wrote(node: string, pod: string, archived: string, writtenAtSeconds = 1
   return { kind: "step-ended", atMs: 1, outcome: "done", message: "", replaced };
 }
 
-function runOf(entries: readonly RunEntry[], isOver = true): SavedRun {
+function runOf(entries: readonly RunEntry[]): SavedRun {
   const run = { stack: "s", startedAtMs: 0, seconds: 1, hasSucceeded: true, isCancelled: false };
   const who = { user: "kim", host: "jump", quorate: "1" };
   const rest = { resources: [], messages: [], records: [entries] };
-  return { version: 1, id: "20261223T175501Z", command: "up", ...who, isOver, run: { ...run, ...rest } };
+  return { version: 1, id: "20261223T175501Z", command: "up", ...who, isOver: true, run: { ...run, ...rest } };
 }
 
 describe("chooseManifests", () => {
@@ -58,9 +58,9 @@ describe("chooseManifests", () => {
     ]);
   });
 
-  it("refuses a run that replaced no manifest, replaced no matching manifest, or did not finish", () => {
+  it("refuses a run that replaced no manifest, replaced no matching manifest, or did not finish [guard: undo-unfinished-run]", () => {
     expectError(() => chooseManifests(runOf([began]), {}), "input");
     expectError(() => chooseManifests(three, { node: ["cp-1"], file: ["kube-apiserver.yaml"] }), "input");
-    expectError(() => chooseManifests(runOf([], false), {}), "input");
+    expectError(() => chooseManifests({ ...three, isOver: false }, {}), "input");
   });
 });

@@ -111,7 +111,7 @@ describe("up with a new etcd member that does not start", () => {
     expect(steps.slice(-2)).to.deep.equal(["etcdStartMember", "etcdPromoteMember"]);
   });
 
-  it("stops after one add and one start, quotes etcd's error, and retries once in the next up", async () => {
+  it("stops after one add and one start, quotes etcd's error, and retries once in the next up [guard: hold-repeated-join]", async () => {
     const scenario = scenarioWith("etcd-start-fails");
     const first = await up(scenario, scenario.world);
     expect(

@@ -89,7 +89,7 @@ describe("up on a member that fails to start", () => {
     expect(plan.blockers[0]?.nextActions).to.deep.include({ kind: "fix-node", node: "cp-2", problem: "settings" });
   });
 
-  it("starts each of two failing members once", async () => {
+  it("starts each of two failing members once [guard: hold-second-retry]", async () => {
     const failing = ["cp-1", "cp-2"].map((node) => ({ kind: "etcd-misconfigured", node }) as const);
     const { applied, refusals } = await clusterWith(failing).up();
     expect(applied.map(({ kind, node }) => `${kind} ${node}`)).to.have.members([

@@ -65,6 +65,8 @@ async function run(options: {
     apply: async (step) => {
       if (step.kind === "etcdSaveSnapshot") throw new Error("these tests never plan a snapshot");
       attempts.push(step);
+      // With a virtual clock, an endless loop would never reach the timeout of the test.
+      if (attempts.length > 10_000) throw new Error("the run does not end");
       const outcome = options.outcome?.(step, attempts.length) ?? { kind: "done" as const };
       if (outcome.kind === "done") applied.push(step);
       return outcome;
@@ -153,7 +155,7 @@ describe("converge", () => {
     expect([always.attempts.length, always.result.failures]).to.deep.equal([3, ["node cp-0: its data is gone"]]);
   });
 
-  it("never runs a forecast step, even if it is a copy of the step in the plan's chain", async () => {
+  it("never runs a forecast step, even if it is a copy of the step in the plan's chain [guard: hold-forecast]", async () => {
     const step = {
       kind: "etcdDefragment",
       node: "cp-0",
@@ -180,7 +182,7 @@ describe("converge", () => {
     expectWording(result.failures);
   });
 
-  it("gives up on a node whose step failed, and repairs the others", async () => {
+  it("gives up on a node whose step failed, and repairs the others [guard: hold-after-failure]", async () => {
     const { result, attempts } = await run({
       plan: (applied) => planOf(["cp-0", "cp-1"].filter((node) => !done(applied, node)).map(write)),
       outcome: (step) =>
@@ -300,7 +302,7 @@ describe("converge", () => {
     expect(result.failures).to.deep.equal(["node cp-0: connection lost"]);
   });
 
-  it("never applies the same step twice when something else reverts it", async () => {
+  it("never applies the same step twice when something else reverts it [guard: hold-repeated-step]", async () => {
     const { result, attempts } = await run({ nodes: ["cp-0"], plan: () => planOf([write("cp-0")]) });
     expect(attempts).to.have.length(1);
     expect(failuresOf(result)).to.deep.equal(["step-repeated cp-0"]);
@@ -368,7 +370,7 @@ describe("converge", () => {
         ? planOf(done(applied, "cp-1") ? [] : [write("cp-1")], failing)
         : planOf([write("cp-0"), write("cp-1")]);
 
-    it("does not change the same pod on a node where it is running", async () => {
+    it("does not change the same pod on a node where it is running [guard: hold-failed-manifest]", async () => {
       const { result, attempts } = await run({ plan });
       expect(attempts).to.deep.equal(["writeManifest cp-0"]);
       expect(failuresOf(result)).to.deep.equal(["manifest-unproven cp-1"]);

@@ -115,7 +115,7 @@ describe("converge when no node has an API server manifest", () => {
     expect([...new Set(result.plan.drifts.map(({ node }) => node))]).to.deep.equal(["cp-0"]);
   });
 
-  it("tries a bad manifest on one node only while it is not known whether the old servers still run", async () => {
+  it("tries a bad manifest on one node only while it is not known whether the old servers still run [guard: hold-while-another-node-starts]", async () => {
     const bad = JSON.parse(declared.replaceAll('"command":["kube-apiserver"', '"command":["kube-apiserverrr"'));
     expect(JSON.stringify(bad)).to.contain("kube-apiserverrr");
     const unknown = nodes.flatMap((node): Fault[] => [

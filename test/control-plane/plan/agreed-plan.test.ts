@@ -39,7 +39,7 @@ describe("a plan that was shown", () => {
     expect(agreed.check(one)).to.deep.equal({ plan: one, newSteps: [] });
   });
 
-  it("is refused before the first step if it has steps that the operator has not seen", () => {
+  it("is refused before the first step if it has steps that the operator has not seen [guard: hold-unapproved]", () => {
     const { plan } = runWith({ ...shownOf(one), isAgreed: true }).check(both);
     expect(plan.steps).to.deep.equal([]);
     expect(plan.blockers.map(({ reason, where }) => [reason, where])).to.deep.equal([["plan-changed", "cp-1"]]);
@@ -83,7 +83,7 @@ describe("a plan that was shown", () => {
     expect(run.check(one).plan.steps).to.deep.equal([]);
   });
 
-  it("skips a node that breaks during the run, and adds a note", () => {
+  it("skips a node that breaks during the run, and adds a note [guard: hold-nodes-out-of-scope]", () => {
     const run = runWith({ ...shownOf(one), isAgreed: true });
     run.check(one);
     const { plan } = run.check(both);

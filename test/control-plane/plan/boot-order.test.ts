@@ -35,7 +35,7 @@ describe("a stopped kubelet on a node with wiped etcd data", () => {
       expect(advance(holder.read(), 300).incidents).to.deep.equal([]);
     });
 
-    it(`is not restarted for a new certificate when no etcd is declared (${count} nodes)`, async () => {
+    it(`is not restarted for a new certificate when no etcd is declared (${count} nodes) [guard: hold-unsafe-renewals]`, async () => {
       const holder = memoryWorld(worldOf(count, [expired, ...wiped]));
       const { result } = await runUp(subjectOf(kubeadmDeclaration(count)), holder);
       expect(result?.plan.blockers.map(({ reason }) => reason)).to.include("etcd-data-empty");
@@ -43,14 +43,14 @@ describe("a stopped kubelet on a node with wiped etcd data", () => {
     });
   }
 
-  it("is not started when the pause is dropped from a plan that cannot be rehearsed", () => {
+  it("is not started when the pause is dropped from a plan that cannot be rehearsed [guard: hold-unpaused-starts, hold-unrehearsed]", () => {
     const plan = planOf(subjectOf(etcdDeclaration({}, 1)), worldOf(1, wiped));
     expect(plan.steps.map(({ kind }) => kind)).to.include.members(["etcdPauseMember", "startService"]);
     const blocker = { reason: "rehearsal-impossible", where: "cp-0", message: "", nextStep: "" } as const;
     expect(applyRehearsalRules(plan, blocker).steps).to.deep.equal([]);
   });
 
-  it("is not started first when a caller moves the pause after it", async () => {
+  it("is not started first when a caller moves the pause after it [guard: hold-until-paused]", async () => {
     const reversed: typeof converge = (options) =>
       converge({
         ...options,

@@ -227,7 +227,7 @@ describe("planControlPlane", () => {
     expect(plan.blockers.map((blocker) => blocker.reason)).to.deep.equal(["observation-unknown"]);
   });
 
-  it("plans no step on a node where another operator's step runs, and names the holder", () => {
+  it("plans no step on a node where another operator's step runs, and names the holder [guard: hold-locked-node]", () => {
     const lock = { holder: "kim", host: "jump-1", since: "2026-11-21T09:00:00Z", step: "writeManifest" };
     const host = seen({ hostName: "cp-0", kubeletNodeName: "cp-0", timeSeconds: nowSeconds, lock });
     const plan = planControlPlane(controlPlane(["cp-0"], [scheduler]), [

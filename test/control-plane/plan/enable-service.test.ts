@@ -68,7 +68,7 @@ describe("a kubelet that is not enabled", () => {
   });
 
   for (const [name, subject] of Object.entries({ "is declared": withEtcd, "is not declared": withoutEtcd })) {
-    it(`is not enabled over a wiped data directory when etcd ${name}`, () => {
+    it(`is not enabled over a wiped data directory when etcd ${name} [guard: hold-unsafe-enables]`, () => {
       const plan = planOf(subject, worldOf([disabled, ...reboot, wiped]));
       expect(kindsOf(plan.drifts)).to.include("service-not-enabled");
       expect(kindsOf(plan.steps)).not.to.include("enableService");

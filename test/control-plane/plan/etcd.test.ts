@@ -142,7 +142,7 @@ describe("planControlPlane with a declared etcd", () => {
         /cp-1.*etcd-old\.yaml|etcd-old\.yaml.*cp-1/,
       ],
     ] as const)
-      it(`${what} on a peer, which would stop etcd there, and names the certificate`, () => {
+      it(`${what} on a peer, which would stop etcd there, and names the certificate [guard: hold-member-stops]`, () => {
         const { steps, blockers } = planPeer(made as ControlPlaneDeclaration, "static-pod", fields);
         expect(steps).to.deep.equal([]);
         expect(blockers.map(({ reason, where }) => `${reason} ${where}`)).to.deep.equal(["etcd-certificates cp-0"]);
@@ -172,7 +172,7 @@ describe("planControlPlane with a declared etcd", () => {
     expect(plan.blockers.map(({ reason }) => reason)).to.include("etcd-data-unknown");
   });
 
-  it("leaves a live etcd manifest that differs to the etcd plan, one member at a time", () => {
+  it("leaves a live etcd manifest that differs to the etcd plan, one member at a time [guard: hold-etcd-owned-steps]", () => {
     const manifests = seen([
       file("etcd.yaml", pod("etcd", ["etcd", "--name=cp-1", "--data-dir=/var/lib/etcd", "--odd"])),
       file("kube-apiserver.yaml", apiServer),
@@ -182,7 +182,7 @@ describe("planControlPlane with a declared etcd", () => {
     expect(kinds(plan)).to.deep.equal(["etcdStartMember cp-1", "etcdWaitForMember cp-1"]);
   });
 
-  it("never starts etcd's own service, which belongs to the chain", () => {
+  it("never starts etcd's own service, which belongs to the chain [guard: hold-etcd-owned-steps]", () => {
     const made = declared("systemd");
     const [first] = nodes;
     const services = { ...made.nodes[first ?? ""]?.services, "etcd.service": { manager: "systemd", state: "running" } };
@@ -196,7 +196,7 @@ describe("planControlPlane with a declared etcd", () => {
     expect(kinds(plan)).to.include("etcdStartMember cp-0");
   });
 
-  it("holds API servers back while a lost cluster is rebuilt, and starts them only then", () => {
+  it("holds API servers back while a lost cluster is rebuilt, and starts them only then [guard: hold-writers-during-restore]", () => {
     const restore = { name: "first-try", source: { kind: "survivor", node: "cp-0" } };
     const down = { manifests: seen([]) };
     const at = {
@@ -221,7 +221,7 @@ describe("planControlPlane with a declared etcd", () => {
     expect(plan.steps).to.deep.equal([]);
   });
 
-  it("leaves the chain alone while a script runs on a member's node", () => {
+  it("leaves the chain alone while a script runs on a member's node [guard: hold-chain-while-locked]", () => {
     const lock = { holder: "eve", host: "other", since: "now", step: "etcdStopMember" };
     const host = seen({ hostName: "cp-1", kubeletNodeName: "cp-1", timeSeconds: 1_800_000_000, lock });
     const plan = planControlPlane(

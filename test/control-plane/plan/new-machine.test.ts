@@ -59,7 +59,7 @@ describe("a new machine", () => {
     ],
   ];
   for (const [condition, mentions, change, controlPlane] of lacks)
-    it(`gets no keys and no etcd member if ${condition}`, () => {
+    it(`gets no keys and no etcd member if ${condition} [guard: hold-chain-for-unready-nodes, hold-unverified-machine]`, () => {
       const { blockers, steps } = planWith([reinstalled], change, controlPlane);
       const messages = blockers.map(({ message }) => message);
       expect(messages.join("\n")).to.contain(mentions);
@@ -126,7 +126,7 @@ describe("the Node object of a control-plane node", () => {
 });
 
 describe("two control-plane nodes with different CAs", () => {
-  it("are both reported, and no CA is copied, while the third node is down", () => {
+  it("are both reported, and no CA is copied, while the third node is down [guard: trust-disputed-ca]", () => {
     const { blockers, steps } = planWith([
       { kind: "authorities-made-anew", node: "cp-1" },
       { kind: "power-lost", node: "cp-2" },

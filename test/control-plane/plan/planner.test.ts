@@ -30,7 +30,7 @@ describe("the planner", () => {
     expect(live.rehearsal.failures.flatMap(({ violations }) => violations)).to.deep.equal([]);
   });
 
-  it("rehearses only the nodes that are named", async () => {
+  it("rehearses only the nodes that are named [guard: hold-other-nodes]", async () => {
     const world = advance(["cp-0", "cp-1"].map(misspeltScheduler).reduce(injectFault, kubeadmWorld()), 60);
     const input = { controlPlane: correct, observations: observe(world), history, onlyNodes: ["cp-1"] };
     const live = await rehearseLive(input, { sample, kinds: ["operator-killed"] });

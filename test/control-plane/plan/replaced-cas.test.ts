@@ -67,7 +67,7 @@ describe("a replaced CA", () => {
         expect(run([regenerated], accepted.state).refused).to.deep.equal([]);
       });
 
-      it("is not copied over the last old CA", () => {
+      it("is not copied over the last old CA [guard: trust-replaced-ca]", () => {
         const { refused, kinds } = run([intact, regenerated, regenerated], stateOf(3));
         expect(refused.map(({ where }) => where)).to.deep.equal(["cp-1", "cp-2"]);
         expect(kinds).to.deep.equal([]);
@@ -115,7 +115,7 @@ describe("a replaced CA", () => {
     const unread: Change = () => undefined;
     const stopped: Fault = { kind: "service-stopped", node: "cp-0", service: "kubelet" };
 
-    it("is not ruled out, so nothing is started there", () => {
+    it("is not ruled out, so nothing is started there [guard: hold-for-replaced-ca]", () => {
       const { plan, kinds } = run([unread], run([intact]).state, {}, [stopped]);
       expect(plan.blockers.map(({ reason }) => reason)).to.include("observation-unknown");
       expect(kinds).to.deep.equal([]);

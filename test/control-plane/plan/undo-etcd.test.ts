@@ -57,7 +57,7 @@ describe("checkEarlierManifest for etcd", () => {
     ],
   ];
   for (const [what, from, to, mentions] of refusals)
-    it(`refuses a manifest with ${what}`, () => {
+    it(`refuses a manifest with ${what} [guard: undo-to-other-etcd-member]`, () => {
       const result = check(from, to);
       expect(result).to.include({ reason: "undo-etcd" }).and.have.property("message").that.contains(mentions);
       expectWording("message" in result ? result.message : undefined);

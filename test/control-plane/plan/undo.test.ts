@@ -68,7 +68,7 @@ describe("planUndo", () => {
     expect(plan(observed("cp-0", [older]))).to.deep.include({ steps: [], drifts: [], blockers: [] });
   });
 
-  it("refuses the entire undo if one file has changed since the run, or is gone", () => {
+  it("refuses the entire undo if one file has changed since the run, or is gone [guard: hold-unrelated-to-undo, undo-over-later-change]", () => {
     const late = file("kube-scheduler.yaml", pod("kube-scheduler", ["third"]), { modifiedAtSeconds: nowSeconds });
     for (const manifests of [[late], []]) {
       const other = { ...manifest, node: "cp-1" };

@@ -53,7 +53,7 @@ describe("a declared manifest", () => {
     expect(outcome([], all)).to.deep.equal({ changed: all, held: [] });
   });
 
-  it("does not replace a running pod while it fails on one node and runs on none", () => {
+  it("does not replace a running pod while it fails on one node and runs on none [guard: hold-unproven]", () => {
     expect(outcome([misspeltScheduler("cp-0")], all)).to.deep.equal({ changed: [], held: ["cp-1", "cp-2"] });
   });
 

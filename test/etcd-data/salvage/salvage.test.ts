@@ -110,7 +110,7 @@ describe("salvage", function () {
     expect(unreported).to.deep.equal([]);
   });
 
-  it("refuses a backup with other members, or with other values at the same revisions", () => {
+  it("refuses a backup with other members, or with other values at the same revisions [guard: salvage-backup-with-other-members, salvage-backup-with-other-history]", () => {
     const files = writeMember(pathOf("member"), member, { backup: member.oldBackup });
     const original = openSnapshot(pathOf("member.db"));
     const other = keySpaceOf([...original.entries()].map((entry) => ({ ...entry, value: Buffer.from("other") })));
@@ -125,7 +125,7 @@ describe("salvage", function () {
     original.close();
   });
 
-  it("refuses the WAL of another member, and files without any data", () => {
+  it("refuses the WAL of another member, and files without any data [guard: salvage-other-members-wal]", () => {
     const { databaseFile } = writeMember(pathOf("member"), member, {});
     const walDirectory = new WalWriter().add([put("a", "b")]).save(pathOf("wal"));
     expectError(() => salvage({ databaseFile, walDirectory }), "input");

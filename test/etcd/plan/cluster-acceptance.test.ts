@@ -102,7 +102,8 @@ const cases: readonly Case[] = [
     isFound: true,
   })),
   {
-    title: "a cluster with a new ID that is ahead of the recorded revision, with no accept setting",
+    title:
+      "a cluster with a new ID that is ahead of the recorded revision, with no accept setting [guard: trust-foreign-cluster]",
     views: byHand,
     history: recorded(800, { lastClusterId: id(77) }),
     declaration: {},
@@ -171,7 +172,7 @@ const cases: readonly Case[] = [
     isFound: false,
   },
   {
-    title: "a restored cluster with a stopped member that has newer data",
+    title: "a restored cluster with a stopped member that has newer data [guard: trust-restored-cluster-behind-member]",
     views: change(
       rebuiltViews(),
       "cp-1",
@@ -183,6 +184,21 @@ const cases: readonly Case[] = [
     ),
     declaration: { restore },
     size: 3,
+    isFound: false,
+  },
+  {
+    title: "a cluster with a stopped member that has newer data [guard: trust-cluster-behind-member]",
+    views: change(byHand, "cp-2", stopped, data({ offline: { revision: 5000, totalKeys: 9 } })),
+    declaration: {},
+    size: 3,
+    isFound: false,
+  },
+  {
+    title: "a single member below the recorded revision [guard: trust-lower-revision]",
+    views: alone(40),
+    history: recorded(1000),
+    declaration: {},
+    size: 1,
     isFound: false,
   },
   {
@@ -218,7 +234,8 @@ const cases: readonly Case[] = [
     isFound: true,
   },
   {
-    title: "two of four declared members while the others have damaged data and nothing is recorded",
+    title:
+      "two of four declared members while the others have damaged data and nothing is recorded [guard: trust-minority-cluster]",
     views: twoOfFour(damaged),
     declaration: {},
     size: 4,

@@ -67,7 +67,7 @@ for (const part of parts) {
         expect(plan(views, several).steps.filter(({ kind }) => isDestructive(kind))).to.deep.equal([]);
     });
 
-    it("removes a corrupt voter of five only with repairSeveral, because three others are known to vote", () => {
+    it("removes a corrupt voter of five only with repairSeveral, because three others are known to vote [guard: replace-while-several-down]", () => {
       const views = change(change(viewsOf(5), "cp-0", lose(part)), "cp-4", corrupt);
       const removed = plan(views, true).steps.filter(({ kind }) => kind === "etcdRemoveMember");
       expect(removed).to.have.length(1);

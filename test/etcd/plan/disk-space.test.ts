@@ -62,7 +62,7 @@ describe("the snapshot before a destructive step", () => {
     expect(sourceOf(change(broken, "cp-1", late))).to.equal("cp-0");
   });
 
-  it("blocks the repair if no voter can store it, and gives the reason for each voter", () => {
+  it("blocks the repair if no voter can store it, and gives the reason for each voter [guard: remove-member-without-snapshot]", () => {
     const { steps, blockers } = plan(change(change(broken, "cp-1", late), "cp-0", free(5_000_000)));
     expect(steps).to.deep.equal([]);
     expect(blockers.map(({ reason }) => reason)).to.deep.equal(["etcd-no-snapshot"]);
@@ -102,7 +102,7 @@ describe("writing a new database", () => {
     expect(blockers.map(({ reason, where }) => [reason, where])).to.deep.equal([["etcd-disk-full", "cp-2"]]);
   });
 
-  it("is refused for a restore whose snapshots could not be listed, because the restore might start over", () => {
+  it("is refused for a restore whose snapshots could not be listed, because the restore might start over [guard: restore-with-unlisted-snapshots]", () => {
     const restore = { name: "night-one", source: { kind: "survivor", node: "cp-0" } };
     const lost = change(change(broken, "cp-1", wiped), "cp-0", leaderless);
     expect(plan(lost, { restore }).blockers).to.deep.equal([]);

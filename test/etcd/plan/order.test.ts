@@ -114,6 +114,13 @@ describe("the order of planEtcd's steps", () => {
     expect(blockers.map(({ reason }) => reason)).to.include("etcd-member-isolated");
   });
 
+  it("refuses to stop a wiped member whose vote the quorum needs [guard: etcd-plan-loses-quorum]", () => {
+    const two = nodeNames(2);
+    const { steps, blockers } = plan(declare(2), change(healthyViews(membership(two), two), "cp-1", wipedRunning));
+    expect(steps).to.deep.equal([]);
+    expect(blockers.map(({ reason }) => reason)).to.deep.equal(["etcd-quorum-would-be-lost"]);
+  });
+
   it("waits for a running member only until it votes", () => {
     expect(labels(plan(declare(3), change(leader("cp-0"), "cp-1", silent())).steps)).to.deep.equal([
       "etcdWaitForMember cp-1",
@@ -228,7 +235,7 @@ describe("planEtcd with a quarantined member or a member that cannot be queried"
       wiped,
     );
 
-  it("does not restore from a survivor whose data was quarantined", () => {
+  it("does not restore from a survivor whose data was quarantined [guard: restore-from-quarantined-data]", () => {
     const good = plan(declare(3, "systemd", { restore }), lost());
     const bad = plan(declare(3, "systemd", { restore }), lost(data({ isQuarantined: true })));
     expect(good.blockers).to.deep.equal([]);

@@ -48,7 +48,7 @@ describe("planEtcd before a member is removed", () => {
       ["wiped while running", wipedRunning],
       ["forked", (() => voterEtcd(membership(["cp-2"], { revision: 4 }), "cp-2")) as Change],
     ] as const)
-      it(`refuses to replace a member that is ${state} if ${name}`, () => {
+      it(`refuses to replace a member that is ${state} if ${name} [guard: remove-irreplaceable-member]`, () => {
         const { steps, blockers } = plan("systemd", change(healthyViews(healthy, names), "cp-2", fault, change_));
         expect(steps).to.deep.equal([]);
         expect(blockers.map(({ reason, where, nextStep }) => [reason, where, nextStep])).to.deep.equal([

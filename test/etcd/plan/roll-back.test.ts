@@ -77,7 +77,7 @@ describe("planEtcd with a restore that replaces a cluster", () => {
     expect(planEtcd(inputOf(world, leftOver)).steps).to.eql([]);
   });
 
-  it("stops nothing while a node is unreachable", () => {
+  it("stops nothing while a node is unreachable [guard: restore-with-unseen-node]", () => {
     const world = withFaults(healthy(), { kind: "power-lost", node: "cp-2" });
     const { steps, blockers } = planEtcd(inputOf(world, rollBack(world)));
     expect([steps, blockers.map(({ reason }) => reason)]).to.eql([[], ["etcd-restore-node"]]);

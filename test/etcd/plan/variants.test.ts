@@ -39,7 +39,7 @@ describe("planEtcd for a member whose data differs from the majority's", () => {
     expectBothKept(runCluster(failing));
   });
 
-  it("refuses without disk space for the copy, until the member is listed in replaceMemberIds", () => {
+  it("refuses without disk space for the copy, until the member is listed in replaceMemberIds [guard: replace-variant-without-copy]", () => {
     const cramped = withFaults(differing, { kind: "etcd-data-mounted", node: "cp-1" });
     const refused = runCluster(cramped);
     expect(refused.effects).to.deep.equal([]);
@@ -58,7 +58,7 @@ describe("planEtcd for a member whose data differs from the majority's", () => {
     expect(plan.assessment.clusterState.kind).to.equal("healthy");
   });
 
-  it("does not replace a second time when the rebuilt member differs again", () => {
+  it("does not replace a second time when the rebuilt member differs again [guard: trust-suspect-majority]", () => {
     const again = runCluster(withFaults(runCluster(differing).world, corrupt));
     expect(again.effects).to.deep.equal([]);
     expect(again.plan.blockers.map(({ reason }) => reason)).to.deep.equal(["etcd-majority-suspect"]);

@@ -23,6 +23,7 @@ interface UnmetPrecondition {
 }
 
 /** Holds back the later stages of a version change. Their steps are shown but not run yet, or are refused if a precondition fails. */
+// guard: hold-later-stages
 export function holdLaterStages(plan: Plan, { changes, comparison }: ChangeFacts): PlanHold {
   const ordered = changes.filter(({ place }) => place.family === "kubernetes").sort((a, b) => stageOf(a) - stageOf(b));
   const [first] = ordered;

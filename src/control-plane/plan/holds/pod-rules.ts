@@ -7,6 +7,7 @@ import type { ChangeFacts } from "./facts";
 import type { Hold } from "./hold";
 
 /** Holds the steps for a pod if Quorate refuses to write its declared manifest and the node has no existing manifest to keep. */
+// guard: hold-refused-pods
 export function holdRefusedPods({ steps }: Plan, { unwritable }: ChangeFacts): Hold {
   return { steps: steps.filter((step) => unwritable.some(({ node, pod }) => isAboutPod(step, node.node, pod))) };
 }
@@ -21,6 +22,7 @@ interface UndoFacts {
  * Applies during `quorate undo`. Holds every step except those that restore a manifest or wait for its pod. If the undo is refused,
  * holds all steps.
  */
+// guard: hold-unrelated-to-undo
 export function holdUnrelatedToUndo({ steps }: Plan, { restarts, blockers }: UndoFacts): Hold {
   if (blockers.length > 0) return { steps, blockers };
   const writes = steps.filter(({ kind }) => kind === "writeManifest");

@@ -83,7 +83,7 @@ describe("a declared upgrade", function () {
     await site.settles();
   });
 
-  it("waits for a node that is down, and continues when it is back", async () => {
+  it("waits for a node that is down, and continues when it is back [guard: hold-later-stages]", async () => {
     const site = await Site.adopted();
     site.declareVersions(newTags);
     site.inject({ kind: "power-lost", node: "cp-2" });

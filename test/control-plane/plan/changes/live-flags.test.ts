@@ -44,7 +44,7 @@ describe("encryption at rest that was turned on after the capture", function () 
     expect(plan.problems.map(({ about }) => about)).not.to.contain(apiServer);
   });
 
-  it("prevents a missing manifest from being written without the flag", async () => {
+  it("prevents a missing manifest from being written without the flag [guard: hold-refused-pods]", async () => {
     const site = await encryptedSite(3);
     site.inject(removed("cp-2", apiServer));
     const { applied, plan } = await site.up();

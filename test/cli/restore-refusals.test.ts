@@ -1,0 +1,125 @@
+// Tests what `quorate restore` does before it starts the engine. The nodes are simulated, and send no snapshot.
+
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import { expect } from "chai";
+import { pack } from "tar-stream";
+import { putBackupFile } from "../../src/backup/store/repository";
+import { directoryStore } from "../../src/backup/store/stores/directory";
+import type { RestoreOptions } from "../../src/cli/restore/options";
+import { restoreFrom } from "../../src/cli/restore/run";
+import type { RestoreSession } from "../../src/cli/restore/session";
+import { openSource } from "../../src/cli/restore/source";
+import { writeSnapshot } from "../../src/etcd-data/write-snapshot";
+import { advance, type Fault, injectFault, observeNode } from "../../src/simulator";
+import { writeSnapshotFile } from "../backup/snapshot-file";
+import { BackupNodes } from "../backup/store/backup-nodes";
+import { recordAt, useDirectory } from "../backup/store/stored-backups";
+import { memberOf } from "../etcd/plan/builders";
+import { keySpaceOf, withSnapshot } from "../etcd-data/key-spaces";
+import { etcdDeclaration, kubeadmWorld } from "../simulator/worlds";
+import { expectRejection } from "../wording";
+import { TestContext } from "./test-context";
+
+const controlPlane = etcdDeclaration({}, 1);
+const caKey = "/etc/kubernetes/pki/ca.key";
+const wiped: readonly Fault[] = [
+  { kind: "service-stopped", node: "cp-0", service: "kubelet" },
+  { kind: "member-fault", node: "cp-0", fault: { kind: "etcd-killed", node: "cp-0" } },
+  { kind: "etcd-data-lost", node: "cp-0", state: "empty" },
+];
+
+describe("a restore", () => {
+  const directory = useDirectory();
+  let changes: string[];
+
+  /** The delivery of files fails, which ends a restore that was not refused. */
+  function sessionOf(faults: readonly Fault[], options: Partial<RestoreOptions>, files = {}): RestoreSession {
+    const world = advance(faults.reduce(injectFault, kubeadmWorld(1)), 5);
+    changes = [];
+    const change = async ({ kind }) => {
+      changes.push(kind);
+      return kind === "deliverPki" ? { kind: "failed", message: "the disk is full" } : { kind: "done" };
+    };
+    const nodes = {
+      ...Object.assign(new BackupNodes(directory()), { files }).access,
+      observe: async (node: string) => observeNode(world, node, controlPlane),
+      openEtcd: async () => ({ snapshot: () => Readable.from([]), close: async () => undefined }),
+      apply: change,
+      deliver: change,
+    };
+    const history = () => ({ lastRevision: 1000, backups: [] });
+    const secrets = { isHidden: () => false };
+    return {
+      context: Object.assign(new TestContext(), { cwd: directory(), env: {} }),
+      options: { files: "missing", yes: true, ...options },
+      stack: { name: "prod", project: { name: "demo" }, backend: { root: directory() } },
+      site: { resource: "ControlPlane main", controlPlane, history, secrets, mask: (text: string) => text },
+      etcd: controlPlane.etcd,
+      nodes,
+      directory: directory(),
+      print: () => undefined,
+    } as unknown as RestoreSession;
+  }
+
+  async function restoreBackup(session: RestoreSession) {
+    const store = directoryStore(join(directory(), "store"));
+    const empty = recordAt("2026-03-01");
+    const archive = pack();
+    archive.entry({ name: caKey.slice(1) }, "the backup's key");
+    archive.finalize();
+    const file = await putBackupFile(store, empty.id, "files-cp-0.tar", Readable.from(archive), []);
+    const record = { ...empty, files: [{ ...file, role: "files" as const, node: "cp-0" }] };
+    const backup = { store, identities: [], record, isLatest: true };
+    const snapshot = { file: join(directory(), "s.db"), sha256: "a".repeat(64), keys: keySpaceOf([], 900) };
+    return restoreFrom(session, { kind: "snapshot", title: "a backup", key: "backup", ...snapshot, backup });
+  }
+
+  function openSnapshotAt(revision: number, members: readonly string[]) {
+    const [listing, snapshot] = [join(directory(), "members.db"), join(directory(), "s.db")];
+    writeSnapshotFile(
+      listing,
+      members.map((name) => memberOf(name)),
+    );
+    withSnapshot(listing, (like) => writeSnapshot(snapshot, keySpaceOf([], revision), like));
+    const session = sessionOf([], { snapshot });
+    // A stack with simulated nodes accepts no snapshot file.
+    const site = { ...session.site, controlPlane: { ...controlPlane, nodes: {} } };
+    return openSource({ ...session, site }, { kind: "latest" });
+  }
+
+  it("changes nothing while etcd has a quorum [guard: restore-not-needed]", async () => {
+    await expectRejection(restoreBackup(sessionOf([], {})), "blocked");
+    expect(changes).to.deep.equal([]);
+  });
+
+  it("does not roll back a serving cluster that it could not copy [guard: roll-back-without-copy]", async () => {
+    await expectRejection(restoreBackup(sessionOf([], { rollBack: true })), "blocked");
+    expect(changes).to.deep.equal([]);
+  });
+
+  it("pauses a member without data before it writes files [guard: restore-files-to-unpaused-member]", async () => {
+    await expectRejection(restoreBackup(sessionOf(wiped, {})), "command-failed");
+    expect(changes).to.deep.equal(["etcdPauseMember", "deliverPki"]);
+  });
+
+  it("writes no file to a locked node [guard: restore-files-despite-blockers]", async () => {
+    const locked: Fault = { kind: "locked", node: "cp-0", holder: "kim", host: "laptop", seconds: 60 };
+    const { blockers } = await restoreBackup(sessionOf([...wiped, locked], {}));
+    expect(blockers.map(({ reason }) => reason)).to.deep.equal(["node-locked"]);
+    expect(changes).to.deep.equal([]);
+  });
+
+  it("changes nothing if a node would keep another CA key [guard: restore-with-other-keys]", async () => {
+    await expectRejection(restoreBackup(sessionOf(wiped, {}, { [caKey]: "another key" })), "blocked");
+    expect(changes).to.deep.equal([]);
+  });
+
+  it("refuses a snapshot of an empty etcd [guard: restore-empty-snapshot]", async () => {
+    await expectRejection(openSnapshotAt(1, []), "input");
+  });
+
+  it("refuses a snapshot with other members [guard: restore-other-clusters-snapshot]", async () => {
+    await expectRejection(openSnapshotAt(900, ["other-0"]), "blocked");
+  });
+});
