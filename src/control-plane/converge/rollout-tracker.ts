@@ -2,7 +2,6 @@
 // that failed on one node is not written to a node where the pod is still running.
 
 import type { Clock } from "../../core/clock";
-import { podNameOf } from "../../etcd/runners";
 import { manifestFileName } from "../../nodes/declaration";
 import { type NodeObservation, observedNode } from "../../nodes/observation";
 import { isPodStable, mayPodRun, podStableAfterSeconds } from "../../nodes/plan/pod-stability";
@@ -34,18 +33,10 @@ export class RolloutTracker {
       this.written.push(step);
       this.unproven.set(step, this.clock.nowMs());
     }
-    for (const pod of this.restartedBy(step))
+    for (const pod of restartedBy(step))
       this.unproven.set({ node: step.node, pod, fileName: manifestFileName(pod) }, this.clock.nowMs());
     for (const earlier of this.unproven.keys())
       if (earlier.node === step.node) this.unproven.set(earlier, this.clock.nowMs());
-  }
-
-  /** Returns the pods that a step restarts without writing their manifest. The etcd planner waits for its own pod. */
-  private restartedBy(step: ChangeStep): readonly string[] {
-    if (step.kind === "renewCertificates") return step.isOfEtcd ? [] : (step.restarted?.programs ?? []);
-    if (step.kind !== "archiveStrayManifest" || step.duplicateOf === undefined) return [];
-    const { etcd } = this.controlPlane;
-    return etcd !== undefined && podNameOf(etcd.runner) === step.duplicateOf ? [] : [step.duplicateOf];
   }
 
   /**
@@ -108,4 +99,10 @@ export class RolloutTracker {
     );
     return failed?.node ?? this.untaken.get(pod);
   }
+}
+
+/** Returns the pods that a step restarts without writing their manifest. */
+function restartedBy(step: ChangeStep): readonly string[] {
+  if (step.kind === "renewCertificates") return step.isOfEtcd ? [] : (step.restarted?.programs ?? []);
+  return step.kind === "archiveStrayManifest" && step.duplicateOf !== undefined ? [step.duplicateOf] : [];
 }

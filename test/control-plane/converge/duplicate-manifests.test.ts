@@ -42,7 +42,7 @@ describe("up, with copies of a manifest", () => {
 
   it("says how to go on if every etcd member may be running from a copy", async () => {
     const site = await Site.adopted();
-    site.onEach((node) => [{ kind: "manifest-copied", node, fileName: "etcd.yaml", to: "etcd.yaml.bak" }]);
+    site.onEach((node) => ({ kind: "manifest-copied", node, fileName: "etcd.yaml", to: "etcd.yaml.bak" }));
     const { applied, plan } = await site.up();
     expect(applied).to.deep.equal([]);
     expect(plan.blockers[0]?.nextStep).to.contain("etcd on cp-1, cp-2 may restart");
