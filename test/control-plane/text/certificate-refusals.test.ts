@@ -7,7 +7,7 @@ import { expect } from "chai";
 import type { DeliverPkiStep } from "../../../src/certificates/steps/deliver-pki";
 import { renderPkiStep } from "../../../src/certificates/text/step-command";
 import { renderStep } from "../../../src/control-plane/text/step-command";
-import { expectRefusal, useScratchNode } from "./scratch-node";
+import { expectRefusal, foreignLinks, useScratchNode } from "./scratch-node";
 
 const base = { node: "cp-0", reason: "test" };
 const fullArchive = 'tar() { command tar "$@"; case $1 in -c*) echo "No space left" >&2; return 2 ;; esac; }';
@@ -114,11 +114,11 @@ describe("the certificate steps", () => {
   describe("deliverPki", () => {
     beforeEach(() => node.write("sent/sa.key", "restored"));
 
-    function deliver(changes: Partial<DeliverPkiStep> = {}) {
+    function deliver(changes: Partial<DeliverPkiStep> = {}, setup = "") {
       const input = archive();
       const sha256 = createHash("sha256").update(input).digest("hex");
       const step = { kind: "deliverPki", ...base, paths: [node.path("pki")], localFile: "pki.tgz", sha256 } as const;
-      return node.run(renderPkiStep({ ...step, ...changes }), { input });
+      return node.run(renderPkiStep({ ...step, ...changes }), { input, setup });
     }
 
     function expectRefused(code: number, reason: string, changes?: Partial<DeliverPkiStep>): void {
@@ -143,6 +143,21 @@ describe("the certificate steps", () => {
     it("installs nothing if one file exists with other content [guard: deliver-pki-over-other-files]", () => {
       node.write("sent/ca.key", "another key");
       expectRefused(73, node.path("pki/ca.key"));
+    });
+
+    it("installs nothing through another user's link [guard: deliver-pki-through-foreign-link]", () => {
+      node.write("sent/etcd/ca.key", "restored");
+      node.write("other/kept", "");
+      node.link("pki/etcd", "other");
+      expectRefusal(deliver({}, foreignLinks), 65, "symbolic link owned by another user");
+      expect([node.list("other"), node.has("pki/sa.key")]).to.deep.equal([["kept"], false]);
+    });
+
+    it("replaces a file whose name has a space", () => {
+      node.write("pki/old ca.crt", "old");
+      node.write("sent/old ca.crt", "restored");
+      expect(deliver({ archiveDirectory: node.path("archive") })).to.include({ status: 0, stderr: "" });
+      expect(node.read("pki/old ca.crt")).to.equal("restored");
     });
 
     it("refuses to replace a file with a link [guard: deliver-pki-link-over-file]", () => {
