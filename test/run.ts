@@ -17,7 +17,7 @@ import { runCoreEntry, runFiles } from "./runner/run-files";
 import { cacheHome } from "./runner/run-mocha";
 import { inBatches, withinLimit } from "./runner/schedule";
 import { summarize } from "./runner/summary";
-import { minutesLeft, setTimeLimit } from "./runner/time-limit";
+import { minutesLeft, setTimeLimit, withTimeout } from "./runner/time-limit";
 import { allFiles, fastTierBudgetSeconds, filesOf, specOf, tierOf, tiers } from "./tiers";
 
 const root = resolve(__dirname, "..");
@@ -97,12 +97,10 @@ function schedule(files: readonly string[], { within }: Options, stopped: AbortS
   if (within === undefined) return { batches: inBatches(files), signal: stopped };
   const limitMs = Math.round(Number(within) * 60_000);
   setTimeLimit(Date.now() + limitMs);
-  const limit = new AbortController();
-  setTimeout(() => limit.abort(), limitMs).unref();
   const affected = recentChanges(root, recentCommits).map(filesFor);
   return {
     batches: withinLimit({ files, affected, seed: varyingSeed, secondsLeft: () => minutesLeft() * 60, secondsOf }),
-    signal: AbortSignal.any([stopped, limit.signal]),
+    signal: withTimeout(stopped, limitMs),
   };
 }
 

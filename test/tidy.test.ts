@@ -291,10 +291,10 @@ describe("source files", () => {
 
   it("read only documented QUORATE_TEST_* variables in tests", () => {
     // Internal variables that tests pass to their child processes.
-    const own = ["ANSWERS", "CALLS", "HOLD", "LATE", "LEFT_OUT", "LIVE", "RESULT"];
+    const own = ["ANSWERS", "CALLS", "EVENTS", "HOLD", "KEYS", "LIVE"];
     // System and product variables.
     const others =
-      /^(HOME|PATH|XDG_CACHE_HOME|PULUMI_HOME|QUORATE_GZIP_DETAILS|QUORATE_LOCK_FOLDER|PULUMI_NODEJS_TYPESCRIPT|NODE_TLS_REJECT_UNAUTHORIZED)$/;
+      /^(CI|HOME|PATH|XDG_CACHE_HOME|PULUMI_HOME|QUORATE_GZIP_DETAILS|QUORATE_LOCK_FOLDER|PULUMI_NODEJS_TYPESCRIPT|NODE_TLS_REJECT_UNAUTHORIZED)$/;
     const read = sourceFiles("test").flatMap(({ text }) =>
       [...text.matchAll(/process\.env(?:\.|\[")([A-Za-z_]+)/g)].map(([, name = ""]) => name),
     );

@@ -8,6 +8,7 @@ import { join, resolve } from "node:path";
 import { print, runMain, UsageError } from "../runner/main";
 import type { TestResult } from "../runner/results";
 import { runMocha } from "../runner/run-mocha";
+import { withTimeout } from "../runner/time-limit";
 import { allFiles, specOf } from "../tiers";
 import { type Claim, claimPattern, findClaims } from "./claims";
 import { disableGuard } from "./disable";
@@ -23,9 +24,18 @@ function copyRepository(copy: string): void {
   symlinkSync(join(root, "node_modules"), join(copy, "node_modules"));
 }
 
-async function runClaims(copy: string, claims: readonly Claim[], ...options: string[]): Promise<readonly TestResult[]> {
+/** Without its guard, code may loop and never let mocha's own timeout fire. */
+const runLimitMs = 10 * 60_000;
+
+interface Copy {
+  readonly directory: string;
+  readonly stopped: AbortSignal;
+}
+
+async function runClaims(copy: Copy, claims: readonly Claim[], ...options: string[]): Promise<readonly TestResult[]> {
   const { tests } = await runMocha({
-    repository: copy,
+    repository: copy.directory,
+    signal: withTimeout(copy.stopped, runLimitMs * (1 + claims.length / 100)),
     files: [...new Set(claims.map(({ file }) => specOf(file)))],
     options: ["--grep", claimPattern(claims.map(({ guard }) => guard)), ...options],
     // A golden file that differs does not count: it would be updated along with the defect.
@@ -39,7 +49,7 @@ const isClaim = (test: TestResult, claim: Claim): boolean => test.file === claim
 
 /** Returns why a guard is not proven, or undefined if a test notices that it is disabled. */
 async function checkGuard(
-  copy: string,
+  copy: Copy,
   { guard, text }: { readonly guard: Guard; readonly text: string },
   claims: readonly Claim[],
   intact: readonly TestResult[],
@@ -49,11 +59,12 @@ async function checkGuard(
     const test = intact.find((one) => isClaim(one, claim)) ?? intact.find(({ state }) => state === "failed");
     if (test?.state !== "passed") return `"${claim.title}" does not pass with the guard: ${test?.details[0]}`;
   }
-  writeFileSync(join(copy, guard.file), disableGuard(guard, text));
+  writeFileSync(join(copy.directory, guard.file), disableGuard(guard, text));
   const tests = await runClaims(copy, claims, "--bail");
-  writeFileSync(join(copy, guard.file), text);
+  writeFileSync(join(copy.directory, guard.file), text);
   const failure = tests.find(({ state }) => state === "failed");
-  if (failure === undefined) return "its tests pass without it";
+  if (failure === undefined)
+    return tests.length < claims.length ? "its tests hang without it" : "its tests pass without it";
   const isProof = claims.some((claim) => isClaim(failure, claim)) && !/syntax ?error/i.test(failure.details.join());
   return isProof ? undefined : `its tests cannot run without it: ${failure.details[0]}`;
 }
@@ -73,9 +84,9 @@ async function main(words: readonly string[], stopped: AbortSignal): Promise<num
   });
   if (guards.length === 0) throw new UsageError(`no guard matches '${words.join(" ")}'`);
 
-  const copy = mkdtempSync(join(tmpdir(), "qg-"));
+  const copy = { directory: mkdtempSync(join(tmpdir(), "qg-")), stopped };
   try {
-    copyRepository(copy);
+    copyRepository(copy.directory);
     const intact = await runClaims(copy, guards.flatMap(claimsOf));
     let survivors = 0;
     for (const guard of guards) {
@@ -89,7 +100,7 @@ async function main(words: readonly string[], stopped: AbortSignal): Promise<num
     print(`${guards.length - survivors} caught, ${survivors} survived`);
     return survivors === 0 ? 0 : 1;
   } finally {
-    rmSync(copy, { recursive: true, force: true });
+    rmSync(copy.directory, { recursive: true, force: true });
   }
 }
 

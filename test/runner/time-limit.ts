@@ -10,3 +10,10 @@ export function minutesLeft(): number {
   const until = process.env.QUORATE_TEST_UNTIL;
   return until === undefined ? Infinity : Math.max(0, (Date.parse(until) - Date.now()) / 60_000);
 }
+
+/** Returns a signal that also aborts after this time. Node.js 20 may collect an `AbortSignal.timeout` that is only part of another. */
+export function withTimeout(signal: AbortSignal, ms: number): AbortSignal {
+  const limit = new AbortController();
+  setTimeout(() => limit.abort(), ms).unref();
+  return AbortSignal.any([signal, limit.signal]);
+}

@@ -168,9 +168,9 @@ describe("renderProbe", function () {
   });
 
   it("loses only the section that hangs, after its timeout", () => {
-    shim("hostname", `sleep 50; touch ${manifests}/finished`);
+    shim("hostname", 'sleep 20; touch "$0.finished"');
     const seen = run((script) => script.replace("start_section host 10 ", "start_section host 1 "));
-    expect(existsSync(`${manifests}/finished`), "the probe waited for the command").to.equal(false);
+    expect(existsSync(join(shims, "hostname.finished")), "the probe waited for the command").to.equal(false);
     expect(kinds(seen)).to.deep.equal(["unknown", "seen", "seen", "seen"]);
     expectWording(seen.host.kind === "unknown" ? seen.host.reason : undefined);
   });
