@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
+import { readTemplate, templateNames } from "../../../src/core/template";
 import { parseYamlText } from "../../../src/core/yaml-text";
 import { etcdRunnerNames } from "../../../src/etcd/runners";
 import { resolveMembers } from "../../../src/etcd/settings";
@@ -108,6 +109,21 @@ describe("renderEtcdStep", () => {
           .and.to.contain("# why: it's broken; $(reboot)\n");
       });
     }
+
+  // A missing function in `$(...)` does not stop a script, so a guard that calls it would let everything pass.
+  it("defines every function whose output a step uses", () => {
+    const namesIn = (text: string, pattern: RegExp) => [...text.matchAll(pattern)].map(([, name]) => name);
+    const definition = /^ *(\w+_\w+)\(\)/gm;
+    const known = namesIn(templateNames("").map(readTemplate).join("\n"), definition);
+    for (const runner of etcdRunnerNames) {
+      const steps = oneOfEach(runner);
+      for (const step of [...Object.values(steps), { ...steps.etcdSaveSnapshot, isOfFiles: true }]) {
+        const text = renderEtcdStep(step);
+        const used = namesIn(text, /\$\((\w+)/g).filter((name) => known.includes(name));
+        expect(namesIn(text, definition), `${step.kind} (${runner})`).to.include.members(used);
+      }
+    }
+  });
 
   it("passes --learner only when adding a learner", () => {
     const step = oneOfEach("systemd").etcdAddMember;
