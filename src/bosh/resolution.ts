@@ -116,5 +116,10 @@ export function chooseResolution(
   preferences: readonly ResolutionPreference[],
 ): string | undefined {
   const names = preferences.find(({ type }) => type === problem.type)?.names ?? [];
-  return names.find((name) => problem.resolutions.some((offered) => offered.name === name));
+  const allowed = problem.resolutions.flatMap(({ name }) => {
+    // guard: bosh-unlisted-resolution
+    if (!names.includes(name)) return [];
+    return [name];
+  });
+  return allowed.sort((a, b) => names.indexOf(a) - names.indexOf(b))[0];
 }

@@ -179,6 +179,7 @@ async function verifyArchive(file: string, passphrase: string | undefined, recor
   } catch (error) {
     throw inputError(`could not open ${file}: ${error instanceof Error ? error.message : String(error)}`);
   }
+  // guard: restore-pki-wrong-checksum
   if (sums().sha256 !== recorded.dataSha256)
     throw inputError(`${file} does not match its recorded checksum: the passphrase is wrong or the file is damaged`, {
       hint: "use another backup",

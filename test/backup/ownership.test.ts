@@ -200,7 +200,7 @@ for (const format of ["policy", "stack"] as const) {
           (await openPoint(store, { kind: "backup", id: old }, [])).close();
         });
 
-      it("lets two clusters that already share the store prune only their own backups", async () => {
+      it("lets two clusters that already share the store prune only their own backups [guard: prune-other-clusters-backup]", async () => {
         await backUp(1, 1000, [kubeSystem("a")]);
         const old = removeIdentity();
         await backUp(2, 2000, [kubeSystem("b")]);

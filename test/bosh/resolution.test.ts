@@ -1,6 +1,12 @@
 import { expect } from "chai";
 import type { ProblemTarget } from "../../src/bosh/resolution";
-import { assignResolutions, rebootFirst, recreateFirst } from "../../src/bosh/resolution";
+import {
+  assignResolutions,
+  reattachDisk,
+  reattachDiskAndReboot,
+  rebootFirst,
+  recreateFirst,
+} from "../../src/bosh/resolution";
 import { identifiersOf, masters, problem, ref, worker } from "./plan/builders";
 
 const target = (instance = worker, preferences = rebootFirst): ProblemTarget => ({ instance, preferences });
@@ -22,6 +28,16 @@ describe("assignResolutions", () => {
     const { answers, unanswered } = assignResolutions([problem(5, "missing_vm", worker)], [rebootOnly], [], known);
     expect(answers).to.deep.equal([{ problemId: 5, resolution: "ignore" }]);
     expect(unanswered).to.deep.equal([{ instance: worker, why: "not-offered" }]);
+  });
+
+  it("never discards a disk, even if the director offers nothing else [guard: bosh-unlisted-resolution]", () => {
+    const resolutions = ["delete_disk", "delete_disk_reference"].map((name) => ({ name, plan: name }));
+    const types = ["mount_info_mismatch", "missing_disk", "inactive_disk"] as const;
+    const problems = types.map((type, id) => ({ ...problem(id, type, worker), resolutions }));
+    for (const preferences of [reattachDisk, reattachDiskAndReboot, rebootFirst, recreateFirst]) {
+      const { answers } = assignResolutions(problems, [target(worker, preferences)], [], known);
+      expect(answers.map(({ resolution }) => resolution)).to.deep.equal(["ignore", "ignore", "ignore"]);
+    }
   });
 
   it("uses an old director's name for the same resolution", () => {

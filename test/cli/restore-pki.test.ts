@@ -1,6 +1,6 @@
 // Tests which backups `quorate restore-pki` accepts. --dry-run contacts no node; the restore itself is tested in the lab.
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
@@ -94,6 +94,24 @@ describe("quorate restore-pki", function () {
     rmSync(join(folder, "backup.json.seal"));
     await expectRefusal(folder, "--passphrase-file", answer);
     await restore(folder, "--passphrase-file", answer, "--unsealed");
+  });
+
+  it("refuses a damaged archive before it contacts the node [guard: restore-pki-wrong-checksum]", async () => {
+    const file = { ...record.files[0], name: "pki-cp-0.tar.gz" };
+    const folder = await store({ ...record, isEncrypted: false, files: [file] }, undefined);
+    writeFileSync(join(folder, file.name), "x");
+    writeFileSync(join(root, "ssh"), '#!/bin/sh\n: >"$0.called"\nexit 1\n', { mode: 0o700 });
+    const program = new Command().exitOverride();
+    register(program, new TestContext());
+    const { PATH } = process.env;
+    process.env.PATH = root;
+    const error = await program
+      .parseAsync(["restore-pki", "-n", "cp-0=root@cp-0.invalid", "--backup", folder], { from: "user" })
+      .catch((thrown) => thrown);
+    process.env.PATH = PATH;
+    expect(existsSync(join(root, "ssh.called")), "ssh was called").to.equal(false);
+    expect(error.code).to.equal("input");
+    expect(error.message).to.contain("does not match its recorded checksum");
   });
 
   for (const [known, condition] of [

@@ -15,6 +15,7 @@ import { provenSituations } from "./proven-situations";
 import { refusedSituations } from "./refused-situations";
 import { oneLost } from "./scripts/assessments";
 import { settings, templates } from "./scripts/fake-host";
+import { type SituationCase, three } from "./situation-case";
 import { requestOf } from "./situations";
 import { treeOfTag } from "./trees";
 
@@ -112,6 +113,7 @@ describe("deriveRecovery", () => {
 
   const claims: Readonly<Record<string, string>> = {
     verdict: " [guard: recovery-in-unsafe-cluster-state]",
+    "declared-broken-but-healthy,observed-broken-not-declared": " [guard: recovery-of-healthy-host]",
     "data-source-behind": " [guard: recovery-from-source-behind]",
     "data-source-not-needed": " [guard: recovery-restore-over-quorum]",
   };
@@ -125,6 +127,20 @@ describe("deriveRecovery", () => {
       );
     });
   }
+
+  it("returns no files if the recovery would change a host's variables [guard: recovery-with-failed-proof]", () => {
+    const situation: SituationCase = {
+      name: "replacement-with-other-variables",
+      format: "ini",
+      inventory: three,
+      beside: { "host_vars/cp4.yml": "etcd_data_dir: /srv/other\n" },
+      version: "v2.28.1",
+      request: { replacements: [{ oldHost: "cp2", newHost: "cp4", address: "10.0.0.4" }] },
+    };
+    const result = deriveRecovery(siteOf(situation), requestOf(situation), undefined);
+    expect(result.kind === "refused" && result.violations.map(({ code }) => code)).to.deep.equal(["proof-failed"]);
+    expect(result).not.to.have.property("files");
+  });
 
   it("keeps vaulted values, comments and quoted values in the inventory", () => {
     expectWording(recoveryOf("yaml-with-vault-and-comments").files["hosts.yml"]);

@@ -4,7 +4,7 @@ import { expect } from "chai";
 import type { ApiAnswer, ApiRequest } from "../../src/nodes/api-client";
 import { applyUndelete } from "../../src/objects/undelete/apply";
 import { pendingAnnotation } from "../../src/objects/undelete/document";
-import { plan, shop, volume } from "./objects";
+import { plan, shop, stored, volume } from "./objects";
 
 const answer = (status: number, body: object = {}): ApiAnswer => ({
   kind: "answered",
@@ -19,7 +19,11 @@ function usualAnswer({ method, path }: ApiRequest): ApiAnswer {
 }
 
 /** Applies the plan for the whole shop. `fault` overrides the usual answer. */
-async function run(fault: (request: ApiRequest, nowMs: number) => ApiAnswer | undefined, requestsMax = Infinity) {
+async function run(
+  fault: (request: ApiRequest, nowMs: number) => ApiAnswer | undefined,
+  requestsMax = Infinity,
+  source = shop,
+) {
   const requests: ApiRequest[] = [];
   let nowMs = 0;
   const request = async (sent: ApiRequest) => {
@@ -29,13 +33,28 @@ async function run(fault: (request: ApiRequest, nowMs: number) => ApiAnswer | un
   const sleep = async (ms: number) => {
     nowMs += ms;
   };
-  const results = await applyUndelete({ request, close: async () => {} }, plan(shop, [volume("Retain")]).steps, {
+  const results = await applyUndelete({ request, close: async () => {} }, plan(source, [volume("Retain")]).steps, {
     clock: { nowMs: () => nowMs, sleep },
     isCancelled: () => requests.length >= requestsMax,
     onStart: () => {},
     onEnd: () => {},
   });
   return { results, requests, nowMs, outcomes: results.map(({ outcome }) => outcome).join(" ") };
+}
+
+/** Applies the plan while the object at `path` has these values, by JSON pointer. Expects that a "test" operation stops its patch. */
+async function expectPatchRejected(path: string, live: Readonly<Record<string, string>>, source = shop) {
+  const statuses: number[] = [];
+  const patch = (request: ApiRequest) => {
+    if (request.method !== "PATCH" || !request.path.includes(path)) return undefined;
+    const operations = JSON.parse(String(request.body?.bytes));
+    const status = operations.some((one) => one.op === "test" && live[one.path] !== one.value) ? 422 : 200;
+    statuses.push(status);
+    return answer(status);
+  };
+  const { results } = await run(patch, Infinity, source);
+  expect(statuses).to.deep.equal([422]);
+  return results.findLast(({ step }) => step.path.includes(path));
 }
 
 describe("applying an undelete", () => {
@@ -59,10 +78,35 @@ describe("applying an undelete", () => {
     expect(outcomes).to.equal("done done done done done done failed done done done");
   });
 
-  it("patches neither an object nor a volume whose name someone else has taken", async () => {
+  it("patches neither an object nor a volume whose name someone else has taken [guard: undelete-link-foreign-object, undelete-release-volume-of-new-claim]", async () => {
     const { requests, outcomes } = await run(({ method }) => answer(method === "POST" ? 409 : 200));
     expect(requests.filter(({ method }) => method === "PATCH")).to.deep.equal([]);
     expect(outcomes).to.match(/^(exists ?)+$/);
+  });
+
+  for (const [change, uid, claimUid] of [
+    ["replaced [guard: undelete-onto-replaced-volume]", "other", "uid-data"],
+    ["bound to another claim [guard: undelete-onto-rebound-volume]", "uid-disk", "other"],
+  ])
+    it(`does not reserve a volume that was ${change}`, async () => {
+      const live = { "/metadata/uid": uid, "/spec/claimRef/uid": claimUid };
+      expect(await expectPatchRejected("/persistentvolumes/disk", live)).to.include({ outcome: "failed" });
+    });
+
+  it("does not link an object that was replaced after it was read [guard: undelete-link-replaced-object]", async () => {
+    const live = { "/metadata/annotations/quorate.undelete~1former-uid": "other" };
+    expect(await expectPatchRejected("/secrets/generated", live)).to.include({ outcome: "failed" });
+  });
+
+  it("keeps the field managers of an object that was replaced [guard: undelete-managers-of-replaced-object]", async () => {
+    const applied = stored(
+      "ConfigMap",
+      "shop/applied",
+      {},
+      { managedFields: [{ manager: "helm", operation: "Apply", fieldsV1: {} }] },
+    );
+    const result = await expectPatchRejected("/configmaps/applied", { "/metadata/uid": "other" }, [...shop, applied]);
+    expect(result?.message).to.contain("not restored");
   });
 
   it("links an object whose creation succeeded without a response", async () => {

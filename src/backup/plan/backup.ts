@@ -85,9 +85,12 @@ export function chooseExpired(
   const covered = new Set<string>();
   return candidates.filter(({ record }, index) => {
     const isLast = nodesIn(record).some((node) => !covered.has(node));
-    if (index >= Math.max(keep, 1) && !isLast) return true;
     for (const node of nodesIn(record)) covered.add(node);
-    return false;
+    // guard: prune-newest-backups
+    if (index < Math.max(keep, 1)) return false;
+    // guard: prune-last-certificates
+    if (isLast) return false;
+    return true;
   });
 }
 

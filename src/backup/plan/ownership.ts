@@ -20,7 +20,11 @@ const foreign = (evidence: string) => ({ kind: "foreign", evidence }) as const;
 
 /** Returns the backups that are known to belong to the cluster. `backups` is sorted newest first. */
 export function ownBackups<T extends Backup>(cluster: Cluster, backups: readonly T[]): readonly T[] {
-  return backups.filter((backup) => ownerOf(backup, cluster, backups).kind === "own");
+  return backups.flatMap((backup) => {
+    // guard: prune-other-clusters-backup
+    if (ownerOf(backup, cluster, backups).kind !== "own") return [];
+    return [backup];
+  });
 }
 
 /** Returns why the cluster may not use a store: the store has a backup of another cluster, and none of this one. */

@@ -40,12 +40,20 @@ export function expiredBackups(
   const hasPause =
     beforePause !== undefined && recent[0] !== undefined && timeOf(recent[0]) - timeOf(beforePause) > longestMs;
   const kept = new Set([
+    // guard: prune-backup-before-pause
     ...(hasPause && longestMs > 0 ? [beforePause] : []),
+    // guard: prune-first-backup-of-period
     ...tiers.flatMap(({ periodMs, count }) => firstOfEachPeriod(oldestFirst, periodMs, count, nowMs)),
+    // guard: prune-backup-before-restore
     ...new Map(recent.map((record) => [record.clusterId, record])).values(),
   ]);
-  const keepFromMs = Math.min(timeOf(verified), nowMs - hourMs);
-  return oldestFirst.filter((record) => timeOf(record) < keepFromMs && !kept.has(record));
+  return oldestFirst.filter((record) => {
+    // guard: prune-verified-or-later-backup
+    if (timeOf(record) >= timeOf(verified)) return false;
+    // guard: prune-backup-of-last-hour
+    if (timeOf(record) >= nowMs - hourMs) return false;
+    return !kept.has(record);
+  });
 }
 
 /** Covers the current period and the `count` periods before it, so that the oldest backup is at least `count` periods old. */

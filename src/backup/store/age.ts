@@ -168,6 +168,7 @@ function decryptChunk(key: Buffer, nonce: Buffer, chunk: Buffer): Buffer | undef
   decipher.setAuthTag(chunk.subarray(-tagBytes));
   const plain = decipher.update(chunk.subarray(0, -tagBytes));
   try {
+    // guard: decrypt-modified-chunk
     decipher.final();
     return plain;
   } catch {

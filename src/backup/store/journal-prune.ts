@@ -37,6 +37,7 @@ export async function pruneJournal(
   // An unreadable segment goes only together with a later one that is known to be old.
   let expired: number[] = [];
   for (const sequence of (await listSequences(store)).slice(0, -1)) {
+    // guard: prune-other-clusters-journal
     if (kept.some(({ first, last }) => first.sequence <= sequence && sequence <= last.sequence)) continue;
     const header = await readHeader(store, sequence);
     expired.push(sequence);

@@ -70,6 +70,7 @@ async function* journalEntries(
     const segment = (await loading.shift()) ?? "missing";
     if (typeof segment === "string") throw brokenJournalError(`${segmentKey(sequence)} is ${segment}`, intactUntilMs);
     const { header, entries } = segment;
+    // guard: replay-journal-across-gap
     if (header.afterRevision > reached || header.chain.startedAtMs !== run.last.chain.startedAtMs)
       throw brokenJournalError(`${segmentKey(sequence)} does not continue revision ${reached}`, intactUntilMs);
     yield entries.filter(({ event }) => event.revision > reached && event.revision <= untilRevision);

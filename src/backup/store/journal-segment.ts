@@ -139,6 +139,7 @@ export async function openSegment({ header, body }: StoredSegment, identities: r
     const line = end < 0 ? undefined : lineSchema.safeParse(parsedJson(plain.subarray(start, end).toString())).data;
     if (line === undefined) throw damagedFileError(key, `write ${entries.length + 1} is invalid`);
     const isSameRevision = entries.length > 0 && line.revision === revision;
+    // guard: replay-segment-with-missing-revision
     if (!isSameRevision && line.revision !== revision + 1) break;
     revision = line.revision;
     entries.push({ atMs: line.at, event: eventOf(line) });

@@ -80,19 +80,18 @@ export function repairDisk(
   const isFirst = tried.length === 0;
   const preferences = isFirst ? reattachDisk : reattachDiskAndReboot;
   const canReattach = condition.problems.every((problem) => chooseResolution(problem, preferences) !== undefined);
-  if (canReattach && tried.length < 2) {
-    const reason = isFirst
-      ? `the disk of ${name} is not mounted correctly`
-      : `the disk of ${name} is still not mounted correctly, so it will be reattached with a reboot`;
-    return remedyOf([resolve(given, preferences, reason)]);
-  }
-  const lastError = tried.at(-1)?.message;
-  return blocked(
-    given,
-    "disk-needs-a-decision",
-    isFirst
-      ? `cannot repair ${name}: ${describeCondition(condition)}`
-      : `reattaching the disk of ${name} did not help: ${lastError ?? describeCondition(condition)}`,
-    "inspect the disk in the IaaS, then run `bosh cck` and choose a resolution manually; any resolution other than reattaching the disk can lose data",
-  );
+  // guard: bosh-disk-without-safe-resolution
+  if (!canReattach || tried.length >= 2)
+    return blocked(
+      given,
+      "disk-needs-a-decision",
+      isFirst
+        ? `cannot repair ${name}: ${describeCondition(condition)}`
+        : `reattaching the disk of ${name} did not help: ${tried.at(-1)?.message ?? describeCondition(condition)}`,
+      "inspect the disk in the IaaS, then run `bosh cck` and choose a resolution manually; any resolution other than reattaching the disk can lose data",
+    );
+  const reason = isFirst
+    ? `the disk of ${name} is not mounted correctly`
+    : `the disk of ${name} is still not mounted correctly, so it will be reattached with a reboot`;
+  return remedyOf([resolve(given, preferences, reason)]);
 }

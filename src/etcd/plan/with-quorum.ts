@@ -53,7 +53,7 @@ export function planWithQuorum(planning: QuorumPlanning): PlanPart {
   const { isUndecided = false, isProvenEqual = false, corrupt = [] } = planning.assessment.hashes ?? {};
   const unhashed = missingHashes(planning);
   if (unhashed !== undefined) return refuse(unhashed);
-  const held = severalDown(planning) ?? (isUndecided ? noMajority(planning) : undefined);
+  const held = severalDown(planning) ?? noMajority(planning);
   const copies = isUndecided ? copyAllVariants(planning) : [];
   if (held !== undefined)
     return { steps: [...resumed, ...copies, ...keepEndangeredData(planning)], blockers: [held, ...refusals] };
@@ -235,7 +235,9 @@ function severalDown(planning: QuorumPlanning): EtcdBlocker | undefined {
   );
 }
 
-function noMajority(planning: Planning): EtcdBlocker {
+// guard: repair-corrupt-without-majority
+function noMajority(planning: Planning): EtcdBlocker | undefined {
+  if (planning.assessment.hashes?.isUndecided !== true) return undefined;
   return blocker(
     "etcd-corrupt-no-majority",
     firstNode(planning),

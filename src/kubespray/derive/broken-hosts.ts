@@ -89,6 +89,7 @@ function findContradictions(
 ): readonly Violation[] {
   const healthy = observed.filter((host) => !observedBroken.includes(host));
   return [
+    // guard: recovery-of-healthy-host
     ...declared
       .filter((host) => healthy.includes(host))
       .map((host) => ({

@@ -35,6 +35,7 @@ export function deriveRecovery(site: Site, request: RecoveryRequest, facts: Etcd
   if (derivation.kind === "refused") return derivation;
   const { situation, chosen, derived, command, preparation, texts } = derivation;
   const outcome = checkRules(derivation, texts);
+  // guard: recovery-with-failed-proof
   if (outcome.violations.length > 0) return refused(outcome.violations);
   const proof: Proof = {
     procedure: chosen.procedure,

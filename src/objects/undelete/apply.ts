@@ -153,6 +153,7 @@ async function restoreManagers({ path, managedFields }: CreateStep, created: Jso
   if (managedFields.length === 0) return done;
   const response = await send(
     patchRequest(path, "json", [
+      // guard: undelete-managers-of-replaced-object
       { op: "test", path: "/metadata/uid", value: textAt(created, "metadata", "uid") ?? "" },
       { op: "add", path: "/metadata/managedFields", value: managedFields },
     ]),
@@ -194,11 +195,14 @@ async function reserveVolume(step: ReserveVolumeStep, send: Send): Promise<Outco
   const { claim, path } = step;
   const claimPath = `/api/v1/namespaces/${encodeURIComponent(claim.namespace)}/persistentvolumeclaims/${encodeURIComponent(claim.name)}`;
   const taken = await send({ method: "GET", path: claimPath });
+  // guard: undelete-release-volume-of-new-claim
   if (isSuccess(taken)) return { outcome: "exists", message: "its claim exists by now" };
   if (taken.status !== 404) return failed(taken);
   const response = await send(
     patchRequest(path, "json", [
+      // guard: undelete-onto-replaced-volume
       { op: "test", path: "/metadata/uid", value: step.volumeUid },
+      // guard: undelete-onto-rebound-volume
       { op: "test", path: "/spec/claimRef/uid", value: step.formerClaimUid },
       { op: "remove", path: "/spec/claimRef/uid" },
     ]),
@@ -210,6 +214,7 @@ async function reserveVolume(step: ReserveVolumeStep, send: Send): Promise<Outco
 async function link(step: LinkStep, send: Send): Promise<Outcome> {
   const current = await send({ method: "GET", path: step.path });
   if (!isSuccess(current)) return failed(current);
+  // guard: undelete-link-foreign-object
   if (pendingUidOf(current.body) !== step.formerUid)
     return { outcome: "exists", message: "undelete did not create it" };
   const references: JsonObject[] = [];
@@ -226,6 +231,7 @@ async function link(step: LinkStep, send: Send): Promise<Outcome> {
   const annotation = `/metadata/annotations/${pendingAnnotation.replace("/", "~1")}`;
   const response = await send(
     patchRequest(step.path, "json", [
+      // guard: undelete-link-replaced-object
       { op: "test", path: annotation, value: step.formerUid },
       { op: "remove", path: annotation },
       { op: "add", path: "/metadata/ownerReferences", value: [...references, ...adopters] },

@@ -3,6 +3,7 @@ import { backupSchema } from "../../../src/backup/backup";
 import {
   assessMembersForBackup,
   checkBackupDue,
+  chooseExpired,
   planBackup,
   type VerifiedBackup,
 } from "../../../src/backup/plan/backup";
@@ -56,8 +57,16 @@ describe("checkBackupDue", () => {
 });
 
 describe("chooseExpired", () => {
-  it("never expires the cluster's newest verified backups, or any backup of another cluster", () => {
+  it("never expires the cluster's newest verified backups, or any backup of another cluster [guard: prune-newest-backups]", () => {
     expectHolds(keepsNewestBackups);
+  });
+
+  it("keeps the newest backup that has a node's certificates [guard: prune-last-certificates]", () => {
+    const [newer, older] = [backup(2), backup(3)].map(({ record, ...rest }) => ({
+      ...rest,
+      record: { ...record, files: [...record.files, { ...record.files[0], role: "pki" as const }] },
+    }));
+    expect(chooseExpired([backup(1), newer, older], "c1", 1, nowMs)).to.deep.equal([older]);
   });
 });
 

@@ -25,7 +25,7 @@ function hourly(hours: number): readonly PolicyRecord[] {
 }
 
 describe("expiredBackups", () => {
-  it("thins hourly backups out to 24 hours, 7 days and 4 weeks", () => {
+  it("thins hourly backups out to 24 hours, 7 days and 4 weeks [guard: prune-first-backup-of-period]", () => {
     const kept = hourly(59 * 24 + 12).map(({ id }) => id.slice(4, 11));
     const mondays = ["0202T00", "0209T00", "0216T00", "0223T00"];
     const days = ["0226T00", "0227T00", "0228T00", "0301T00", "0302T00", "0303T00", "0304T00"];
@@ -33,7 +33,7 @@ describe("expiredBackups", () => {
     expect(kept).to.have.length(11 + 25);
   });
 
-  it("keeps a burst of backups for an hour, and does not let it displace older ones", () => {
+  it("keeps a burst of backups for an hour, and does not let it displace older ones [guard: prune-backup-of-last-hour]", () => {
     const before = hourly(30);
     let records = before;
     for (let minute = 1; minute < 60; minute++)
@@ -49,13 +49,13 @@ describe("expiredBackups", () => {
       .and.not.include(records[0]);
   });
 
-  it("keeps the last backup before a restore", () => {
+  it("keeps the last backup before a restore [guard: prune-backup-before-restore]", () => {
     const records = [0, 10, 20].map((minute) => recordAt(startMs + minute * 60_000, { clusterId: "old" }));
     const restored = recordAt(startMs + 3 * dayMs, { clusterId: "new" });
     expect(afterTaking(records, restored)).to.deep.equal([records[0], records[2], restored]);
   });
 
-  it("keeps the last backup before a long pause for the longest period", () => {
+  it("keeps the last backup before a long pause for the longest period [guard: prune-backup-before-pause]", () => {
     const before = hourly(48);
     let records = before;
     for (let day = 365; day <= 365 + 28; day++) records = afterTaking(records, recordAt(startMs + day * dayMs));
@@ -63,7 +63,7 @@ describe("expiredBackups", () => {
     expect(afterTaking(records, recordAt(startMs + 430 * dayMs))).to.not.include(before.at(-1));
   });
 
-  it("never removes the verified backup, a later one, or the only backup of a covered hour or day", () => {
+  it("never removes the verified backup, a later one, or the only backup of a covered hour or day [guard: prune-verified-or-later-backup]", () => {
     const count = fc.integer({ min: 0, max: 30 });
     const ages = fc.uniqueArray(fc.integer({ min: -100, max: 20_000 }), { minLength: 1, maxLength: 40 });
     const retentions = fc.record({ hours: count, days: count, weeks: count });

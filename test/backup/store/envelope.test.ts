@@ -76,6 +76,17 @@ describe("the envelope of a backup's files", () => {
     await expectRejection(opened(stored.subarray(0, endOfSecondChunk)), "input");
   });
 
+  it("yields nothing of a modified chunk [guard: decrypt-modified-chunk]", async () => {
+    const stored = await buffer(encrypt(streamOf(Buffer.alloc(chunk + 100)), [key.recipient]));
+    stored[stored.length - 50] ^= 1;
+    let bytes = 0;
+    const read = async () => {
+      for await (const plain of decrypt(streamOf(stored), "db.age", [key.identity])) bytes += plain.length;
+    };
+    expect(await read().catch((error) => error.code)).to.equal("input");
+    expect(bytes).to.equal(chunk);
+  });
+
   it("rejects every truncation, changed bit and appended byte", async () => {
     const stored = await sealed(randomBytes(chunk + 100));
     const position = fc.oneof(fc.nat(250), fc.nat(stored.length - 1));

@@ -194,7 +194,7 @@ describe("points in time", () => {
     await fc.assert(property, propertyParameters("journal damage", { numRuns: 60 }));
   });
 
-  it("refuses a segment that has a valid checksum but lacks a revision", async () => {
+  it("refuses a segment that has a valid checksum but lacks a revision [guard: replay-segment-with-missing-revision]", async () => {
     const journal = await openJournal();
     for (const value of ["x", "y"]) journal.recorder.record(journal.etcd.write({ [value]: value }), startMs + 7000);
     journal.recorder.cut();
@@ -203,7 +203,21 @@ describe("points in time", () => {
     await expectRejection(journal.open(latest), "input");
   });
 
-  it("never prunes the segments that continue another cluster's backup", async () => {
+  it("refuses a segment that does not continue the one before it [guard: replay-journal-across-gap]", async () => {
+    const journal = await openJournal();
+    for (const value of ["x", "y"]) journal.recorder.record(journal.etcd.write({ [value]: value }), startMs + 7000);
+    journal.recorder.cut();
+    for (const { header, entries } of journal.recorder.queue) {
+      const later = { header: { ...header, afterRevision: header.afterRevision + 1 }, entries: entries.slice(1) };
+      writeFileSync(journal.file(header.sequence), await encodeSegment(later, []));
+    }
+    const error = await journal.open(latest).catch((thrown) => thrown);
+    expect(error.code).to.equal("input");
+    expect(error.message).to.contain("does not continue revision");
+    expect((await journal.open(at(3))).values).to.deep.equal({ a: "2", b: "0" });
+  });
+
+  it("never prunes the segments that continue another cluster's backup [guard: prune-other-clusters-journal]", async () => {
     const journal = await openJournal();
     await journal.etcd.backUp(journal.store, journal.store.location, startMs + 7_000_000, { clusterId: "c2" });
     expect(await pruneJournal(journal.store, { hours: 1, days: 0, weeks: 0 }, startMs + 7_300_000)).to.equal(0);

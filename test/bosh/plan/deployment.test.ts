@@ -236,7 +236,7 @@ describe("planBoshDeployment", () => {
     expect(plan([], { problems: old }).steps).to.deep.equal([]);
   });
 
-  it("reattaches a wrongly mounted disk, and never discards a disk", () => {
+  it("reattaches a wrongly mounted disk, and never discards a disk [guard: bosh-disk-without-safe-resolution]", () => {
     const mounted = plan([[worker, { kind: "disk", type: "mount_info_mismatch" }]]);
     expect(mounted.steps.some((step) => step.kind === "resolveProblems")).to.equal(true);
     for (const type of ["missing_disk", "inactive_disk"] as const) {

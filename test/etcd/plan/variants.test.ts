@@ -64,7 +64,7 @@ describe("planEtcd for a member whose data differs from the majority's", () => {
     expect(again.plan.blockers.map(({ reason }) => reason)).to.deep.equal(["etcd-majority-suspect"]);
   });
 
-  it("keeps every member's data and replaces none when no variant has a majority", () => {
+  it("keeps every member's data and replaces none when no variant has a majority [guard: repair-corrupt-without-majority]", () => {
     const { world, effects, plan } = runCluster(withFaults(clusterOf("systemd", "3.5.21", 2), corrupt));
     expect(world.variants?.map(({ node }) => node)).to.deep.equal(["cp-0", "cp-1"]);
     expect(effects.filter((effect) => !effect.includes("EtcdSnapshot"))).to.deep.equal([]);
