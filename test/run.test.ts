@@ -66,7 +66,7 @@ describe("the test runner", function () {
     expect(run("all --resume")).to.include({ status: 1, ran: "b", last: "1 passed, 1 failed, 0 skipped" });
     expect(run("all --resume --retry")).to.include({ status: 0, ran: "a", last: "2 passed, 0 failed, 0 skipped" });
     write("new-file", "");
-    expect(run("all --resume --summary").output).to.contain("files left out: 2");
+    expect(run("all --resume --summary")).to.include({ status: 1, last: "0 passed, 0 failed, 0 skipped" });
   });
 
   it("reports why a core test was skipped, and in CI fails to the last command", () => {
@@ -78,6 +78,12 @@ describe("the test runner", function () {
     const rest = run("all --within 60", ci);
     expect(rest).to.include({ status: 1, ran: "b", last: "1 passed, 1 failed, 0 skipped" });
     expect(rest.output).to.contain("the main job: 0 passed, 1 failed");
+  });
+
+  it("fails a file without tests, also beside one that has tests", () => {
+    write("test/empty.test.ts", "");
+    write("test/full.test.ts", testFile("c"));
+    expect(run("fast").output).to.contain("FAILED empty.test.ts: no tests found\n1 passed, 1 failed");
   });
 
   it("refuses a path that matches no test", () => {

@@ -13,7 +13,7 @@ import { changedFiles, currentCommit, recentChanges, workTreeName } from "./runn
 import { print, runMain, UsageError } from "./runner/main";
 import { type FileResult, ResultStore } from "./runner/result-store";
 import { hasFailure } from "./runner/results";
-import { runCoreEntry, runFiles } from "./runner/run-files";
+import { runCoreEntry, runFiles, stoppedAtLimit } from "./runner/run-files";
 import { cacheHome } from "./runner/run-mocha";
 import { inBatches, withinLimit } from "./runner/schedule";
 import { summarize } from "./runner/summary";
@@ -51,15 +51,16 @@ function parse(args: readonly string[]) {
     allowPositionals: true,
     options: { ...flags, within: { type: "string" } },
   });
-  if (values.within !== undefined && !(Number(values.within) >= 0 && Number(values.within) < 10_000))
+  if (values.within !== undefined && !/^\d{1,4}(\.\d+)?$/.test(values.within))
     throw new UsageError(`invalid --within '${values.within}': must be a number of minutes`);
-  return { ...values, words: positionals };
+  return { ...values, words: positionals.map((word) => word.replace(/^\.\//, "")) };
 }
 
 type Options = ReturnType<typeof parse>;
 
 function select({ changed, words }: Options) {
   if (changed) {
+    if (words.length > 1) throw new UsageError("--changed takes one commit, and no tier or path");
     const affected = filesFor(changedFiles(root, words[0]));
     return { entries: [], files: [...new Set([...filesOf("fast"), ...filesOf("long"), ...affected])] };
   }
@@ -76,7 +77,7 @@ function select({ changed, words }: Options) {
 
 /** Results are reused only for the same sources and the same settings. */
 function keptResultsDirectory({ whole }: Options): string {
-  const variables = Object.entries(process.env).filter(([name]) => name.startsWith("QUORATE_TEST_"));
+  const variables = Object.entries(process.env).filter(([name]) => /^(CI$|QUORATE_TEST_(?!LABS|UNTIL))/.test(name));
   const settings = createHash("sha256").update(JSON.stringify([whole, process.version, variables.sort()]));
   return join(cacheHome, "quorate/test-results", `${workTreeName(root)}-${settings.digest("hex").slice(0, 6)}`);
 }
@@ -106,11 +107,11 @@ function schedule(files: readonly string[], { within }: Options, stopped: AbortS
 
 async function* runSelected({ entries, files }: ReturnType<typeof select>, options: Options, stopped: AbortSignal) {
   // Build once here, because many tests start the compiled CLI in parallel.
-  const built = spawnSync(process.execPath, [join(root, "bin/build.js")], { stdio: "inherit" });
+  const built = spawnSync(process.execPath, [join(root, "bin/build.js"), "--if-changed"], { stdio: "inherit" });
   if (built.status !== 0) throw new UsageError("could not build dist/");
   for (const entry of entries) {
     if (stopped.aborted) return;
-    yield* await runCoreEntry(entry, Boolean(process.env.CI), { signal: stopped });
+    yield runCoreEntry(entry, Boolean(process.env.CI), { signal: stopped });
   }
   const { batches, signal } = schedule(files, options, stopped);
   for (const batch of batches) {
@@ -121,11 +122,13 @@ async function* runSelected({ entries, files }: ReturnType<typeof select>, optio
       ...(options.whole && { QUORATE_TEST_ALL: "1" }),
     };
     const startMs = Date.now();
-    yield* await runFiles(batch, { variables, signal });
+    const results = await runFiles(batch, { variables, signal });
+    const seconds = Math.round((Date.now() - startMs) / 1000);
+    yield results.length === 0 && !stopped.aborted ? batch.map((file) => stoppedAtLimit(file, seconds)) : results;
     const note = isFast
       ? `the budget of the fast tier is ${fastTierBudgetSeconds} s`
       : `QUORATE_TEST_SEED=${varyingSeed}`;
-    print(`== ${signal.aborted ? "stopped after" : "took"} ${Math.round((Date.now() - startMs) / 1000)} s; ${note}`);
+    print(`== ${signal.aborted ? "stopped after" : "took"} ${seconds} s; ${note}`);
   }
 }
 
@@ -136,7 +139,8 @@ async function main(args: readonly string[], stopped: AbortSignal): Promise<numb
     return 0;
   }
   const selected = select(options);
-  const kept = process.env.QUORATE_TEST_RESULTS ?? (options.resume ? keptResultsDirectory(options) : undefined);
+  const ownDirectory = options.resume ? keptResultsDirectory(options) : undefined;
+  const kept = process.env.QUORATE_TEST_RESULTS ?? ownDirectory;
   const folder = mkdtempSync(join(tmpdir(), "qr-"));
   process.env.QUORATE_TEST_LABS ??= join(folder, "labs");
   try {
@@ -145,15 +149,25 @@ async function main(args: readonly string[], stopped: AbortSignal): Promise<numb
       .read()
       .filter(({ tests }) => !options.retry || tests.every(({ state }) => state === "passed"));
     if (!options.summary) {
-      for await (const result of runSelected(remaining(selected, settled), options, stopped)) store.save(result);
+      for await (const batch of runSelected(remaining(selected, settled), options, stopped)) {
+        if (options.resume && keptResultsDirectory(options) !== ownDirectory)
+          throw new UsageError(
+            "the work tree has changed during the run: revert the change to resume, or test a separate clone",
+          );
+        for (const result of batch) store.save(result);
+      }
     }
     const results = store.read();
     if (options["save-durations"]) saveDurations(results);
     if (options.resume)
-      print("", `The results are kept in ${kept}. The same command continues with the files left out.`);
+      print(
+        "",
+        `The results are kept in ${kept}. The same command continues; --retry also repeats failures and skips.`,
+      );
     const { entries, files } = remaining(selected, results);
     print(...summarize(results, [...entries.map(({ file }) => file), ...files]));
-    return results.some(({ tests }) => hasFailure(tests)) ? 1 : 0;
+    const isUnfinished = options.within === undefined && entries.length + files.length > 0;
+    return isUnfinished || results.some(({ tests }) => hasFailure(tests)) ? 1 : 0;
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

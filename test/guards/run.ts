@@ -71,6 +71,10 @@ async function checkGuard(
 
 async function main(words: readonly string[], stopped: AbortSignal): Promise<number> {
   const texts = readGuardedFiles();
+  const names = findGuards(texts).map(({ name }) => name);
+  const unknown = words.find((word) => !word.includes("/") && !names.includes(word));
+  if (unknown !== undefined)
+    throw new UsageError(`unknown guard '${unknown}'\nusage: npm run test:guards [NAME | PATH]...`);
   const isBelow = (file: string) => words.some((word) => word.includes("/") && file.startsWith(word));
   const testFiles = allFiles().filter((file) => isBelow(specOf(file)));
   const allClaims = await findClaims(testFiles.length > 0 ? testFiles : undefined);

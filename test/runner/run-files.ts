@@ -3,9 +3,10 @@
 import type { CoreEntry } from "../core-list";
 import { fixedSeed } from "../matrix";
 import { specOf, tierOf, tiers } from "../tiers";
+import { secondsOf } from "./durations";
 import { print } from "./main";
 import type { FileResult } from "./result-store";
-import type { TestResult } from "./results";
+import { hasFailure, type TestResult } from "./results";
 import { type MochaRun, runMocha } from "./run-mocha";
 
 type Settings = Pick<MochaRun, "variables" | "signal" | "options" | "output">;
@@ -22,19 +23,25 @@ export async function runFiles(files: readonly string[], settings: Settings): Pr
   const { tests, seconds, unselected } = await runMocha({ ...settings, options, isBare, files: files.map(specOf) });
   const testsOf = (file: string) => tests.filter((test) => test.file === file);
   const finished = files.filter((file) => seconds.has(file) && testsOf(file).length > 0);
-  // A stopped run keeps its failures, so that neither a time limit nor Ctrl-C hides one.
-  const failed = files.filter((file) => testsOf(file).some(({ state }) => state === "failed"));
-  const kept = settings.signal?.aborted ? [...new Set([...finished, ...failed])] : files;
+  const unfinished = files.filter((file) => !finished.includes(file));
+  const isStopped = settings.signal?.aborted === true;
   // A crash or a file that cannot be loaded counts against each file that did not finish, or else against the first.
   const strays = tests.filter((test) => !files.includes(test.file));
-  const unfinished = kept.filter((file) => !finished.includes(file));
-  const blamed = unfinished.length > 0 ? unfinished : kept.slice(0, 1);
-  return kept.map((file, index) => ({
-    file,
-    seconds: seconds.get(file) ?? 0,
-    tests: [...testsOf(file), ...(blamed.includes(file) ? strays.map((test) => ({ ...test, file })) : [])],
-    unselected: index === 0 ? unselected : 0,
-  }));
+  const blamed = unfinished.length > 0 && !isStopped ? unfinished : files.slice(0, 1);
+  const results = files.map((file, index): FileResult => {
+    const own = [...testsOf(file), ...(blamed.includes(file) ? strays.map((test) => ({ ...test, file })) : [])];
+    if (own.length === 0 && isParallel && !isStopped)
+      own.push({ file, title: "", state: "failed", details: ["no tests found"] });
+    return { file, seconds: seconds.get(file) ?? 0, tests: own, unselected: index === 0 ? unselected : 0 };
+  });
+  // A stopped run keeps its failures, so that neither a time limit nor Ctrl-C hides one.
+  return results.filter((result) => !isStopped || finished.includes(result.file) || hasFailure(result.tests));
+}
+
+/** The file may hang, or it may have had to build something first. So it does not fail, but the summary names it. */
+export function stoppedAtLimit(file: string, seconds: number): FileResult {
+  const reason = `stopped by the time limit after ${seconds} s; expected ${secondsOf(file)} s`;
+  return { file, seconds, tests: [{ file, title: "", state: "skipped", details: [reason] }], unselected: 0 };
 }
 
 /** The core is the same on every commit. Its lab needs no Kubernetes build. */

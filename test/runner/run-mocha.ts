@@ -56,6 +56,7 @@ export async function runMocha(run: MochaRun): Promise<MochaEnd> {
       env: {
         ...process.env,
         QUORATE_TEST_RESULTS: undefined,
+        MOCHA_OPTIONS: undefined,
         XDG_CACHE_HOME: cacheHome,
         ...(run.isBare ? {} : quickStart(folder)),
         ...run.variables,
