@@ -169,6 +169,7 @@ function sshdGreets(address: string): Promise<boolean> {
       socket.destroy();
       resolve(greets);
     };
+    socket.once("connect", () => socket.setTimeout(10_000));
     socket.once("data", (greeting) => answer(greeting.toString().startsWith("SSH-")));
     socket.once("error", () => answer(false));
     socket.once("timeout", () => answer(false));
