@@ -134,8 +134,16 @@ function kubeadmLab(site: Site, spares: readonly LabHost[], release: KubernetesR
     }
   };
   const reset = async (): Promise<void> => {
+    const sinceMs = Date.now();
     await site.restore();
     await Promise.all(spares.map((host) => host.powerOff()));
+    // The restored data still says that everything is Ready, although the new processes must first take over the old leases.
+    const leases = ["kube-system kube-controller-manager", "kube-system kube-scheduler"];
+    for (const lease of [...leases, ...site.hosts.map(({ name }) => `kube-node-lease ${name}`)]) {
+      const isRenewed = async () =>
+        Date.parse(await kubectl(`get lease -n ${lease} -o jsonpath={.spec.renewTime}`)) > sinceMs;
+      await waitUntil(`the lease ${lease} is renewed`, isRenewed, { deadlineMs: 180_000 });
+    }
     await waitHealthy();
   };
   const version = `v${releases[release].version}`;

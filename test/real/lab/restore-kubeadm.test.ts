@@ -54,6 +54,7 @@ for (const { name, nodes } of chooseCases("quorate restore on kubeadm", sizes, (
 
     it("restores reinstalled nodes from S3, with the objects, the Secrets and the CA", async () => {
       await lab.kubectl("create namespace shop");
+      await waitUntil("the namespace has its CA bundle", () => lab.kubectl("get configmap kube-root-ca.crt -n shop"));
       await lab.kubectl("create secret generic login -n shop --from-literal=password=swordfish");
       const ca = () => Promise.all(lab.hosts.map((host) => host.run("cat /etc/kubernetes/pki/ca.crt")));
       const caBefore = await ca();
