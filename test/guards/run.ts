@@ -71,7 +71,8 @@ async function checkGuard(
 
 async function main(words: readonly string[], stopped: AbortSignal): Promise<number> {
   const texts = readGuardedFiles();
-  const names = findGuards(texts).map(({ name }) => name);
+  const marked = findGuards(texts);
+  const names = marked.map(({ name }) => name);
   const unknown = words.find((word) => !word.includes("/") && !names.includes(word));
   if (unknown !== undefined)
     throw new UsageError(`unknown guard '${unknown}'\nusage: npm run test:guards [NAME | PATH]...`);
@@ -80,7 +81,7 @@ async function main(words: readonly string[], stopped: AbortSignal): Promise<num
   const allClaims = await findClaims(testFiles.length > 0 ? testFiles : undefined);
   const claimsOf = ({ name }: Guard) => allClaims.filter(({ guard }) => guard === name);
   const isOnlyTests = words.every((word) => word.startsWith("test/"));
-  const guards = findGuards(texts).filter((guard) => {
+  const guards = marked.filter((guard) => {
     if (words.length === 0) return true;
     return isOnlyTests
       ? testFiles.length > 0 && claimsOf(guard).length > 0

@@ -4,7 +4,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { expect } from "chai";
 import { skip } from "../skip";
-import { filesOf, tierOf, tiers } from "../tiers";
+import { allFiles, filesOf, tierOf } from "../tiers";
 import { changeRules, fastTierOnly, filesFor, renderChangeRules } from "./changes";
 import { changedFiles } from "./git";
 
@@ -28,7 +28,7 @@ describe("the tests to run for a change", () => {
   });
 
   it("refer only to existing tests", () => {
-    const all = tiers.flatMap(({ name }) => filesOf(name));
+    const all = allFiles();
     const missing = changeRules
       .flatMap(({ run }) => run)
       .filter((start) => !all.some((file) => file.startsWith(start)));

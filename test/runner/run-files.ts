@@ -9,7 +9,7 @@ import type { FileResult } from "./result-store";
 import { hasFailure, type TestResult } from "./results";
 import { type MochaRun, runMocha } from "./run-mocha";
 
-type Settings = Pick<MochaRun, "variables" | "signal" | "options" | "output">;
+type Settings = Pick<MochaRun, "variables" | "signal" | "options">;
 
 /** Runs files of one tier, given relative to test/. */
 export async function runFiles(files: readonly string[], settings: Settings): Promise<readonly FileResult[]> {
@@ -17,8 +17,7 @@ export async function runFiles(files: readonly string[], settings: Settings): Pr
   // These tiers are about the operator's own machine.
   const isBare = name === "host" || name === "clis";
   const isParallel = files.length > 1;
-  if (settings.output !== "ignore")
-    print("", `== ${name}: ${isParallel ? `${files.length} files` : files[0]}; needs ${needs}`);
+  print("", `== ${name}: ${isParallel ? `${files.length} files` : files[0]}; needs ${needs}`);
   const options = [...(isParallel ? ["--parallel", "--jobs", String(jobs)] : []), ...(settings.options ?? [])];
   const { tests, seconds, unselected } = await runMocha({ ...settings, options, isBare, files: files.map(specOf) });
   const testsOf = (file: string) => tests.filter((test) => test.file === file);

@@ -97,14 +97,20 @@ export function strayFiles(
   declared: NodeDeclaration,
 ): readonly { readonly fileName: string; readonly reason: string }[] {
   return undeclaredFiles(node, declared).flatMap(({ fileName, content }) => {
-    const name = content.kind === "pod" ? podName(content.pod) : "";
-    if (Object.hasOwn(declared.staticPods, name))
+    const name = declaredPodIn(content, declared);
+    if (name !== undefined)
       return [{ fileName, reason: `the file defines a duplicate of the Pod ${name}, and the kubelet runs every file` }];
     // The kubelet reads every file whose name does not start with a dot, regardless of its extension.
     // Source: kubernetes pkg/kubelet/config/file.go (extractFromDir).
     const reason = "the file has no manifest extension, but the kubelet still reads it";
     return /\.(ya?ml|json)$/.test(fileName) ? [] : [{ fileName, reason }];
   });
+}
+
+/** Returns the name of the Pod that a file defines, if that Pod is declared. */
+export function declaredPodIn(content: ManifestFile["content"], declared: NodeDeclaration): string | undefined {
+  const name = content.kind === "pod" ? podName(content.pod) : "";
+  return Object.hasOwn(declared.staticPods, name) ? name : undefined;
 }
 
 function undeclaredFiles(node: ObservedNode, declared: NodeDeclaration): readonly ManifestFile[] {

@@ -13,10 +13,10 @@ import { describeManifestDrift, isManifestDrift, type NodeDrift } from "../drift
 import { isEtcdPod, observedMembershipFlags, withMembershipFlags } from "../etcd-pod";
 import { managers } from "../managers";
 import { intendedPod, type ObservedNode, type ServiceObservation, valueIn } from "../observation";
-import { containerFlag, containersIn, podName } from "../pod";
+import { containerFlag, containersIn } from "../pod";
 import type { NodeStep } from "../steps";
 import { podWait } from "../steps/wait-for-pod";
-import { declaredPods, effectiveServiceState, manifestOf } from "./drift";
+import { declaredPodIn, declaredPods, effectiveServiceState, manifestOf } from "./drift";
 import { assessPodHealth, readinessProbes } from "./pod-health";
 
 /** Container runtimes start before the kubelet, which needs one. All other services start after the kubelet. */
@@ -105,10 +105,9 @@ function planFile(
   if (drift.kind === "manifest-stray") {
     const { fileName, reason } = drift;
     const content = valueIn(node.manifests)?.find((file) => file.fileName === fileName)?.content;
-    const pod = content?.kind === "pod" ? podName(content.pod) : "";
-    const isDuplicate = Object.hasOwn(declared.staticPods, pod);
+    const duplicateOf = content && declaredPodIn(content, declared);
     const place = { node: node.node, fileName, manifestDirectory, archiveDirectory };
-    return [{ kind: "archiveStrayManifest", ...place, reason, ...(isDuplicate && { duplicateOf: pod }) }];
+    return [{ kind: "archiveStrayManifest", ...place, reason, ...(duplicateOf !== undefined && { duplicateOf }) }];
   }
   if (drift.kind !== "manifest-owner" && !isManifestDrift(drift)) return [];
   const { pod } = drift;

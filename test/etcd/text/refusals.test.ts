@@ -21,6 +21,7 @@ import { reservedDiskBytes } from "../../../src/etcd/database-size";
 import { resolveMember } from "../../../src/etcd/settings";
 import type { EtcdStep } from "../../../src/etcd/steps";
 import { renderEtcdStep } from "../../../src/etcd/text/step-command";
+import { foreignLinks } from "../../control-plane/text/scratch-node";
 import { declare, id } from "../plan/builders";
 
 const snapshot = "snapshot";
@@ -36,7 +37,6 @@ summary) echo "Process 'etcd'  running" ;;
 esac`;
 
 const etcdRuns = "exec 5<>disk/etcd/member/snap/db";
-const linksAreForeign = `stat() { if [ "$1 $2" = "-c %u" ]; then echo $(($(id -u) + 1)); else command stat "$@"; fi; }`;
 const spareBytes = (bytes: number) => `df() { echo ${reservedDiskBytes + bytes}; }`;
 
 /** Signals and service commands are only printed. Each pause takes 20 s on the clock, and a wait that never ends exits with 99. */
@@ -157,7 +157,7 @@ describe("the refusals of the etcd scripts", () => {
 
   describe("in a place that another user controls", () => {
     const expectForeign = (step: object, path: string) =>
-      expectRefusal([linksAreForeign, render(step, { dataDirectory: inRoot(path) })], "owned by another user");
+      expectRefusal([foreignLinks, render(step, { dataDirectory: inRoot(path) })], "owned by another user");
 
     it("do not archive through a link [guard: archive-data-through-foreign-link]", () => {
       expectForeign(archive, "link/etcd");
