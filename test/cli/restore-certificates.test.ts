@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { expect } from "chai";
 import { checkBeforeFiles } from "../../src/backup/plan/restore-preflight";
 import { withKeptFiles } from "../../src/backup/store/file-archive";
+import { describeCertificates } from "../../src/certificates/probe/certificates";
 import { checkFinalCertificates } from "../../src/cli/restore/certificates";
 import { controlPlaneSchema } from "../../src/control-plane/declaration";
 import { planOnce } from "../../src/control-plane/plan/planner";
@@ -33,13 +34,18 @@ describe("the certificates that a restore would write", () => {
     good = { ...pair("ca", ca.own), ...(await issue("member-cp-0")), ...(await issue("admin-cp-0")) };
   });
 
-  function refusals(changed: Files, { renews = false, kept = {} as Files, replaced = [] as string[] } = {}): string {
+  function refusals(
+    changed: Files,
+    { renews = false, kept = {} as Files, replaced = [] as string[], current = {} as Files } = {},
+  ): string {
     const controlPlane = controlPlaneSchema.parse({
       nodes: { "cp-0": { access: { kind: "local" } } },
       etcd: declare(1, "systemd", { certificates: undefined }),
       ...(renews && { certificates: {} }),
     });
-    const node = observed("cp-0", [], { certificates: seen({ canSign: true, authorities: [], certificates: [] }) });
+    const certificates = Object.entries(current).map(([path, pem]) => ({ path, pem }));
+    const own = describeCertificates({ certificates, keys: [], hasKeys: true, kubeconfigs: [] });
+    const node = observed("cp-0", [], { certificates: seen(own) });
     const host = node.host.kind === "seen" ? seen({ ...node.host.value, timeSeconds: Date.now() / 1000 }) : node.host;
     const input = { controlPlane, observations: [{ ...node, host }], history: { lastRevision: 2, backups: [] } };
     const files = withKeptFiles(archive({ ...good, ...changed }), archive(kept), Object.keys(kept));
@@ -76,5 +82,38 @@ describe("the certificates that a restore would write", () => {
     const files = { ...(await issue("api", expired)), "/etc/kube-apiserver.env": flags };
     expect(refusals(files, { replaced: [`${ssl}/api.pem`] })).to.contain("expired");
     expect(refusals(files)).to.equal("");
+  });
+
+  it("do not take a name from the API server that it got after the backup", async () => {
+    const flags = `--tls-cert-file=${ssl}/api.pem --tls-private-key-file=${ssl}/api-key.pem`;
+    const files = { ...(await issue("api")), "/etc/kube-apiserver.env": flags };
+    const [replaced, wider] = [[`${ssl}/api.pem`], { alternativeNames: ["DNS:cp-0.lab", "DNS:balancer.lab"] }];
+    expect(refusals(files, { replaced, current: { ...good, ...(await issue("api")) } })).to.equal("");
+    expect(refusals(files, { replaced, current: { ...good, ...(await issue("api", wider)) } })).to.contain(
+      "balancer.lab",
+    );
+    const other = await Authority.create(join(directory(), "other"));
+    const reinstalled = {
+      ...pair("ca", other.own),
+      ...pair("api", await other.issue({ commonName: "api", ...wider })),
+    };
+    expect(refusals(files, { replaced, current: reinstalled })).to.equal("");
+  });
+
+  it("do not replace a kubeconfig with an expired one, unless the restore renews it", async () => {
+    const path = "/etc/kubernetes/scheduler.conf";
+    const kubeconfig = async (change = {}) => {
+      const { certificate } = await ca.issue({
+        commonName: "system:kube-scheduler",
+        alternativeNames: ["DNS:cp-0.lab"],
+        ...change,
+      });
+      const cluster = `clusters:\n- cluster:\n    server: https://cp-0.lab:6443\n    certificate-authority-data: ${btoa(ca.own.certificate)}`;
+      return { [path]: `${cluster}\nusers:\n- user:\n    client-certificate-data: ${btoa(certificate)}\n` };
+    };
+    const old = await kubeconfig(expired);
+    expect(refusals(old, { replaced: [path] })).to.match(/scheduler.conf.*expired/);
+    expect(refusals(old, { replaced: [path], renews: true })).to.equal("");
+    expect(refusals(await kubeconfig(), { replaced: [path] })).to.equal("");
   });
 });
