@@ -143,3 +143,8 @@ function addressOf(access: AccessDeclaration): string | undefined {
       return access.port === undefined ? access.host : `${access.host} port ${access.port}`;
   }
 }
+
+/** Checks whether the node's certificates are observed. An API server's always are, so that nothing is restarted onto a replaced CA. */
+export function observesCertificates({ certificates, nodes }: ControlPlaneDeclaration, name: string): boolean {
+  return certificates !== undefined || nodes[name]?.staticPods["kube-apiserver"] !== undefined;
+}

@@ -58,6 +58,13 @@ export function reasonsOf(plan: Plan): readonly string[] {
   return [...new Set([...plan.blockers.map(blockerSentence), ...unhealthyDrifts(plan).map(({ reason }) => reason)])];
 }
 
+/** Without declared certificates, no input can show a replaced CA as a difference. A refresh must then report it as a reason. */
+export function undeclaredCaReasons({ certificates }: ControlPlaneDeclaration, { drifts }: Plan): readonly string[] {
+  return certificates === undefined
+    ? drifts.filter(({ kind }) => kind === "certificate").map((drift) => renderDrift(drift))
+    : [];
+}
+
 /** Returns the same problems as `reasonsOf`, but as findings and without the blockers. For a pod, `cause` is its container's error. */
 export function unresolvedOf(plan: Plan): readonly Finding[] {
   return unhealthyDrifts(plan).map(({ finding }) => finding);

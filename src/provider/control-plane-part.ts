@@ -16,7 +16,6 @@ import { liveEtcd } from "../control-plane/plan/live-etcd";
 import { type DeclaredPodNames, liveInputs } from "../control-plane/plan/live-inputs";
 import { plannedSteps } from "../control-plane/plan/planned-steps";
 import { Planner, type PlannerInput, type PlannerOptions } from "../control-plane/plan/planner";
-import { uncheckedCaNotes } from "../control-plane/plan/replaced-cas";
 import { withoutRetired } from "../control-plane/plan/retirement";
 import { findingsOf } from "../control-plane/text/findings";
 import { renderStepLine, renderWaitLine } from "../control-plane/text/plan-text";
@@ -29,7 +28,7 @@ import { manifestFileName } from "../nodes/declaration";
 import type { NodeObservation } from "../nodes/observation";
 import { outdatedField } from "../reports/outdated";
 import { renderFindings, renderPlanned } from "../reports/text/result-text";
-import { controlPlaneOutputs, podNamesOf, reasonsOf, unresolvedOf } from "./control-plane-outputs";
+import { controlPlaneOutputs, podNamesOf, reasonsOf, undeclaredCaReasons, unresolvedOf } from "./control-plane-outputs";
 import { eventEntry, runbookEntry, seenEntry } from "./control-plane-record";
 import { recordedState, retireSnapshotsAfterRestore, storedSnapshotsOf } from "./etcd-history";
 import { startObservingBackups } from "./newest-backup";
@@ -77,7 +76,6 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
     return overrideProbeTimeout(withRestore(declared, restore), probeTimeoutSeconds);
   };
   const isWhole = part.declares === undefined;
-  const caNotes = (controlPlane: ControlPlaneDeclaration) => (isWhole ? uncheckedCaNotes(controlPlane) : []);
   const cache = new ObservationCache();
   /** The declarations whose etcd had no quorum when it was last observed. */
   const withoutQuorum = new Set<string>();
@@ -120,7 +118,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         const { notes, ...backup } = await observeBackups(observations, clock.nowMs());
         record?.add({ ...seenEntry(controlPlane, observations, plan), ...backup });
         const diagnosed = isToBeShown ? await diagnosePlan(controlPlane, nodes, plan, observations) : [];
-        const causes = [...diagnosed, ...notes, ...caNotes(controlPlane)];
+        const causes = [...diagnosed, ...notes];
         record?.add(planEntry(plan, planSecrets(part.podPath, context.isSecret), record.order, causes));
         const podNames = podNamesOf(controlPlane, context.recorded);
         return { controlPlane, podNames, observations, floor, input, plan, causes, record };
@@ -180,7 +178,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
     outputs: controlPlaneOutputs,
     expectedOutputs: (inputs, observed) =>
       controlPlaneOutputs(inputs, { ...observed, podNames: podNamesOf(observed.controlPlane, {}) }),
-    reasons: ({ plan }) => reasonsOf(plan),
+    reasons: ({ controlPlane, plan }) => [...reasonsOf(plan), ...undeclaredCaReasons(controlPlane, plan)],
 
     async converge(inputs, context) {
       cache.clear();
@@ -229,7 +227,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         if (plan.etcd !== undefined && result.applied.some(isEtcdStep))
           await context.log("info", renderEndpoints(plan.etcd.assessment, observations));
         const outcome = repairOutcome(result, { reasons: reasonsOf(plan), unresolved: unresolvedOf(plan) });
-        record?.add({ ...planEntry(plan, secrets, record.order, caNotes(controlPlane)), ...outcome });
+        record?.add({ ...planEntry(plan, secrets, record.order), ...outcome });
         const podNames = podNamesOf(controlPlane, {});
         retireSnapshotsAfterRestore(controlPlane, plan, planner.recorded);
         const settled = planner.settle(plan);

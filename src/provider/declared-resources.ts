@@ -62,9 +62,7 @@ export const declaredResources = {
     outputs: z.strictObject({
       status: statusOfNodes,
       lastApplied,
-      lastAuthorities: recordedCasSchema
-        .optional()
-        .describe("The key IDs of the CAs as of the last up, by path. Set only if certificates are declared."),
+      lastAuthorities: recordedCasSchema.optional().describe("The key IDs of the CAs as of the last up, by path."),
       etcdVerdict: z
         .string()
         .optional()

@@ -89,7 +89,7 @@ export interface ControlPlaneOutputs {
   readonly status: pulumi.Output<Readonly<Record<string, NodeStatus>>>;
   /** What up last applied, by node and pod: image versions, and digests of flags that are unsafe to revert. */
   readonly lastApplied: pulumi.Output<Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, string>>>>>> | undefined>;
-  /** The key IDs of the CAs as of the last up, by path. Set only if certificates are declared. */
+  /** The key IDs of the CAs as of the last up, by path. */
   readonly lastAuthorities: pulumi.Output<Readonly<Record<string, readonly string[]>> | undefined>;
   /** The state of the etcd cluster, such as "healthy". Set only if etcd is declared. */
   readonly etcdVerdict: pulumi.Output<string | undefined>;

@@ -1,7 +1,12 @@
 // Simulates the node probe. Produces the same NodeObservation as the real probe's parsers.
 
 import type { CertificatesObservation } from "../certificates/observation";
-import { type ControlPlaneDeclaration, canBeSetUp, probeTimeoutOf } from "../control-plane/declaration";
+import {
+  type ControlPlaneDeclaration,
+  canBeSetUp,
+  observesCertificates,
+  probeTimeoutOf,
+} from "../control-plane/declaration";
 import { checkedMove } from "../control-plane/plan/moved-machine";
 import { etcdRunnerKinds, podNameOf } from "../etcd/runners";
 import { isKubelet, type NodeDeclaration } from "../nodes/declaration";
@@ -87,7 +92,7 @@ export function observeNode(
       : { etcdData: section("etcdData", () => observeEtcdData(world, name)) }),
     ...(isMember ? { etcd: observeMember(world, name, timeoutSeconds) } : {}),
     residue: section("residue", () => seen(observeResidue(node))),
-    ...(controlPlane?.certificates === undefined || node.certificates === undefined
+    ...(controlPlane === undefined || !observesCertificates(controlPlane, name) || node.certificates === undefined
       ? {}
       : { certificates: seen(node.certificates as CertificatesObservation) }),
     ...(controlPlane !== undefined && canBeSetUp(controlPlane, name) && observeMachine(world, name)),

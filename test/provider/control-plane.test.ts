@@ -1,6 +1,6 @@
 import { expect } from "chai";
 import { RunDirectory } from "../../src/cli/run-directory";
-import { type JsonObject, mapValues, valueAt } from "../../src/core/json";
+import { type JsonObject, valueAt } from "../../src/core/json";
 import type { OpenNodes } from "../../src/provider/open-nodes";
 import { unwrapProperties } from "../../src/provider/property-value";
 import {
@@ -84,13 +84,18 @@ describe("the ControlPlane resource", () => {
     expect((await readEither(inputs, earlier)).properties.lastAuthorities).to.equal(undefined);
   });
 
-  it("says that the CAs of real nodes are not checked unless certificates are declared", async () => {
-    const nodes = mapValues(kubeadmDeclaration(3).nodes, (node, host) => ({ ...node, access: { kind: "ssh", host } }));
-    const real = { nodes } as unknown as JsonObject;
-    await provider.create("ControlPlane", { ...real, certificates: {} }, true);
-    expect(provider.logged).to.deep.equal([]);
-    await provider.create("ControlPlane", real, true);
-    expect(JSON.stringify(provider.logged)).to.contain("not checked for a replaced CA");
+  it("fails the read after a CA was replaced, although certificates are not declared", async () => {
+    await provider.close();
+    provider = await openProvider(async (controlPlane) => ({
+      nodes: simulatedNodes(world, { controlPlane }),
+      clock: simulatedClock(world),
+    }));
+    const { certificates: _certificates, ...undeclared } = inputs;
+    const { properties } = await provider.create("ControlPlane", undeclared, false);
+    await provider.read("ControlPlane", undeclared, properties);
+    const earlier = { ...properties, lastAuthorities: { "/etc/kubernetes/pki/ca.crt": ["another key"] } };
+    const failed = await failure(provider.read("ControlPlane", undeclared, earlier));
+    expect(failed?.reasons.join()).to.match(/ca.crt.*was replaced/);
   });
 
   it("does not report a manifest as undeclared when it returns after a read found it missing", async () => {

@@ -7,6 +7,7 @@ import { type EtcdNodeView, observedViews } from "../../etcd/assessment";
 import { viewOf } from "../../etcd/plan/views";
 import { podNameOf } from "../../etcd/runners";
 import { changeReasons } from "../../nodes/change-reasons";
+import type { NodeObservation } from "../../nodes/observation";
 import { type FilePlan, replacesCa, type StopStep, stopsBeforeFiles } from "./restore-files";
 import { hasRestoredData } from "./restore-request";
 
@@ -50,13 +51,20 @@ export function checkBeforeFiles(
 
   // A certificate repair holds back the etcd steps. The backup's files take the place of that repair.
   const { certificates: _certificates, ...controlPlane } = input.controlPlane;
-  const stops = stopsBeforeFiles(planOnce({ ...input, controlPlane }), files);
+  const observations = input.observations.map(withoutCertificates);
+  const stops = stopsBeforeFiles(planOnce({ ...input, controlPlane, observations }), files);
   const lasting = plan.blockers.filter((blocker) => isLasting(blocker, files));
   const isReported = ({ reason, where }: Blocker) =>
     lasting.some((other) => other.where === where && (other.reason === reason || accessReasons.includes(other.reason)));
   const found = [...lasting, ...ofRestore.filter((blocker) => !isReported(blocker)), ...rejected];
   const blockers = found.length > 0 ? found : runningMemberBlockers(input, plan, files, stops);
   return { blockers: withActions(blockers), stops };
+}
+
+function withoutCertificates(observation: NodeObservation): NodeObservation {
+  if (observation.kind !== "observed") return observation;
+  const { certificates: _certificates, ...rest } = observation;
+  return rest;
 }
 
 function writtenPaths({ missing, replaced }: FilePlan): readonly string[] {

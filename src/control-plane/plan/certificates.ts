@@ -35,7 +35,7 @@ export interface CertificatePlan {
   readonly isMemberRefused: boolean;
 }
 
-/** Plans a node's certificate repairs. Returns undefined if certificates are not declared or were not observed. */
+/** Plans a node's certificate repairs. If certificates are not declared, it only refuses a replaced CA. */
 export function planCertificates(
   controlPlane: ControlPlaneDeclaration,
   name: string,
@@ -46,11 +46,11 @@ export function planCertificates(
   const node = observedNode(observations, name);
   const seen = valueIn(node?.certificates);
   const nowSeconds = valueIn(node?.host)?.timeSeconds;
-  if (declared === undefined || node === undefined || seen === undefined || nowSeconds === undefined) return undefined;
+  if (node === undefined || seen === undefined || nowSeconds === undefined) return undefined;
   const peers = peersOf(controlPlane, name, observations);
   // An operator renews an expired CA one node at a time, so do not overwrite a renewed CA with the peers' expired copy.
   const foreign = findForeignCas(seen, peers).filter(
-    ({ isMissing, right }) => isMissing || checkValidity(right, nowSeconds) === undefined,
+    ({ isMissing, right }) => declared !== undefined && (isMissing || checkValidity(right, nowSeconds) === undefined),
   );
   const judged = withCopiedCas(seen, foreign);
   const disputed = disputedCaBlockers(name, findDisputedCas(judged, peers));
@@ -72,6 +72,7 @@ export function planCertificates(
       isMemberRefused: false,
     };
   }
+  if (declared === undefined) return undefined;
   const self = identityOf(controlPlane, name, observations);
   const moves = Object.keys(controlPlane.etcd?.members ?? {}).flatMap((node) => moveOf(controlPlane, node) ?? []);
   const serviceNames = serviceNamesOf(controlPlane, name);

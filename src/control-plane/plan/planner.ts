@@ -96,7 +96,7 @@ export class Planner {
   /** Returns what to record in the stack's state after the run's last plan. */
   settle(plan: Plan): RecordedState {
     const lastApplied = recordApplied(this.known.lastApplied, this.options.controlPlane, this.lastObservations);
-    const lastAuthorities = recordCas(this.options.controlPlane, this.lastObservations, this.known.lastAuthorities);
+    const lastAuthorities = this.casToRecord();
     return { ...this.settleEtcd(plan), ...knownFields({ lastApplied, lastAuthorities }) };
   }
 
@@ -106,7 +106,15 @@ export class Planner {
    */
   adoptCas({ drifts, blockers }: Plan): Pick<RecordedState, "lastAuthorities"> {
     if (this.known.lastAuthorities !== undefined || drifts.length + blockers.length > 0) return {};
-    return knownFields({ lastAuthorities: recordCas(this.options.controlPlane, this.lastObservations, undefined) });
+    return knownFields({ lastAuthorities: this.casToRecord() });
+  }
+
+  /** A resource for one pod or service records none, because it has no input that could accept a new CA. */
+  private casToRecord(): RecordedState["lastAuthorities"] {
+    const { controlPlane, declares } = this.options;
+    return declares === undefined
+      ? recordCas(controlPlane, this.lastObservations, this.known.lastAuthorities)
+      : undefined;
   }
 
   private settleEtcd(plan: Plan): RecordedState {

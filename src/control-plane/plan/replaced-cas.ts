@@ -10,11 +10,10 @@ import {
 import { issuingCaOf } from "../../certificates/plan/ca-comparison";
 import { isCaCertificatePath, predatesCa } from "../../certificates/rules";
 import { stepWithSnippet } from "../../core/blocker";
-import { type Finding, note } from "../../core/finding";
 import { isEtcdStep } from "../../etcd/steps";
 import { type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
 import type { Blocker, Plan } from "../control-plane-plan";
-import type { ControlPlaneDeclaration } from "../declaration";
+import { type ControlPlaneDeclaration, observesCertificates } from "../declaration";
 import type { Step } from "../step";
 import type { ScopeFacts } from "./holds/facts";
 import { type Hold, noHold } from "./holds/hold";
@@ -57,7 +56,8 @@ export function recordCas(
   previous: RecordedCas | undefined,
 ): RecordedCas | undefined {
   const seen = certificatesOf(controlPlane, observations);
-  if (seen.length < Object.keys(controlPlane.nodes).length) return previous;
+  const expected = Object.keys(controlPlane.nodes).filter((name) => observesCertificates(controlPlane, name));
+  if (seen.length < expected.length) return previous;
   const all = seen.flatMap(({ authorities }) => authorities).filter(({ path }) => isCaCertificatePath(path));
   // The CAs are usually regenerated together, although only one of them may show it.
   if (all.length === 0 || findReplacedCas(all, controlPlane, observations, previous).length > 0) return previous;
@@ -70,21 +70,8 @@ export function recordCas(
   return record;
 }
 
-/** Returns a note for each API server node if certificates are not declared. A simulated node has no real clients to lock out. */
-export function uncheckedCaNotes({ certificates, nodes }: ControlPlaneDeclaration): readonly Finding[] {
-  if (certificates !== undefined) return [];
-  return Object.entries(nodes)
-    .filter(([, { access, staticPods }]) => access.kind !== "simulated" && "kube-apiserver" in staticPods)
-    .map(([name]) =>
-      note("certificates-undeclared", name, "not checked for a replaced CA, because certificates are not declared", {
-        nextStep:
-          "to check the CAs and let `up` renew certificates, run `quorate config set --path quorate:certificates.renewBeforeDays 30`",
-      }),
-    );
-}
-
 export function replacedCaBlocker(
-  { backups, backupPolicy, certificates }: ControlPlaneDeclaration,
+  { backups, backupPolicy, certificates, nodes }: ControlPlaneDeclaration,
   node: string,
   replaced: readonly ReplacedCa[],
 ): Blocker {
@@ -93,12 +80,16 @@ export function replacedCaBlocker(
     backupPolicy !== undefined && backups === undefined
       ? "extract the node's certificates from a backup, as `quorate explain certificates-ca-replaced` shows"
       : `run \`quorate restore-pki --replace-authorities -n ${node}=HOST --backup DIR\``;
+  const fromPeers =
+    certificates === undefined && Object.keys(nodes).length > 2
+      ? "if two other nodes still have it, set `quorate:certificates: {}`, or else "
+      : "";
   return {
     reason: "certificates-ca-replaced",
     where: node,
     message: `node ${node}: the cluster's CA was replaced: ${replaced.map(({ path, evidence }) => `${path} ${evidence}`).join("; ")}`,
     ...stepWithSnippet({
-      instruction: `put the old CA back, which keeps etcd's data: ${how}; then run \`quorate up\`; only if the CA was replaced on purpose, add this to quorate:certificates`,
+      instruction: `put the old CA back, which keeps etcd's data: ${fromPeers}${how}; then run \`quorate up\`; only if the CA was replaced on purpose, add this to quorate:certificates`,
       language: "yaml",
       lines: ["acceptAuthorities:", ...ids.map((id) => `  - ${JSON.stringify(id)}`)].join("\n"),
     }),
@@ -130,7 +121,7 @@ export function holdForReplacedCa({ steps, blockers }: Plan, { observations }: S
 /** These steps start no process, and may save the last copy of the data. */
 const snapshotKinds: readonly Step["kind"][] = ["etcdSaveSnapshot", "etcdCollectSnapshot"];
 
-/** Checks whether certificates are declared, but a section that `planCertificates` needs could not be read. */
+/** Checks whether certificates are observed, but a section that `planCertificates` needs could not be read. */
 function isUnchecked(observations: readonly NodeObservation[], name: string): boolean {
   const node = observedNode(observations, name);
   return node?.certificates !== undefined && (node.certificates.kind === "unknown" || node.host.kind === "unknown");

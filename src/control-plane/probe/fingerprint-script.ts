@@ -3,7 +3,7 @@
 import { scaleLimit } from "../../core/probe-timeout";
 import { renderTemplate } from "../../core/template";
 import { etcdDataDirectories, memberVariables } from "../../etcd/probe/script";
-import type { ControlPlaneDeclaration } from "../declaration";
+import { type ControlPlaneDeclaration, observesCertificates } from "../declaration";
 import type { SectionScript } from "./session-script";
 
 /** Renders the script that prints the fingerprint, and the one that asks the kubelet for its pods. */
@@ -16,7 +16,7 @@ export function fingerprintScripts(
   const variables = {
     manifestDirectory: controlPlane.manifestDirectory,
     archiveDirectory: controlPlane.archiveDirectory,
-    hasCertificates: controlPlane.certificates !== undefined,
+    hasCertificates: observesCertificates(controlPlane, node),
     directories: etcdDataDirectories(controlPlane, node),
     podManifests: member?.podManifests ?? [],
     members: [member ?? []].flat().map((own) => ({

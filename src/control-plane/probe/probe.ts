@@ -35,7 +35,7 @@ import { parseNodeLeftovers } from "../../nodes/probe/leftovers";
 import { parseInstalledSoftware, parseRegistration } from "../../nodes/probe/machine";
 import { parseManifests } from "../../nodes/probe/manifests";
 import { parseServices } from "../../nodes/probe/services";
-import { type ControlPlaneDeclaration, canBeSetUp } from "../declaration";
+import { type ControlPlaneDeclaration, canBeSetUp, observesCertificates } from "../declaration";
 
 const cluesShape = observedNodeSchema.shape.clues.unwrap().shape;
 
@@ -80,12 +80,11 @@ export function parseSections(
   const host = section("host", shape.host, parseHost);
   const etcdData = section(etcdSectionName("data"), shape.etcdData, parseEtcdData);
   const residue = section("residue", shape.residue, (stdout) => parseNodeLeftovers(stdout, JSON.stringify(pods)));
-  const certificates =
-    controlPlane.certificates === undefined
-      ? undefined
-      : section(diagnosticSectionName("certificates"), shape.certificates, (stdout) =>
-          describeCertificates(parseCertificates(stdout)),
-        );
+  const certificates = observesCertificates(controlPlane, node)
+    ? section(diagnosticSectionName("certificates"), shape.certificates, (stdout) =>
+        describeCertificates(parseCertificates(stdout)),
+      )
+    : undefined;
   const withoutEtcd: ObservedNode = {
     schemaVersion: nodeObservationVersion,
     kind: "observed",

@@ -16,7 +16,7 @@ import {
 import { containersIn, podIdentity } from "../../nodes/pod";
 import { apiReferences } from "../../nodes/pod-references";
 import { serviceQueries } from "../../nodes/probe/services";
-import { type ControlPlaneDeclaration, canBeSetUp, probeTimeoutOf } from "../declaration";
+import { type ControlPlaneDeclaration, canBeSetUp, observesCertificates, probeTimeoutOf } from "../declaration";
 import { checkedMove } from "../plan/moved-machine";
 import type { ExtraSections } from "../sections";
 import { renderRequest, renderSessionStart, type SectionScript, SentTexts } from "./session-script";
@@ -82,7 +82,7 @@ export function probeSections(
     deadlineSeconds,
     text: renderTemplate(`nodes/probe/${name}`, variables),
   }));
-  const asked = requestedDiagnostics(controlPlane, extra);
+  const asked = requestedDiagnostics(observesCertificates(controlPlane, node), extra);
   const all = [...sections, ...etcdSections(controlPlane, node, timeoutSeconds), ...clueSections(variables, asked)];
   const scaling = renderTemplate("core/parts/timeout", {
     timeoutSeconds,
@@ -97,11 +97,8 @@ export function probeSections(
   }));
 }
 
-function requestedDiagnostics(
-  { certificates }: ControlPlaneDeclaration,
-  extra: ExtraSections,
-): readonly DiagnosticName[] {
-  if (extra.withClues !== true) return certificates === undefined ? [] : ["certificates"];
+function requestedDiagnostics(withCertificates: boolean, extra: ExtraSections): readonly DiagnosticName[] {
+  if (extra.withClues !== true) return withCertificates ? ["certificates"] : [];
   return diagnosticNames.filter((name) => name !== "preflight" || extra.withPreflight === true);
 }
 

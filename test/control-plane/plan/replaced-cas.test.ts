@@ -30,8 +30,16 @@ function otherCas(newerBySeconds: number): Change {
 const regenerated = otherCas(60);
 const unrecorded: RecordedState = { lastRevision: undefined };
 
-function run(changes: readonly Change[], recorded = unrecorded, certificates = {}, faults: readonly Fault[] = []) {
-  const controlPlane = controlPlaneSchema.parse({ ...etcdDeclaration({}, changes.length), certificates });
+function run(
+  changes: readonly Change[],
+  recorded = unrecorded,
+  certificates: object | null = {},
+  faults: readonly Fault[] = [],
+) {
+  const controlPlane = controlPlaneSchema.parse({
+    ...etcdDeclaration({}, changes.length),
+    certificates: certificates ?? undefined,
+  });
   const world = faults.reduce(injectFault, kubeadmWorld(changes.length));
   const observations = changes.map((change, index) => {
     const node = observeNode(world, `cp-${index}`, controlPlane);
@@ -58,6 +66,22 @@ describe("a replaced CA", () => {
         expect(state.lastAuthorities).to.deep.equal(stateOf(1).lastAuthorities);
         expectWording(refused.flatMap(({ message, nextStep }) => [message, nextStep]));
       });
+
+      for (const changes of [[regenerated], [regenerated, intact, intact]])
+        it(`is not loaded on one of ${changes.length} nodes if certificates are not declared`, () => {
+          const stopped: Fault[] = [{ kind: "service-stopped", node: "cp-0", service: "kubelet" }];
+          const healthy = run(
+            changes.map(() => intact),
+            unrecorded,
+            null,
+            stopped,
+          );
+          expect(healthy.kinds).to.include("startService");
+          expect(healthy.state.lastAuthorities).to.be.an("object");
+          const { refused, kinds } = run(changes, isRecorded ? healthy.state : unrecorded, null, stopped);
+          expect(refused.map(({ where }) => where)).to.deep.equal(["cp-0"]);
+          expect(kinds).to.deep.equal([]);
+        });
 
       it("is used and recorded only if the consent names it", () => {
         const { refused } = run([regenerated], stateOf(1), { acceptAuthorities: ["another"] });
