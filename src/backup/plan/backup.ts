@@ -81,7 +81,13 @@ export function chooseExpired(
   keep: number,
   nowMs: number,
 ): readonly VerifiedBackup[] {
-  const candidates = verified.filter((backup) => backup.record.clusterId === clusterId && !isFromFuture(backup, nowMs));
+  const candidates = verified.filter((backup) => {
+    // guard: prune-other-cluster-id
+    if (backup.record.clusterId !== clusterId) return false;
+    // guard: prune-behind-future-backup
+    if (isFromFuture(backup, nowMs)) return false;
+    return true;
+  });
   const covered = new Set<string>();
   return candidates.filter(({ record }, index) => {
     const isLast = nodesIn(record).some((node) => !covered.has(node));

@@ -42,6 +42,7 @@ export async function pruneJournal(
     const header = await readHeader(store, sequence);
     expired.push(sequence);
     if (header === undefined) continue;
+    // guard: prune-recent-journal
     if (header.observedAtMs >= beforeMs || signal?.aborted === true) break;
     // guard: prune-journal-behind-damaged-backup
     if (removed === 0 && (await findStoredDamage(store, base)).length > 0) break;

@@ -65,7 +65,11 @@ export async function pruneBackups(
   if (newest === undefined) return { removed: [], locked: [], skipped: "the store has no complete backup" };
 
   // A backup that has lost a file must not displace an intact one, so it expires only if it would expire among all backups too.
-  const intact = records.filter((record) => filesNotListed(record, objects).length === 0);
+  const intact = records.filter((record) => {
+    // guard: prune-behind-incomplete-backup
+    if (filesNotListed(record, objects).length > 0) return false;
+    return true;
+  });
   const old = [
     ...expiredBackups(intact, newest, retention, nowMs),
     ...expiredBackups(records, newest, retention, nowMs).filter((record) => !intact.includes(record)),

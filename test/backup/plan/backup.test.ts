@@ -61,6 +61,11 @@ describe("chooseExpired", () => {
     expectHolds(keepsNewestBackups);
   });
 
+  it("counts neither another cluster's backup nor one from the future [guard: prune-other-cluster-id, prune-behind-future-backup]", () => {
+    const own = [backup(2), backup(3)];
+    expect(chooseExpired([backup(-5), backup(1, "c2"), ...own], "c1", 1, nowMs)).to.deep.equal([own[1]]);
+  });
+
   it("keeps the newest backup that has a node's certificates [guard: prune-last-certificates]", () => {
     const [newer, older] = [backup(2), backup(3)].map(({ record, ...rest }) => ({
       ...rest,

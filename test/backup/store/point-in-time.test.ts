@@ -223,7 +223,7 @@ describe("points in time", () => {
     expect(await pruneJournal(journal.store, { hours: 1, days: 0, weeks: 0 }, startMs + 7_300_000)).to.equal(0);
   });
 
-  it("prunes only behind an intact backup, and keeps the rest restorable [guard: prune-journal-behind-damaged-backup]", async () => {
+  it("prunes only behind an intact backup, and keeps the rest restorable [guard: prune-journal-behind-damaged-backup, prune-recent-journal]", async () => {
     const journal = await openJournal();
     const prune = () => pruneJournal(journal.store, { hours: 1, days: 0, weeks: 0 }, startMs + 7_300_000);
     await journal.write(7000, { a: "7000" });

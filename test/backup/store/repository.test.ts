@@ -119,7 +119,7 @@ describe("the backups in a store", () => {
     expect((await pruneBackups(store(), nothing, nowMs)).removed).to.deep.equal([]);
   });
 
-  it("keeps the second backup of a day if the first has lost a file", async () => {
+  it("keeps the second backup of a day if the first has lost a file [guard: prune-behind-incomplete-backup]", async () => {
     fs.rmSync(pathOf(await storeBackup(store(), "2026-03-08T01:00Z"), "snapshot.db.gz"));
     const [second, third] = [
       await storeBackup(store(), "2026-03-08T02:00Z"),
