@@ -9,10 +9,13 @@ import { useEtcd } from "./use-etcd";
 type Observed = Awaited<ReturnType<ReturnType<TlsCluster["client"]>["observe"]>>;
 
 /** Leaves out the text of failures, and the numbers that the queries themselves or an election change. */
-function comparable({ answers, loggedMembers }: Observed): object {
+function comparable({ answers, loggedMembers }: Observed, omitted: readonly string[] = []): object {
   const volatile = ["message", "raftIndex", "raftTerm", "dbSizeBytes", "dbSizeInUseBytes"];
   return JSON.parse(
-    JSON.stringify({ answers, loggedMembers }, (key, value) => (volatile.includes(key) ? value !== 0 : value)),
+    JSON.stringify({ answers, loggedMembers }, (key, value) => {
+      if (omitted.includes(key)) return undefined;
+      return volatile.includes(key) ? value !== 0 : value;
+    }),
   );
 }
 
@@ -52,14 +55,18 @@ for (const minor of ["3.3", "3.4", "3.5", "3.6", "3.7"] as const) {
     };
 
     /** Observes a member both ways, and returns the client's observation. */
-    async function agreed(name: string, expected: string, settings: ClientSettings = {}): Promise<Observed> {
+    async function agreed(name: string, expected: string, given: ClientSettings = {}): Promise<Observed> {
+      // Both skip the earlier hash if the first one was slow, so it is compared only under a generous timeout.
+      const isHealthy = expected === all("seen");
+      const settings = isHealthy ? { ...given, timeoutSeconds: 120 } : given;
+      const omitted = isHealthy ? [] : ["earlier"];
       const [own, tool] = await Promise.all([
         lab.client(name, settings).observe(),
         lab.client(name, { ...settings, usesEtcdctl: true }).observe(),
       ]);
       expect(outcomes(own), JSON.stringify(own.answers)).to.equal(expected);
-      expect(comparable(own), JSON.stringify(tool.answers)).to.deep.equal(
-        comparable(minor === "3.4" ? withCauseOfStatus(tool) : tool),
+      expect(comparable(own, omitted), JSON.stringify(tool.answers)).to.deep.equal(
+        comparable(minor === "3.4" ? withCauseOfStatus(tool) : tool, omitted),
       );
       expect([own.isDirect, tool.isDirect]).to.deep.equal([!expected.includes("denied"), false]);
       return own;

@@ -18,10 +18,11 @@ import { type EtcdBinaries, LoopbackCluster } from "./loopback-cluster";
 const names = ["cp-0", "cp-1", "cp-2"];
 const queries = ["status", "members", "alarms", "read", "keys", "hash"];
 /** The lowest probe timeout, with which a call times out after 2 s. */
-const timeoutSeconds = 5;
+const lowestTimeoutSeconds = 5;
 
 /** How a client differs from one that works. The files are named without their extension. */
 export interface ClientSettings {
+  readonly timeoutSeconds?: number;
   readonly host?: string;
   readonly ca?: string;
   readonly identity?: string;
@@ -74,7 +75,14 @@ export class TlsCluster {
   /** Returns a client that keeps its connection between observations, as during a repair. */
   client(
     name: string,
-    { host = "127.0.0.1", ca = "ca", identity = "root", usesEtcdctl, environment = {} }: ClientSettings = {},
+    {
+      host = "127.0.0.1",
+      ca = "ca",
+      identity = "root",
+      usesEtcdctl,
+      environment = {},
+      timeoutSeconds = lowestTimeoutSeconds,
+    }: ClientSettings = {},
   ) {
     const { peerUrl, dataDirectory } = this.cluster.member(name);
     const etcd = etcdDeclarationSchema.parse({
