@@ -69,6 +69,12 @@ describe("a single control-plane node with regenerated CAs", function () {
     await host.run(
       "rm -rf /etc/kubernetes/pki; kubeadm init phase certs all --config /etc/kubernetes-kubeadm.yaml; sync",
     );
+    declare(project, { "quorate:certificates": undefined });
+    await host.run("systemctl stop kubelet");
+    expect(expectExit(await project.up(), 3)).to.contain("certificates-ca-replaced");
+    expect(await host.run("systemctl is-active kubelet || true")).to.contain("inactive");
+    declare(project, { "quorate:certificates": {} });
+
     await host.powerOff();
     await host.powerOn();
     expect(expectExit(await project.up(), 3)).to.contain("certificates-ca-replaced");
