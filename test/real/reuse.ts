@@ -5,6 +5,8 @@ import { expect } from "chai";
 import { roundSections } from "../../src/control-plane/converge/freshness";
 import type { NodeAccess } from "../../src/control-plane/node-access";
 import type { SectionRequests } from "../../src/control-plane/sections";
+import type { JsonValue } from "../../src/core/json";
+import { diffProperties } from "../../src/core/property-diff";
 import type { NodeObservation, ObservedNode } from "../../src/nodes/observation";
 import { waitUntil } from "./lab/wait-until";
 
@@ -16,11 +18,13 @@ function laterRound(): SectionRequests {
 /** These differ between any two observations. etcd's answers are never reused. */
 const movingKeys = ["readings", "timeSeconds", "freeBytes", "processAgeSeconds", "status", "read", "hash", "keyCount"];
 
-function comparable(node: NodeObservation): unknown {
+function comparable(node: NodeObservation): JsonValue {
   const byText = (a: unknown, b: unknown) => JSON.stringify(a).localeCompare(JSON.stringify(b));
   return JSON.parse(
     JSON.stringify(node, (key, value) => {
       if (movingKeys.includes(key)) return undefined;
+      // curl's error says how long it tried to connect.
+      if (typeof value === "string") return value.replace(/ after \d+ ms:/, ":");
       return key === "containers" && Array.isArray(value) ? value.toSorted(byText) : value;
     }),
   );
@@ -63,7 +67,8 @@ export class ReuseCheck {
     for (let attempt = 0; attempt < 20; attempt += 1) {
       const [before, observed, after] = [await readAll(), await this.observe(), await readAll()];
       if (!isDeepStrictEqual(before, after)) continue;
-      expect(comparable(observed), `reused: ${reusedSections(observed).join()}`).to.deep.equal(after);
+      const differences = JSON.stringify(diffProperties(comparable(observed), after));
+      expect(comparable(observed), `reused: ${reusedSections(observed).join()}; ${differences}`).to.deep.equal(after);
       return observed;
     }
     return expect.fail("the node keeps changing");
