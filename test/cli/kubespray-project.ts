@@ -35,7 +35,7 @@ export interface StackCase {
 }
 
 /** Creates a project before each test of the calling suite and removes it afterwards. */
-export function kubesprayProject() {
+export function kubesprayProject(kind: typeof Project = InProcessProject) {
   let project: Project;
   const inStacks = (...names: readonly string[]) => path.join(project.folder, "stacks", ...names);
   const declaration = {
@@ -55,7 +55,7 @@ export function kubesprayProject() {
     fs.writeFileSync(file, `${salt === undefined ? "" : `${salt}\n`}${stringify({ config })}`);
   };
   beforeEach(async () => {
-    project = new InProcessProject("site");
+    project = new kind("site");
     fs.mkdirSync(inStacks("site/group_vars"), { recursive: true });
     fs.writeFileSync(inStacks("site/hosts.ini"), situation?.inventory ?? "");
     fs.writeFileSync(inStacks("site/group_vars/all.yml"), "dns_mode: coredns\n");

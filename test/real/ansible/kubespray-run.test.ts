@@ -7,6 +7,7 @@ import * as path from "node:path";
 import { expect } from "chai";
 import { expectExit, expectRefused, kubesprayProject, type StackCase } from "../../cli/kubespray-project";
 import { chooseCases } from "../../matrix";
+import { Project } from "../lab/project";
 import { waitUntil } from "../lab/wait-until";
 
 const recap = ['echo "PLAY RECAP ***"', 'echo "cp1 : ok=3 changed=1 unreachable=0 failed=0"'];
@@ -14,7 +15,8 @@ const run = { run: true, ansible: "bin/ansible-playbook" };
 
 describe("the kubespray stack with run: true", function () {
   this.timeout(480_000);
-  const site = kubesprayProject();
+  // recover.sh inherits the working directory, so the command needs a process of its own.
+  const site = kubesprayProject(Project);
   const { inStacks, recovery, declare, calls, installAnsible } = site;
 
   const endings: readonly { readonly name: string; readonly signal: NodeJS.Signals }[] = [
