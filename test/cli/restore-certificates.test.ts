@@ -8,7 +8,7 @@ import { describeCertificates } from "../../src/certificates/probe/certificates"
 import { checkFinalCertificates } from "../../src/cli/restore/certificates";
 import { controlPlaneSchema } from "../../src/control-plane/declaration";
 import { planOnce } from "../../src/control-plane/plan/planner";
-import { seen } from "../../src/nodes/observation";
+import { seen, unknown } from "../../src/nodes/observation";
 import { useDirectory } from "../backup/store/stored-backups";
 import { observed } from "../builders";
 import { declare } from "../etcd/plan/builders";
@@ -36,7 +36,7 @@ describe("the certificates that a restore would write", () => {
 
   function refusals(
     changed: Files,
-    { renews = false, kept = {} as Files, replaced = [] as string[], current = {} as Files } = {},
+    { renews = false, kept = {} as Files, replaced = [] as string[], current = {} as Files, isRead = true } = {},
   ): string {
     const controlPlane = controlPlaneSchema.parse({
       nodes: { "cp-0": { access: { kind: "local" } } },
@@ -45,7 +45,7 @@ describe("the certificates that a restore would write", () => {
     });
     const certificates = Object.entries(current).map(([path, pem]) => ({ path, pem }));
     const own = describeCertificates({ certificates, keys: [], hasKeys: true, kubeconfigs: [] });
-    const node = observed("cp-0", [], { certificates: seen(own) });
+    const node = observed("cp-0", [], { certificates: isRead ? seen(own) : unknown("cut off") });
     const host = node.host.kind === "seen" ? seen({ ...node.host.value, timeSeconds: Date.now() / 1000 }) : node.host;
     const input = { controlPlane, observations: [{ ...node, host }], history: { lastRevision: 2, backups: [] } };
     const files = withKeptFiles(archive({ ...good, ...changed }), archive(kept), Object.keys(kept));
@@ -57,6 +57,12 @@ describe("the certificates that a restore would write", () => {
   }
 
   it("pass if they are valid", () => expect(refusals({})).to.equal(""));
+
+  it("replace nothing on a node whose own cannot be read [guard: restore-with-unread-certificates]", () => {
+    const replaced = [`${ssl}/admin-cp-0.pem`];
+    expect(refusals({}, { replaced })).to.equal("");
+    expect(refusals({}, { replaced, isRead: false })).to.contain("could not read the certificates");
+  });
 
   it("are refused if expired, unless the restore renews them or the node keeps its own", async () => {
     const old = await issue("member-cp-0", expired);

@@ -77,7 +77,10 @@ export function getsFile(files: readonly NodeFilePlan[], node: string, kind: "ce
   return files.some((own) => own.node === node && writtenPaths(own).some((path) => kindOf(path) === kind));
 }
 
-function isLasting({ reason, where }: Blocker, files: readonly NodeFilePlan[]): boolean {
+function isLasting({ reason, where, section }: Blocker, files: readonly NodeFilePlan[]): boolean {
+  // The plan does not change a node whose CAs it cannot check, so the restore would stop half way.
+  // guard: restore-with-unread-certificates
+  if (reason === "observation-unknown" && (section === "certificates" || section === "host")) return true;
   const mayNeedSettings = reason === "machine-not-prepared" || Object.hasOwn(changeReasons, reason);
   return mayNeedSettings ? !getsFile(files, where, "settings") : lastingReasons.includes(reason);
 }

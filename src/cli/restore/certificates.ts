@@ -113,7 +113,7 @@ function apiServerHosts(
   const finalCas = readCertificates((ca && files.get(ca.path)?.toString()) ?? "");
   const isSameCa = finalCas.some((final) => ca?.keyIds?.includes(keyIdOf(final)));
   const names = serving !== undefined && isSameCa ? serving.names.map(hostOfAltName) : [];
-  return advertised === undefined || isIP(advertised) === 0 || advertised === "0.0.0.0"
+  return advertised === undefined || isIP(advertised) === 0 || /^[0.:]+$/.test(advertised)
     ? names
     : [advertised, ...names];
 }
