@@ -172,7 +172,9 @@ export const observedNodeSchema = z.object({
   etcdData: section(etcdDataSchema).optional().describe("Absent if etcd is neither declared nor observed on the node."),
   etcd: section(etcdObservationSchema).optional().describe("The node's etcd member. Absent if none is declared."),
   residue: section(z.array(residueSchema)),
-  certificates: section(certificatesSchema).optional().describe("Absent if certificates are not declared."),
+  certificates: section(certificatesSchema)
+    .optional()
+    .describe("Absent unless certificates or an API server pod are declared."),
   equipment: section(installedSoftwareSchema)
     .optional()
     .describe(

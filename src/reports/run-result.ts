@@ -19,9 +19,7 @@ const partSchema = z.object({
   certificatesEndSeconds: z
     .number()
     .optional()
-    .describe(
-      "The earliest expiry of the node's certificates, in Unix seconds. Absent if no certificates are declared.",
-    ),
+    .describe("The earliest expiry of the node's certificates, in Unix seconds. Absent if they were not observed."),
   certificatesDaysLeft: z
     .number()
     .optional()

@@ -65,7 +65,7 @@ function caFindings(
   if (recordedCas === undefined)
     return unchecked(
       "the stack's state records no CA",
-      "set quorate:certificates and run `quorate up`, which records the CAs of a kubeadm or kubespray cluster",
+      "run `quorate up --yes`, which records the CAs if an API server pod or quorate:certificates is declared",
     );
   const files = archives?.flatMap((archive) => [...archive].filter(([path]) => path in recordedCas));
   const match = compareCas({ ...identity?.etcdCaKeyIds, ...keyIdsByPath(files ?? []) }, recordedCas);

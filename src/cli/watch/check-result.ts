@@ -6,7 +6,7 @@ import type { StoredFinding } from "../../core/finding";
 export interface ComponentHealth {
   readonly name: string;
   readonly health: "up" | "partial" | "down" | "unknown";
-  /** The earliest expiry time of its certificates, in Unix seconds. Undefined if no certificates are declared. */
+  /** The earliest expiry time of its certificates, in Unix seconds. Undefined if they were not observed. */
   readonly certificatesEndSeconds?: number | undefined;
 }
 

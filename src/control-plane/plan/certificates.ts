@@ -53,7 +53,7 @@ export function planCertificates(
     ({ isMissing, right }) => declared !== undefined && (isMissing || checkValidity(right, nowSeconds) === undefined),
   );
   const judged = withCopiedCas(seen, foreign);
-  const disputed = disputedCaBlockers(name, findDisputedCas(judged, peers));
+  const disputed = declared === undefined ? [] : disputedCaBlockers(name, findDisputedCas(judged, peers));
   const replaced = findReplacedCas(judged.authorities, controlPlane, observations, recorded);
   // guard: trust-replaced-ca
   if (replaced.length > 0) {

@@ -1,7 +1,7 @@
 // Narrows a plan for the Pulumi resources that declare only one pod or one service, rather than an entire control plane.
 
 import { type NodeObservation, valueIn } from "../../nodes/observation";
-import type { Plan } from "../control-plane-plan";
+import type { Blocker, Plan } from "../control-plane-plan";
 import type { DeclaredPart, ScopeFacts } from "./holds/facts";
 import { type Hold, noHold } from "./holds/hold";
 
@@ -24,7 +24,22 @@ export function narrowReports(
   if (part === "services") return narrowToServices(plan);
   const copies = podFiles(observations);
   const drifts = plan.drifts.filter((drift) => drift.kind !== "manifest-stray" || copies.has(drift.fileName));
-  return { ...plan, drifts, notes: [] };
+  return { ...plan, drifts, blockers: plan.blockers.map(withoutCaConsent), notes: [] };
+}
+
+/** A resource for one pod has no input that could accept a new CA. */
+function withoutCaConsent(blocker: Blocker): Blocker {
+  const { reason, where, message } = blocker;
+  if (reason !== "certificates-ca-replaced") return blocker;
+  const nextStep =
+    "put the old CA back, as `quorate explain certificates-ca-replaced` shows; if it was replaced on purpose, renew or remove the certificates that the old CA signed";
+  return {
+    reason,
+    where,
+    message,
+    nextStep,
+    nextActions: [{ kind: "fix-node", node: where, problem: "certificates" }],
+  };
 }
 
 // Returns the files that define a Pod. A resource that declares a single pod handles a stray file only if the file defines a Pod, as a

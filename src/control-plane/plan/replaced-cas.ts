@@ -42,6 +42,8 @@ export function findReplacedCas(
     if (known !== undefined) return [{ path, keyIds, evidence: "has another key than at the last `up`" }];
     const [older] = certificatesOf(controlPlane, observations).flatMap((seen) => olderCertificates(seen, keyIds));
     if (older !== undefined) return [{ path, keyIds, evidence: `is newer than ${older} and did not sign it` }];
+    // A cluster can run with a front proxy CA for each node. That must not hold its repairs unless Quorate manages the certificates.
+    if (controlPlane.certificates === undefined && path.includes("/front-proxy-")) return [];
     const holder = Object.keys(controlPlane.nodes).find((name) =>
       valueIn(observedNode(observations, name)?.certificates)?.authorities.some((other) => isEarlierCa(other, ca)),
     );

@@ -48,7 +48,7 @@ const rules: Readonly<Partial<Record<SectionName, Rule>>> = {
     };
   },
   services: servicesDependencies,
-  // The fingerprint lists these files only if certificates are declared. A diagnosis reads the section in any case.
+  // The fingerprint lists these files only if certificates are observed. A diagnosis reads the section in any case.
   "clues-certificates": (node) =>
     node.files("pki").length === 0 ? undefined : { files: filesOf(node, "pki", "programs") },
   "etcd-tool": (node, output) => ({

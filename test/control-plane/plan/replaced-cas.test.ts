@@ -4,6 +4,7 @@ import { expect } from "chai";
 import type { CertificatesObservation } from "../../../src/certificates/observation";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
 import type { RecordedState } from "../../../src/control-plane/plan/history";
+import { narrowReports } from "../../../src/control-plane/plan/partial-plans";
 import { Planner } from "../../../src/control-plane/plan/planner";
 import { seen, unknown } from "../../../src/nodes/observation";
 import { type Fault, injectFault, observeNode } from "../../../src/simulator";
@@ -78,8 +79,9 @@ describe("a replaced CA", () => {
           );
           expect(healthy.kinds).to.include("startService");
           expect(healthy.state.lastAuthorities).to.be.an("object");
-          const { refused, kinds } = run(changes, isRecorded ? healthy.state : unrecorded, null, stopped);
+          const { plan, refused, kinds } = run(changes, isRecorded ? healthy.state : unrecorded, null, stopped);
           expect(refused.map(({ where }) => where)).to.deep.equal(["cp-0"]);
+          expect(plan.blockers.map(({ reason }) => reason)).not.to.include("certificates-disputed");
           expect(kinds).to.deep.equal([]);
         });
 
@@ -103,6 +105,32 @@ describe("a replaced CA", () => {
         expect(kinds).to.include("copyAuthorities");
       });
     });
+
+  it("is not a front proxy CA that each node has always had to itself, if certificates are not declared", () => {
+    const changes = [1, 2, 3].map(
+      (notBeforeSeconds): Change =>
+        (own) => {
+          const ca = {
+            ...own.authorities[0],
+            path: "/etc/kubernetes/pki/front-proxy-ca.crt",
+            subject: "CN=front-proxy-ca",
+          };
+          const others = own.authorities.filter(({ path }) => path !== ca.path);
+          return {
+            ...own,
+            authorities: [...others, { ...ca, notBeforeSeconds, fingerprints: [`${notBeforeSeconds}`] }],
+          };
+        },
+    );
+    const first = run(changes, unrecorded, null);
+    expect([...first.plan.blockers, ...run(changes, first.state, null).plan.blockers]).to.deep.equal([]);
+    expect(run(changes).refused).to.have.length(2);
+  });
+
+  it("offers a resource for one pod no setting that it lacks", () => {
+    const { blockers } = narrowReports(run([regenerated], unrecorded, null).plan, "pod", []);
+    expect(JSON.stringify(blockers)).to.contain("put the old CA back").and.not.to.contain("acceptAuthorities");
+  });
 
   it("is found by the record alone if it is older than the certificates", () => {
     expect(run([otherCas(-60)]).refused).to.deep.equal([]);
