@@ -1,7 +1,7 @@
 // Checks the cause that doctor reports for a fault on one of three kubeadm nodes, where it can compare the node with healthy peers.
 
 import { expect } from "chai";
-import { fullRunOnly, runsAll } from "../../matrix";
+import { fullRunOnly } from "../../matrix";
 import { type ExpectedCause, faultsOn, isFirst, isNothing } from "./causes/doctor";
 import { tools } from "./causes/faults";
 import { type KubeadmLab, type LabHost, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
@@ -78,7 +78,10 @@ const faults: readonly PeerFault[] = [
   },
 ];
 
-if (runsAll)
+// Each case needs a three-node lab. In a default run, test/causes covers them.
+const selected = fullRunOnly("causes on one of three nodes", faults);
+
+if (selected.length > 0)
   describe("doctor on one of three kubeadm nodes", function () {
     this.timeout(10 * 60_000);
     let lab: KubeadmLab;
@@ -94,8 +97,7 @@ if (runsAll)
       await waitUntil("doctor finds nothing", async () => isNothing(await faultsOn(lab)), { deadlineMs: 180_000 });
     });
 
-    // Each case needs a three-node lab. In a default run, test/causes covers them.
-    for (const fault of fullRunOnly("causes on one of three nodes", faults))
+    for (const fault of selected)
       it(`reports ${fault.name} first`, async () => {
         const host = lab.hosts[1] ?? expect.fail("the lab has one host");
         const isNamed = async () => isFirst(fault, await faultsOn(lab), host.name);
