@@ -51,6 +51,7 @@ const typed: readonly Typed[] = [
   { printed: "show ……", by: "history --stack prod", shows: /repaired .*cp-1/ },
   { printed: "show 20261223T175501Z --stack prod", by: "history --stack prod", shows: /repaired .*cp-1/ },
   { printed: "up --node …", as: "up --stack prod --yes --node cp-0", shows: /nothing was changed/ },
+  { printed: "up --yes", as: "up --stack prod --yes", shows: /nothing was changed/ },
   { printed: "stack export", by: "stack import --file Pulumi.yaml", shows: /"deployment"/ },
   { printed: "stack export --file prod.json" },
   { printed: "config --stack prod", shows: /quorate:topology +kubeadm/ },
