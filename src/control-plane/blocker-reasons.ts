@@ -36,6 +36,12 @@ export const controlPlaneReasons = {
     cause: "The nodes changed between the preview and your approval.",
     act: "Run `quorate up` again to review the current plan.",
   },
+  "ignored-part-needed": {
+    meaning: "A repair cannot finish without changing a node, pod, service or etcd member that `ignoreChanges` covers.",
+    cause:
+      "The broken part depends on the ignored one. For example, a pod needs its kubelet, and a restore changes every etcd member.",
+    act: "Remove that path from `ignoreChanges` in the program, or repair the ignored part yourself. Then run `quorate up`.",
+  },
   "manifest-unproven": {
     meaning:
       "Quorate does not apply a new setting to a running pod. The setting has failed on another node, and has not worked on any node yet.",

@@ -53,6 +53,10 @@ export function isRetried({ kind }: Finding): boolean {
   return kind === podBackOffKind;
 }
 
+export function isWithoutQuorum({ etcd }: Plan): boolean {
+  return etcd !== undefined && etcd.assessment.quorum === undefined;
+}
+
 /** Checks whether the plan has no drifts, steps, blockers or problems. */
 export function isSettled(plan: Plan): boolean {
   return (

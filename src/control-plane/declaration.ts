@@ -4,6 +4,7 @@
 import { z } from "zod";
 import { certificatesDeclarationSchema } from "../certificates/declaration";
 import { defaultProbeTimeoutSeconds, probeTimeoutSchema } from "../core/probe-timeout";
+import { isValidPath } from "../core/property-path";
 import { etcdDeclarationSchema } from "../etcd/declaration";
 import { type AccessDeclaration, absolutePath, nodeSchema, objectName } from "../nodes/declaration";
 import { allowRollbackSchema } from "../nodes/live-change";
@@ -41,6 +42,12 @@ export const controlPlaneSchema = z
       .default(false)
       .describe("Allow etcd steps while more than one node is down, as long as etcd has quorum."),
     allowRollback: allowRollbackSchema,
+    ignoreChanges: z
+      .array(z.string().refine(isValidPath, 'must be a property path, such as nodes["cp-2"].services'))
+      .optional()
+      .describe(
+        "A copy of the resource option `ignoreChanges`, which Pulumi does not pass to a refresh or to the first `up`. The TypeScript class sets it. In other languages, give it the same paths as the option. Default: none.",
+      ),
     rehearse: z
       .boolean()
       .default(false)

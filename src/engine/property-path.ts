@@ -1,7 +1,6 @@
-// Paths into properties, such as spec.nodes["cp-0"].command[0] and containers[*].image.
-// Source: pulumi/pulumi sdk/go/common/resource/property_path.go.
+// Reads and resets the values at property paths.
 
-import { inputError } from "../core/errors";
+import { type PathPart, parsePath } from "../core/property-path";
 import {
   asSecret,
   isPropertyList,
@@ -11,30 +10,7 @@ import {
   SecretValue,
 } from "./property-value";
 
-/** A name, an index, or "*" for all. */
-export type PathPart = string | number;
-
-const token = /\.?([A-Za-z_$*][^.[\]]*|[^.[\]"]+)|\["((?:[^"\\]|\\.)*)"\]|\[(\d+|\*)\]/y;
-
-/**
- * Parses a property path.
- *
- * @throws RecoveryError "input" if the path is invalid.
- */
-export function parsePath(path: string): readonly PathPart[] {
-  const parts: PathPart[] = [];
-  token.lastIndex = 0;
-  while (token.lastIndex < path.length) {
-    const match = token.exec(path);
-    if (match === null)
-      throw inputError(`invalid property path ${JSON.stringify(path)}: use a path such as spec.command[0]`);
-    const [, name, quoted, index] = match;
-    if (name !== undefined) parts.push(name);
-    else if (quoted !== undefined) parts.push(quoted.replace(/\\(.)/g, "$1"));
-    else parts.push(index === "*" ? "*" : Number(index));
-  }
-  return parts;
-}
+export { type PathPart, parsePath };
 
 /** Returns the value at a path, or undefined if there is none. A part of a secret is returned as a secret. */
 export function findAtPath(value: PropertyValue | undefined, path: readonly PathPart[]): PropertyValue | undefined {

@@ -16,7 +16,7 @@ import { unknownSentinel } from "../wire/signatures";
 import { boshDeploymentSchema, parseBosh } from "./bosh-declaration";
 import { boshProgress } from "./bosh-progress";
 import { boshEventEntry, boshPlanEntry, boshSeenEntry } from "./bosh-record";
-import { boshReasons, statusOf, troublesOf, withTroubledNames } from "./bosh-troubles";
+import { boshReasons, instanceParts, statusOf, troublesOf, withTroubledNames } from "./bosh-troubles";
 import type { OpenBosh } from "./open-bosh";
 import { failureReasons, isNew, type ResourceType, repairOutcome, resourceType } from "./resource";
 import type { RunRecorder } from "./run-recorder";
@@ -70,6 +70,7 @@ export function boshDeploymentResource(openBosh: OpenBosh): ResourceType {
       await context.log("warning", ...plan.putOff.map((blocker) => renderDeferred(blocker)));
     },
 
+    driftedParts: ({ plan }) => plan.drifts.flatMap(instanceParts),
     liveInputs: withTroubles,
     outputs: outputsOf,
     expectedOutputs: (inputs, observed) => ({

@@ -9,6 +9,7 @@ import { leftoverPauses, pauseConfigName } from "../bosh/resurrection";
 import { type Finding, fault } from "../core/finding";
 import { blockerSentence, findingSentence } from "../core/finding-text";
 import { isJsonObject, type JsonObject, type JsonValue } from "../core/json";
+import { type DriftedPart, liveAndDeclared } from "./views";
 
 /** Returns the problems of each instance, per process where possible, and any leftovers of an interrupted run. */
 export function troublesOf(
@@ -45,6 +46,19 @@ function troubleOf({ condition }: DiagnosedInstance): JsonValue {
       [monitStatus ?? state, ...(obstacle === undefined ? [] : [obstacle])].join(", "),
     ]),
   );
+}
+
+/** Returns the row of a drifted instance in `pulumi preview`, as one entry for each failing process. */
+export function instanceParts(drift: DiagnosedInstance): readonly DriftedPart[] {
+  const part = { type: "BoshInstance", name: instanceName(drift.instance) } as const;
+  const trouble = troubleOf(drift);
+  if (!isJsonObject(trouble))
+    return [{ ...part, summary: drift.condition.kind, details: { state: liveAndDeclared(trouble, "running") } }];
+  return Object.entries(trouble).map(([name, state]) => ({
+    ...part,
+    summary: `~${name}`,
+    details: { [name]: liveAndDeclared(state, "running") },
+  }));
 }
 
 /** Returns the reasons why the deployment is unhealthy, one message each. */

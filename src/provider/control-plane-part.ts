@@ -3,7 +3,7 @@
 
 import { withRestore } from "../backup/plan/restore-request";
 import { withRetiredNodes } from "../control-plane/change-members";
-import type { Plan } from "../control-plane/control-plane-plan";
+import { isWithoutQuorum, type Plan } from "../control-plane/control-plane-plan";
 import { planWithApiChecks, withApiChecks } from "../control-plane/converge/api-checks";
 import { diagnosePlan } from "../control-plane/converge/plan-causes";
 import { type ConvergeEvent, converge, observeAll, observeSkippingHashes } from "../control-plane/converge/round";
@@ -12,6 +12,7 @@ import { liveCertificates } from "../control-plane/plan/certificates";
 import { withoutChangeRefusals } from "../control-plane/plan/changes/outdated";
 import { declaredOnly } from "../control-plane/plan/declared-inputs";
 import type { RecordedState } from "../control-plane/plan/history";
+import { IgnoredParts } from "../control-plane/plan/ignored-parts";
 import { liveEtcd } from "../control-plane/plan/live-etcd";
 import { type DeclaredPodNames, liveInputs } from "../control-plane/plan/live-inputs";
 import { plannedSteps } from "../control-plane/plan/planned-steps";
@@ -21,7 +22,7 @@ import { findingsOf } from "../control-plane/text/findings";
 import { renderStepLine, renderWaitLine } from "../control-plane/text/plan-text";
 import type { Finding } from "../core/finding";
 import { findingSentence, renderBlocker } from "../core/finding-text";
-import { isJsonObject, type JsonObject } from "../core/json";
+import { isJsonObject, type JsonObject, stringsAt } from "../core/json";
 import { isEtcdStep } from "../etcd/steps";
 import { renderEndpoints } from "../etcd/text/etcd-text";
 import { manifestFileName } from "../nodes/declaration";
@@ -30,6 +31,7 @@ import { outdatedField } from "../reports/outdated";
 import { renderFindings, renderPlanned } from "../reports/text/result-text";
 import { controlPlaneOutputs, podNamesOf, reasonsOf, undeclaredCaReasons, unresolvedOf } from "./control-plane-outputs";
 import { eventEntry, runbookEntry, seenEntry } from "./control-plane-record";
+import { driftedParts } from "./control-plane-views";
 import { recordedState, retireSnapshotsAfterRestore, storedSnapshotsOf } from "./etcd-history";
 import { startObservingBackups } from "./newest-backup";
 import { declarationKey, ObservationCache } from "./observation-cache";
@@ -46,7 +48,7 @@ import {
 } from "./resource";
 import { endEntry, type RunRecorder, type RunRequest } from "./run-recorder";
 
-export interface ControlPlanePart extends Pick<ResourceKind<never>, "name" | "schema" | "diff"> {
+export interface ControlPlanePart extends Pick<ResourceKind<never>, "name" | "schema" | "diff" | "declaredInputs"> {
   /** Converts the inputs to a control plane declaration, in the form that `controlPlaneSchema` accepts. */
   toControlPlane(inputs: JsonObject): JsonObject;
   /** The inverse of `toControlPlane`: returns the inputs, updated with the values of the declaration. */
@@ -71,11 +73,13 @@ interface Observed {
 }
 
 export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): ResourceType {
-  const declarationOf = (inputs: JsonObject, { restore, probeTimeoutSeconds }: ResourceContext) => {
-    const declared = controlPlaneSchema.parse(declaredOnly(part.toControlPlane(inputs)));
+  const isWhole = part.declares === undefined;
+  const declarationOf = (inputs: JsonObject, { restore, probeTimeoutSeconds, ignoreChanges = [] }: ResourceContext) => {
+    const paths = [...new Set([...(stringsAt(inputs, "ignoreChanges") ?? []), ...ignoreChanges])];
+    const controlPlane = part.toControlPlane(paths.length === 0 ? inputs : { ...inputs, ignoreChanges: paths });
+    const declared = controlPlaneSchema.parse(declaredOnly(controlPlane));
     return overrideProbeTimeout(withRestore(declared, restore), probeTimeoutSeconds);
   };
-  const isWhole = part.declares === undefined;
   const cache = new ObservationCache();
   /** The declarations whose etcd had no quorum when it was last observed. */
   const withoutQuorum = new Set<string>();
@@ -90,6 +94,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
   return resourceType<Observed>({
     ...part,
     hasNodes: true,
+    hasLongInputs: true,
 
     async observe(inputs, context, isToBeShown) {
       const controlPlane = declarationOf(inputs, context);
@@ -111,8 +116,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         const checkApi = isWhole ? (seen: readonly NodeObservation[]) => withApiChecks(seen, nodes) : undefined;
         const input = planner.inputFor(observed);
         const fullPlan = await planWithApiChecks(observed, (seen) => planner.plan(seen), checkApi);
-        if (fullPlan.etcd !== undefined && fullPlan.etcd.assessment.quorum === undefined)
-          withoutQuorum.add(declarationKey(controlPlane));
+        if (isWithoutQuorum(fullPlan)) withoutQuorum.add(declarationKey(controlPlane));
         const floor = { ...recorded, ...planner.adoptCas(fullPlan) };
         const plan = isToBeShown ? fullPlan : withoutChangeRefusals(fullPlan);
         const { notes, ...backup } = await observeBackups(observations, clock.nowMs());
@@ -142,8 +146,11 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
       const notes = plan.notes.filter(
         ({ kind, where, path }) => kind !== "manifest-undeclared" || !isDeclared(where, path),
       );
-      await context.log("info", ...notes.map(findingSentence));
+      await logNotes(notes, context);
     },
+
+    driftedParts: ({ plan }, { isSecret }) =>
+      isWhole ? driftedParts(planSecrets(part.podPath, isSecret).mask(plan)) : [],
 
     async logPlan({ controlPlane, input, plan: unguarded, causes, record }, context) {
       const rehearsal = new Rehearsal(record?.order.rehearse);
@@ -167,7 +174,9 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
     },
 
     liveInputs(inputs, { controlPlane, podNames, observations, plan }) {
-      const live = liveInputs(part.toControlPlane(inputs), controlPlane, podNames, observations);
+      const ignored = new IgnoredParts(controlPlane);
+      const managed = observations.filter(({ node }) => !ignored.hasNode(node));
+      const live = liveInputs(part.toControlPlane(inputs), controlPlane, podNames, managed);
       const etcd = plan.etcd !== undefined && isJsonObject(live.etcd) ? { etcd: liveEtcd(live.etcd, plan) } : {};
       const certificates = isJsonObject(live.certificates)
         ? { certificates: liveCertificates(live.certificates, plan.drifts) }
@@ -220,9 +229,9 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
           },
         });
         const { plan, observations } = result;
-        await context.log(
-          "info",
-          ...plan.notes.map(findingSentence).filter((note) => firstNotes?.includes(note) !== true),
+        await logNotes(
+          plan.notes.filter((note) => firstNotes?.includes(findingSentence(note)) !== true),
+          context,
         );
         if (plan.etcd !== undefined && result.applied.some(isEtcdStep))
           await context.log("info", renderEndpoints(plan.etcd.assessment, observations));
@@ -253,6 +262,11 @@ function planEntry(
     plan: plannedSteps(plan, digestKey),
   });
   return { ...entry, ...outdatedField(plan.outdated) };
+}
+
+/** Logs the notes as one message. A note that applies to several nodes is listed once. */
+async function logNotes(notes: readonly Finding[], context: ResourceContext): Promise<void> {
+  if (notes.length > 0) await context.log("info", renderFindings(notes).join("\n"));
 }
 
 /** The logging interval during a wait: often enough to show progress without flooding the log. */

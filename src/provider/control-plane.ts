@@ -2,6 +2,7 @@
 // are repaired depends on what is broken, and the previewed plan must be the plan that runs.
 
 import { controlPlaneSchema } from "../control-plane/declaration";
+import { declaredOnly } from "../control-plane/plan/declared-inputs";
 import { alignInputs } from "../control-plane/plan/live-inputs";
 import { diffPods } from "../nodes/plan/pod-diff";
 import { controlPlanePart } from "./control-plane-part";
@@ -18,6 +19,7 @@ export function controlPlaneResource(openNodes: OpenNodes): ResourceType {
         const { observed, desired } = alignInputs(recorded, news);
         return diffPods(observed, desired);
       },
+      declaredInputs: declaredOnly,
       toControlPlane: (inputs) => inputs,
       fromControlPlane: (_inputs, controlPlane) => controlPlane,
       podPath: controlPlanePodPath,

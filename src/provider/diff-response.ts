@@ -18,7 +18,7 @@ export function diffResponse(changes: readonly PropertyChange[]): wire.DiffRespo
   for (const path of new Set([...deleted, ...added])) {
     let kind = ADD;
     if (deleted.has(path)) kind = added.has(path) ? UPDATE : DELETE;
-    response.getDetaileddiffMap().set(path, new wire.PropertyDiff().setKind(kind));
+    response.getDetaileddiffMap().set(path, new wire.PropertyDiff().setKind(kind).setInputdiff(true));
   }
   return response;
 }

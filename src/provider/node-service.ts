@@ -1,7 +1,9 @@
 // The resource quorate:index:NodeService: one systemd unit or monit process on one node, outside a declared control plane.
 
 import { z } from "zod";
-import { objectAt } from "../core/json";
+import { controlPlaneSchema } from "../control-plane/declaration";
+import { objectAt, stringsAt } from "../core/json";
+import { isCoveredBy } from "../core/property-path";
 import { accessSchema, isKubelet, objectName, serviceName, serviceSchema } from "../nodes/declaration";
 import { isEtcdService } from "../nodes/plan/steps";
 import { controlPlanePart } from "./control-plane-part";
@@ -16,6 +18,7 @@ export const nodeServiceSchema = z
       "The name of the unit or process. The kubelet and etcd are not allowed here; declare them in a ControlPlane.",
     ),
     ...serviceSchema.shape,
+    ignoreChanges: controlPlaneSchema.shape.ignoreChanges,
   })
   .superRefine((inputs, context) => {
     if (!isKubelet(inputs.service) && !isEtcdService(inputs.service)) return;
@@ -31,8 +34,11 @@ export function nodeServiceResource(openNodes: OpenNodes): ResourceType {
     {
       name: "NodeService",
       schema: nodeServiceSchema,
-      toControlPlane({ node, access, service, ...rest }) {
-        return { nodes: { [String(node)]: { access: access ?? null, services: { [String(service)]: rest } } } };
+      declaredInputs: (inputs) => ({ ...inputs, state: "running" }),
+      toControlPlane({ node, access, service, ignoreChanges, ...rest }) {
+        const nodes = { [String(node)]: { access: access ?? null, services: { [String(service)]: rest } } };
+        const isIgnored = isCoveredBy(stringsAt(ignoreChanges) ?? [], ["state"]);
+        return isIgnored ? { nodes, ignoreChanges: ["nodes.*.services"] } : { nodes };
       },
       fromControlPlane: (inputs, controlPlane) => ({
         ...inputs,

@@ -30,7 +30,7 @@ export function hasSecretAt({ secretPaths }: Pick<PlainProperties, "secretPaths"
 }
 
 /** Checks whether `path` equals `other` or is nested under it. */
-export function isUnder(path: string, other: string): boolean {
+function isUnder(path: string, other: string): boolean {
   return path === other || path.startsWith(`${other}.`) || path.startsWith(`${other}[`);
 }
 

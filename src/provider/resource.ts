@@ -11,6 +11,7 @@ import { diffProperties, type PropertyChange } from "../core/property-diff";
 import type { EtcdRestore } from "../etcd/declaration";
 import { type CheckedInputs, checkInputs } from "./check-inputs";
 import type { RunRecorder } from "./run-recorder";
+import type { DriftedPart } from "./views";
 
 export type LogSeverity = "debug" | "info" | "warning" | "error";
 
@@ -25,6 +26,10 @@ export interface ResourceContext {
   isSecret(path: string): boolean;
   /** True once the operator has asked to stop. */
   isCancelled(): boolean;
+  /** The paths of the resource option `ignoreChanges`. Set only in an update. */
+  readonly ignoreChanges?: readonly string[] | undefined;
+  /** Shows each drifted part in its own row. Set only in a preview that the Pulumi CLI prints. */
+  readonly showParts?: ((parts: readonly DriftedPart[]) => Promise<void>) | undefined;
   /** The value of `--probe-timeout`, which overrides the probe timeout in the declaration. */
   readonly probeTimeoutSeconds?: number | undefined;
   /** The restore that `quorate restore` requests for this resource. */
@@ -65,9 +70,18 @@ export interface ResourceKind<Observed> {
   logNotes(observed: Observed, context: ResourceContext): Promise<void>;
   /** Logs what an update would do, and its blockers as errors. Unless the resource is new, `logNotes` has already run during the read. */
   logPlan(observed: Observed, context: ResourceContext): Promise<void>;
+  /** Returns the parts that get their own row in `pulumi preview`. Default: none. */
+  readonly driftedParts?: (observed: Observed, context: ResourceContext) => readonly DriftedPart[];
   /** Returns the inputs with their live values, so that drift shows as a difference. */
   liveInputs(inputs: JsonObject, observed: Observed): JsonObject;
-  /** Returns the outputs of a read. `inputs` is the result of `liveInputs`. */
+  /** Returns the inputs without the values that only `liveInputs` may write. Default: a read writes no such values. */
+  readonly declaredInputs?: (inputs: JsonObject) => JsonObject;
+  /**
+   * True if the outputs of a refresh repeat the recorded inputs instead of the live ones. `pulumi preview --diff` prints an output whole
+   * if a refresh changes any part of it.
+   */
+  readonly hasLongInputs?: true;
+  /** Returns the outputs of a read. `inputs` is the result of `liveInputs`, unless `hasLongInputs` is set. */
   outputs(inputs: JsonObject, observed: Observed): JsonObject;
   /** Returns the expected outputs of an update. Default: the outputs of a read. */
   readonly expectedOutputs?: (inputs: JsonObject, observed: Observed) => JsonObject;
@@ -80,7 +94,8 @@ export interface ResourceKind<Observed> {
   converge(inputs: JsonObject, context: ResourceContext): Promise<ResourceState>;
 }
 
-export interface ResourceType extends Pick<ResourceKind<never>, "name" | "hasNodes" | "converge"> {
+export interface ResourceType extends Pick<ResourceKind<never>, "name" | "hasNodes" | "converge" | "schema"> {
+  declaredInputs(inputs: JsonObject): JsonObject;
   check(inputs: JsonObject): CheckedInputs;
   diff(recorded: JsonObject, news: JsonObject): readonly PropertyChange[];
   /** Logs the plan of a create or an update, and returns the expected outputs. */
@@ -94,6 +109,8 @@ export function resourceType<Observed>(kind: ResourceKind<Observed>): ResourceTy
     ...(kind.hasNodes === true ? { hasNodes: true } : {}),
     diff: kind.diff ?? ((recorded, news) => diffProperties(recorded, news)),
     converge: kind.converge,
+    schema: kind.schema,
+    declaredInputs: kind.declaredInputs ?? ((inputs) => inputs),
     check(inputs) {
       const checked = checkInputs(kind.schema, inputs);
       const problems = checked.kind === "valid" ? (kind.refusals?.(checked.inputs) ?? []) : [];
@@ -102,6 +119,7 @@ export function resourceType<Observed>(kind: ResourceKind<Observed>): ResourceTy
     async preview(inputs, context) {
       try {
         const observed = await kind.observe(inputs, context, true);
+        await context.showParts?.(kind.driftedParts?.(observed, context) ?? []);
         await kind.logPlan(observed, context);
         return (kind.expectedOutputs ?? kind.outputs)(inputs, observed);
       } catch (error) {
@@ -116,7 +134,8 @@ export function resourceType<Observed>(kind: ResourceKind<Observed>): ResourceTy
         const observed = await kind.observe(inputs, context, false);
         await kind.logNotes(observed, context);
         const live = kind.liveInputs(inputs, observed);
-        return { inputs: live, outputs: kind.outputs(live, observed), reasons: kind.reasons?.(observed) ?? [] };
+        const outputs = kind.outputs(kind.hasLongInputs === true && !isNew(context) ? inputs : live, observed);
+        return { inputs: live, outputs, reasons: kind.reasons?.(observed) ?? [] };
       } catch (error) {
         return { inputs, outputs: context.recorded, reasons: failureReasons(error) };
       }

@@ -9,30 +9,26 @@ import * as wire from "@pulumi/pulumi/proto/provider_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
 import { systemClock } from "../adapters/system-clock";
-import { maskInVerboseLog } from "../adapters/verbose-log";
 import { blockedError, inputError, unsupportedError } from "../core/errors";
 import type { JsonObject } from "../core/json";
 import { printable } from "../core/printable";
 import { nextRunMethod } from "../wire/next-run";
 import { listenAtSocket, listenOnLoopback, socketScheme } from "../wire/private-listener";
 import { objectOf, structOf } from "../wire/struct";
-import { rejectUnresolvedText } from "./check-inputs";
+import { type CheckedInputs, rejectUnresolvedText } from "./check-inputs";
 import { diffResponse } from "./diff-response";
 import type { EngineLog } from "./engine-log";
 import { refuse, unary } from "./grpc-handlers";
+import { hasOnlyRefreshedValues, requireIgnored, withoutIgnored } from "./ignore-changes";
 import { initFailedError } from "./init-failed";
 import { markConfigSecrets, markKnownSecrets } from "./known-secrets";
-import {
-  hasSecretAt,
-  isUnder,
-  maskSecrets,
-  type PlainProperties,
-  unwrapProperties,
-  wrapSecrets,
-} from "./property-value";
+import { maskSecrets, type PlainProperties, unwrapProperties, wrapSecrets } from "./property-value";
 import type { ResourceContext, ResourceState, ResourceType } from "./resource";
-import { openRecorder, type RequestedRun, runOf } from "./run-recorder";
+import { maskOf, nameOf, type ResourceCall, ResourceContexts, tokenOf } from "./resource-contexts";
+import { type RequestedRun, runOf } from "./run-recorder";
+import { withDefaults } from "./schema-defaults";
 import { maskSecretProperties } from "./verbose-secrets";
+import { publishViews } from "./views";
 
 export interface ProviderOptions {
   readonly version: string;
@@ -42,11 +38,15 @@ export interface ProviderOptions {
   readonly engineLog: EngineLog;
   /** Where to record the run. Undefined if no command requested a record. */
   readonly run?: RequestedRun | undefined;
+  /** Wraps each create or update for which no command requested a record, so that it reaches the stack's history. */
+  readonly recordUpdate?: (
+    urn: string,
+    update: (run: RequestedRun | undefined) => Promise<ResourceState>,
+    isCancelled: () => boolean,
+  ) => Promise<ResourceState>;
   /** Closes the connections that were kept open between calls. */
   readonly close?: () => Promise<void>;
 }
-
-type Phase = Parameters<typeof openRecorder>[1]["phase"];
 
 /**
  * Starts the server and returns its address. If the engine listens on a Unix socket, the server uses a socket in the same directory.
@@ -64,8 +64,11 @@ export async function serveProvider(options: ProviderOptions, engineAddress = ""
 
 class Provider {
   private isCancelled = false;
+  private readonly contexts: ResourceContexts;
 
-  constructor(private options: ProviderOptions) {}
+  constructor(private options: ProviderOptions) {
+    this.contexts = new ResourceContexts(options.engineLog, () => this.isCancelled);
+  }
 
   /** Switches to the next run of the same command, which has its own options, records and engine server. */
   startRun(env: NodeJS.ProcessEnv, engineAddress: string): true {
@@ -123,10 +126,7 @@ class Provider {
     const news = plainOf(request.getNews());
     const response = new wire.CheckResponse();
     const unresolved = rejectUnresolvedText(news.value);
-    // Unknown values cannot be checked. The update checks again, when every value is known.
-    if (unresolved === undefined && news.unknownPaths.length > 0)
-      return response.setInputs(structOf(propertiesOf(request.getNews())));
-    const checked = unresolved ?? type.check(news.value);
+    const checked = unresolved ?? checkKnown(type, news, () => plainOf(request.getOlds()).value);
     const isValid = checked.kind === "valid";
     response.setInputs(structOf(wrapSecrets(isValid ? checked.inputs : news.value, news)));
     if (isValid) return response;
@@ -137,19 +137,20 @@ class Provider {
   private async diff(request: wire.DiffRequest): Promise<wire.DiffResponse> {
     const type = this.typeOf(request.getUrn());
     const recorded = plainOf(request.getOldInputs() ?? request.getOlds()).value;
-    const changes = type.diff(recorded, plainOf(request.getNews()).value);
-    const ignored = request.getIgnorechangesList();
-    return diffResponse(changes.filter((change) => !ignored.some((path) => isUnder(change.path, path))));
+    const news = plainOf(request.getNews()).value;
+    return diffResponse(withoutIgnored(type.diff(recorded, news), recorded, news, request.getIgnorechangesList()));
   }
 
   private async create(request: wire.CreateRequest): Promise<wire.CreateResponse> {
     const response = new wire.CreateResponse();
     if (!request.getPreview()) response.setId(nameOf(request.getUrn()));
-    return this.converge(request, response, request.getProperties());
+    return this.converge(request, response, request.getProperties(), { id: "" });
   }
 
   private async update(request: wire.UpdateRequest): Promise<wire.UpdateResponse> {
-    return this.converge(request, new wire.UpdateResponse(), request.getNews(), request.getOlds());
+    const recorded = plainOf(request.getOlds());
+    const old = { id: request.getId(), recorded, ignoreChanges: request.getIgnorechangesList() };
+    return this.converge(request, new wire.UpdateResponse(), request.getNews(), old);
   }
 
   // The Pulumi CLI and the embedded engine both print "deleting", so explain that nothing is really deleted.
@@ -165,7 +166,8 @@ class Provider {
     const outputs = plainOf(request.getProperties());
     // True for a program's `get` or an import: there are no recorded outputs, and the inputs were never checked.
     const isForeign = Object.keys(outputs.value).every((name) => name in inputs.value);
-    const context = this.contextOf(request.getUrn(), "read", inputs, isForeign ? undefined : outputs);
+    const call = { urn: request.getUrn(), id: request.getId(), inputs, run: this.options.run };
+    const context = this.contexts.open({ ...call, phase: "read", recorded: isForeign ? undefined : outputs });
     const state = withSecrets(await type.read(isForeign ? declarationOf(type, inputs.value) : inputs.value, context), {
       ...inputs,
       secretPaths: [...inputs.secretPaths, ...outputs.secretPaths],
@@ -183,27 +185,44 @@ class Provider {
     request: wire.CreateRequest | wire.UpdateRequest,
     response: Response,
     properties: Struct | undefined,
-    recorded?: Struct,
+    old: Pick<ResourceCall, "id" | "recorded" | "ignoreChanges">,
   ): Promise<Response> {
     const urn = request.getUrn();
     const type = this.typeOf(urn);
-    const plain = plainOf(properties);
+    const inputs = plainOf(properties);
+    const { run } = this.options;
     this.refuseLimit(type, nameOf(urn));
-    const context = this.contextOf(urn, request.getPreview() ? "preview" : "converge", plain, plainOf(recorded));
+    if (inputs.unknownPaths.length === 0 && old.ignoreChanges !== undefined)
+      requireIgnored(type, inputs.value, old.ignoreChanges);
+    const call = { ...old, urn, inputs, run };
     if (!request.getPreview()) {
-      const state = withSecrets(await type.converge(plain.value, context), plain);
-      if (state.reasons.length > 0) throw initFailedError(nameOf(urn), state);
+      const state = await this.repair(type, { ...call, phase: "converge" });
+      if (state.reasons.length > 0) throw initFailedError(old.id || nameOf(urn), state);
       response.setProperties(structOf(state.outputs));
       response.setRefreshBeforeUpdate(true);
-    } else if (plain.unknownPaths.length > 0) {
-      const paths = plain.unknownPaths.join(", ");
+    } else if (inputs.unknownPaths.length > 0) {
+      const context = this.contexts.open({ ...call, phase: "deferred" });
+      const paths = inputs.unknownPaths.join(", ");
       await context.log("info", `cannot plan yet: ${paths} will be known after other resources are updated`);
-      if (type.hasNodes === true) this.contextOf(urn, "deferred", plain).openRecord(systemClock());
+      if (type.hasNodes === true) context.openRecord(systemClock());
       response.setProperties(properties);
     } else {
-      response.setProperties(structOf(wrapSecrets(await type.preview(plain.value, context), plain)));
+      const preview = { ...call, phase: "preview" } as const;
+      // A quorate command prints its own line for each node.
+      const showParts: ResourceContext["showParts"] =
+        run === undefined ? (parts) => publishViews(request, nameOf(urn), parts, maskOf(preview)) : undefined;
+      const outputs = await type.preview(inputs.value, { ...this.contexts.open(preview), showParts });
+      response.setProperties(structOf(wrapSecrets(outputs, inputs)));
     }
     return response;
+  }
+
+  private repair(type: ResourceType, call: ResourceCall): Promise<ResourceState> {
+    const { recordUpdate } = this.options;
+    const update = async (run: RequestedRun | undefined): Promise<ResourceState> =>
+      withSecrets(await type.converge(call.inputs.value, this.contexts.open({ ...call, run })), call.inputs);
+    if (call.run !== undefined || recordUpdate === undefined) return update(call.run);
+    return recordUpdate(call.urn, update, () => this.isCancelled);
   }
 
   // With `--node`, refuse a resource that cannot be limited to some nodes: it would change more than the operator requested.
@@ -215,36 +234,21 @@ class Provider {
     });
   }
 
-  private contextOf(urn: string, phase: Phase, plain: PlainProperties, recorded?: PlainProperties): ResourceContext {
-    const { engineLog, run } = this.options;
-    // Also mask the secrets from the previous `up`, because they may still be on the node.
-    const known = recorded === undefined ? [plain] : [plain, recorded];
-    maskInVerboseLog(known.flatMap(({ secretTexts }) => secretTexts));
-    const mask = (message: string) => known.reduce(maskSecrets, message);
-    return {
-      recorded: recorded?.value ?? {},
-      log: async (severity, ...messages) => {
-        for (const message of messages) await engineLog.log(urn, severity, mask(message));
-      },
-      status: (message) => engineLog.log(urn, "info", mask(message), true),
-      isSecret: (path) => known.some((properties) => hasSecretAt(properties, path)),
-      isCancelled: () => this.isCancelled,
-      probeTimeoutSeconds: run?.order.probeTimeoutSeconds,
-      restore: run?.order.restore?.controlPlane === nameOf(urn) ? run.order.restore.restore : undefined,
-      openRecord: (clock) => {
-        if (run === undefined) return undefined;
-        const resource = { urn, type: this.typeOf(urn).name, name: nameOf(urn), phase };
-        return openRecorder(run, resource, clock, mask);
-      },
-    };
-  }
-
   private typeOf(urn: string): ResourceType {
-    const token = urn.split("::").at(-2)?.split("$").at(-1) ?? "";
+    const token = tokenOf(urn);
     const type = this.options.types.find((candidate) => token === `quorate:index:${candidate.name}`);
     if (type === undefined) throw unsupportedError(`quorate has no resource of type ${token}`);
     return type;
   }
+}
+
+/** Unknown values cannot be checked. The update checks again, when every value is known. */
+function checkKnown(type: ResourceType, news: PlainProperties, refreshed: () => JsonObject): CheckedInputs {
+  if (news.unknownPaths.length === 0) {
+    const checked = type.check(news.value);
+    if (checked.kind === "valid" || !hasOnlyRefreshedValues(type, news.value, refreshed())) return checked;
+  }
+  return { kind: "valid", inputs: withDefaults(type.schema, news.value) as JsonObject };
 }
 
 /**
@@ -277,8 +281,4 @@ function withSecrets(state: ResourceState, known: PlainProperties): ResourceStat
     // may include secrets from its command line.
     reasons: state.reasons.map((reason) => printable(maskSecrets(reason, known))),
   };
-}
-
-function nameOf(urn: string): string {
-  return urn.split("::").slice(3).join("::");
 }

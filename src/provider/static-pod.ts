@@ -3,8 +3,9 @@
 import { z } from "zod";
 import { controlPlaneSchema } from "../control-plane/declaration";
 import { alignInputs } from "../control-plane/plan/live-inputs";
-import { isJsonObject, type JsonObject, type JsonValue, objectAt } from "../core/json";
+import { isJsonObject, type JsonObject, type JsonValue, objectAt, stringsAt } from "../core/json";
 import { knownFields } from "../core/known-fields";
+import { isCoveredBy } from "../core/property-path";
 import { accessSchema, nodeSchema, objectName, podSchema } from "../nodes/declaration";
 import { isEtcdPod } from "../nodes/etcd-pod";
 import { diffPods } from "../nodes/plan/pod-diff";
@@ -21,6 +22,7 @@ export const staticPodSchema = z
       "The Pod. Its name is used as the manifest's file name. A Pod that runs etcd is not allowed.",
     ),
     allowRollback: controlPlaneSchema.shape.allowRollback,
+    ignoreChanges: controlPlaneSchema.shape.ignoreChanges,
     manifestOwner: nodeSchema.shape.manifestOwner,
     manifestDirectory: controlPlaneSchema.shape.manifestDirectory,
     archiveDirectory: controlPlaneSchema.shape.archiveDirectory,
@@ -65,7 +67,15 @@ export function staticPodResource(openNodes: OpenNodes): ResourceType {
 export function podControlPlane({ node, access, pod, manifestOwner, ...rest }: JsonObject): JsonObject {
   const staticPods = isJsonObject(pod) ? { [podName(pod)]: pod } : {};
   const declared = { access: access ?? null, staticPods, ...knownFields({ manifestOwner }) };
-  return { ...rest, nodes: { [String(node)]: declared } };
+  const ignoreChanges = stringsAt(rest, "ignoreChanges")?.flatMap(controlPlanePaths);
+  return { ...rest, ...knownFields({ ignoreChanges }), nodes: { [String(node)]: declared } };
+}
+
+/** Translates an ignored path of the inputs for `podControlPlane`. */
+function controlPlanePaths(path: string): readonly string[] {
+  if (isCoveredBy([path], ["pod", "*"])) return ["nodes"];
+  if (path === "manifestOwner") return ["nodes.*.manifestOwner"];
+  return /^pod[.[]/.test(path) ? [`nodes.*.staticPods.*${path.slice("pod".length)}`] : [];
 }
 
 function nodeOf(inputs: JsonObject, controlPlane: JsonObject): JsonObject {

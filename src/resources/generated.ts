@@ -14,6 +14,7 @@ export class ControlPlane extends resourceClass<ControlPlaneArgs, ControlPlaneOu
   "probeTimeoutSeconds",
   "repairSeveral",
   "allowRollback",
+  "ignoreChanges",
   "rehearse",
   "certificates",
   "backups",
@@ -47,6 +48,8 @@ export interface ControlPlaneArgs {
   readonly repairSeveral?: pulumi.Input<boolean>;
   /** Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none. */
   readonly allowRollback?: pulumi.Input<readonly pulumi.Input<RollbackArgs>[]>;
+  /** A copy of the resource option `ignoreChanges`, which Pulumi does not pass to a refresh or to the first `up`. The TypeScript class sets it. In other languages, give it the same paths as the option. Default: none. */
+  readonly ignoreChanges?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** Rehearse the plan in the simulator before running it. The rehearsal copies the observed nodes, interrupts the plan after each effect and injects one more fault. If a scenario fails, nothing is changed. If the simulator cannot reproduce the nodes, etcd is not changed. Default: false. */
   readonly rehearse?: pulumi.Input<boolean>;
   /** Keep the certificates and kubeconfigs of these nodes valid. Certificates that expire soon, have expired or were signed by another CA are renewed with the cluster's CA. Default: certificates are not managed. */
@@ -75,6 +78,8 @@ export interface ControlPlaneOutputs {
   readonly repairSeveral: pulumi.Output<boolean>;
   /** Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none. */
   readonly allowRollback: pulumi.Output<readonly pulumi.Unwrap<RollbackArgs>[] | undefined>;
+  /** A copy of the resource option `ignoreChanges`, which Pulumi does not pass to a refresh or to the first `up`. The TypeScript class sets it. In other languages, give it the same paths as the option. Default: none. */
+  readonly ignoreChanges: pulumi.Output<readonly string[] | undefined>;
   /** Rehearse the plan in the simulator before running it. The rehearsal copies the observed nodes, interrupts the plan after each effect and injects one more fault. If a scenario fails, nothing is changed. If the simulator cannot reproduce the nodes, etcd is not changed. Default: false. */
   readonly rehearse: pulumi.Output<boolean>;
   /** Keep the certificates and kubeconfigs of these nodes valid. Certificates that expire soon, have expired or were signed by another CA are renewed with the cluster's CA. Default: certificates are not managed. */
@@ -113,6 +118,7 @@ export class StaticPod extends resourceClass<StaticPodArgs, StaticPodOutputs>("S
   "access",
   "pod",
   "allowRollback",
+  "ignoreChanges",
   "manifestOwner",
   "manifestDirectory",
   "archiveDirectory",
@@ -131,6 +137,8 @@ export interface StaticPodArgs {
   readonly pod: pulumi.Input<Pod>;
   /** Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none. */
   readonly allowRollback?: pulumi.Input<readonly pulumi.Input<RollbackArgs>[]>;
+  /** A copy of the resource option `ignoreChanges`, which Pulumi does not pass to a refresh or to the first `up`. The TypeScript class sets it. In other languages, give it the same paths as the option. Default: none. */
+  readonly ignoreChanges?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** user:group of the manifests. Default: "root:root". */
   readonly manifestOwner?: pulumi.Input<string>;
   /** Where the kubelet looks for static pods. Default: "/etc/kubernetes/manifests". */
@@ -151,6 +159,8 @@ export interface StaticPodOutputs {
   readonly pod: pulumi.Output<pulumi.Unwrap<Pod>>;
   /** Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none. */
   readonly allowRollback: pulumi.Output<readonly pulumi.Unwrap<RollbackArgs>[] | undefined>;
+  /** A copy of the resource option `ignoreChanges`, which Pulumi does not pass to a refresh or to the first `up`. The TypeScript class sets it. In other languages, give it the same paths as the option. Default: none. */
+  readonly ignoreChanges: pulumi.Output<readonly string[] | undefined>;
   /** user:group of the manifests. Default: "root:root". */
   readonly manifestOwner: pulumi.Output<string>;
   /** Where the kubelet looks for static pods. Default: "/etc/kubernetes/manifests". */
@@ -171,6 +181,7 @@ export class NodeService extends resourceClass<NodeServiceArgs, NodeServiceOutpu
   "access",
   "service",
   "manager",
+  "ignoreChanges",
   "status",
 ]) {}
 
@@ -184,6 +195,8 @@ export interface NodeServiceArgs {
   readonly service: pulumi.Input<string>;
   /** The service manager that starts and monitors the service. Default: "systemd". */
   readonly manager?: pulumi.Input<"systemd" | "monit">;
+  /** A copy of the resource option `ignoreChanges`, which Pulumi does not pass to a refresh or to the first `up`. The TypeScript class sets it. In other languages, give it the same paths as the option. Default: none. */
+  readonly ignoreChanges?: pulumi.Input<readonly pulumi.Input<string>[]>;
 }
 
 /** The outputs of a NodeService: its inputs and its observed state. */
@@ -196,6 +209,8 @@ export interface NodeServiceOutputs {
   readonly service: pulumi.Output<string>;
   /** The service manager that starts and monitors the service. Default: "systemd". */
   readonly manager: pulumi.Output<"systemd" | "monit">;
+  /** A copy of the resource option `ignoreChanges`, which Pulumi does not pass to a refresh or to the first `up`. The TypeScript class sets it. In other languages, give it the same paths as the option. Default: none. */
+  readonly ignoreChanges: pulumi.Output<readonly string[] | undefined>;
   /** The current state of each node, by name. */
   readonly status: pulumi.Output<Readonly<Record<string, NodeStatus>>>;
 }

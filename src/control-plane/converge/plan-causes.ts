@@ -6,6 +6,7 @@ import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import type { NodeAccess } from "../node-access";
 import { causesOutsidePlan, needsDiagnosis } from "../plan/diagnose";
+import { IgnoredParts } from "../plan/ignored-parts";
 import { withHashes } from "./freshness";
 import { observeAll, observeSkippingHashes } from "./round";
 
@@ -21,5 +22,9 @@ export async function diagnosePlan(
   const { corrupt = [], isUndecided = false } = plan.etcd?.assessment.hashes ?? {};
   const observe = corrupt.length > 0 || isUndecided ? observeAll : observeSkippingHashes;
   const observations = await observe(controlPlane, nodes, { withClues: true, sections: withHashes }, justSeen);
-  return causesOutsidePlan(controlPlane, observations, plan);
+  const ignored = new IgnoredParts(controlPlane);
+  const causes = causesOutsidePlan(controlPlane, observations, plan);
+  return causes.map((cause) =>
+    ignored.hasComponent(cause.where, cause.about) ? { ...cause, severity: "note" } : cause,
+  );
 }

@@ -8,7 +8,7 @@ import { leaderElectedPods } from "../../nodes/api-checks";
 import type { NodeObservation } from "../../nodes/observation";
 import { restartedWithinSeconds } from "../../nodes/plan/pod-health";
 import { podWait } from "../../nodes/steps/wait-for-pod";
-import { isRetried, type Plan } from "../control-plane-plan";
+import { isRetried, isWithoutQuorum, type Plan } from "../control-plane-plan";
 import { probeTimeoutOf } from "../declaration";
 import { type ChangeStep, isAboutServer, isWait, isWaitForServer, type Step, subjectOf, type WaitStep } from "../step";
 import { ApiWait } from "./api-checks";
@@ -285,8 +285,4 @@ export class Run {
 
 function stepFailure({ node }: Step, message: string): Finding {
   return fault("step-failed", node, `node ${node}: ${message}`, { evidence: message });
-}
-
-function isWithoutQuorum(plan: Plan): boolean {
-  return plan.etcd !== undefined && plan.etcd.assessment.quorum === undefined;
 }

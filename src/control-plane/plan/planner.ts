@@ -20,6 +20,7 @@ import { type EtcdPlanner, etcdInputOf } from "./etcd";
 import type { History, RecordedState, StoredSnapshots } from "./history";
 import { applyScopeRules } from "./holds/apply";
 import type { DeclaredPart } from "./holds/facts";
+import { reportIgnored } from "./leave-alone";
 import { withNextActions } from "./next-actions";
 import { narrowReports } from "./partial-plans";
 import { recordCas } from "./replaced-cas";
@@ -90,7 +91,7 @@ export class Planner {
     const full = reportDeniedShells(timed, observations);
     const own = narrowReports(full, declares, observations);
     const allowed = applyScopeRules(own, { controlPlane, observations, declares, onlyNodes, agreed: this.agreed });
-    return withNextActions(allowed, controlPlane);
+    return withNextActions(reportIgnored(allowed, controlPlane), controlPlane);
   }
 
   /** Returns what to record in the stack's state after the run's last plan. */

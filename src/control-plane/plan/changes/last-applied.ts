@@ -8,6 +8,7 @@ import { imageSetting, type LastApplied } from "../../../nodes/live-change";
 import type { NodeObservation } from "../../../nodes/observation";
 import { containersIn } from "../../../nodes/pod";
 import type { ControlPlaneDeclaration } from "../../declaration";
+import { IgnoredParts } from "../ignored-parts";
 import { flagRulesFor, flagValues } from "./flag-rules";
 import { listPodContainers, mainContainer, type PodContainer } from "./live-pod";
 
@@ -17,7 +18,11 @@ export function recordApplied(
   controlPlane: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
 ): LastApplied | undefined {
-  const applied = listPodContainers({ controlPlane, observations }).filter(({ drift }) => drift === undefined);
+  const ignored = new IgnoredParts(controlPlane);
+  // An ignored pod is in sync only because its declaration holds the live values. `up` did not apply them.
+  const applied = listPodContainers({ controlPlane, observations }).filter(
+    ({ drift, node, pod }) => drift === undefined && !ignored.overlapsPod(node.node, pod),
+  );
   const record: LastApplied = {};
   for (const [node, { staticPods }] of Object.entries(controlPlane.nodes)) {
     for (const [pod, declared] of Object.entries(staticPods)) {

@@ -7,6 +7,7 @@ import type { Step } from "../../step";
 import { holdUnapproved } from "../agreed-plan";
 import { holdUnpausedStarts } from "../boot-order";
 import { holdLaterStages } from "../changes/rollout";
+import { holdIgnored } from "../leave-alone";
 import { holdOtherNodes } from "../limit";
 import { holdUndeclared } from "../partial-plans";
 import { holdForReplacedCa } from "../replaced-cas";
@@ -55,6 +56,7 @@ export const applyChangeRules = planStage([holdRefusedPods, holdLaterStages]);
 export const applyScopeRules = planStage<ScopeFacts>([
   holdForReplacedCa,
   holdUndeclared,
+  holdIgnored,
   holdUnproven,
   holdOtherNodes,
   holdUnapproved,

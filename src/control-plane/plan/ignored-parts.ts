@@ -1,0 +1,114 @@
+// Decides which nodes, pods, services and etcd members the declaration's `ignoreChanges` covers. A path to one field of a Pod covers
+// none: the engine puts the live value of that field into the declaration instead.
+
+import { isCoveredBy, type PathPart, parsePath } from "../../core/property-path";
+import { etcdStepKind, isEtcdStep } from "../../etcd/steps";
+import { componentOfService } from "../../nodes/declaration";
+import type { Blocker, Drift } from "../control-plane-plan";
+import type { ControlPlaneDeclaration } from "../declaration";
+import { isWait, type Step } from "../step";
+
+export class IgnoredParts {
+  private readonly paths: readonly string[];
+
+  constructor(private readonly controlPlane: ControlPlaneDeclaration) {
+    this.paths = controlPlane.ignoreChanges ?? [];
+  }
+
+  get isEmpty(): boolean {
+    return this.paths.length === 0;
+  }
+
+  /** A node counts as a whole if a path covers any of its fields, as `nodes["cp-2"]` and `nodes["cp-2"].*` do. */
+  hasNode(node: string): boolean {
+    return this.has("nodes", node, "*");
+  }
+
+  /** `about` is the name of a pod, or the component of a service. */
+  hasComponent(node: string, about = ""): boolean {
+    const services = Object.keys(this.controlPlane.nodes[node]?.services ?? {});
+    const service = services.find((name) => componentOfService(name) === about);
+    return service === undefined ? this.hasPod(node, about) : this.hasService(node, service);
+  }
+
+  /** Checks whether the pod or any of its fields is ignored. Its declaration may then hold live values. */
+  overlapsPod(node: string, pod: string): boolean {
+    const own = ["nodes", node, "staticPods", pod];
+    return this.paths.some((path) => isCoveredBy([path], [...own, ...parsePath(path).slice(own.length)]));
+  }
+
+  /** A member is also left alone if the pod or the declared service that runs it is. */
+  hasMember(node: string): boolean {
+    if (this.hasNode(node) || this.has("etcd", "members", node, "state")) return true;
+    const runner = this.controlPlane.etcd?.runner;
+    if (runner === undefined) return false;
+    if (runner.kind === "static-pod") return this.hasPod(node, runner.pod);
+    const own = componentOfService(runner.kind === "systemd" ? runner.unit : runner.process);
+    const services = Object.keys(this.controlPlane.nodes[node]?.services ?? {});
+    return services.some((service) => componentOfService(service) === own && this.hasService(node, service));
+  }
+
+  hasDrift(drift: Drift): boolean {
+    const { node } = drift;
+    if (drift.kind === "etcd-stray-member" || drift.kind === "etcd-retired-member") return this.has("etcd", "*");
+    // An alarm stops writes on every member.
+    if (drift.kind === "etcd-alarm") return this.has("etcd", "*");
+    if (drift.kind.startsWith("etcd-")) return this.hasMember(node);
+    if (drift.kind === "manifest-owner" && this.has("nodes", node, "manifestOwner")) return true;
+    if ("pod" in drift) return this.hasPod(node, drift.pod) || (this.isEtcdPod(drift.pod) && this.hasMember(node));
+    if ("service" in drift) return this.hasService(node, drift.service);
+    if (drift.kind === "manifest-stray") return this.hasPod(node, "*");
+    if (drift.kind === "certificate") return this.hasCertificates(node);
+    if (drift.kind === "api-check-failed") return this.hasComponent(node, drift.about);
+    return this.hasComponent(node, drift.kind === "credentials-not-loaded" ? drift.component : "kubelet");
+  }
+
+  /** Checks whether the step changes, restarts or waits for an ignored part. */
+  hasStep(step: Step): boolean {
+    const { node } = step;
+    if (isEtcdStep(step)) return this.has("etcd", "*") || (changesMember(step) && this.hasMember(node));
+    if (this.hasNode(node)) return true;
+    if (step.kind === "setManifestOwner" && this.has("nodes", node, "manifestOwner")) return true;
+    if ("pod" in step) return this.hasPod(node, step.pod) || (this.isEtcdPod(step.pod) && this.hasMember(node));
+    if ("service" in step) return this.hasService(node, step.service);
+    if (step.kind === "archiveStrayManifest") return this.hasPod(node, step.duplicateOf ?? "*");
+    if (step.kind === "waitForNode") return this.hasComponent(node, "kubelet");
+    if (this.hasCertificates(node)) return true;
+    if (step.kind !== "renewCertificates") return false;
+    if (step.isOfEtcd && this.hasMember(node)) return true;
+    const { restarted } = step;
+    if (restarted === undefined) return false;
+    return this.hasService(node, restarted.service) || restarted.programs.some((pod) => this.hasPod(node, pod));
+  }
+
+  hasBlocker({ reason, where }: Blocker): boolean {
+    if (this.controlPlane.nodes[where] === undefined) return false;
+    return this.hasNode(where) || (reason.startsWith("etcd-") && this.hasMember(where));
+  }
+
+  private isEtcdPod(pod: string): boolean {
+    const runner = this.controlPlane.etcd?.runner;
+    return runner?.kind === "static-pod" && runner.pod === pod;
+  }
+
+  private hasPod(node: string, pod: string): boolean {
+    return this.has("nodes", node, "staticPods", pod, "*");
+  }
+
+  private hasService(node: string, service: string): boolean {
+    return this.has("nodes", node, "services", service, "state");
+  }
+
+  private hasCertificates(node: string): boolean {
+    return this.hasNode(node) || this.has("certificates", "*");
+  }
+
+  private has(...path: readonly PathPart[]): boolean {
+    return isCoveredBy(this.paths, path);
+  }
+}
+
+/** Checks whether the step changes the etcd member of the node that it runs on. */
+export function changesMember(step: Step): boolean {
+  return isEtcdStep(step) && !isWait(step) && etcdStepKind(step).sparesItsNode !== true;
+}

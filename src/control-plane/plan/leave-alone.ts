@@ -1,0 +1,129 @@
+// Leaves the parts alone that `ignoreChanges` covers. They are observed and planned like all others, so their votes count and every
+// safety rule sees them. Only then are their steps held back, and their faults reported as notes.
+
+import { type Finding, note } from "../../core/finding";
+import { isEtcdStep } from "../../etcd/steps";
+import { componentOfService } from "../../nodes/declaration";
+import { type Blocker, type Drift, isWithoutQuorum, type Plan } from "../control-plane-plan";
+import type { ControlPlaneDeclaration } from "../declaration";
+import { guideStep, isWait, type Step } from "../step";
+import { holdUnpausedStarts } from "./boot-order";
+import { driftFinding } from "./drift-finding";
+import type { ScopeFacts } from "./holds/facts";
+import { noHold, type PlanHold } from "./holds/hold";
+import { changesMember, IgnoredParts } from "./ignored-parts";
+
+/** Holds back the steps for ignored parts, and the steps that depend on them. Refuses if another repair cannot finish without them. */
+// guard: hold-ignored
+export function holdIgnored(plan: Plan, { controlPlane }: ScopeFacts): PlanHold {
+  const ignored = new IgnoredParts(controlPlane);
+  if (ignored.isEmpty) return noHold;
+  const own = plan.steps.filter((step) => ignored.hasStep(step));
+  const stalled = own.filter(startsPods).map(({ node }) => node);
+  const chain = plan.etcd?.chain ?? [];
+  // The etcd steps cannot run partially. Those that remove or add a member run on another node, so only the drift names that member.
+  const holdsChain =
+    chain.some((step) => own.includes(step) || (changesMember(step) && stalled.includes(step.node))) ||
+    (chain.length > 0 && plan.drifts.some((drift) => isOfEtcd(drift) && ignored.hasDrift(drift)));
+  const direct = new Set([
+    ...own,
+    ...plan.steps.filter((step) => stalled.includes(step.node) && concernsItsNode(step)),
+    ...(holdsChain ? withDependents(chain, plan) : []),
+  ]);
+  const unpaused = holdUnpausedStarts({ ...plan, steps: plan.steps.filter((step) => !direct.has(step)) }).steps;
+  const steps = [...direct, ...unpaused];
+  const needed = own.find((step) => !isWait(step)) ?? steps[0];
+  if (needed === undefined) return noHold;
+  const isNeeded = (holdsChain && isChainNeeded(plan, ignored)) || strandsRepair(plan, steps, ignored);
+  return { steps, blockers: isNeeded ? [refusal(needed)] : [] };
+}
+
+/** Turns the faults of ignored parts into notes. Their blockers stay if they may be the reason why something else is not repaired. */
+export function reportIgnored(plan: Plan, controlPlane: ControlPlaneDeclaration): Plan {
+  const ignored = new IgnoredParts(controlPlane);
+  if (ignored.isEmpty) return plan;
+  const drifts = plan.drifts.filter((drift) => !ignored.hasDrift(drift));
+  const isStuck = drifts.length > 0 && !plan.steps.some(isRunnable);
+  const keepsBlockers = isStuck || isWithoutQuorum(plan) || controlPlane.etcd?.restore !== undefined;
+  const dropped = plan.blockers.filter(
+    (blocker) => !keepsBlockers && blocker.reason !== "ignored-part-needed" && ignored.hasBlocker(blocker),
+  );
+  const left = plan.drifts.filter((drift) => !drifts.includes(drift));
+  const isLeft = ({ where, about }: Finding): boolean =>
+    ignored.hasComponent(where, about) ||
+    left.some((drift) => "pod" in drift && drift.node === where && drift.pod === about);
+  return {
+    ...plan,
+    drifts,
+    blockers: plan.blockers.filter((blocker) => !dropped.includes(blocker)),
+    problems: plan.problems.filter((problem) => !isLeft(problem)),
+    notes: [
+      ...plan.notes,
+      ...left.map((drift) => leftAlone(drift.node, describe(drift))),
+      ...dropped.map(({ where, message }) => leftAlone(where, message)),
+    ],
+  };
+}
+
+/** No pod can start on a node until its kubelet and its container runtime run. */
+function startsPods(step: Step): boolean {
+  if (step.kind !== "startService" && step.kind !== "restartService") return false;
+  return ["kubelet", "runtime"].includes(componentOfService(step.service));
+}
+
+/** Returns the etcd steps and the later steps that need them: all without quorum, otherwise those beside a member under repair. */
+function withDependents(chain: readonly Step[], plan: Plan): readonly Step[] {
+  const nodes = [...chain.filter(changesMember), ...plan.drifts.filter(isOfEtcd)].map(({ node }) => node);
+  const later = plan.steps.slice(plan.steps.findIndex((step) => chain.includes(step)));
+  return later.filter((step) => chain.includes(step) || isWithoutQuorum(plan) || nodes.includes(step.node));
+}
+
+function isChainNeeded(plan: Plan, ignored: IgnoredParts): boolean {
+  return (
+    isWithoutQuorum(plan) ||
+    plan.drifts.some((drift) => isOfEtcd(drift) && !ignored.hasDrift(drift)) ||
+    plan.steps.some((step) => changesMember(step) && !ignored.hasStep(step))
+  );
+}
+
+/** Checks whether holding the steps leaves a drift that is not ignored without any step. */
+function strandsRepair(plan: Plan, held: readonly Step[], ignored: IgnoredParts): boolean {
+  const kept = plan.steps.filter((step) => !held.includes(step));
+  const runnable = kept.filter(isRunnable);
+  if (kept.length > 0 && runnable.length === 0) return true;
+  const isOn = (steps: readonly Step[], node: string): boolean =>
+    steps.some((step) => step.node === node && concernsItsNode(step));
+  return plan.drifts.some((drift) => !ignored.hasDrift(drift) && isOn(held, drift.node) && !isOn(runnable, drift.node));
+}
+
+function refusal(step: Step): Blocker {
+  return {
+    reason: "ignored-part-needed",
+    where: step.node,
+    message: `the repair needs a step on ${step.node} that ignoreChanges does not allow: ${guideStep(step).title}`,
+    nextStep: "remove that part from ignoreChanges in the program, then run `quorate up`",
+    nextActions: [{ kind: "edit-declaration", edits: [{ path: ["ignoreChanges"] }] }],
+  };
+}
+
+/** Leaves out the values of a manifest, which may be secret. */
+function describe(drift: Drift): string {
+  return drift.kind === "manifest-differs" ? `${drift.pod} differs from the declaration` : driftFinding(drift).cause;
+}
+
+function leftAlone(node: string, fault: string): Finding {
+  return note("left-alone", node, `left alone because of ignoreChanges: ${fault}`);
+}
+
+function isOfEtcd({ kind }: Drift): boolean {
+  return kind.startsWith("etcd-");
+}
+
+function isRunnable(step: Step): boolean {
+  return !("isForecast" in step && step.isForecast === true);
+}
+
+/** False for an etcd step that only uses its node to send a request. */
+function concernsItsNode(step: Step): boolean {
+  return !isEtcdStep(step) || changesMember(step);
+}

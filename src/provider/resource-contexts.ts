@@ -1,0 +1,80 @@
+// Builds the context of each call for a resource: its log, its secrets and its run record.
+
+import { maskInVerboseLog } from "../adapters/verbose-log";
+import type { EngineLog } from "./engine-log";
+import { hasSecretAt, maskSecrets, type PlainProperties } from "./property-value";
+import type { ResourceContext } from "./resource";
+import { openRecorder, type RequestedRun } from "./run-recorder";
+
+export interface ResourceCall {
+  readonly urn: string;
+  /** Empty for a new resource. */
+  readonly id: string;
+  readonly phase: Parameters<typeof openRecorder>[1]["phase"];
+  readonly inputs: PlainProperties;
+  /** The outputs in the state. */
+  readonly recorded?: PlainProperties | undefined;
+  readonly run: RequestedRun | undefined;
+  /** The resource's `ignoreChanges` option. The engine passes it only to an update. */
+  readonly ignoreChanges?: readonly string[];
+}
+
+export class ResourceContexts {
+  /** URN -> type and ID of each resource that was read. */
+  private readonly reads = new Map<string, string>();
+
+  constructor(
+    private readonly engineLog: EngineLog,
+    private readonly isCancelled: () => boolean,
+  ) {}
+
+  open(call: ResourceCall): ResourceContext {
+    const { urn, phase, recorded, run, ignoreChanges } = call;
+    const known = knownOf(call);
+    maskInVerboseLog(known.flatMap(({ secretTexts }) => secretTexts));
+    const mask = maskOf(call);
+    const type = tokenOf(urn).replace("quorate:index:", "");
+    const resource = { urn: this.firstUrnOf(call), type, name: nameOf(urn), phase };
+    return {
+      recorded: recorded?.value ?? {},
+      log: async (severity, ...messages) => {
+        for (const message of messages) await this.engineLog.log(urn, severity, mask(message));
+      },
+      status: (message) => this.engineLog.log(urn, "info", mask(message), true),
+      isSecret: (path) => known.some((properties) => hasSecretAt(properties, path)),
+      isCancelled: this.isCancelled,
+      ignoreChanges,
+      probeTimeoutSeconds: run?.order.probeTimeoutSeconds,
+      restore: run?.order.restore?.controlPlane === nameOf(urn) ? run.order.restore.restore : undefined,
+      openRecord: (clock) => run && openRecorder(run, resource, clock, mask),
+    };
+  }
+
+  /** A resource with an alias is read under its old URN and updated under its new one. Both calls belong in one run record. */
+  private firstUrnOf({ urn, id, phase }: ResourceCall): string {
+    const key = `${tokenOf(urn)} ${id}`;
+    if (phase === "read") this.reads.set(urn, key);
+    if (this.reads.has(urn)) return urn;
+    const [first, second] = [...this.reads].filter(([, read]) => read === key);
+    return first === undefined || second !== undefined ? urn : first[0];
+  }
+}
+
+/** Returns a function that removes the resource's secrets from a text. */
+export function maskOf(call: ResourceCall): (text: string) => string {
+  return (text) => knownOf(call).reduce(maskSecrets, text);
+}
+
+/** Includes the secrets from the previous `up`, because they may still be on the node. */
+function knownOf({ inputs, recorded }: ResourceCall): readonly PlainProperties[] {
+  return recorded === undefined ? [inputs] : [inputs, recorded];
+}
+
+/** Returns the resource's own type, such as quorate:index:ControlPlane. */
+export function tokenOf(urn: string): string {
+  return urn.split("::")[2]?.split("$").at(-1) ?? "";
+}
+
+export function nameOf(urn: string): string {
+  return urn.split("::").slice(3).join("::");
+}
