@@ -3,6 +3,7 @@
 
 import { relative, sep } from "node:path";
 import { fileURLToPath } from "node:url";
+import { Alias } from "@pulumi/pulumi/proto/alias_pb";
 import type { RegisterResourceRequest } from "@pulumi/pulumi/proto/resource_pb";
 import { inputError } from "../core/errors";
 import { cliOnlyError } from "./errors";
@@ -17,6 +18,7 @@ export interface Goal {
   readonly protect?: boolean | undefined;
   /** If undefined, inherited from the parent. */
   readonly retainOnDelete?: boolean | undefined;
+  readonly aliases?: readonly Alias[];
   /** The package version that the program was written against, or empty if unspecified. */
   readonly version: string;
   /** URN and id of an explicit provider; empty for the default one. */
@@ -29,7 +31,6 @@ function refuseOptions(request: RegisterResourceRequest): void {
   const used: readonly (readonly [string, boolean])[] = [
     ["a remote component", request.getRemote()],
     ["import", request.getImportid() !== ""],
-    ["aliases", request.getAliasesList().length > 0 || request.getAliasurnsList().length > 0],
     ["deletedWith", request.getDeletedwith() !== ""],
     ["replaceWith", request.getReplaceWithList().length > 0],
     ["replacementTrigger", request.hasReplacementTrigger()],
@@ -117,6 +118,7 @@ export function parseGoal(request: RegisterResourceRequest, projectRoot: string)
     },
     protect: request.hasProtect() ? request.getProtect() : undefined,
     retainOnDelete: request.hasRetainondelete() ? request.getRetainondelete() : undefined,
+    aliases: [...request.getAliasesList(), ...request.getAliasurnsList().map((urn) => new Alias().setUrn(urn))],
     version: request.getVersion(),
     provider: request.getProvider(),
     providers: Object.fromEntries(request.getProvidersMap().entries()),

@@ -10,7 +10,7 @@ import { changedNames, type PropertyMap, valuesEqual } from "./property-value";
 import { type CheckFailure, type DiffCall, noDiff, type ProviderDiffResult } from "./provider";
 import { applyReplaceOnChanges } from "./replace-on-changes";
 import { diffCallOf, type ResourceState } from "./resource-state";
-import type { RunContext } from "./run-context";
+import { oldStateOf, type RunContext } from "./run-context";
 import { isProviderType, parseReference } from "./urn";
 
 /** The step planned for one registration. */
@@ -115,7 +115,7 @@ function decide(old: ResourceState, draft: ResourceState, diff: ProviderDiffResu
  */
 export async function planStep(context: RunContext, wanted: ResourceState): Promise<PlannedStep> {
   const { urn, custom, inputs: declared } = wanted;
-  const old = context.olds.get(urn);
+  const old = oldStateOf(context, urn);
   if (old === undefined) {
     const inputs = custom ? await checkInputs(context, wanted, declared, old) : declared;
     return { op: "create", urn, old, new: { ...wanted, inputs }, diff: noDiff };

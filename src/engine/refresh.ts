@@ -131,13 +131,13 @@ export async function rereadWithDeclaredInputs(
   context: RunContext,
   { op, old, new: declared }: PlannedStep,
 ): Promise<boolean> {
-  const readBy = context.readBy.get(declared.urn);
+  const readBy = old && context.readBy.get(old.urn);
   if (op !== "same" || old === undefined || readBy === undefined || valuesEqual(declaredOf(readBy), declared.inputs))
     return false;
   const wanted = { ...old, inputs: declared.inputs, declaredInputs: undefined };
   const { state } = await readLive(context, wanted, false);
   if (state === undefined) return false;
-  context.readBy = new Map(context.readBy).set(declared.urn, wanted);
+  context.readBy = new Map(context.readBy).set(old.urn, wanted);
   takeAsBase(
     context,
     context.snapshot.baseResources().map((resource) => (resource === old ? state : resource)),

@@ -12,9 +12,10 @@ import { type PlannedStep, planStep, ReportedError } from "./plan-step";
 import { asSecret, containsUnknowns, type PropertyMap, type PropertyValue, valuesEqual } from "./property-value";
 import { noDiff } from "./provider";
 import { rereadWithDeclaredInputs } from "./refresh";
+import { RegisteredResources } from "./registered-resources";
 import { withDependenciesFirst } from "./resource-order";
 import { emptyState, type ResourceState, referencesOf } from "./resource-state";
-import type { RunContext } from "./run-context";
+import { oldStateOf, type RunContext } from "./run-context";
 import {
   isComponentOrProvider,
   isProviderType,
@@ -22,13 +23,11 @@ import {
   parseUrn,
   providerTypeOf,
   renderReference,
-  renderUrn,
   stackType,
 } from "./urn";
 
 export class Registrations {
-  /** The registered resources by URN, each with the explicit providers that its children inherit. */
-  private readonly registered = new Map<string, Pick<Goal, "state" | "providers">>();
+  private readonly registered: RegisteredResources;
   private readonly states = new Map<string, ResourceState>();
   private readonly failed = new Set<string>();
   /** New resources that are not created because they are not targeted. */
@@ -43,7 +42,9 @@ export class Registrations {
   constructor(
     private readonly context: RunContext,
     private readonly continueOnError: boolean,
-  ) {}
+  ) {
+    this.registered = new RegisteredResources(context);
+  }
 
   /** Aborted once no new step may start. The signal's `reason` is the error that stopped the run. */
   get stopped(): AbortSignal {
@@ -57,7 +58,7 @@ export class Registrations {
 
   /** URNs of all resources that the program has registered. */
   registeredUrns(): ReadonlySet<string> {
-    return new Set(this.registered.keys());
+    return this.registered.urns();
   }
 
   /** Prevents new steps from starting. Running steps finish. */
@@ -90,7 +91,7 @@ export class Registrations {
     work.then(forget, forget);
     if (type !== stackType) return work;
     // The SDK loads the program only after the stack itself is registered. The program's resources are still planned after it.
-    return { urn: this.urnOf(goal), id: "", outputs: {}, succeeded: true };
+    return { urn: this.registered.urnOf(goal), id: "", outputs: {}, succeeded: true };
   }
 
   /** Records the outputs of a component. Stack outputs are deferred until the run finishes. */
@@ -110,13 +111,13 @@ export class Registrations {
     const outputs = this.stackOutputs;
     const state = [...this.states.values()].find(({ type }) => type === stackType);
     if (outputs === undefined || state === undefined) return;
-    const old = this.context.olds.get(state.urn);
+    const old = oldStateOf(this.context, state.urn);
     this.recordOutputs(state, hasFailed ? { ...(old?.outputs ?? {}), ...outputs } : outputs);
   }
 
   private recordOutputs(state: ResourceState, given: PropertyMap): void {
     const { additionalSecretOutputs: secret } = state;
-    const old = this.context.olds.get(state.urn);
+    const old = oldStateOf(this.context, state.urn);
     const known = this.context.preview ? given : withoutUnknowns(given, old?.outputs ?? {});
     const outputs = mapValues(known, (value, name) => (secret.includes(name) ? asSecret(value) : value));
     const amended: ResourceState = { ...state, outputs };
@@ -189,8 +190,8 @@ export class Registrations {
 
   /** Leaves an untargeted resource unchanged. If it is new, it is not created. */
   private planUntargeted(urn: string): { readonly step?: PlannedStep } {
-    const old = this.context.olds.get(urn);
-    if (old !== undefined) return { step: { op: "same", urn, old, new: old, diff: noDiff } };
+    const old = oldStateOf(this.context, urn);
+    if (old !== undefined) return { step: { op: "same", urn, old, new: { ...old, urn }, diff: noDiff } };
     this.skippedCreates.add(urn);
     return {};
   }
@@ -222,14 +223,9 @@ export class Registrations {
   /** Marks a resource that could not be planned as failed. An unsupported feature stops the whole run. */
   private failPlanning(state: ResourceState, error: unknown): void {
     const { urn, parent } = state;
-    const old = this.context.olds.get(urn);
+    const old = oldStateOf(this.context, urn);
     this.failed.add(urn);
-    if (!(error instanceof ReportedError)) {
-      const hint = isRecoveryError(error) ? error.hint : undefined;
-      this.context.emit(
-        message("error", urn, withNextStep(error instanceof Error ? error.message : String(error), hint)),
-      );
-    }
+    if (!(error instanceof ReportedError)) this.report(urn, error);
     const op = old === undefined ? "create" : "update";
     const draft = { ...(old ?? state), parent };
     this.context.emit({ kind: "step-failed", step: { op, urn, old, new: draft, diff: noDiff }, durationMs: 0 });
@@ -237,25 +233,19 @@ export class Registrations {
     if (isFatal || !this.continueOnError) this.stop(inputError("an operation failed"));
   }
 
-  private urnOf({ state: { parent, type }, name }: Goal): string {
-    return renderUrn(this.context.stack, this.context.project.name, parent, type, name);
+  private admit(goal: Goal, provider: string): ResourceState {
+    try {
+      return this.registered.add(goal, provider);
+    } catch (error) {
+      this.report(this.registered.urnOf(goal), error);
+      this.stop(error);
+      throw error;
+    }
   }
 
-  private admit(goal: Goal, provider: string): ResourceState {
-    const urn = this.urnOf(goal);
-    if (this.registered.has(urn)) {
-      const hint = "rename one of the two resources";
-      const duplicate = inputError(`two resources have the same name ${urn}`, { hint });
-      this.context.emit(message("error", urn, withNextStep(duplicate.message, hint)));
-      this.stop(duplicate);
-      throw duplicate;
-    }
-    const parent = this.registered.get(goal.state.parent);
-    const protect = goal.protect ?? parent?.state.protect ?? false;
-    const retainOnDelete = goal.retainOnDelete ?? parent?.state.retainOnDelete ?? false;
-    const state: ResourceState = { ...goal.state, urn, provider, protect, retainOnDelete };
-    this.registered.set(urn, { state, providers: { ...parent?.providers, ...goal.providers } });
-    return state;
+  private report(urn: string, error: unknown): void {
+    const text = error instanceof Error ? error.message : String(error);
+    this.context.emit(message("error", urn, withNextStep(text, isRecoveryError(error) ? error.hint : undefined)));
   }
 
   private resolveProvider({ state: { type, parent }, provider, providers, version }: Goal): Promise<string> {
@@ -263,7 +253,7 @@ export class Registrations {
     if (packageName === "pulumi") {
       throw cliOnlyError(`the embedded engine does not support ${type}`);
     }
-    const explicit = provider || providers[packageName] || this.registered.get(parent)?.providers[packageName];
+    const explicit = provider || providers[packageName] || this.registered.providerOf(parent, packageName);
     if (explicit) return Promise.resolve(explicit);
     const key = `${packageName} ${version}`;
     const registering = this.defaultProviders.get(key) ?? this.registerDefaultProvider(packageName, version);

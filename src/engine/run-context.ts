@@ -36,6 +36,11 @@ export interface RunContext {
   readBy: ReadonlyMap<string, ResourceState>;
 }
 
+/** Returns the state of a registered resource from before this run, which may be under one of its aliases. */
+export function oldStateOf({ olds, snapshot }: RunContext, urn: string): ResourceState | undefined {
+  return olds.get(snapshot.baseUrnOf(urn));
+}
+
 /** Indexes resources by URN, leaving out resources that are pending deletion. */
 export function indexOlds(resources: readonly ResourceState[]): ReadonlyMap<string, ResourceState> {
   return new Map(resources.filter((state) => !state.delete).map((state) => [state.urn, state]));

@@ -2,6 +2,7 @@
 // the resources processed so far, followed by the rest of the base state. It is written after every change, so that a crash loses no
 // completed work. Source: pulumi/pulumi pkg/backend/snapshot.go.
 
+import { withNewUrns } from "./aliases";
 import { type Checkpoint, checkIntegrity } from "./checkpoint";
 import { withDependenciesFirst } from "./resource-order";
 import type { PendingOperation, ResourceState } from "./resource-state";
@@ -11,6 +12,8 @@ export class SnapshotStore {
   private news: readonly ResourceState[] = [];
   private done: ReadonlySet<ResourceState> = new Set();
   private operations: readonly PendingOperation[] = [];
+  /** Old URN -> new URN. Applied only when the state is written, because running steps hold the base resources. */
+  private readonly renames = new Map<string, string>();
   private isDirty = false;
 
   /** `persist` saves a checkpoint; undefined in a preview, which saves nothing. */
@@ -30,6 +33,16 @@ export class SnapshotStore {
   /** Returns the base state: the resources from before the run, as last refreshed. */
   baseResources(): readonly ResourceState[] {
     return this.base;
+  }
+
+  rename(oldUrn: string, urn: string): void {
+    this.renames.set(oldUrn, urn);
+    this.isDirty = true;
+  }
+
+  /** Returns the URN that a resource has in the base state. */
+  baseUrnOf(urn: string): string {
+    return [...this.renames].find(([, renamed]) => renamed === urn)?.[0] ?? urn;
   }
 
   begin(operation: PendingOperation): void {
@@ -95,7 +108,9 @@ export class SnapshotStore {
   private write(): void {
     this.isDirty = false;
     if (this.persist === undefined) return;
-    const checkpoint = this.current();
+    const current = this.current();
+    const renamed = () => withDependenciesFirst(current.resources.map((state) => withNewUrns(state, this.renames)));
+    const checkpoint = this.renames.size === 0 ? current : { ...current, resources: renamed() };
     checkIntegrity(checkpoint);
     this.persist(checkpoint);
   }

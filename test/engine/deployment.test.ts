@@ -240,7 +240,6 @@ describe("runDeployment", function () {
   });
 
   const refusals = [
-    { name: "an alias", program: `new Thing("a", {}, { aliases: [{ name: "old" }] });`, value: "aliases" },
     { name: "an import", program: `new Thing("a", {}, { import: "x" });`, value: "import" },
     { name: "an invoke", program: `pulumi.runtime.invoke("demo:index:find", {});`, value: "invoke" },
     {

@@ -1,4 +1,3 @@
-import { Alias } from "@pulumi/pulumi/proto/alias_pb";
 import { Callback } from "@pulumi/pulumi/proto/callback_pb";
 import { RegisterResourceRequest } from "@pulumi/pulumi/proto/resource_pb";
 import { expect } from "chai";
@@ -11,7 +10,6 @@ const timeouts = (create: string) => new RegisterResourceRequest.CustomTimeouts(
 describe("parseGoal", () => {
   const refusals: readonly { name: string; made: () => RegisterResourceRequest }[] = [
     { name: "import", made: () => request().setImportid("x") },
-    { name: "aliases", made: () => request().setAliasesList([new Alias().setUrn("urn:pulumi:a::b::c::d")]) },
     { name: "deletedWith", made: () => request().setDeletedwith("urn") },
     { name: "deleteBeforeReplace", made: () => request().setDeletebeforereplace(true) },
     { name: "transforms", made: () => request().setTransformsList([new Callback()]) },
