@@ -6,6 +6,7 @@ import type { JsonObject, JsonValue } from "../src/core/json";
 import { plainMessages } from "../src/core/mistake";
 import { probeTimeoutSchema } from "../src/core/probe-timeout";
 import type { AccessArgs, BackupPolicyArgs, CertificatesArgs, EtcdArgs } from "../src/resources";
+import { distributePrivateKey, findMisplacedKeys, privateKeyConfig } from "./private-key";
 
 const prefix = "quorate:";
 
@@ -36,13 +37,16 @@ export function isSecretSetting(key: string): boolean {
 
 /** Parses the configuration under `quorate:`. @throws RunError that lists every error with its path and the expected value. */
 export function parseStackConfig<T extends z.ZodType>(schema: T): z.infer<T> {
+  const settings = stackSettings();
+  const misplaced = findMisplacedKeys(settings, isSecretSetting("privateKey"));
+  if (misplaced.length > 0) throw configError(misplaced);
   // Reject secrets here, because node values end up in manifests, which appear in previews, reports and the state.
   if (isSecretSetting("nodes"))
     throw configError([
       "quorate:nodes: must not contain secrets; to pass a secret to a Pod, use pulumi.secret in your own program (docs/how-to/own-program.md)",
     ]);
-  const parsed = schema.safeParse(stackSettings(), plainMessages);
-  if (parsed.success) return parsed.data;
+  const parsed = schema.safeParse(settings, plainMessages);
+  if (parsed.success) return distributePrivateKey(parsed.data as JsonObject) as z.infer<T>;
   throw configError(
     parsed.error.issues.map((issue) => `${prefix}${issue.path.join(".")}: ${issue.message}`.replace("::", ":")),
   );
@@ -71,6 +75,7 @@ export const certificatesConfig = z
 /** Settings shared by all types of control plane: kubeadm, kubespray and PKS. */
 export const controlPlaneConfig = {
   etcd: etcdConfig.optional(),
+  privateKey: privateKeyConfig,
   archiveDirectory: z
     .string()
     .optional()

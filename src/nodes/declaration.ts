@@ -7,6 +7,7 @@ import { directorField } from "../bosh/director-declaration";
 import type { JsonObject } from "../core/json";
 import { podValidationErrors } from "./kubelet-pod";
 import { managerSchema } from "./managers";
+import { privateKeySchema } from "./ssh-key";
 
 /** kubeadm's manifest owner and mode. Source: kubernetes cmd/kubeadm/app/util/staticpod/utils.go (WriteStaticPodToDisk). */
 export const kubeadmManifestOwner = "root:root";
@@ -53,6 +54,11 @@ const sshAccess = z
     port: z.number().int().min(1).max(65535).optional().describe("TCP port."),
     user: userName.optional().describe("Remote user."),
     identityFile: localPath.optional().describe("Private key on the operator's machine."),
+    privateKey: privateKeySchema.optional().meta({
+      description:
+        "The text of a private key without a passphrase, instead of `identityFile`. It is not used for jump hosts. In a stack config file, set `quorate:privateKey` instead.",
+      secret: true,
+    }),
     jumpHost: z
       .string()
       .regex(/^[A-Za-z0-9_][A-Za-z0-9_.:@%,[\]-]*$/, "must be [user@]host[:port], or a comma-separated list of them")
@@ -70,6 +76,10 @@ const sshAccess = z
         "The host's public key. If set, only this key is accepted. Otherwise the operator's known_hosts is used.",
       ),
     sudo: z.boolean().optional().describe("Run commands with `sudo -n`. Default: true unless the user is root."),
+  })
+  .refine(({ identityFile, privateKey }) => identityFile === undefined || privateKey === undefined, {
+    path: ["privateKey"],
+    message: "cannot be combined with identityFile: choose one key",
   })
   .meta({
     id: "SshAccess",

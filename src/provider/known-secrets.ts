@@ -6,7 +6,13 @@ import { isJsonList, isJsonObject, type JsonObject, type JsonValue, mapValues, p
 import { secretSignature, signatureKey } from "../wire/signatures";
 
 /** The names of the secret inputs, at any depth. The schemas mark them as `secret`. */
-export const secretInputs: ReadonlySet<string> = new Set(["caCert", "clientSecret", "passphrase", "secretAccessKey"]);
+export const secretInputs: ReadonlySet<string> = new Set([
+  "caCert",
+  "clientSecret",
+  "passphrase",
+  "privateKey",
+  "secretAccessKey",
+]);
 
 /** Marks every property named in `secretInputs` as a secret. `properties` are as received from the engine. */
 export function markKnownSecrets(properties: JsonObject): JsonObject {

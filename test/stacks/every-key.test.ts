@@ -40,7 +40,7 @@ const stacks: Readonly<Record<string, Stack>> = {
   pks: {
     schema: pksConfig,
     declare: declarePks,
-    base: { deployment: "pks", nodes: { a: { instance: "u-1" } }, acceptance: [check] },
+    base: { deployment: "pks", nodes: { ...ssh("a"), b: { instance: "u-1" } }, acceptance: [check] },
     others: {
       ...bosh,
       nodes: { a: { instance: "u-2" } },
@@ -53,6 +53,7 @@ const stacks: Readonly<Record<string, Stack>> = {
       backups: "/srv/backups",
       backupPolicy: { store: { kind: "directory", path: "/srv/backups" }, recipients: [] },
       masters: "control",
+      privateKey: "key",
       snapshotDirectory: "/var/snapshots",
       alwaysCheck: true,
     },
@@ -71,6 +72,7 @@ const stacks: Readonly<Record<string, Stack>> = {
       manifests: "demo/kubespray",
       nodes: { a: { ...ssh("b").a, values: { address: "10.0.0.1" } } },
       services: { kubelet: {} },
+      privateKey: "key",
       manifestDirectory: "/etc/manifests",
       archiveDirectory: "/var/archive",
       containerStartTimeoutSeconds: 77,
@@ -126,6 +128,7 @@ const stacks: Readonly<Record<string, Stack>> = {
       etcd: { ...etcd, runner: { kind: "systemd" } },
       directory: "/srv/other",
       keep: 3,
+      privateKey: "key",
       maxAgeHours: 5,
       pkiPaths: ["/etc/pki"],
       passphrase: "correct horse battery",
@@ -134,14 +137,25 @@ const stacks: Readonly<Record<string, Stack>> = {
 };
 
 /** Returns the inputs of all resources that this configuration declares. */
-async function declaredBy(topology: string, { declare }: Stack, values: Values): Promise<string> {
+async function declaredBy(
+  topology: string,
+  { declare }: Stack,
+  values: Values,
+  secretKeys = ["quorate:privateKey"],
+): Promise<string> {
   const inputs: string[] = [];
   await pulumi.runtime.setMocks({
     call: () => ({}),
     newResource: (resource) => {
       inputs.push(JSON.stringify([resource.type, resource.name, resource.inputs]));
       // The outputs that commands are built from.
-      const outputs = { script: "recover.sh", digest: "digest", ansibleRequirement: "ansible", stdout: "" };
+      const outputs = {
+        script: "recover.sh",
+        digest: "digest",
+        ansibleRequirement: "ansible",
+        firstProgramFolder: "/site",
+        stdout: "",
+      };
       return { id: resource.name, state: { ...outputs, ...resource.inputs } };
     },
   });
@@ -149,11 +163,13 @@ async function declaredBy(topology: string, { declare }: Stack, values: Values):
     return [`quorate:${key}`, typeof value === "string" ? value : JSON.stringify(value)];
   });
   pulumi.runtime.setAllConfig(Object.fromEntries(entries));
+  Object.assign(process.env, { PULUMI_CONFIG_SECRET_KEYS: JSON.stringify(secretKeys) });
   try {
     declare();
     await pulumi.runtime.disconnect();
   } finally {
     pulumi.runtime.setAllConfig({});
+    Reflect.deleteProperty(process.env, "PULUMI_CONFIG_SECRET_KEYS");
   }
   return inputs.sort().join("\n");
 }
@@ -173,6 +189,20 @@ describe("the configuration of a stack", function () {
     expect(a.staticPods).to.have.property("kube-apiserver");
     expect([b.staticPods, b.services]).to.deep.equal([{}, { containerd: {}, kubelet: {} }]);
     expect([c.staticPods, c.services]).to.deep.equal([{}, {}]);
+  });
+
+  it("gives the private key to every ssh access without a key file, and refuses a key that is not encrypted", async () => {
+    const stack = stacks.backup ?? expect.fail();
+    const { access } = ssh("a").a;
+    const nodes = { a: { access }, b: { access: { ...access, identityFile: "id" } } };
+    const values = { ...stack.base, nodes, etcd: { ...etcd, retired: { c: { access } } }, privateKey: "hunter22" };
+    const [, , inputs] = JSON.parse(await declaredBy("backup", stack, values));
+    const keys = [inputs, inputs.nodes.a.access, inputs.nodes.b.access, inputs.etcd.retired.c.access];
+    expect(keys.map(({ privateKey }) => privateKey)).to.deep.equal([undefined, "hunter22", undefined, "hunter22"]);
+    for (const plain of [values, { ...stack.base, nodes: { a: { access: { ...access, privateKey: "hunter22" } } } }]) {
+      const refusal = await declaredBy("backup", stack, plain, []).catch(String);
+      expect(refusal).to.contain("config set --secret quorate:privateKey").and.not.contain("hunter22");
+    }
   });
 
   for (const [topology, stack] of Object.entries(stacks)) {

@@ -13,6 +13,7 @@ import type { Starting, Transport } from "../session/session-link";
 import type { Reply } from "../session/shell-session";
 import { softConcurrencyLimit } from "../soft-limit";
 import { explainHostKey, isDirect } from "./host-key";
+import { type KeyFile, openKeyFile } from "./key-file";
 import { classifySshError } from "./ssh-error";
 import { type SshAccess, type SshTarget, sshArguments, sshEnvironment } from "./ssh-options";
 
@@ -29,6 +30,7 @@ const limitLogins = softConcurrencyLimit({ usual: 8, patienceMs: 3000, most: 32 
 export class SshConnection implements Transport {
   readonly isSudo: boolean;
   private target: SshTarget;
+  private readonly key: KeyFile | undefined;
 
   /** `index` gives each node unique file names in the shared directory. */
   constructor(
@@ -40,8 +42,9 @@ export class SshConnection implements Transport {
     this.isSudo = access.sudo ?? true;
     const pin = { file: join(directory, `${index}.known_hosts`), alias: `quorate-${node}` };
     if (access.hostKey !== undefined) writeFileSync(pin.file, `${pin.alias} ${access.hostKey}\n`, { mode: 0o600 });
+    if (access.privateKey !== undefined) this.key = openKeyFile(join(directory, `${index}.key`), access.privateKey);
     this.target = {
-      access,
+      access: this.key === undefined ? access : { ...access, identityFile: this.key.path },
       connectTimeoutSeconds: defaultProbeTimeoutSeconds,
       pin: access.hostKey === undefined ? undefined : pin,
     };
@@ -86,6 +89,10 @@ export class SshConnection implements Transport {
     if (level === "host-key") {
       return unreachableNode(this.node, level, await explainHostKey(this.node, this.access));
     }
+    if (level === "auth" && this.key !== undefined && run.stderr.includes(`Load key "${this.key.path}"`)) {
+      const problem = "ssh cannot read the declared privateKey; check the key with `ssh-keygen -y -f KEY_FILE`";
+      return unreachableNode(this.node, level, `${this.node} (${this.access.host}) is unreachable: ${problem}`);
+    }
     // These errors mean that the host accepted the connection. That is only certain for a direct connection: behind a proxy, a dead
     // host causes the same errors.
     if (
@@ -94,6 +101,11 @@ export class SshConnection implements Transport {
     )
       return slowNode(this.node, `${this.access.host} accepted the connection, and the ssh login timed out`);
     return unreachableNode(this.node, level, `${this.node} (${this.access.host}) is unreachable: ${words}`);
+  }
+
+  /** Releases the declared private key. Call it once, after the last ssh process has exited. */
+  close(): void {
+    this.key?.close();
   }
 
   private ssh(sharing: readonly string[], shell: string): Command {

@@ -8,8 +8,14 @@ import { type LinkOptions, SessionLink } from "../session/session-link";
 import { SshConnection } from "./connection";
 import type { SshAccess } from "./ssh-options";
 
+interface SharedLink {
+  readonly link: SessionLink;
+  readonly connection: SshConnection;
+  users: number;
+}
+
 export class SshLinkPool {
-  private readonly shared = new Map<string, { readonly link: SessionLink; users: number }>();
+  private readonly shared = new Map<string, SharedLink>();
   /** Holds the control sockets. It exists while any link is open or closing. */
   private directory: PrivateDirectory | undefined;
   private openCount = 0;
@@ -18,7 +24,7 @@ export class SshLinkPool {
   /** Returns the link for these settings. It is closed when its last user has called `close`, which each user must do once. */
   take(node: string, access: SshAccess, options: LinkOptions): NodeLink {
     const key = JSON.stringify([node, sortKeys(access as JsonValue), options]);
-    const entry = this.shared.get(key) ?? { link: this.open(node, access, options), users: 0 };
+    const entry = this.shared.get(key) ?? this.open(node, access, options);
     this.shared.set(key, entry);
     entry.users += 1;
     const { link } = entry;
@@ -30,19 +36,21 @@ export class SshLinkPool {
         entry.users -= 1;
         if (entry.users > 0) return;
         this.shared.delete(key);
-        await this.close(link);
+        await this.close(entry);
       },
     };
   }
 
-  private open(node: string, access: SshAccess, options: LinkOptions): SessionLink {
+  private open(node: string, access: SshAccess, options: LinkOptions): SharedLink {
     this.directory ??= privateDirectory();
     this.openCount += 1;
-    return new SessionLink(node, new SshConnection(node, access, this.directory.path, this.nextIndex++), options);
+    const connection = new SshConnection(node, access, this.directory.path, this.nextIndex++);
+    return { link: new SessionLink(node, connection, options), connection, users: 0 };
   }
 
-  private async close(link: SessionLink): Promise<void> {
+  private async close({ link, connection }: SharedLink): Promise<void> {
     await link.close();
+    connection.close();
     this.openCount -= 1;
     if (this.openCount > 0) return;
     this.directory?.remove();

@@ -35,6 +35,8 @@ export function sshArguments(target: SshTarget): readonly string[] {
   const { access } = target;
   const options = [...fixedOptions, `ConnectTimeout=${target.connectTimeoutSeconds}`, ...pinOptions(target)];
   if (access.identityFile !== undefined) options.push("IdentitiesOnly=yes");
+  // The operator's agent would keep a declared key after the run.
+  if (access.privateKey !== undefined) options.push("AddKeysToAgent=no");
   return [...addressArguments(access), "-T", ...options.flatMap((option) => ["-o", option])];
 }
 
