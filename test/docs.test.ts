@@ -3,7 +3,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
-import * as ts from "typescript";
+import { compileErrorsOf } from "./compile";
 
 const root = path.resolve(__dirname, "..");
 const read = (name: string) => fs.readFileSync(path.join(root, name), "utf8");
@@ -26,7 +26,7 @@ describe("documents", () => {
     this.timeout(120_000);
     const shown = modulesIn("CONTRIBUTING.md");
     expect([...shown.keys()]).to.have.length(2);
-    expect(faultsOf(shown)).to.deep.equal([]);
+    expect(compileErrorsOf(shown)).to.deep.equal([]);
   });
 });
 
@@ -35,21 +35,6 @@ function modulesIn(document: string): ReadonlyMap<string, string> {
   const blocks = [...read(document).matchAll(/^( *)```ts\n([\s\S]*?)^ *```$/gm)];
   const texts = blocks.map(([, indent = "", text = ""]) => text.replaceAll(new RegExp(`^${indent}`, "gm"), ""));
   return new Map(texts.flatMap((text) => [[/^\/\/ (src\/[\w./-]+\.ts):/.exec(text)?.[1] ?? "", text] as const]));
-}
-
-function faultsOf(modules: ReadonlyMap<string, string>): readonly string[] {
-  const { config } = ts.readConfigFile(path.join(root, "tsconfig.json"), ts.sys.readFile);
-  const { options } = ts.parseJsonConfigFileContent(config, ts.sys, root);
-  const host = ts.createCompilerHost(options);
-  const { readFile, fileExists } = host;
-  const textOf = (file: string) => modules.get(path.relative(root, file));
-  host.readFile = (file) => textOf(file) ?? readFile(file);
-  host.fileExists = (file) => textOf(file) !== undefined || fileExists(file);
-  const names = [...modules.keys()].map((name) => path.join(root, name));
-  const program = ts.createProgram(names, { ...options, noEmit: true }, host);
-  return names
-    .flatMap((name) => ts.getPreEmitDiagnostics(program, program.getSourceFile(name)))
-    .map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, "\n"));
 }
 
 describe("decisions", () => {

@@ -140,6 +140,17 @@ export interface RecoveryRequest {
    * is ignored if etcd has regained quorum. Default: 0.
    */
   readonly attempt?: number | undefined;
+  /** Undefined if the files use absolute paths. */
+  readonly program?: ProgramLocation | undefined;
+}
+
+/** The location of the Pulumi program that declares a recovery. */
+export interface ProgramLocation {
+  readonly directory: string;
+  /** The relative path from the output directory to `directory`. */
+  readonly fromOutput: string;
+  /** The absolute paths of the files and directories that move with the project. */
+  readonly roots: readonly string[];
 }
 
 /** The recovery procedure. */

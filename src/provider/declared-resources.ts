@@ -118,6 +118,9 @@ export const declaredResources = {
     inputs: recoveryInventorySchema,
     outputs: z.strictObject({
       folder: z.string().describe("The absolute path of the directory that contains the files."),
+      firstProgramFolder: z
+        .string()
+        .describe("The program's directory when the resource was created. It stays the same if the project is copied."),
       script: z
         .string()
         .describe("The absolute path of recover.sh. Empty if the hosts were observed and none is broken."),

@@ -36,7 +36,11 @@ const replacementSchema = z
 
 export const recoveryInventorySchema = z
   .strictObject({
-    programFolder: filePath.describe("The program's directory. Relative paths are resolved against it."),
+    programFolder: filePath
+      .default(".")
+      .describe(
+        "The directory that relative paths are resolved against, relative to the program. The TypeScript class sets it.",
+      ),
     inventory: filePath.describe(
       "The site's inventory: a directory, or an INI or YAML file with group_vars and host_vars next to it.",
     ),
@@ -193,7 +197,7 @@ export async function deriveFromInputs(inputs: JsonObject, observe: ObserveSite)
     ...rest
   } = recoveryInventorySchema.parse({ ...inputs, unproven: {} });
   const inventory = [rest.inventory, ...(rest.additionalInventories ?? [])];
-  const options = { ...rest, inventory, baseFolder: programFolder };
+  const options = { ...rest, inventory, baseFolder: programFolder, isInProgram: true };
   const first = loadRecoveryOptions(options);
   const earlier = findEarlierRecoveries(first.folder);
   // Take earlier recovery attempts into account only if the hosts are observed. Otherwise, assume that they did not change the site.

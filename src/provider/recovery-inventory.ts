@@ -2,7 +2,7 @@
 // a safe recovery. It reads and writes files on this machine, and never changes a node.
 
 import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { blockedError } from "../core/errors";
 import type { JsonObject } from "../core/json";
 import { diffProperties } from "../core/property-diff";
@@ -14,6 +14,7 @@ import { checkOutputDirectory, writeRecovery } from "../kubespray/write/write-re
 import { diffWrittenRecovery, digestOf, findSafetyDefect, type Unproven } from "../kubespray/write/written-recovery";
 import type { ObserveSite } from "./observe-site";
 import { type DerivedRecovery, deriveFromInputs, recoveryInventorySchema } from "./recovery-inputs";
+import { locationOutputs, relocateOldInputs, withRelativeProgram } from "./recovery-location";
 import { type Proven, requestKey } from "./recovery-source";
 import { type ResourceContext, type ResourceType, resourceType } from "./resource";
 
@@ -24,15 +25,21 @@ function backups() {
 }
 
 interface Observed extends DerivedRecovery {
+  /** An absolute path. */
+  readonly programFolder: string;
   readonly unproven: JsonObject;
   readonly recorded: JsonObject;
   /** True if the declared recovery has finished or can be resumed, so an update leaves its directory and digest unchanged. */
   readonly isKept: boolean;
 }
 
-export function recoveryInventoryResource(observe: ObserveSite): ResourceType {
+export function recoveryInventoryResource(
+  observe: ObserveSite,
+  workingDirectory: string = process.cwd(),
+): ResourceType {
   async function observeRecovery(inputs: JsonObject, { recorded }: ResourceContext): Promise<Observed> {
-    const derived = await deriveFromInputs(inputs, observe);
+    const programFolder = resolve(workingDirectory, String(inputs.programFolder ?? "."));
+    const derived = { ...(await deriveFromInputs({ ...inputs, programFolder }, observe)), programFolder };
     // Even hosts that look healthy again have not passed verify.yml.
     if (isResumable(derived.order.folder) && isSameRequest(inputs, recorded))
       return { ...derived, isWhole: false, unproven: { site: unfinished }, recorded, isKept: true };
@@ -40,9 +47,11 @@ export function recoveryInventoryResource(observe: ObserveSite): ResourceType {
     return { ...derived, unproven: unprovenOf(derived, recorded), recorded, isKept };
   }
 
-  return resourceType<Observed>({
+  const portable = (inputs: JsonObject) => withRelativeProgram(inputs, workingDirectory);
+  const type = resourceType<Observed>({
     name: "RecoveryInventory",
     schema: recoveryInventorySchema,
+    diff: (recorded, news) => diffProperties(portable(recorded), portable(news)),
 
     observe: observeRecovery,
 
@@ -80,7 +89,7 @@ export function recoveryInventoryResource(observe: ObserveSite): ResourceType {
 
     liveInputs: (inputs, { unproven }) => ({ ...inputs, unproven }),
     // A read (refresh) keeps the recorded `digest` output, because KubesprayRecovery runs the recovery again when the digest changes.
-    outputs: (_inputs, { recorded, unproven }) => ({ ...recorded, unproven }),
+    outputs: (_inputs, observed) => ({ ...recordedOutputs(observed), unproven: observed.unproven }),
     expectedOutputs: outputsOf,
 
     async converge(inputs, context) {
@@ -116,12 +125,24 @@ export function recoveryInventoryResource(observe: ObserveSite): ResourceType {
       if (
         typeof recorded.folder === "string" &&
         recorded.folder !== order.folder &&
-        recorded.programFolder === inputs.programFolder
+        recorded.programFolder === derived.programFolder
       )
         removeDecrypted(recorded.folder, order.request);
       return { inputs, outputs: outputsOf(inputs, derived), reasons: [] };
     },
   });
+  return {
+    ...type,
+    check: (inputs, ...rest) => type.check(portable(inputs), ...rest),
+    read: (inputs, ...rest) => type.read(relocateOldInputs(inputs, workingDirectory), ...rest),
+  };
+}
+
+/** Returns the recorded outputs, with the paths of this copy of the project. */
+function recordedOutputs({ recorded, programFolder, order: { folder }, result }: Observed): JsonObject {
+  const outputs = { ...recorded, ...locationOutputs(recorded, programFolder, folder) };
+  if (recorded.programFolder === programFolder || !recorded.script) return outputs;
+  return { ...outputs, script: join(folder, "recover.sh"), command: result.kind === "proven" ? result.command : "" };
 }
 
 async function write(derived: DerivedRecovery, result: Proven, context: ResourceContext): Promise<void> {
@@ -203,9 +224,9 @@ const nothingToRecover = "nothing-to-recover";
 /** Returns the outputs of a create or an update, or only the inputs if the recovery is refused. */
 function outputsOf(
   inputs: JsonObject,
-  { order: { folder }, result, isWhole, ansibleRequirement, isKept, recorded }: Observed,
+  { order: { folder }, result, isWhole, ansibleRequirement, isKept, recorded, programFolder }: Observed,
 ): JsonObject {
-  const common = { ...inputs, unproven: {}, folder, ansibleRequirement };
+  const common = { ...inputs, unproven: {}, ...locationOutputs(recorded, programFolder, folder), ansibleRequirement };
   if (isWhole) return { ...common, script: "", procedure: "nothing is broken", command: "", digest: nothingToRecover };
   const script = join(folder, "recover.sh");
   if (isKept) {

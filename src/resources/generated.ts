@@ -2,6 +2,7 @@
 // QUORATE_TEST_GOLDEN=update npx mocha test/resources/generated.test.ts
 
 import type * as pulumi from "@pulumi/pulumi";
+import type { UnionInput } from "./inputs";
 import type { Pod } from "./pod";
 import { resourceClass } from "./resource-class";
 
@@ -132,7 +133,7 @@ export interface StaticPodArgs {
   /** The node name that the kubelet uses. */
   readonly node: pulumi.Input<string>;
   /** How to connect to the node. */
-  readonly access: pulumi.Input<AccessArgs>;
+  readonly access: UnionInput<AccessArgs>;
   /** The Pod. Its name is used as the manifest's file name. A Pod that runs etcd is not allowed. */
   readonly pod: pulumi.Input<Pod>;
   /** Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none. */
@@ -190,7 +191,7 @@ export interface NodeServiceArgs {
   /** The node's name. */
   readonly node: pulumi.Input<string>;
   /** How to connect to the node. */
-  readonly access: pulumi.Input<AccessArgs>;
+  readonly access: UnionInput<AccessArgs>;
   /** The name of the unit or process. The kubelet and etcd are not allowed here; declare them in a ControlPlane. */
   readonly service: pulumi.Input<string>;
   /** The service manager that starts and monitors the service. Default: "systemd". */
@@ -293,6 +294,7 @@ export class RecoveryInventory extends resourceClass<RecoveryInventoryArgs, Reco
   "ansible",
   "followUp",
   "folder",
+  "firstProgramFolder",
   "script",
   "procedure",
   "command",
@@ -302,8 +304,8 @@ export class RecoveryInventory extends resourceClass<RecoveryInventoryArgs, Reco
 
 /** The inputs of a RecoveryInventory. */
 export interface RecoveryInventoryArgs {
-  /** The program's directory. Relative paths are resolved against it. */
-  readonly programFolder: pulumi.Input<string>;
+  /** The directory that relative paths are resolved against, relative to the program. The TypeScript class sets it. Default: ".". */
+  readonly programFolder?: pulumi.Input<string>;
   /** The site's inventory: a directory, or an INI or YAML file with group_vars and host_vars next to it. */
   readonly inventory: pulumi.Input<string>;
   /** Additional files or directories, merged after `inventory` in this order, like repeated `-i` options in Ansible. */
@@ -356,7 +358,7 @@ export interface RecoveryInventoryArgs {
 
 /** The outputs of a RecoveryInventory: its inputs and its observed state. */
 export interface RecoveryInventoryOutputs {
-  /** The program's directory. Relative paths are resolved against it. */
+  /** The directory that relative paths are resolved against, relative to the program. The TypeScript class sets it. Default: ".". */
   readonly programFolder: pulumi.Output<string>;
   /** The site's inventory: a directory, or an INI or YAML file with group_vars and host_vars next to it. */
   readonly inventory: pulumi.Output<string>;
@@ -408,6 +410,8 @@ export interface RecoveryInventoryOutputs {
   readonly followUp: pulumi.Output<boolean>;
   /** The absolute path of the directory that contains the files. */
   readonly folder: pulumi.Output<string>;
+  /** The program's directory when the resource was created. It stays the same if the project is copied. */
+  readonly firstProgramFolder: pulumi.Output<string>;
   /** The absolute path of recover.sh. Empty if the hosts were observed and none is broken. */
   readonly script: pulumi.Output<string>;
   /** A short summary of the procedure. */
@@ -544,7 +548,7 @@ export interface FoundationArgs {
   /** Whether a redundant external load balancer is in front of the routers. Default: false. */
   readonly hasExternalLoadBalancer?: pulumi.Input<boolean>;
   /** Which blobstore is used. Default: {"kind":"internal"}. */
-  readonly blobstore?: pulumi.Input<ExternalBlobstoreArgs | PlannedBlobstoreArgs | InternalBlobstoreArgs>;
+  readonly blobstore?: UnionInput<ExternalBlobstoreArgs | PlannedBlobstoreArgs | InternalBlobstoreArgs>;
   /** Whether an external database is used. If so, MySQL needs no instances. Default: false. */
   readonly hasExternalDatabase?: pulumi.Input<boolean>;
   /** The PAS release, such as "2.4". Selects the recommended instance counts. Default: the newest known release. */
@@ -582,7 +586,7 @@ export interface FoundationOutputs {
 /** One node of a control plane. */
 export interface ControlPlaneNodeArgs {
   /** How to connect to the node. */
-  readonly access: pulumi.Input<AccessArgs>;
+  readonly access: UnionInput<AccessArgs>;
   /** Static pods by name. Each is written to <name>.yaml. */
   readonly staticPods?: pulumi.Input<Readonly<Record<string, pulumi.Input<Pod>>>>;
   /** Services by name. */
@@ -602,6 +606,8 @@ export interface SshAccessArgs {
   readonly user?: pulumi.Input<string>;
   /** Private key on the operator's machine. */
   readonly identityFile?: pulumi.Input<string>;
+  /** The text of a private key without a passphrase, instead of `identityFile`. It is not used for jump hosts. In a stack config file, set `quorate:privateKey` instead. */
+  readonly privateKey?: pulumi.Input<string>;
   /** Passed to ssh as ProxyJump. */
   readonly jumpHost?: pulumi.Input<string>;
   /** ssh config file to use instead of the operator's default. */
@@ -681,7 +687,7 @@ export interface CertificatesArgs {
 /** The settings of `quorate backup`, `restore`, `undelete` and `salvage`. */
 export interface BackupPolicyArgs {
   /** Where backups are stored. */
-  readonly store: pulumi.Input<DirectoryStoreArgs | S3StoreArgs>;
+  readonly store: UnionInput<DirectoryStoreArgs | S3StoreArgs>;
   /** The age public keys that backups are encrypted to. An empty list stores them unencrypted. */
   readonly recipients: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** How long to keep backups. Default: hourly for 24 hours, daily for 7 days and weekly for 4 weeks. */
@@ -739,7 +745,7 @@ export interface BackupRetentionArgs {
 /** The etcd cluster of a control plane. Defaults for omitted fields depend on `runner`. */
 export interface EtcdArgs {
   /** How etcd runs: as a monit process, a systemd unit or a static pod. */
-  readonly runner: pulumi.Input<EtcdByMonitArgs | EtcdBySystemdArgs | EtcdByStaticPodArgs>;
+  readonly runner: UnionInput<EtcdByMonitArgs | EtcdBySystemdArgs | EtcdByStaticPodArgs>;
   /** Node name -> the member that runs there. */
   readonly members: pulumi.Input<Readonly<Record<string, pulumi.Input<EtcdMemberArgs>>>>;
   /** Node name -> a member to remove from the cluster. `quorate retire` writes it. Default: no member is removed. */
@@ -763,7 +769,7 @@ export interface EtcdArgs {
   /** Before a destructive step, a new snapshot is taken if the latest one is older than this. Default: 60. */
   readonly snapshotMaxAgeMinutes?: pulumi.Input<number>;
   /** The etcd clients to stop while a lost cluster is restored. Default: the API servers. */
-  readonly writers?: pulumi.Input<readonly pulumi.Input<WriterInStaticPodArgs | WriterInServiceArgs>[]>;
+  readonly writers?: pulumi.Input<readonly UnionInput<WriterInStaticPodArgs | WriterInServiceArgs>[]>;
   /** The directory on the operator's machine for snapshots that are collected before a restore. */
   readonly storedSnapshots?: pulumi.Input<string>;
   /** The old name of `storedSnapshots`, from the first release. */
@@ -858,7 +864,7 @@ export interface EtcdRetiredMemberArgs {
   /** This node's certificate files. Overrides the cluster's `certificates`. */
   readonly certificates?: pulumi.Input<readonly pulumi.Input<EtcdCertificateArgs>[]>;
   /** How to reach the machine. Used to stop its etcd and API server and to archive its data. Default: the machine is never contacted. */
-  readonly access?: pulumi.Input<AccessArgs>;
+  readonly access?: UnionInput<AccessArgs>;
 }
 
 /** An API server that is a static pod. */
@@ -882,7 +888,7 @@ export interface EtcdRestoreArgs {
   /** A unique name for this restore. The new cluster token is derived from the name, so each name can be used only once. */
   readonly name: pulumi.Input<string>;
   /** The data to restore from. */
-  readonly source: pulumi.Input<EtcdSnapshotSourceArgs | EtcdSurvivorSourceArgs>;
+  readonly source: UnionInput<EtcdSnapshotSourceArgs | EtcdSurvivorSourceArgs>;
 }
 
 /** A snapshot file. */
@@ -926,7 +932,7 @@ export interface NodeStatus {
 /** A node whose certificates and keys are archived. */
 export interface BackupNodeArgs {
   /** How to connect to the node. */
-  readonly access: pulumi.Input<AccessArgs>;
+  readonly access: UnionInput<AccessArgs>;
 }
 
 /** The newest verified backup. */

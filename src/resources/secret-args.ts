@@ -1,9 +1,9 @@
-// Marks a director's credentials as secrets, for programs that pass them to their own resources or outputs. Quorate's resources
+// Marks credentials as secrets, for programs that pass them to their own resources or outputs. Quorate's resources
 // do not need this, because the plugin marks their inputs.
 
 import * as pulumi from "@pulumi/pulumi";
 import type { AccessArgs, DirectorArgs } from "./generated";
-import { mapInput } from "./inputs";
+import { mapInput, type UnionInput } from "./inputs";
 
 /** Returns the director with its client secret and its CA certificate marked as secrets. */
 export function secretDirector(director: DirectorArgs = {}): DirectorArgs {
@@ -15,10 +15,12 @@ export function secretDirector(director: DirectorArgs = {}): DirectorArgs {
   };
 }
 
-/** Returns the access with its director's credentials marked as secrets. */
-export function secretAccess(access: pulumi.Input<AccessArgs>): pulumi.Input<AccessArgs> {
-  return mapInput<AccessArgs>(access, (resolved) => {
-    if (resolved.kind !== "bosh" || resolved.director === undefined) return resolved;
+/** Returns the access with its private key or its director's credentials marked as secrets. */
+export function secretAccess(access: UnionInput<AccessArgs>): pulumi.Input<AccessArgs> {
+  return mapInput<AccessArgs>(access as pulumi.Input<AccessArgs>, (resolved) => {
+    if ("privateKey" in resolved && resolved.privateKey !== undefined)
+      return { ...resolved, privateKey: pulumi.secret(resolved.privateKey) };
+    if (!("director" in resolved) || resolved.director === undefined) return resolved;
     return { ...resolved, director: mapInput<DirectorArgs>(resolved.director, secretDirector) };
   }) as pulumi.Input<AccessArgs>;
 }

@@ -4,17 +4,17 @@ import * as fs from "node:fs";
 import { expect } from "chai";
 import type { JsonObject } from "../../src/core/json";
 import { recoveryInventoryResource } from "../../src/provider/recovery-inventory";
-import type { ResourceContext } from "../../src/provider/resource";
+import type { ResourceContext, ResourceType } from "../../src/provider/resource";
 import { expectRejection, expectWording } from "../wording";
 import { copySite, releases, type Site } from "./site";
-
-const resource = recoveryInventoryResource(() => expect.fail("no host is observed"));
 
 for (const release of releases) {
   describe(`the recovery directory of ${release}`, () => {
     let site: Site;
+    let resource: ResourceType;
     beforeEach(() => {
       site = copySite(release);
+      resource = recoveryInventoryResource(() => expect.fail("no host is observed"), site.directory);
     });
     afterEach(() => site.remove());
 
@@ -38,7 +38,8 @@ for (const release of releases) {
 
     it("has drifted if it was never started, and up rewrites it", async () => {
       const { inputs, context, log, playbook } = recorded();
-      expect(resource.check(inputs)).to.deep.equal({ kind: "valid", inputs });
+      expect(resource.check(inputs)).to.deep.equal({ kind: "valid", inputs: { ...inputs, programFolder: "." } });
+      expect(resource.diff(inputs, { ...inputs, programFolder: "." })).to.deep.equal([]);
       expect((await resource.read(inputs, context)).inputs.unproven).to.include.keys("prepare.yml");
       expectWording(log);
       const { outputs } = await resource.converge(inputs, context);
@@ -66,6 +67,17 @@ for (const release of releases) {
       expect((await resource.converge(inputs, context)).outputs.digest).to.equal(context.recorded.digest);
       expect(site.read("recovery/prepare.yml")).to.equal(playbook);
       expectWording(log);
+    });
+
+    it("has not drifted after it finished and the project was moved", async () => {
+      const { inputs, context } = recorded("started", "finished");
+      const paths = { inventory: "kubespray/hosts.ini", output: "recovery" };
+      const elsewhere = (values: JsonObject) =>
+        JSON.parse(JSON.stringify({ ...values, ...paths }).replaceAll(site.directory, "/gone"));
+      const read = await resource.read(elsewhere(inputs), { ...context, recorded: elsewhere(context.recorded) });
+      expect([read.reasons, resource.diff(read.inputs, { ...inputs, ...paths })]).to.deep.equal([[], []]);
+      const { firstProgramFolder, ...outputs } = read.outputs;
+      expect([firstProgramFolder, outputs]).to.deep.equal(["/gone", { ...context.recorded, ...paths }]);
     });
 
     it("is not reused for other broken hosts after it finished", async () => {

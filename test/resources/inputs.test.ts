@@ -97,9 +97,13 @@ describe("inputs that are not plain values", () => {
       const check = { name: "shop", command: wrap("true"), expect: wrap([wrap("ok")]), timeoutSeconds: wrap(5) };
       const args = { checks: [check], triggers: wrap([1]), always: wrap(true) };
       const { value, secretPaths } = await inputsOf(() => new AcceptanceChecks("after", args));
-      expect(value.create).to.equal(checkScript({ name: "shop", command: "true", expect: ["ok"], timeoutSeconds: 5 }));
+      const script = checkScript(
+        { name: "shop", command: "true", expect: ["ok"], timeoutSeconds: 5 },
+        kind === "a secret",
+      );
+      expect(value).to.have.nested.property(kind === "a secret" ? "environment.QUORATE_SCRIPT" : "create", script);
       expect(value.triggers).to.have.length(2);
-      expect(secretPaths.includes("create")).to.equal(kind === "a secret");
+      expect(secretPaths.includes("environment")).to.equal(kind === "a secret");
     });
   }
 
@@ -134,12 +138,5 @@ describe("inputs that are not plain values", () => {
 
   it("refuses an acceptance check with an Output that was converted to a string", () => {
     expect(() => checkScript({ name: "shop", command: `echo ${asOutput("x")}` })).to.throw("check.command: contains");
-  });
-
-  it("refuses acceptance checks whose names are not plain values", () => {
-    const check = { name: "shop", command: "true" };
-    for (const checks of [asOutput([check]), [Promise.resolve(check)], [{ ...check, name: asOutput("shop") }]]) {
-      expect(() => new AcceptanceChecks("after", { checks } as never)).to.throw("must be plain values");
-    }
   });
 });

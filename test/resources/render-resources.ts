@@ -20,6 +20,7 @@ export function renderResources(): string {
     "// QUORATE_TEST_GOLDEN=update npx mocha test/resources/generated.test.ts",
     "",
     'import type * as pulumi from "@pulumi/pulumi";',
+    'import type { UnionInput } from "./inputs";',
     'import type { Pod } from "./pod";',
     'import { resourceClass } from "./resource-class";',
     "",
@@ -71,8 +72,10 @@ function docOf(schema: JsonSchema): string {
   return doc === undefined ? "" : `  /** ${doc} */\n`;
 }
 
-/** Returns the type of a property that may come from another resource. A discriminator must be a plain value. */
+/** Returns the type of a property that may come from another resource. A discriminator stays a literal, so that programs can narrow a union. */
 function asInput(schema: JsonSchema): string {
+  const { oneOf } = declared.types[typeName(schema) ?? ""] ?? schema;
+  if (oneOf !== undefined) return `UnionInput<${inputType(schema)}>`;
   return schema.const === undefined ? `pulumi.Input<${inputType(schema)}>` : inputType(schema);
 }
 

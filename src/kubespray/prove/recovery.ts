@@ -49,7 +49,9 @@ export function deriveRecovery(site: Site, request: RecoveryRequest, facts: Etcd
   };
   const all = new Map(texts).set("PROOF.md", renderProof(situation, proof, command));
   const files = [...all].map(([path, text]) => ({ path, text, isExecutable: path === "recover.sh" }));
-  return { kind: "proven", files, proof, command: command.playbook };
+  // The operator gets a command with absolute paths, which works outside recover.sh.
+  const { playbook } = recoveryCommand({ ...situation, request: { ...situation.request, program: undefined } }, chosen);
+  return { kind: "proven", files, proof, command: playbook };
 }
 
 /**

@@ -12,6 +12,7 @@ import { parseFacts } from "./facts-file";
 import { isDirectory } from "./inventory-sources";
 import { readKubesprayTree } from "./kubespray-tree";
 import { parseKubesprayVersion } from "./kubespray-version";
+import { locateProgram } from "./program-location";
 import { readSite } from "./read-site";
 
 /** The options of a recovery: what to recover, from which source, and where to write the result. */
@@ -20,6 +21,8 @@ export interface RecoveryOptions
     Pick<RecoveryRequest, "flavor" | "brokenEtcd" | "brokenControlPlane" | "pkiBackup" | "ansible" | "attempt"> {
   /** Base directory for relative paths. If undefined, the working directory is used and messages show paths as the user typed them. */
   readonly baseFolder?: string | undefined;
+  /** True if `baseFolder` is a Pulumi program's directory. The generated files then use paths relative to it. */
+  readonly isInProgram?: boolean;
   /** Files and directories, in the order in which they are merged. */
   readonly inventory: readonly string[];
   /** The output directory. */
@@ -64,6 +67,7 @@ export function loadRecoveryOptions(order: RecoveryOptions) {
   const inventoryAs = order.inventoryAs ?? join(folder, inventoryFileName(site.inventory.format));
   const { flavor, brokenEtcd, brokenControlPlane, attempt } = order;
   const snapshot = suppliesSnapshot(order) ? join(folder, decryptedSnapshot) : absolute(order.snapshot);
+  const declared = [order.inventory, order.extraVars, order.snapshot, order.pkiBackup, order.kubesprayDirectory].flat();
   const request: RecoveryRequest = {
     flavor,
     brokenEtcd,
@@ -77,6 +81,7 @@ export function loadRecoveryOptions(order: RecoveryOptions) {
     pkiBackup: absolute(order.pkiBackup) ?? (usesBackup(order) ? join(folder, decryptedPki) : undefined),
     withFollowUp: order.followUp === true,
     ansible: absolute(order.ansible),
+    program: order.isInProgram === true ? locateProgram(resolve(from(".")), order.output, declared) : undefined,
   };
   const facts = order.facts === undefined ? undefined : readFacts(from(order.facts));
   /** `folder` is the absolute path of the output directory. */

@@ -5,6 +5,7 @@ import { quoteWord } from "../../core/quote";
 import type { ChosenProcedure } from "../derive/procedure";
 import type { Situation } from "../derive/situation";
 import { playbookNames } from "../read/kubespray-tree";
+import { fromProgram, pathWord } from "./program-paths";
 
 /** Retries for joining a member. kubespray's default of 4 is too low when a member must copy data first. */
 const etcdRetries = 10;
@@ -14,18 +15,22 @@ export type RecoveryCommand = Readonly<ReturnType<typeof recoveryCommand>>;
 
 /** Builds the commands. */
 export function recoveryCommand({ request, site, traits }: Situation, { procedure }: ChosenProcedure) {
+  const { program } = request;
   const isTaco = request.flavor === "taco";
   // tacoplay's documented command names the snapshot. The playbook ignores it, because [broken_etcd] is empty.
   const isRestored = isTaco && procedure.kind === "restore-by-quorate" && request.source.kind === "snapshot";
   const variables = [
-    ...(isRestored ? [{ name: "etcd_snapshot", value: request.source.path }] : []),
+    ...(isRestored
+      ? [{ name: "etcd_snapshot", value: fromProgram(program, request.source.path) ?? request.source.path }]
+      : []),
     { name: "etcd_retries", value: etcdRetries },
   ];
   const base = ["ansible-playbook", "-b"];
-  for (const path of site.variablesSources ?? []) base.push("-i", quoteWord(join(dirname(request.inventoryAs), path)));
-  base.push("-i", quoteWord(request.inventoryAs));
-  for (const file of site.extraVars) base.push("-e", quoteWord(`@${file.path}`));
-  if (!isTaco) base.push("-e", quoteWord(`@${request.recoveryVarsAs}`));
+  for (const path of site.variablesSources ?? [])
+    base.push("-i", pathWord(program, join(dirname(request.inventoryAs), path)));
+  base.push("-i", pathWord(program, request.inventoryAs));
+  for (const file of site.extraVars) base.push("-e", pathWord(program, file.path, "@"));
+  if (!isTaco) base.push("-e", pathWord(program, request.recoveryVarsAs, "@"));
   const recovery = request.tree?.playbook ?? playbookNames[request.flavor][0];
   const followUp = isTaco ? "kubespray/cluster.yml" : "cluster.yml";
   const playbook = [...base, quoteWord(recovery)];

@@ -4,9 +4,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { DerivedInventory } from "../derive/derive";
 import type { Situation } from "../derive/situation";
-import type { PreparationStep } from "../recovery";
+import type { PreparationStep, ProgramLocation } from "../recovery";
 import { eventsAdvice } from "../violation-codes";
 import { renderInventoryTemplate, templateDirectory } from "./inventory";
+import { fromProgram } from "./program-paths";
 import { describeStep } from "./recovery-files";
 
 /** Returns the playbooks, settings.yml and the scripts, by path. */
@@ -43,8 +44,18 @@ export function renderPlaybooks(
     const path = `scripts/${name}.sh`;
     files.set(path, readFileSync(join(templateDirectory, path), "utf8"));
   }
-  const plan = Object.entries(planOf(situation, derived)).map(([name, value]) => ({ name, value }));
+  const plan = Object.entries(planOf(situation, derived)).map(([name, value]) =>
+    settingOf(name, value, situation.request.program),
+  );
   return render("settings.yml", { plan });
+}
+
+/** A path in the project is stored relative to the recovery directory, with an expression that makes it absolute. */
+function settingOf(name: string, value: string, program: ProgramLocation | undefined) {
+  const inner = fromProgram(program, value);
+  if (program === undefined || inner === undefined) return { name, value, expression: "" };
+  const expression = `(playbook_dir ~ '/' ~ quorate_relative_${name}) | realpath`;
+  return { name, value: `${program.fromOutput}/${inner}`, expression };
 }
 
 /** Returns the plan as shell variables. Broken hosts have the names of their replacements. */

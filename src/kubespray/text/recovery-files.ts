@@ -3,6 +3,7 @@
 import { dirname, isAbsolute } from "node:path";
 import { countText } from "../../core/count";
 import { unreachable } from "../../core/errors";
+import { mapStrings } from "../../core/json";
 import type { ChosenProcedure } from "../derive/procedure";
 import type { Situation } from "../derive/situation";
 import { inventoryFileName } from "../inventory";
@@ -12,6 +13,7 @@ import { tagOf } from "../read/kubespray-version";
 import type { PreparationStep, Procedure, Proof } from "../recovery";
 import type { RecoveryCommand } from "./command";
 import { renderInventoryTemplate } from "./inventory";
+import { pathWord, withRelativePaths } from "./program-paths";
 
 /** Describes a step for the operator. */
 export function describeStep(step: PreparationStep): string {
@@ -61,18 +63,22 @@ export function renderRecover(
   remaining: readonly string[],
 ): string {
   const { request, tree, hasQuorum } = situation;
+  const word = (path: string | undefined) => (path === undefined ? "" : pathWord(request.program, path));
   return renderInventoryTemplate("recover.sh.hbs", {
+    program: request.program?.fromOutput ?? "",
     programs: request.ansible === undefined ? "" : dirname(request.ansible),
     title: `Recovery: ${describeProcedure(chosen.procedure)}.`,
-    directory: tree.directory ?? "",
+    directory: word(tree.directory),
     bound: ansibleBoundOf(tree) ?? "",
     versionCheck: request.flavor === "taco" ? `kubespray/${versionCheckPlaybook}` : versionCheckPlaybook,
     ansibleRule: describeAnsibleBound(tree),
-    snapshot: !hasQuorum && request.source.kind === "snapshot" ? request.source.path : "",
-    pkiBackup: request.pkiBackup ?? "",
+    snapshot: !hasQuorum && request.source.kind === "snapshot" ? word(request.source.path) : "",
+    pkiBackup: word(request.pkiBackup),
     restores: !hasQuorum,
-    remaining,
-    ownFiles: ownFiles(situation, command).filter(({ path }) => isAbsolute(path)),
+    remaining: remaining.map((text) => withRelativePaths(request.program, text)),
+    ownFiles: ownFiles(situation, command)
+      .filter(({ path }) => isAbsolute(path))
+      .map(({ name, path }) => ({ name, path: word(path) })),
     prepareCommand: command.preparation,
     command: command.playbook,
     playbooks: command.playbooks,
@@ -112,7 +118,9 @@ export function describeCoverage({ liveChecks, notChecked }: Proof): readonly st
 /** Renders PROOF.md. */
 export function renderProof(situation: Situation, proof: Proof, command: RecoveryCommand): string {
   const { procedure } = proof;
-  return renderInventoryTemplate("PROOF.md.hbs", {
+  const { program } = situation.request;
+  const view = {
+    program: program?.fromOutput ?? "",
     procedure: describeProcedure(procedure),
     procedureBecause: procedure.kind === "restore-by-quorate" ? procedure.because : "",
     original: situation.site.inventory.path,
@@ -129,5 +137,9 @@ export function renderProof(situation: Situation, proof: Proof, command: Recover
     })),
     notes: proof.notes,
     followUp: proof.followUp,
-  });
+  };
+  return renderInventoryTemplate(
+    "PROOF.md.hbs",
+    mapStrings(view, (text) => withRelativePaths(program, text)) as object,
+  );
 }
