@@ -11,8 +11,8 @@ export function cell(text: string): string {
     .trim();
 }
 
-/** Splits a description into its text and the value of its "Default: ..." sentence. */
+/** Splits a description into its text and the value of its "Default: ..." sentence. A next sentence with "then" belongs to the default. */
 export function defaultIn(description: string): readonly [text: string, defaultValue: string | undefined] {
-  const sentence = /(?:^|\s)Default: ((?:[^.]|\.(?=\S))*)\.(?=\s|$)/;
+  const sentence = /(?:^|\s)Default: ((?:[^.]|\.(?=\S| [^.]*\b[Tt]hen\b))*)\.(?=\s|$)/;
   return [description.replace(sentence, "").trim(), sentence.exec(description)?.[1]];
 }

@@ -3,9 +3,10 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
+import * as quorate from "../../src/resources";
 import { codesPage } from "./codes";
 import { commandsPage } from "./commands";
-import { resourcesPage } from "./resources";
+import { readPackageSchema, resourcesPage } from "./resources";
 import { stackPage } from "./stack-keys";
 
 const root = path.join(__dirname, "../..");
@@ -27,6 +28,27 @@ describe("the reference", () => {
       if (process.env.QUORATE_TEST_GOLDEN === "update") fs.writeFileSync(file, text);
       expect(fs.readFileSync(file, "utf8")).to.equal(text);
     });
+
+  it("lists each resource, type, input and output exactly once, and has no empty table", () => {
+    const page = fs.readFileSync(path.join(root, "docs/reference/resources.md"), "utf8");
+    const rowsOf = (name: string) => {
+      const sections = page.split(/^#+ /m).filter((section) => section.startsWith(`${name}\n`));
+      expect(sections, name).to.have.length(1);
+      return sections[0]?.match(/(?<=^\| `)\w+/gm) ?? [];
+    };
+    const added: Record<string, string[]> = { ControlPlane: ["staticPods", "services"], ControlPlaneNode: ["values"] };
+    const { resources, types } = readPackageSchema();
+    for (const [token, { properties, inputProperties }] of Object.entries({ ...resources, ...types })) {
+      if (properties === undefined) continue;
+      const name = token.replace("quorate:index:", "");
+      expect(rowsOf(name), name).to.have.members([
+        ...Object.keys({ ...inputProperties, ...properties }),
+        ...(added[name] ?? []),
+      ]);
+    }
+    for (const name of Object.keys(quorate).filter((key) => /^[A-Z]/.test(key))) expect(rowsOf(name)).not.to.be.empty;
+    expect(page).not.to.match(/---\|\n(?!\|)/);
+  });
 
   it("describes every key and input", () => {
     const bare = ["stack", "resources"].flatMap((name) =>

@@ -1,145 +1,155 @@
-// Generates the reference page for resources from the declarations and doc comments in src/resources.
+// Generates the reference page for resources from the package schema, and adds the parts that only TypeScript has.
 
 import * as fs from "node:fs";
 import * as path from "node:path";
-import * as ts from "typescript";
 import { cell, defaultIn } from "./markdown";
+import { type Field, readDeclaration } from "./typescript-api";
 
-const directory = path.join(__dirname, "../../src/resources");
+/** A resource, type or property of a Pulumi package schema. */
+interface Spec {
+  readonly description?: string;
+  readonly type?: string;
+  readonly $ref?: string;
+  readonly const?: string;
+  readonly secret?: boolean;
+  readonly enum?: readonly { readonly value: string }[];
+  readonly items?: Spec;
+  readonly additionalProperties?: Spec;
+  readonly oneOf?: readonly Spec[];
+  readonly properties?: Specs;
+  readonly required?: readonly string[];
+  readonly inputProperties?: Specs;
+  readonly requiredInputs?: readonly string[];
+}
+type Specs = Readonly<Record<string, Spec>>;
 
-/** Types that are documented on another page. */
-const elsewhere: Readonly<Record<string, string>> = {
-  ServiceArgs: "stack.md#kubeadm",
-  AccessArgs: "stack.md#access",
-  EtcdArgs: "stack.md#etcd",
-  BlobstorePlan: "stack.md#cloud-foundry",
-  CellCapacity: "stack.md#cloud-foundry",
-  FoundationRule: "stack.md#cloud-foundry",
-  Pod: "https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/pod-v1/",
-};
-
-/** One input, output or field. */
-interface Field {
+interface Section {
   readonly name: string;
-  readonly type: string;
   readonly text: string;
-  readonly isRequired: boolean;
+  readonly inputs: readonly Field[];
+  readonly outputs: readonly Field[];
 }
 
-type Declaration = ts.InterfaceDeclaration | ts.ClassDeclaration | ts.TypeAliasDeclaration;
+export function readPackageSchema(): { readonly resources: Specs; readonly types: Specs } {
+  return JSON.parse(fs.readFileSync(path.join(__dirname, "../../schemas/pulumi-package.json"), "utf8"));
+}
+
+const podSections = [
+  "### Pod",
+  "A [Kubernetes Pod (v1)](https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/pod-v1/). In TypeScript, a ControlPlane also accepts a [PodTemplate](#podtemplate) in its place.",
+  "### PodTemplate",
+  "A [Pod](#pod), or a function `({ name, values }) => Pod` that is called with each node's name and resolved `values`. `readStaticPods(directory)` returns a template for each `<pod>.yaml` in a directory. Those templates replace `{{name}}` with the node's name, and any other `{{key}}` with its value.",
+];
 
 export function resourcesPage(): string {
-  const declarations = fs
-    .readdirSync(directory)
-    // These types come from schemas, and stack.md documents them.
-    .filter((name) => name !== "declared-inputs.ts")
-    .sort()
-    .flatMap((name) => declarationsIn(path.join(directory, name)));
-  const resources = declarations.filter(ts.isClassDeclaration);
-  const types = new Map(declarations.filter(ts.isInterfaceDeclaration).map((one) => [one.name.text, one]));
-  const inputs = new Map(resources.map((one) => [one, types.get(argumentsOf(one))] as const));
-  const documented = new Set([...inputs.values()].map((one) => one?.name.text));
-  const isOther = ({ name }: Declaration) => !documented.has(name?.text) && !Object.hasOwn(elsewhere, name?.text ?? "");
-  const others = declarations.filter((one) => !ts.isClassDeclaration(one) && isOther(one));
-  const names = [...others, ...resources].map(({ name }) => name?.text ?? "");
-  const link = (type: string) => type.replaceAll(/\b[A-Z]\w+\b/g, (name) => linked(name, names));
-  const outputTypes = resources.flatMap((one) => fieldsOf(one).map(({ type }) => type)).join(" ");
+  const schema = readPackageSchema();
+  const resources = [
+    ...Object.entries(schema.resources).map(([token, spec]) => resourceSection(nameOf(token), spec, schema.types)),
+    component(
+      "kubespray-recovery",
+      "KubesprayRecovery",
+      "It also takes every input of [RecoveryInventory](#recoveryinventory).",
+    ),
+    component("acceptance-checks", "AcceptanceChecks"),
+  ].map(withTypeScriptInputs);
+  const outputTypes = resources.flatMap(({ outputs }) => outputs.flatMap(({ type }) => type.split(" ")));
+  const schemaTypes = Object.entries(schema.types)
+    .filter(([, spec]) => spec.enum === undefined)
+    .map(([token, spec]) => ({
+      name: nameOf(token),
+      text: spec.description ?? "",
+      fields: fieldsOf(spec.properties, spec.required, schema.types),
+    }));
+  const types = [
+    ...schemaTypes,
+    { name: "AcceptanceCheck", ...readDeclaration("acceptance-checks", "AcceptanceCheck") },
+    { name: "AnsibleEnvironment", ...readDeclaration("ansible-environment", "AnsibleEnvironmentArgs") },
+  ]
+    .map(({ name, text, fields }) => withTypeScriptInputs({ name, text, inputs: fields, outputs: [] }))
+    .sort((a, b) => a.name.localeCompare(b.name, "en"));
   return [
     "# Resources",
-    'Use these resources in your own program with `import * as quorate from "quorate"`. Most sites need no program, because [the stack config file](stack.md) can declare the same resources.',
-    "An input can be an output of another resource. `up` changes the live system to match the inputs. `destroy` only removes resources from the state; it removes nothing from the nodes.",
-    ...[...inputs].map(([one, args]) =>
-      [
-        `## ${one.name?.text}`,
-        docOf(one),
-        "Inputs:",
-        inputTable(args === undefined ? [] : inputsOf(args, types), link),
-        ...(fieldsOf(one).length === 0 ? [] : ["Outputs:", outputTable(fieldsOf(one), link)]),
-      ].join("\n\n"),
-    ),
+    'Use these resources in [your own program](../how-to/own-program.md) with `import * as quorate from "quorate"`. [A stack config file](stack.md) can declare most of them without a program.',
+    resources.map(({ name, text }) => `- ${linked(name)}: ${text.replace(/\. .*/s, ".")}`).join("\n"),
+    "Every input, at any depth, can be a plain value, a promise, an Output or a secret. Except in the two components, every input is also an output. `up` changes the live system to match the inputs. `destroy` only removes resources from the state; it removes nothing from the nodes.",
+    ...resources.flatMap(({ name, text, inputs, outputs }) => [
+      `## ${name}`,
+      text,
+      inputTable("Input", inputs),
+      outputTable("Output", outputs),
+    ]),
     "## Types",
-    ...others.map((one) => {
-      const table = new RegExp(`\\b${one.name?.text}\\b`).test(outputTypes) ? outputTable : inputTable;
-      const parts = ts.isTypeAliasDeclaration(one) ? link(cell(typeOf(one.type))) : table(fieldsOf(one), link);
-      return `### ${one.name?.text}\n\n${docOf(one)}\n\n${parts}`;
-    }),
+    "In TypeScript and Python, the name of an input type ends in `Args`, as in `SshAccessArgs`.",
+    ...podSections,
+    ...types.flatMap(({ name, text, inputs }) => [
+      `### ${name}`,
+      text,
+      (outputTypes.includes(name) ? outputTable : inputTable)("Field", inputs),
+    ]),
   ].join("\n\n");
 }
 
-function declarationsIn(file: string): readonly Declaration[] {
-  const source = ts.createSourceFile(file, fs.readFileSync(file, "utf8"), ts.ScriptTarget.Latest, true);
-  return source.statements.filter(
-    (one): one is Declaration =>
-      (ts.isInterfaceDeclaration(one) ||
-        ts.isClassDeclaration(one) ||
-        (ts.isTypeAliasDeclaration(one) && one.typeParameters === undefined)) &&
-      one.modifiers?.some(({ kind }) => kind === ts.SyntaxKind.ExportKeyword) === true,
-  );
+function resourceSection(name: string, spec: Spec, types: Specs): Section {
+  const inputs = fieldsOf(spec.inputProperties, spec.requiredInputs, types);
+  return { name, text: spec.description ?? "", inputs, outputs: without(fieldsOf(spec.properties, [], types), inputs) };
 }
 
-/** Returns the type of the resource's arguments, which is the constructor's second parameter. */
-function argumentsOf(resource: ts.ClassDeclaration): string {
-  const made = resource.members.find(ts.isConstructorDeclaration);
-  return made?.parameters[1]?.type?.getText() ?? "";
+function component(module: string, name: string, ...more: readonly string[]): Section {
+  const { text, fields: outputs } = readDeclaration(module, name);
+  const inputs = readDeclaration(module, `${name}Args`).fields;
+  return { name, text: [text, "This component is available only in TypeScript.", ...more].join(" "), inputs, outputs };
 }
 
-/** Returns the interface's own and inherited fields. Its own fields override inherited ones. */
-function inputsOf(one: ts.InterfaceDeclaration, types: ReadonlyMap<string, ts.InterfaceDeclaration>) {
-  const parents = one.heritageClauses?.flatMap((clause) => clause.types.map((parent) => parent.getText())) ?? [];
-  const taken = parents.flatMap((name) => fieldsOf(types.get(name)));
-  return [...new Map([...taken, ...fieldsOf(one)].map((field) => [field.name, field])).values()];
+function withTypeScriptInputs(section: Section): Section {
+  if (section.name !== "ControlPlane" && section.name !== "ControlPlaneNode") return section;
+  const added = without(readDeclaration("control-plane", `${section.name}Args`).fields, section.inputs);
+  const marked = added.map((field) => ({ ...field, text: `${field.text} TypeScript only.` }));
+  return { ...section, inputs: section.inputs.toSpliced(1, 0, ...marked) };
 }
 
-function fieldsOf(one: Declaration | undefined): readonly Field[] {
-  const members: readonly ts.Node[] = one === undefined || ts.isTypeAliasDeclaration(one) ? [] : one.members;
-  return members.flatMap((member) => {
-    if (!ts.isPropertySignature(member) && !ts.isPropertyDeclaration(member)) return [];
-    const isRequired = member.questionToken === undefined;
-    return [{ name: member.name.getText(), type: typeOf(member.type), text: docOf(member), isRequired }];
-  });
+function without(fields: readonly Field[], others: readonly Field[]): readonly Field[] {
+  return fields.filter(({ name }) => !others.some((other) => other.name === name));
 }
 
-function outputTable(fields: readonly Field[], link: (type: string) => string): string {
-  const rows = fields.map(({ name, type, text }) => `| \`${name}\` | ${link(cell(type))} | ${cell(text)} |`);
-  return ["| Name | Type | Description |", "|---|---|---|", ...rows].join("\n");
+function fieldsOf(properties: Specs | undefined, required: Spec["required"], types: Specs): readonly Field[] {
+  return Object.entries(properties ?? {}).map(([name, spec]) => ({
+    name,
+    type: typeOf(spec, types),
+    text: `${spec.description ?? ""}${spec.secret === true ? " Always stored as a secret." : ""}`,
+    isRequired: required?.includes(name) === true,
+  }));
 }
 
-function inputTable(fields: readonly Field[], link: (type: string) => string): string {
+function typeOf(spec: Spec, types: Specs): string {
+  const values =
+    spec.const === undefined ? types[spec.$ref?.replace("#/types/", "") ?? ""]?.enum : [{ value: spec.const }];
+  if (values !== undefined) return values.map(({ value }) => `\`"${value}"\``).join(" or ");
+  // The schema leaves only Pods untyped.
+  if (spec.$ref !== undefined) return spec.$ref === "pulumi.json#/Any" ? "Pod" : nameOf(spec.$ref);
+  if (spec.oneOf !== undefined) return spec.oneOf.map((choice) => typeOf(choice, types)).join(" or ");
+  if (spec.items !== undefined) return `list of ${typeOf(spec.items, types)}`;
+  return spec.additionalProperties === undefined
+    ? String(spec.type)
+    : `map of ${typeOf(spec.additionalProperties, types)}`;
+}
+
+function nameOf(token: string): string {
+  return token.slice(token.lastIndexOf(":") + 1);
+}
+
+function outputTable(title: string, fields: readonly Field[]): string {
+  const rows = fields.map(({ name, type, text }) => `| \`${name}\` | ${linked(type)} | ${cell(text)} |`);
+  return [`| ${title} | Type | Description |`, "|---|---|---|", ...rows].join("\n");
+}
+
+function inputTable(title: string, fields: readonly Field[]): string {
   const rows = fields.map(({ name, type, text, isRequired }) => {
     const [rest, defaultValue = ""] = defaultIn(text);
-    return `| \`${name}\` | ${link(cell(type))} | ${cell(isRequired ? "**required**" : defaultValue)} | ${cell(rest)} |`;
+    return `| \`${name}\` | ${linked(type)} | ${cell(isRequired ? "**required**" : defaultValue)} | ${cell(rest)} |`;
   });
-  return ["| Name | Type | Default | Description |", "|---|---|---|---|", ...rows].join("\n");
+  return [`| ${title} | Type | Default | Description |`, "|---|---|---|---|", ...rows].join("\n");
 }
 
-/** Formats a type without `readonly` and the Input and Output wrappers. */
-function typeOf(node: ts.TypeNode | undefined): string {
-  if (node === undefined) return "";
-  if (ts.isTypeOperatorNode(node)) return typeOf(node.type);
-  if (ts.isArrayTypeNode(node)) return `list of ${typeOf(node.elementType)}`;
-  if (ts.isParenthesizedTypeNode(node)) return typeOf(node.type);
-  if (ts.isUnionTypeNode(node)) return node.types.map(typeOf).join(" or ");
-  if (ts.isTypeReferenceNode(node)) {
-    const [first, second] = node.typeArguments ?? [];
-    const name = node.typeName.getText();
-    if (/^(Readonly|pulumi\.(Input|Output))$/.test(name)) return typeOf(first);
-    if (name === "Record") return `map of ${typeOf(second)}`;
-  }
-  return node.getText().replaceAll("readonly ", "");
-}
-
-function linked(name: string, names: readonly string[]): string {
-  const target = names.includes(name) ? `#${name.toLowerCase()}` : elsewhere[name];
-  return target === undefined ? name : `[${name}](${target})`;
-}
-
-function docOf(node: ts.Node): string {
-  const comments = ts.getJSDocCommentsAndTags(node).filter(ts.isJSDoc);
-  // Use the raw text, because the compiler would parse `@FILE` as a tag.
-  const lines =
-    comments
-      .at(-1)
-      ?.getText()
-      .replaceAll(/^\/\*\*|\*\/$|^\s*\* ?/gm, "") ?? "";
-  return lines.replaceAll(/\s+/g, " ").trim();
+function linked(type: string): string {
+  return type.replaceAll(/(?<=^| )[A-Z]\w+/g, (name) => `[${name}](#${name.toLowerCase()})`);
 }
