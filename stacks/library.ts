@@ -2,3 +2,4 @@
 
 export * from "../src/resources";
 export { declareStack } from "./declare-stack";
+export { readStaticPods } from "./manifests";

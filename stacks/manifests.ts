@@ -3,6 +3,7 @@
 
 import * as fs from "node:fs";
 import * as path from "node:path";
+import * as pulumi from "@pulumi/pulumi";
 import { isRecoveryError } from "../src/core/errors";
 import type { JsonObject } from "../src/core/json";
 import { parseDeclaredManifest, readManifestText } from "../src/nodes/declared-manifest";
@@ -13,6 +14,19 @@ import type { NodeValues, Pod, PodTemplate } from "../src/resources";
 export interface ParsedManifests {
   readonly pods: Readonly<Record<string, PodTemplate>>;
   readonly mistakes: readonly string[];
+}
+
+/**
+ * Returns a Pod template for each <pod>.yaml in a directory, for `staticPods`. A relative path starts at the program's directory.
+ * {{name}} is replaced with the node's name, and any other {{key}} with one of its `values`. Subdirectories are not read.
+ * @throws RunError if the directory has no manifest or an invalid one.
+ */
+export function readStaticPods(directory: string): Readonly<Record<string, PodTemplate>> {
+  const folder = path.resolve(directory);
+  const { pods, mistakes } = readManifests(folder, []);
+  refuse(mistakes);
+  if (Object.keys(pods).length === 0) refuse([`${folder} has no <pod>.yaml: copy the static pod manifests there`]);
+  return pods;
 }
 
 /** Reads the YAML files in a directory. A missing directory is an error unless `isOptional` is set. */
@@ -47,18 +61,19 @@ function readManifest(
     throw error;
   }
   const name = path.basename(file).replace(/\.ya?ml$/, "");
-  const missing = [
-    ...new Set(
-      nodes.flatMap((node) =>
-        placeholdersIn(pod)
-          .filter((key) => placeholderValue(node, key) === undefined)
-          .map(
-            (key) => `${file}: node ${node.name} has no value for {{${key}}}; set it under nodes.${node.name}.values`,
-          ),
-      ),
-    ),
-  ];
-  return missing.length > 0
-    ? { mistakes: missing }
-    : { pod: [name, (node) => fillTemplate(pod, node) as Pod], mistakes: [] };
+  const keys = [...new Set(placeholdersIn(pod))];
+  const missingOn = (node: NodeValues) =>
+    keys
+      .filter((key) => placeholderValue(node, key) === undefined)
+      .map((key) => `${file}: node ${node.name} has no value for {{${key}}}; set it under nodes.${node.name}.values`);
+  const template = (node: NodeValues) => {
+    refuse(missingOn(node));
+    return fillTemplate(pod, node) as Pod;
+  };
+  const mistakes = nodes.flatMap(missingOn);
+  return mistakes.length > 0 ? { mistakes } : { pod: [name, template], mistakes };
+}
+
+function refuse(mistakes: readonly string[]): void {
+  if (mistakes.length > 0) throw new pulumi.RunError(mistakes.join("\n"));
 }

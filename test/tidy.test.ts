@@ -97,7 +97,7 @@ const allowedPackages: Readonly<Record<string, RegExp>> = {
   converge: /^$/,
   causes: /^yaml$/,
   resources: /^@pulumi\//,
-  stacks: /^(zod|yaml|@pulumi\/.*)$/,
+  stacks: /^(quorate|zod|yaml|@pulumi\/.*)$/,
 };
 
 const linesMax = 300;

@@ -63,6 +63,8 @@ export const longFiles: readonly string[] = [
   "simulator/drill/zone-outage.test.ts",
   "cli/fleet.test.ts",
   "cli/own-program.test.ts",
+  "stacks/examples.test.ts",
+  "resources/input-types.test.ts",
   "bin/compiled.test.ts",
   "cli/init-deployment.test.ts",
   "control-plane/converge/members.test.ts",
