@@ -11,7 +11,9 @@ export const repository = path.resolve(__dirname, "../..");
 export const releasesDirectory = path.join(__dirname, "releases");
 /** The released commits, oldest first. */
 export const releases = ["2c9218c", "c042a489"] as const;
-export type Release = (typeof releases)[number];
+/** The releases whose site has stacks. */
+export const releasesWithStacks = [...releases, "22fcb509"] as const;
+export type Release = (typeof releasesWithStacks)[number];
 
 /** Where the releases wrote their sites. */
 const originalDirectory = "/tmp/site";

@@ -2,7 +2,9 @@
 // none: the engine puts the live value of that field into the declaration instead.
 
 import { isCoveredBy, type PathPart, parsePath } from "../../core/property-path";
+import { writersOf } from "../../etcd/settings";
 import { etcdStepKind, isEtcdStep } from "../../etcd/steps";
+import { leaderElectedPods } from "../../nodes/api-checks";
 import { componentOfService } from "../../nodes/declaration";
 import type { Blocker, Drift } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
@@ -29,6 +31,17 @@ export class IgnoredParts {
     const services = Object.keys(this.controlPlane.nodes[node]?.services ?? {});
     const service = services.find((name) => componentOfService(name) === about);
     return service === undefined ? this.hasPod(node, about) : this.hasService(node, service);
+  }
+
+  /** Checks whether a component that a restore stops or restarts is ignored. */
+  hasKubernetes(node: string): boolean {
+    const { etcd } = this.controlPlane;
+    const writers = (etcd === undefined ? [] : writersOf(etcd)).map((writer) =>
+      writer.kind === "service" ? componentOfService(writer.name) : writer.pod,
+    );
+    return [...writers, "kube-apiserver", ...leaderElectedPods, "kubelet"].some((name) =>
+      this.hasComponent(node, name),
+    );
   }
 
   /** Checks whether the pod or any of its fields is ignored. Its declaration may then hold live values. */
@@ -66,6 +79,8 @@ export class IgnoredParts {
   /** Checks whether the step changes, restarts or waits for an ignored part. */
   hasStep(step: Step): boolean {
     const { node } = step;
+    // An ignored API server would never be started again.
+    if (step.kind === "etcdStopWriters" && this.hasKubernetes(node)) return true;
     if (isEtcdStep(step)) return this.has("etcd", "*") || (changesMember(step) && this.hasMember(node));
     if (this.hasNode(node)) return true;
     if (step.kind === "setManifestOwner" && this.has("nodes", node, "manifestOwner")) return true;

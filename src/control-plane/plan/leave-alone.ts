@@ -35,7 +35,7 @@ export function holdIgnored(plan: Plan, { controlPlane }: ScopeFacts): PlanHold 
   const needed = own.find((step) => !isWait(step)) ?? steps[0];
   if (needed === undefined) return noHold;
   const isNeeded = (holdsChain && isChainNeeded(plan, ignored)) || strandsRepair(plan, steps, ignored);
-  return { steps, blockers: isNeeded ? [refusal(needed)] : [] };
+  return { steps, blockers: isNeeded ? [refusal(needed.node, guideStep(needed).title)] : [] };
 }
 
 /** Turns the faults of ignored parts into notes. Their blockers stay if they may be the reason why something else is not repaired. */
@@ -63,6 +63,15 @@ export function reportIgnored(plan: Plan, controlPlane: ControlPlaneDeclaration)
       ...dropped.map(({ where, message }) => leftAlone(where, message)),
     ],
   };
+}
+
+/** Refuses a restore before it writes any file, if it would later need an ignored part. */
+// guard: restore-with-ignored-part
+export function ignoredRestoreBlockers(controlPlane: ControlPlaneDeclaration): readonly Blocker[] {
+  const ignored = new IgnoredParts(controlPlane);
+  return Object.keys(controlPlane.nodes)
+    .filter((node) => ignored.hasMember(node) || ignored.hasKubernetes(node))
+    .map((node) => refusal(node, "Restart etcd and the Kubernetes components"));
 }
 
 /** No pod can start on a node until its kubelet and its container runtime run. */
@@ -96,11 +105,11 @@ function strandsRepair(plan: Plan, held: readonly Step[], ignored: IgnoredParts)
   return plan.drifts.some((drift) => !ignored.hasDrift(drift) && isOn(held, drift.node) && !isOn(runnable, drift.node));
 }
 
-function refusal(step: Step): Blocker {
+function refusal(node: string, step: string): Blocker {
   return {
     reason: "ignored-part-needed",
-    where: step.node,
-    message: `the repair needs a step on ${step.node} that ignoreChanges does not allow: ${guideStep(step).title}`,
+    where: node,
+    message: `the repair needs a step on ${node} that ignoreChanges does not allow: ${step}`,
     nextStep: "remove that part from ignoreChanges in the program, then run `quorate up`",
     nextActions: [{ kind: "edit-declaration", edits: [{ path: ["ignoreChanges"] }] }],
   };

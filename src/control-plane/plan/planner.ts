@@ -20,7 +20,7 @@ import { type EtcdPlanner, etcdInputOf } from "./etcd";
 import type { History, RecordedState, StoredSnapshots } from "./history";
 import { applyScopeRules } from "./holds/apply";
 import type { DeclaredPart } from "./holds/facts";
-import { reportIgnored } from "./leave-alone";
+import { ignoredRestoreBlockers, reportIgnored } from "./leave-alone";
 import { withNextActions } from "./next-actions";
 import { narrowReports } from "./partial-plans";
 import { recordCas } from "./replaced-cas";
@@ -172,7 +172,8 @@ export function forecastRestoreBlockers(
   project: (view: EtcdNodeView) => EtcdNodeView,
 ): readonly Blocker[] {
   const input = etcdInputOf(controlPlane, observations, history, () => []);
-  return input === undefined ? [] : checkRestore({ ...input, views: input.views.map(project) });
+  if (input === undefined) return [];
+  return [...ignoredRestoreBlockers(controlPlane), ...checkRestore({ ...input, views: input.views.map(project) })];
 }
 
 /** Returns the first plan of a run. */

@@ -4,7 +4,7 @@ import { expect } from "chai";
 import { converge } from "../../../src/control-plane/converge/round";
 import { recordApplied } from "../../../src/control-plane/plan/changes/last-applied";
 import { noHistory } from "../../../src/control-plane/plan/etcd";
-import { planOnce } from "../../../src/control-plane/plan/planner";
+import { forecastRestoreBlockers, planOnce } from "../../../src/control-plane/plan/planner";
 import { advance, injectFault, memoryWorld, observeNode, simulatedClock, simulatedNodes } from "../../../src/simulator";
 import { etcdDeclaration, kubeadmWorld, misspeltScheduler } from "../../simulator/worlds";
 import { expectWording } from "../../wording";
@@ -41,7 +41,7 @@ describe("a repair with ignoreChanges", function () {
 
   const leftAlone = [
     ["a stopped kubelet", 'nodes["cp-2"].services', stopped("cp-2")],
-    ["a stopped kubelet, by a wildcard", "nodes.*.services.kubelet.state", stopped("cp-2")],
+    ["every stopped kubelet", "nodes.*.services.kubelet.state", stopped("cp-2")],
     ["a broken pod", 'nodes["cp-2"].staticPods["kube-scheduler"]', misspeltScheduler("cp-2")],
     ["an edited etcd manifest", 'etcd.members["cp-2"]', editedEtcd("cp-2")],
     ["a node with a damaged member", "nodes.cp-2", damaged("cp-2")],
@@ -85,6 +85,12 @@ describe("a repair with ignoreChanges", function () {
     ["a pod whose kubelet is ignored and stopped", "nodes.cp-2.services", [stopped("cp-2"), misspeltScheduler("cp-2")]],
     ["a member whose kubelet is ignored and stopped", "nodes.cp-2.services", [stopped("cp-2"), damaged("cp-2")]],
     ["a restore that would change an ignored node", "nodes.cp-2", [damaged("cp-1"), damaged("cp-2")], { restore }],
+    [
+      "a restore that would stop an ignored API server",
+      'nodes.cp-2.staticPods["kube-apiserver"]',
+      [damaged("cp-1"), damaged("cp-2")],
+      { restore },
+    ],
   ];
   for (const [name, path, faults, etcd] of refused) {
     it(`refuses ${name} before any change`, async () => {
@@ -95,6 +101,17 @@ describe("a repair with ignoreChanges", function () {
       expectWording([blocker.message, blocker.nextStep]);
     });
   }
+
+  it("tells `quorate restore` before it writes files [guard: restore-with-ignored-part]", () => {
+    const reasonsWith = (path) => {
+      const controlPlane = { ...etcdDeclaration({ restore }), ignoreChanges: [path] };
+      const observations = observe(broken([damaged("cp-1"), damaged("cp-2")]), controlPlane);
+      const blockers = forecastRestoreBlockers({ controlPlane, observations, history: noHistory }, (view) => view);
+      return blockers.map(({ reason }) => reason);
+    };
+    expect(reasonsWith("nodes.cp-2.services")).to.deep.equal(["ignored-part-needed"]);
+    expect(reasonsWith("nodes.*.staticPods.kube-vip")).to.deep.equal([]);
+  });
 
   it("does not record the live settings of a pod with an ignored field as applied", () => {
     const ignoreChanges = ['nodes.*.staticPods["kube-apiserver"].spec.containers[0].image'];
