@@ -22,6 +22,18 @@ describe("documents", () => {
     expect(named.filter(({ place }) => !shown.has(place) && !fs.existsSync(path.join(root, place)))).to.deep.equal([]);
   });
 
+  it("open with the tested kubeadm example, and have the same code blocks in Korean", () => {
+    const blocksOf = (name: string) => read(name).match(/^```[\s\S]*?^```$/gm);
+    const programOf = (name: string) => read(`stacks/examples/${name}`).replace(/^(\/\/.*\n)+\n/, "");
+    expect(blocksOf("README.md")?.slice(0, 2)).to.deep.equal([
+      "```sh\nnpm ci && npm run demo\nnpm ci && npm test\n```",
+      `\`\`\`ts\n${programOf("kubeadm.ts")}\`\`\``,
+    ]);
+    expect(blocksOf("docs/ko/README.md")).to.deep.equal(blocksOf("README.md"));
+    const withoutSite = (name: string) => programOf(name).replace(/access: \{.*?\}|"[\w./]*manifests"/g, "");
+    expect(withoutSite("simulated/index.ts")).to.equal(withoutSite("kubeadm.ts"));
+  });
+
   it("show example modules that compile at their stated paths", function () {
     this.timeout(120_000);
     const shown = modulesIn("CONTRIBUTING.md");

@@ -118,7 +118,7 @@ function sourceFiles(folder: string): readonly SourceFile[] {
 
 function importsOf(file: SourceFile): readonly string[] {
   const statements = file.text.matchAll(
-    /^\s*(?:import|export)\s[^;]*?from\s+"([^"]+)"|require\("([^"]+)"\)|import\("([^"]+)"\)/gm,
+    /^\s*(?:import|export)\s[^;]*?from\s+"([^"]+)"|(?<!\.)require\("([^"]+)"\)|import\("([^"]+)"\)/gm,
   );
   return [...statements].flatMap((match) => match[1] ?? match[2] ?? match[3] ?? []);
 }

@@ -18,6 +18,8 @@ export const leftOut: Readonly<Record<string, string>> = {
   "KUBESPRAY_DIR=": "runs kubespray's playbook: test/real/ansible",
   "npm run bench": "the benchmarks need a lab and take about 30 minutes",
   "npm run --silent bench": "as above",
+  "npm run simulate": "run in a copy of the clone by test/stacks/examples.test.ts",
+  "cd stacks/examples/simulated": "as above",
   "npm pack": "run by test/real/lab/own-project.ts",
   "npm install /path/to": "as above",
   "npm install -g": "run by test/real/host/install.test.ts",

@@ -53,8 +53,12 @@ export const longPages: readonly string[] = [
 
 export const simulatedPages: Readonly<Record<string, readonly TypedRow<SimulatedSite>[]>> = {
   "README.md": [
-    { types: "quorate preview", before: inject(misspeltScheduler("cp-0")) },
-    { types: "quorate up --yes --skip-preview" },
+    {
+      types: "quorate inventory -i hosts.ini",
+      before: ({ folder }) =>
+        copyFileSync(join(__dirname, "../../stacks/demo/kubespray/hosts.ini"), join(folder, "hosts.ini")),
+    },
+    { types: "cat recovery/hosts.ini" },
   ],
   "docs/README.md": [{ types: "quorate preview -s prod", shows: /All 3 nodes are in sync/ }],
   "docs/safety.md": [

@@ -6,7 +6,7 @@ import { expect } from "chai";
 import * as fc from "fast-check";
 import { isJsonList, isJsonObject, type JsonObject, type JsonValue, mapValues, textAt } from "../../src/core/json";
 import { childPath } from "../../src/core/property-diff";
-import { isUnder, type PlainProperties, unwrapProperties } from "../../src/provider/property-value";
+import { type PlainProperties, unwrapProperties } from "../../src/provider/property-value";
 import * as quorate from "../../src/resources";
 import { unknownSentinels } from "../../src/wire/signatures";
 import { propertyParameters } from "../property/parameters";
@@ -100,7 +100,11 @@ describe("random parts of a declaration", () => {
             .map((path) => path.replace(/^(staticPods|services)\b/, "nodes.a.$1"));
         expect(pathsOf("unknown")).to.include.members([...unknownPaths]);
         const hidden = [...secretPaths, ...unknownPaths];
-        expect(pathsOf("secret").filter((path) => !hidden.some((outer) => isUnder(path, outer)))).to.deep.equal([]);
+        expect(
+          pathsOf("secret").filter(
+            (path) => !hidden.some((outer) => [".", "["].some((next) => `${path}.`.startsWith(outer + next))),
+          ),
+        ).to.deep.equal([]);
       }));
   }
 

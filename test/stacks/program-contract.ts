@@ -4,6 +4,8 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
 import { packageRoot } from "../../src/core/package-root";
+import { commandsOf } from "../pages/page";
+import { missingLine } from "../pages/shown-output";
 import { type Engine, ExampleProject, readExample } from "./example-project";
 
 /** Records its arguments, and fails for a file that does not exist. */
@@ -18,6 +20,12 @@ mkdir "$3/bin" && cd "$3/bin" && ln -s /bin/sh python && ln -s /bin/true pip
 printf '#!/bin/sh\\nexec "%s" "%s" "$@"\\n' "$3/bin/python" "$XDG_STATE_HOME/fake-ansible" > ansible-playbook
 chmod +x ansible-playbook
 `;
+
+function expectAsInReadme(command: string, output: string): void {
+  const shown = commandsOf("README.md").find(({ text }) => text === command) ?? expect.fail(`no ${command}`);
+  const withoutProgress = output.replace(/^@ .*\n/gm, "");
+  expect(missingLine(shown.prints.join("\n"), withoutProgress), output).to.equal(undefined);
+}
 
 export function programContract(engine: Engine): void {
   let project: ExampleProject;
@@ -36,10 +44,13 @@ export function programContract(engine: Engine): void {
     await project.shell("npm run simulate");
     project.directory = project.at(simulated);
     project.env.PULUMI_CONFIG_PASSPHRASE = "demo";
-    expect(await project.preview())
-      .to.contain('"kube-schedulerrrr" => "kube-scheduler"')
-      .and.contain("start kubelet");
-    await project.up();
+    const preview = await project.preview();
+    expect(preview).to.contain('"kube-schedulerrrr" => "kube-scheduler"').and.contain("start kubelet");
+    const up = await project.up();
+    if (engine === "pulumi") {
+      expectAsInReadme("pulumi preview", preview);
+      expectAsInReadme("pulumi up", up);
+    }
     await project.shell("npm run simulate etcd");
     expect(await project.up()).to.contain("promote");
     await project.preview("--expect-no-changes");
@@ -84,7 +95,7 @@ export const shop = new AcceptanceChecks("after", { checks }).outputs.shop;`;
     expect(await project.shell("quorate stack output shop")).to.equal("is\nshop\n");
     project.write("stacks/index.ts", program("shop"));
     expect(await project.preview())
-      .to.contain("1 to update")
-      .and.not.contain("to delete");
+      .to.match(/~ +command:local:Command after/)
+      .and.not.match(/to delete|^ +- +command/m);
   });
 }

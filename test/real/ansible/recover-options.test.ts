@@ -1,7 +1,7 @@
 // recover.sh with real Ansible: its options reach every playbook. The playbooks here only write a file on this machine.
 
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect } from "chai";
@@ -62,5 +62,23 @@ describe("recover.sh with real Ansible", function () {
     expect(status).to.equal(1);
     expect(stderr).to.contain("Ansible must be 99");
     expect(existsSync(join(folder, "played"))).to.equal(false);
+  });
+
+  it("finds the snapshot and the certificates of a program's recovery after the project has moved", () => {
+    writeFiles(folder, { "old/hosts": threeNodes });
+    const order = loadRecoveryOptions({
+      ...{ inventory: ["hosts"], output: "out", flavor: "kubespray", kubesprayVersion: kubesprayTag() },
+      ...{ brokenEtcd: ["cp1", "cp2"], snapshot: "it's.db", pkiBackup: "../pki.tgz" },
+      ...{ baseFolder: join(folder, "old"), isInProgram: true },
+    });
+    const result = deriveRecovery(order.site, order.request, undefined);
+    if (result.kind === "refused") throw new Error(result.violations[0]?.message);
+    writeRecovery(order.folder, result.files, order.site);
+    renameSync(join(folder, "old"), join(folder, "new"));
+    const tasks = [{ debug: { msg: "{{ quorate_plan.SNAPSHOT }} {{ quorate_plan.PKI_BACKUP }}" } }];
+    const play = { hosts: "localhost", gather_facts: false, vars_files: ["settings.yml"], tasks };
+    writeFiles(folder, { "new/out/show.yml": JSON.stringify([play]) });
+    const { stdout, stderr } = run(tools.playbook, "-i", "localhost,", "-c", "local", "new/out/show.yml");
+    expect(stdout, stderr).to.contain(`${folder}/new/it's.db ${folder}/pki.tgz`);
   });
 });
