@@ -2,11 +2,11 @@
 
 import { ok } from "node:assert/strict";
 import { join } from "node:path";
-import { findRun, runIds } from "../src/cli/engine/run-history";
 import { recordedControlPlane } from "../src/cli/recorded-control-plane";
 import { quoteWord } from "../src/core/quote";
 import { findStack, openStack } from "../src/engine/stack";
 import { parseUrn } from "../src/engine/urn";
+import { findRun, runIds } from "../src/stack/run-history";
 import { ansibleTools } from "../test/real/ansible/ansible";
 import type { LabHost, Site } from "../test/real/lab/lab";
 import type { Project } from "../test/real/lab/project";

@@ -37,6 +37,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
   wire: ["core"],
   // The engine knows nothing of control planes.
   engine: ["core", "wire", "adapters/private-directory", "adapters/exit-command", "adapters/process-identity"],
+  stack: ["core", "wire", "engine", "provider", "reports", "adapters"],
   cli: ["*"],
 };
 
@@ -149,7 +150,7 @@ describe("source files", () => {
     if (madeOfSteps.includes(file)) return "steps";
     const [feature = "", folder = "", ...rest] = file.split("/");
     if (rest.length > 0 && folder in layers && !(feature in layers)) return folder;
-    return feature in layers || ["provider", "resources", "wire", "engine", "cli"].includes(feature)
+    return feature in layers || ["provider", "resources", "wire", "engine", "stack", "cli"].includes(feature)
       ? feature
       : "model";
   };
@@ -309,7 +310,7 @@ describe("source files", () => {
   });
 
   it("use no randomness or wall clock in deterministic layers", () => {
-    const real = ["adapters", "director", "store", "provider", "resources", "wire", "engine", "cli"];
+    const real = ["adapters", "director", "store", "provider", "resources", "wire", "engine", "stack", "cli"];
     const offenders = files
       .filter((file) => !real.includes(layerOf(file.name.slice("src/".length))))
       .filter((file) =>

@@ -7,9 +7,9 @@ import type { Command } from "commander";
 import { inputError, isRecoveryError, type RecoveryError } from "../core/errors";
 import { errorText } from "../core/finding-text";
 import { withVerboseSetting } from "../core/verbose";
-import type { StackLocation } from "../engine/stack";
 import type { Screen } from "../reports/text/result-text";
 import { exitCodes } from "../reports/text/verdict";
+import type { EngineLocation } from "../stack/choose-engine";
 import { toFileInputError } from "./file-errors";
 import { repeatable, union } from "./repeated-options";
 
@@ -95,10 +95,21 @@ export function withLocation(command: Command): Command {
     .option("-C, --cwd <dir>", "run as if started in this directory");
 }
 
+/** A command may locate its stack several times, but it asks for the passphrase and prints each warning only once. */
+const dialogs = new WeakMap<CommandContext, Pick<EngineLocation, "askPassphrase" | "warn">>();
+
 /** Resolves the stack's location from the options. */
-export function locate(context: CommandContext, options: LocationOptions, stack = options.stack): StackLocation {
-  const askPassphrase = hasTerminal(context) ? passphraseAsker(context) : undefined;
-  return { cwd: resolve(context.cwd, options.cwd ?? "."), stack, env: context.env, askPassphrase };
+export function locate(context: CommandContext, options: LocationOptions, stack = options.stack): EngineLocation {
+  const printed = new Set<string>();
+  const dialog = dialogs.get(context) ?? {
+    askPassphrase: hasTerminal(context) ? passphraseAsker(context) : undefined,
+    warn: (text: string): void => {
+      if (!printed.has(text)) context.stderr.write(`warning: ${text}\n`);
+      printed.add(text);
+    },
+  };
+  dialogs.set(context, dialog);
+  return { cwd: resolve(context.cwd, options.cwd ?? "."), stack, env: context.env, ...dialog };
 }
 
 /** Returns the command that the user ran quorate with, for use in suggested commands. */

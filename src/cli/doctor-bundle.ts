@@ -13,8 +13,8 @@ import type { RunResult } from "../reports/run-result";
 import { reportOfDoctor } from "../reports/text/doctor-report";
 import { renderReport } from "../reports/text/report";
 import { renderResultBody, renderVerdict } from "../reports/text/result-text";
+import { currentRunAuthor } from "../stack/run-history";
 import { createAnonymizer } from "./anonymizer";
-import { currentRunAuthor } from "./engine/run-history";
 
 interface BundleOptions {
   /** Replaces node names, host names and addresses consistently across all files. */

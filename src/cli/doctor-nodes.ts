@@ -10,11 +10,13 @@ import { noHistory } from "../control-plane/plan/etcd";
 import { inputError } from "../core/errors";
 import { isJsonObject, type JsonObject, mapValues, objectsAt, parsedJson, textAt } from "../core/json";
 import { renderWireValue } from "../engine/property-value";
-import { findStack, type OpenStack, openStack } from "../engine/stack";
+import { findStack } from "../engine/stack";
 import { parseUrn } from "../engine/urn";
 import type { EtcdHistory } from "../etcd/assessment";
 import { recordedEtcdState } from "../provider/etcd-history";
 import type { DeclaredBackups } from "../provider/newest-backup";
+import { stackEngine } from "../stack/choose-engine";
+import type { RecordedStack } from "../stack/stack-engine";
 import { type CommandContext, type LocationOptions, locate } from "./context";
 import type { NamedDeployment } from "./doctor-deployment";
 import { controlPlaneOfNodes, declareNodes, hasNodeOptions, type NodeOptions, nodesOf } from "./node-option";
@@ -62,7 +64,7 @@ export async function nodesToExamine(
   if (kubeconfig !== undefined)
     return undeclared(controlPlaneOfNodes(listControlPlaneNodes(resolve(context.cwd, kubeconfig)), service, sshConfig));
   if (stack !== undefined || (!hasNodeOptions(options) && hasStack(context, options)))
-    return nodesOfStack(await openStack(location), service);
+    return nodesOfStack(await stackEngine(location).state(), service);
   const nodes = await nodesOf(options, { isMasterless: options.masters === undefined });
   if (options.deployment === undefined) return undeclared(nodes);
   return { ...undeclared(nodes), deployment: { deployment: options.deployment, director: {} } };
@@ -77,8 +79,6 @@ function hasStack(context: CommandContext, options: LocationOptions): boolean {
     return false;
   }
 }
-
-export type RecordedStack = Pick<OpenStack, "name" | "project" | "checkpoint">;
 
 export function controlPlanesOf(stack: RecordedStack): readonly ControlPlaneDeclaration[] {
   return stack.checkpoint.resources.flatMap(({ urn, type }) => {

@@ -3,17 +3,17 @@
 import { findLiveChanges } from "../control-plane/plan/changes/outdated";
 import { isRecoveryError } from "../core/errors";
 import { type Finding, note } from "../core/finding";
-import type { StackLocation } from "../engine/stack";
 import { imageSetting, type LiveChange } from "../nodes/live-change";
 import type { NodeObservation } from "../nodes/observation";
 import { outdatedField } from "../reports/outdated";
+import type { EngineLocation } from "../stack/choose-engine";
 import { declaredControlPlanes } from "./declared-control-planes";
 import type { Comparison } from "./doctor-result";
 
 /** Returns a note for each outdated setting in the declaration. An outdated setting is not a fault and does not affect the exit code. */
 export async function compareWithDeclaration(
   observations: readonly NodeObservation[],
-  location: StackLocation,
+  location: EngineLocation,
 ): Promise<Comparison> {
   try {
     const found = (await declaredControlPlanes(location)).flatMap(({ controlPlane, history, mask }) =>

@@ -154,7 +154,7 @@ function writeOutputFiles(
     const { renderReport } = require("../reports/text/report") as typeof import("../reports/text/report");
     const { reportOfDoctor } =
       require("../reports/text/doctor-report") as typeof import("../reports/text/doctor-report");
-    const { currentRunAuthor } = require("./engine/run-history") as typeof import("./engine/run-history");
+    const { currentRunAuthor } = require("../stack/run-history") as typeof import("../stack/run-history");
     const page = renderReport([reportOfDoctor(result)], { ...currentRunAuthor(), atMs: Date.now() });
     writeFileSync(resolve(context.cwd, report), page, { mode: 0o600 });
   }

@@ -14,11 +14,11 @@ import { describeComparison, describeDrill, valueText } from "../reports/text/dr
 import { renderReport } from "../reports/text/report";
 import { exitCodes } from "../reports/text/verdict";
 import { type DrillOptions, findDrills, listDrills, openDrills, playDrill } from "../simulator/drill";
+import { currentRunAuthor } from "../stack/run-history";
 import { type CommandContext, type Output, renderResult, screenOf } from "./context";
 import { serveDrillDirector } from "./drill-director";
 import { playInteractively } from "./drill-interactive";
 import type { DrillCommandOptions } from "./drill-options";
-import { currentRunAuthor } from "./engine/run-history";
 import { checkWritable } from "./file-errors";
 
 /** Runs the named drills and sets the exit code. @throws RecoveryError "input" for an unknown drill. */

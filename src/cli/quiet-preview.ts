@@ -1,11 +1,12 @@
 // Runs a preview without printing or saving anything, for commands that present the result themselves.
 
 import { convergenceError } from "../core/errors";
-import { type DeploymentResult, runDeployment } from "../engine/deployment";
 import { findStack } from "../engine/stack";
 import type { RunRequest } from "../provider/run-recorder";
 import type { RunEntry } from "../reports/run-record";
 import type { UpRun } from "../reports/up-run";
+import { stackEngine } from "../stack/choose-engine";
+import type { RunSummary } from "../stack/stack-engine";
 import { type CommandContext, type LocationOptions, locate } from "./context";
 import { RunLog } from "./engine/run-log";
 
@@ -14,14 +15,16 @@ export async function previewQuietly(
   context: CommandContext,
   options: LocationOptions,
   order: Partial<RunRequest> = {},
-): Promise<{ readonly deployment: DeploymentResult; readonly run: UpRun }> {
+): Promise<{ readonly deployment: RunSummary; readonly run: UpRun }> {
   const location = locate(context, options);
-  const { name, project } = findStack(location);
+  const stack = findStack(location);
+  const { name, project } = stack;
   const log = new RunLog(`${name} of ${project.name}`, false, { ...order, isPreviewOnly: true });
   try {
-    const env = { ...location.env, ...log.environment };
     const run = { kind: "preview", previewOf: "up", parallel: 16, refresh: undefined, continueOnError: true } as const;
-    const deployment = await runDeployment({ ...run, ...location, env }, (event) => log.handleEvent(event));
+    const deployment = await stackEngine(location, stack).run({ ...run, ...log.runOptions }, (event) =>
+      log.handleEvent(event),
+    );
     return { deployment, run: log.read(deployment) };
   } finally {
     log.close();

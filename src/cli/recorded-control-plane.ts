@@ -8,7 +8,6 @@ import { type JsonObject, mapValues } from "../core/json";
 import type { Project } from "../engine/project";
 import { renderWireValue } from "../engine/property-value";
 import type { ResourceState } from "../engine/resource-state";
-import type { OpenStack } from "../engine/stack";
 import { parseUrn } from "../engine/urn";
 import type { AccessDeclaration } from "../nodes/declaration";
 import { recordedState, storedSnapshotsOf } from "../provider/etcd-history";
@@ -16,6 +15,7 @@ import { controlPlanePodPath, type PlanSecrets, planSecrets } from "../provider/
 import { hasSecretAt, maskSecrets, unwrapProperties } from "../provider/property-value";
 import { podControlPlane } from "../provider/static-pod";
 import { maskSecretProperties } from "../provider/verbose-secrets";
+import type { RecordedStack } from "../stack/stack-engine";
 
 export interface RecordedControlPlane {
   readonly controlPlane: ControlPlaneDeclaration;
@@ -31,7 +31,7 @@ export interface RecordedControlPlane {
  * Returns undefined if the resource is not in the state or declares no manifests.
  */
 export function recordedControlPlane(
-  { checkpoint, project }: Pick<OpenStack, "checkpoint" | "project">,
+  { checkpoint, project }: Pick<RecordedStack, "checkpoint" | "project">,
   resource: string,
 ): RecordedControlPlane | undefined {
   for (const other of checkpoint.resources) maskSecretProperties(wireInputsOf(other));
@@ -68,7 +68,7 @@ export function controlPlaneOfResource(state: ResourceState, project: Project): 
   };
 }
 
-function wireInputsOf({ inputs }: ResourceState): JsonObject {
+export function wireInputsOf({ inputs }: ResourceState): JsonObject {
   return renderWireValue(inputs, { keepSecrets: true }) as JsonObject;
 }
 

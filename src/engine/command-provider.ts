@@ -45,6 +45,11 @@ function asText(value: PropertyValue | undefined): string | undefined {
   return typeof plain === "string" ? plain : undefined;
 }
 
+/** @throws `cliOnlyError` for the other resources of the command package. */
+export function requireLocalCommand(type: string): void {
+  if (type !== commandType) throw cliOnlyError(`the embedded engine does not support ${type}`);
+}
+
 /** Creates the provider. Cancelling it stops running commands and any command started later. */
 export function commandProvider(emit: EventSink): Provider {
   const cancelled = new AbortController();
@@ -55,8 +60,7 @@ export function commandProvider(emit: EventSink): Provider {
     // This provider has no configuration.
     configure: async () => undefined,
     check: async ({ urn, newInputs }) => {
-      const { type } = parseUrn(urn);
-      if (type !== commandType) throw cliOnlyError(`the embedded engine does not support ${type}`);
+      requireLocalCommand(parseUrn(urn).type);
       return { inputs: newInputs, failures: Object.entries(newInputs).flatMap(failuresOf) };
     },
     diff: async (call) => diffInputs(call),
@@ -131,7 +135,7 @@ export function commandProvider(emit: EventSink): Provider {
 
 function failuresOf([name, value]: readonly [string, PropertyValue]): readonly CheckFailure[] {
   if (name === "assetPaths" || name === "archivePaths") {
-    return [{ property: "", reason: cliOnlyError(`the embedded engine does not support ${name}`).message }];
+    throw cliOnlyError(`the embedded engine does not support ${name}`);
   }
   const rule = rules.get(name);
   const plain = withoutSecrets(value);

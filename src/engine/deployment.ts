@@ -3,12 +3,12 @@
 import type { LogRequest } from "@pulumi/pulumi/proto/engine_pb";
 import pLimit from "p-limit";
 import { inputError, isRecoveryError } from "../core/errors";
-import { withNextStep } from "../core/finding-text";
 import type { Checkpoint } from "./checkpoint";
 import { migrateCommandProvider } from "./command-version";
 import { deleteUnregistered } from "./delete-resources";
 import { startEngineServer } from "./engine-server";
-import { countedOp, type DeploymentKind, type EngineEvent, type EventSink, message, type StepOp } from "./events";
+import { cliOnlyError, isCliOnly } from "./errors";
+import { type DeploymentKind, type EngineEvent, type EventSink, message, type StepOp, StepTally } from "./events";
 import { takeLock } from "./lock";
 import { PluginHost } from "./plugin-host";
 import { PreviewReads } from "./preview-reads";
@@ -19,7 +19,9 @@ import { Registrations } from "./registrations";
 import { indexOlds, type RunContext } from "./run-context";
 import { SnapshotStore } from "./snapshot-store";
 import { findStack, openStackEarly, type ReadStack, requireState, type StackLocation, saveStack } from "./stack";
-import { isDefaultProvider, matchesTarget, parseUrn, stackUrn } from "./urn";
+import { withProjectConfig } from "./stack-config";
+import { unknownTargetsText } from "./targets";
+import { matchesTarget, packageOf, parseUrn, stackUrn } from "./urn";
 
 export interface DeploymentOptions extends StackLocation {
   readonly kind: DeploymentKind;
@@ -31,6 +33,8 @@ export interface DeploymentOptions extends StackLocation {
   readonly continueOnError: boolean;
   /** URNs or names of the only resources that may be read, changed or deleted. Default: all. */
   readonly targets?: readonly string[];
+  /** Leaves the resources of other packages alone. Default: all packages take part. */
+  readonly onlyPackage?: string;
   /** With kind "preview": the operation to preview. Default: "up". */
   readonly previewOf?: "up" | "refresh" | "destroy";
   /** With kind "preview": only check the declared inputs, without asking providers to preview changes. Default: false. */
@@ -59,10 +63,8 @@ export interface DeploymentResult {
 const severities = ["debug", "info", "warning", "error"] as const;
 
 class Deployment {
-  private readonly counts: Partial<Record<StepOp, number>> = {};
-  private failedCount = 0;
+  private readonly tally: StepTally;
   private hasReportedError = false;
-  private readonly startedAt = Date.now();
   private readonly context: RunContext;
   private readonly registrations: Registrations;
   private readonly operation: "up" | "refresh" | "destroy";
@@ -77,14 +79,15 @@ class Deployment {
     /** Resolves to true once the passphrase is verified. No resource is read or registered before then. */
     private readonly isUnlocked: Promise<boolean>,
   ) {
-    const { kind, previewOf = "up", parallel, targets = [] } = options;
+    const { kind, previewOf = "up", parallel, targets = [], onlyPackage } = options;
     const preview = kind === "preview";
     this.operation = preview ? previewOf : kind;
+    this.tally = new StepTally(this.operation === "refresh");
     const checkpoint = migrateCommandProvider(stack.checkpoint);
     this.context = {
       project: stack.project,
       stack: stack.name,
-      config: stack.config.decrypt(stack.configCrypter),
+      config: withProjectConfig(stack.project, stack.config.decrypt(stack.configCrypter)),
       preview,
       isInputsOnly: preview && options.isInputsOnly === true,
       parallel,
@@ -92,7 +95,9 @@ class Deployment {
       snapshot: new SnapshotStore(checkpoint, persist),
       reads: new PreviewReads(options.refresh === true ? undefined : options.previewReads),
       emit: (event) => this.emit(event),
-      isTarget: (urn) => targets.length === 0 || targets.some((target) => matchesTarget(urn, target)),
+      isTarget: (urn) =>
+        (onlyPackage === undefined || packageOf(parseUrn(urn).type) === onlyPackage) &&
+        (targets.length === 0 || targets.some((target) => matchesTarget(urn, target))),
       limit: pLimit(parallel),
       olds: indexOlds(checkpoint.resources),
       readBy: new Map(),
@@ -120,18 +125,12 @@ class Deployment {
       await this.finish(succeeded).finally(server.close);
     }
     const isCancelled = signal?.aborted === true;
+    if (isCliOnly(registrations.stopped.reason)) throw registrations.stopped.reason;
     if (!succeeded && (isCancelled || !this.hasReportedError) && (await this.isUnlocked)) {
       context.emit(message("error", "", `${kind === "up" ? "update" : kind} ${isCancelled ? "cancelled" : "failed"}`));
     }
-    return {
-      succeeded: succeeded && !isCancelled && this.failedCount === 0,
-      isCancelled,
-      counts: this.counts,
-      failedCount: this.failedCount,
-      hasChanges: Object.keys(this.counts).some((op) => op !== "same" && op !== "refresh"),
-      durationMs: Date.now() - this.startedAt,
-      reads: context.reads,
-    };
+    const totals = { ...this.tally.read(), reads: context.reads };
+    return { ...totals, succeeded: succeeded && !isCancelled && totals.failedCount === 0, isCancelled };
   }
 
   /** Saves the state. Stops the providers even if that fails, because they would keep this process from exiting. */
@@ -148,12 +147,11 @@ class Deployment {
   }
 
   private emit(event: EngineEvent): void {
+    // A program that is stopped for an unsupported feature logs errors that are not its own.
+    if (event.kind === "message" && event.urn === this.stackUrn() && isCliOnly(this.registrations.stopped.reason))
+      return;
     if (event.kind === "message" && event.severity === "error") this.hasReportedError = true;
-    if ((event.kind === "step-done" || event.kind === "step-failed") && !isDefaultProvider(event.step.urn)) {
-      const op = countedOp(event.step, this.operation === "refresh");
-      if (event.kind === "step-failed") this.failedCount += 1;
-      else this.counts[op] = (this.counts[op] ?? 0) + 1;
-    }
+    this.tally.add(event);
     this.context.reads.take(event);
     this.sink(event);
   }
@@ -166,21 +164,12 @@ class Deployment {
     return deleteUnregistered(this.context, this.registrations.registeredUrns(), this.registrations.stopped);
   }
 
-  /** Checks that every target exists. Otherwise a misspelled target would make the run do nothing and still succeed. */
   private hasTargets(): boolean {
     const { context, registrations } = this;
     const urns = [...new Set([...registrations.registeredUrns(), ...context.olds.keys()])];
-    const unknown = this.options.targets?.filter((target) => !urns.some((urn) => matchesTarget(urn, target))) ?? [];
-    if (unknown.length === 0) return true;
-    const names = urns
-      .filter((urn) => !isDefaultProvider(urn) && urn !== this.stackUrn())
-      .map((urn) => parseUrn(urn).name);
-    const text = withNextStep(
-      `target ${unknown.join(", ")} not found in this stack`,
-      `use one of these resources: ${names.join(", ")}`,
-    );
-    context.emit(message("error", "", text));
-    return false;
+    const text = unknownTargetsText(this.options.targets ?? [], urns);
+    if (text !== undefined) context.emit(message("error", "", text));
+    return text === undefined;
   }
 
   private async refreshFirst(): Promise<boolean> {
@@ -261,10 +250,13 @@ class Deployment {
 /**
  * Runs a deployment and reports its progress.
  *
- * @throws RecoveryError if the run cannot start: the stack is missing or locked, the passphrase is wrong, or the state is unsupported.
+ * @throws RecoveryError if the run cannot start: the stack is missing or locked, or the passphrase is wrong.
+ * @throws `cliOnlyError` if the stack needs the Pulumi CLI. The steps that had started are finished and saved first.
  */
 export async function runDeployment(options: DeploymentOptions, sink: EventSink): Promise<DeploymentResult> {
   const found = findStack(options);
+  const { runtime, file } = found.project;
+  if (runtime !== "nodejs") throw cliOnlyError(`${file}: runtime "${runtime}" is not nodejs`);
   requireState(found, options.kind === "preview" && options.isStateOptional);
   const lock = options.kind === "preview" ? undefined : takeLock(found.backend, found.project.name, found.name);
   const plugins = options.plugins ?? new PluginHost();
@@ -292,6 +284,7 @@ async function openAndRun(options: DeploymentOptions & { readonly plugins: Plugi
   // The state does not change before the passphrase is verified, so `save` is set in time.
   const persist = options.kind === "preview" ? undefined : (checkpoint: Checkpoint) => save?.(checkpoint);
   try {
+    options.plugins.requireProviders(stack.checkpoint.resources, { project: stack.project, env: options.env });
     return await new Deployment(options, stack, sink, persist, isUnlocked).run();
   } finally {
     await unlocked;

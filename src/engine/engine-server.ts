@@ -15,8 +15,9 @@ import * as messages from "@pulumi/pulumi/proto/resource_pb";
 import { ResourceStatusService } from "@pulumi/pulumi/proto/resource_status_grpc_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import { listenAtSocket } from "../wire/private-listener";
-import { cliOnlyError } from "./errors";
+import { cliOnlyError, isCliOnly } from "./errors";
 import { type Goal, parseGoal } from "./goal";
+import type { ProgramContext } from "./program-process";
 import { parseStruct, renderStruct } from "./property-value";
 import type { Registrations } from "./registrations";
 import { organization, type RunContext } from "./run-context";
@@ -25,12 +26,21 @@ const messageBytesMax = 400 * 1024 * 1024;
 
 const { ResourceMonitorFeature } = messages;
 
-/** Supported features, keyed by the names that older SDKs use. Transforms, hooks and similar features are not supported. */
+/** The features that the program is offered, keyed by the names that older SDKs use. */
 const features: ReadonlyMap<string, messages.ResourceMonitorFeature> = new Map([
   ["secrets", ResourceMonitorFeature.RESOURCE_MONITOR_FEATURE_SECRETS],
   ["resourceReferences", ResourceMonitorFeature.RESOURCE_MONITOR_FEATURE_RESOURCE_REFERENCES],
   ["outputValues", ResourceMonitorFeature.RESOURCE_MONITOR_FEATURE_OUTPUT_VALUES],
   ["aliasSpecs", ResourceMonitorFeature.RESOURCE_MONITOR_FEATURE_ALIAS_SPECS],
+  // The use of these is refused, which passes the run to the Pulumi CLI. If they were not offered, the SDK would fail on its own.
+  ["replacementTrigger", ResourceMonitorFeature.RESOURCE_MONITOR_FEATURE_REPLACEMENT_TRIGGER],
+  ["deletedWith", ResourceMonitorFeature.RESOURCE_MONITOR_FEATURE_DELETED_WITH],
+  ["replaceWith", ResourceMonitorFeature.RESOURCE_MONITOR_FEATURE_REPLACE_WITH],
+  ["transforms", ResourceMonitorFeature.RESOURCE_MONITOR_FEATURE_TRANSFORMS],
+  ["invokeTransforms", ResourceMonitorFeature.RESOURCE_MONITOR_FEATURE_INVOKE_TRANSFORMS],
+  ["parameterization", ResourceMonitorFeature.RESOURCE_MONITOR_FEATURE_PARAMETERIZATION],
+  ["resourceHooks", ResourceMonitorFeature.RESOURCE_MONITOR_FEATURE_RESOURCE_HOOKS],
+  ["errorHooks", ResourceMonitorFeature.RESOURCE_MONITOR_FEATURE_ERROR_HOOKS],
 ]);
 
 /** Unsupported methods, each with a description for the error message. */
@@ -64,7 +74,7 @@ function serve<Request, Response>(
   };
 }
 
-function describeDeployment({ project, stack, parallel, preview, config }: RunContext): messages.DeploymentInfo {
+function describeDeployment({ project, stack, parallel, preview, config }: ProgramContext): messages.DeploymentInfo {
   const info = new messages.DeploymentInfo().setProject(project.name).setStack(stack);
   info.setOrganization(organization).setParallel(parallel).setDryrun(preview);
   for (const [key, value] of Object.entries(config.values)) info.getConfigMap().set(key, value);
@@ -72,9 +82,9 @@ function describeDeployment({ project, stack, parallel, preview, config }: RunCo
   return info.setSupportedfeaturesList([...features.values()]);
 }
 
-function handlersOf(
-  context: RunContext,
-  registrations: Registrations,
+/** Returns the handlers for a program's calls that do not concern a resource. */
+export function programHandlers(
+  context: ProgramContext,
   onLog: (request: engineMessages.LogRequest) => void,
 ): Readonly<Record<string, AnyHandler>> {
   let root = "";
@@ -83,13 +93,6 @@ function handlersOf(
     supportsFeature: serve((request: messages.SupportsFeatureRequest) =>
       new messages.SupportsFeatureResponse().setHassupport(features.has(request.getId())),
     ),
-    registerResource: serve((request: messages.RegisterResourceRequest) =>
-      registerResource(context, registrations, request),
-    ),
-    registerResourceOutputs: serve((request: messages.RegisterResourceOutputsRequest) => {
-      registrations.registerOutputs(request.getUrn(), parseStruct(request.getOutputs()));
-      return new Empty();
-    }),
     signalAndWaitForShutdown: serve(() => new Empty()),
     log: serve((request: engineMessages.LogRequest) => {
       onLog(request);
@@ -115,7 +118,10 @@ async function registerResource(
     registrations.stop(error);
     throw error;
   }
-  const result = await registrations.register(goal);
+  const result = await registrations.register(goal).catch((error: unknown) => {
+    if (isCliOnly(error)) registrations.stop(error);
+    throw error;
+  });
   if (!result.succeeded && !request.getSupportsresultreporting()) {
     throw new Error(`resource ${goal.name} failed`);
   }
@@ -137,7 +143,16 @@ export async function startEngineServer(
     "grpc.max_receive_message_length": messageBytesMax,
     "grpc.max_send_message_length": messageBytesMax,
   });
-  const handlers = handlersOf(context, registrations, onLog);
+  const handlers: Readonly<Record<string, AnyHandler>> = {
+    ...programHandlers(context, onLog),
+    registerResource: serve((request: messages.RegisterResourceRequest) =>
+      registerResource(context, registrations, request),
+    ),
+    registerResourceOutputs: serve((request: messages.RegisterResourceOutputsRequest) => {
+      registrations.registerOutputs(request.getUrn(), parseStruct(request.getOutputs()));
+      return new Empty();
+    }),
+  };
   const services = [ResourceMonitorService, EngineService, ResourceStatusService] as unknown as ServiceDefinition[];
   for (const service of services) {
     const table = Object.keys(service).map((name) => [name, handlers[name] ?? refuse(registrations, name)] as const);

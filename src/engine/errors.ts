@@ -1,10 +1,16 @@
 // Errors for unsupported features and damaged state. Each includes the user's next step.
 
-import { type RecoveryError, stateError, unsupportedError } from "../core/errors";
+import { RecoveryError, stateError } from "../core/errors";
+
+class CliOnlyError extends RecoveryError {}
 
 /** Creates the error for a feature that requires the Pulumi CLI. `what` is a clause that describes the feature. */
 export function cliOnlyError(what: string, options: { readonly hint?: string } = {}): RecoveryError {
-  return unsupportedError(`${what}; use the pulumi CLI for this stack`, options);
+  return new CliOnlyError({ code: "unsupported", message: what, retriable: false, ...options });
+}
+
+export function isCliOnly(error: unknown): error is RecoveryError {
+  return error instanceof CliOnlyError;
 }
 
 /** Creates the error for a damaged state file. `what` is a clause that describes the damage. */

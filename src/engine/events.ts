@@ -2,6 +2,7 @@
 
 import type { ProviderDiffResult } from "./provider";
 import type { ResourceState } from "./resource-state";
+import { isDefaultProvider } from "./urn";
 
 export type StepOp = "same" | "create" | "update" | "delete" | "replace" | "delete-replaced" | "refresh";
 
@@ -59,8 +60,30 @@ export function message(
 }
 
 /** Returns the operation to count for a step. In a refresh-only run, this is "delete", "update" or "same", depending on the drift. */
-export function countedOp({ op, new: now, diff }: Step, isRefresh: boolean): StepOp {
+function countedOp({ op, new: now, diff }: Step, isRefresh: boolean): StepOp {
   if (!isRefresh || op !== "refresh") return op;
   if (now === undefined) return "delete";
   return diff.changes === "some" ? "update" : "same";
+}
+
+/** Counts the finished steps of a run. Default providers are not counted. */
+export class StepTally {
+  private readonly counts: Partial<Record<StepOp, number>> = {};
+  private failedCount = 0;
+  private readonly startedAt = Date.now();
+
+  constructor(private readonly isRefresh: boolean) {}
+
+  add(event: EngineEvent): void {
+    if ((event.kind !== "step-done" && event.kind !== "step-failed") || isDefaultProvider(event.step.urn)) return;
+    const op = countedOp(event.step, this.isRefresh);
+    if (event.kind === "step-failed") this.failedCount += 1;
+    else this.counts[op] = (this.counts[op] ?? 0) + 1;
+  }
+
+  read() {
+    const { counts, failedCount } = this;
+    const hasChanges = Object.keys(counts).some((op) => op !== "same" && op !== "refresh");
+    return { counts, failedCount, hasChanges, durationMs: Date.now() - this.startedAt };
+  }
 }

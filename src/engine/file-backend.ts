@@ -1,11 +1,13 @@
 // The file:// state backend. It uses the same layout as the Pulumi CLI, so that either tool can continue from the other's
 // state. Source: pulumi/pulumi pkg/backend/diy.
 
+import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { replaceFile } from "../core/durable-file";
 import { inputError, stateError } from "../core/errors";
+import { localStateDirectory } from "../core/state-directory";
 import { syncPath } from "../core/sync-path";
 import { cliOnlyError } from "./errors";
 import { backendUrlOf, type Project, readYamlFields } from "./project";
@@ -14,27 +16,45 @@ const filePrefix = "file://";
 
 /** The location of a project's stack state. */
 export interface FileBackend {
-  /** As the user wrote it; shown in messages. */
+  /** Shown in messages. A remote URL has no credentials or options here. */
   readonly url: string;
-  /** Absolute path of the directory that contains `.pulumi`. */
+  /** Absolute path of the directory that contains `.pulumi`. For a remote backend: Quorate's files for it on this machine. */
   readonly root: string;
+  /** True if only the Pulumi CLI can reach the state. Default: false. */
+  readonly isRemote?: boolean;
 }
 
-/**
- * Finds the backend. Like the Pulumi CLI, it resolves a relative path against the working directory.
- *
- * @throws RecoveryError "unsupported" when it is not a file:// URL.
- */
+/** Finds the backend. Like the Pulumi CLI, it resolves a relative path against the working directory. */
 export function findBackend(project: Project, cwd: string, env: NodeJS.ProcessEnv): FileBackend {
   const url = backendUrlOf(project, env);
-  if (!url.startsWith(filePrefix)) {
-    throw cliOnlyError(`the state backend ${url} is not a local directory (file://...)`, {
-      hint: "use `quorate fleet`, which runs the Pulumi CLI for the stacks in fleet.yaml, or set PULUMI_BACKEND_URL to a file:// URL to store the state locally",
-    });
-  }
+  if (!url.startsWith(filePrefix)) return remoteBackend(url, env);
   const path = url.slice(filePrefix.length).split("?")[0] ?? "";
   const expanded = path.startsWith("~") ? join(env.HOME ?? homedir(), path.slice(1)) : path;
   return { url, root: resolve(cwd, expanded) };
+}
+
+function remoteBackend(given: string, env: NodeJS.ProcessEnv): FileBackend {
+  const [address = "", query] = given.split("?");
+  const url = address.replace(/:\/\/[^/]*@/, "://").replace(/\/+$/, "");
+  // Of the options, only these select another store. A change of credentials must not hide the history.
+  const options = ["endpoint", "storage_account", "table"].map((name) => new URLSearchParams(query).get(name));
+  const digest = createHash("sha256")
+    .update(JSON.stringify([url, ...options]))
+    .digest("hex")
+    .slice(0, 12);
+  const name = `${url.replace(/\W+/g, "-").slice(0, 60)}-${digest}`;
+  return { url, root: join(localStateDirectory(env), "backends", name), isRemote: true };
+}
+
+/** Returns the URL that selects this backend from any directory. It may contain credentials. */
+export function absoluteBackendUrl(project: Project, backend: FileBackend, env: NodeJS.ProcessEnv): string {
+  const url = backendUrlOf(project, env);
+  return backend.isRemote === true ? url : `${filePrefix}${backend.root}${/\?.*/.exec(url)?.[0] ?? ""}`;
+}
+
+/** Checks whether a backend is Pulumi Cloud, which has organizations and its own secrets provider. */
+export function isCloud({ url }: FileBackend): boolean {
+  return /^https?:/.test(url);
 }
 
 /** Returns the path of a stack's state file. */
@@ -45,9 +65,10 @@ export function stateFile(backend: FileBackend, project: string, stack: string):
 /**
  * Checks the backend's layout. Creates the directories and meta.yaml if the backend is new.
  *
- * @throws RecoveryError "unsupported" when it uses another layout.
+ * @throws RecoveryError "unsupported" when it is remote or uses another layout.
  */
 export function openBackend(backend: FileBackend): void {
+  if (backend.isRemote === true) throw cliOnlyError(`the state backend ${backend.url} is not a local directory`);
   const meta = join(backend.root, ".pulumi", "meta.yaml");
   if (existsSync(meta)) {
     const { version } = readYamlFields(meta);

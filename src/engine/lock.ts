@@ -66,11 +66,11 @@ interface LockSubject {
   readonly hint: string;
 }
 
+export const cancelHint =
+  "wait for that run to finish; if you are sure that it is no longer running, remove the lock with `quorate cancel`";
+
 function stackSubject(stack: string): LockSubject {
-  return {
-    name: `stack ${stack}`,
-    hint: "wait for that run to finish; if you are sure that it is no longer running, remove the lock with `quorate cancel`",
-  };
+  return { name: `stack ${stack}`, hint: cancelHint };
 }
 
 function refuse({ name, hint }: LockSubject, locks: readonly FoundLock[]): never {

@@ -2,7 +2,7 @@
 
 import { createCipheriv, createDecipheriv, createHash, pbkdf2, randomBytes } from "node:crypto";
 import { promisify } from "node:util";
-import { inputError, isRecoveryError, stateError } from "../core/errors";
+import { inputError, isRecoveryError, type RecoveryError, stateError } from "../core/errors";
 import { readUserBytes } from "../core/user-file";
 
 const derive = promisify(pbkdf2);
@@ -90,9 +90,7 @@ export async function openCrypter(passphrase: string, salt: string | undefined):
   const key = await deriveKey(passphrase, Buffer.from(encoded, "base64"));
   // guard: state-with-wrong-passphrase
   if (decryptWith(key, rest.join(":")) !== probe) {
-    throw inputError("incorrect passphrase for this stack", {
-      hint: "set PULUMI_CONFIG_PASSPHRASE or PULUMI_CONFIG_PASSPHRASE_FILE to the stack's passphrase",
-    });
+    throw wrongPassphraseError();
   }
   return crypterOf(salt, key);
 }
@@ -119,5 +117,11 @@ export function findPassphrase(env: NodeJS.ProcessEnv): string {
   }
   throw inputError("the stack's passphrase is not set: it is required to encrypt secrets in the state and config", {
     hint: "set PULUMI_CONFIG_PASSPHRASE or PULUMI_CONFIG_PASSPHRASE_FILE",
+  });
+}
+
+export function wrongPassphraseError(): RecoveryError {
+  return inputError("incorrect passphrase for this stack", {
+    hint: "set PULUMI_CONFIG_PASSPHRASE or PULUMI_CONFIG_PASSPHRASE_FILE to the stack's passphrase",
   });
 }

@@ -3,15 +3,19 @@
 
 import { join } from "node:path";
 import { type PrivateDirectory, privateDirectory } from "../adapters/private-directory";
+import { invariantError } from "../core/errors";
 import { socketScheme } from "../wire/private-listener";
-import { commandProvider } from "./command-provider";
+import { commandProvider, requireLocalCommand } from "./command-provider";
 import { cliOnlyError } from "./errors";
 import { type EventSink, message } from "./events";
 import { findInstalledPlugin } from "./installed-plugin";
-import { startPlugin } from "./plugin-process";
+import { pluginArgs, startPlugin } from "./plugin-process";
 import { connectPlugin } from "./plugin-provider";
-import type { Project } from "./project";
+import type { Project, ProjectPlugin } from "./project";
 import type { Provider } from "./provider";
+import { noDiff } from "./provider";
+import type { ResourceState } from "./resource-state";
+import { isComponentOrProvider, packageOf } from "./urn";
 
 /** The run that needs a provider. */
 interface Run {
@@ -28,6 +32,18 @@ export class PluginHost {
   /** Sends the plugins' output to the current run. */
   private emit: EventSink | undefined;
 
+  /** Without `startsPlugins`, a plugin is only located. That is enough to find out whether this engine can run a program. */
+  constructor(private readonly startsPlugins = true) {}
+
+  /** @throws `cliOnlyError` if this engine has no provider for one of the recorded resources. */
+  requireProviders(resources: readonly ResourceState[], run: Omit<Run, "emit">): void {
+    const types = new Set(resources.filter((state) => !isComponentOrProvider(state)).map(({ type }) => type));
+    for (const type of types) {
+      // guard: remote-command-run-locally
+      if (locatePlugin(packageOf(type), run) === undefined) requireLocalCommand(type);
+    }
+  }
+
   /** The path of the engine's socket, in a directory that only the current user can access. quorate's plugin listens there too. */
   get engineSocket(): string {
     this.directory ??= privateDirectory();
@@ -36,10 +52,9 @@ export class PluginHost {
 
   /** Returns a provider for a package. The run must cancel and close it, or pass it to `keep`. */
   async load(packageName: string, { project, env, emit }: Run): Promise<Provider> {
-    const named = project.plugins.find(({ name }) => name === packageName);
-    if (named === undefined && packageName === "command") return commandProvider(emit);
-    const plugin = named ?? findInstalledPlugin(packageName, project.programDirectory, env);
-    if (plugin === undefined) throw cliOnlyError(`the embedded engine could not find provider ${packageName}`);
+    const plugin = locatePlugin(packageName, { project, env });
+    if (plugin === undefined) return commandProvider(emit);
+    if (!this.startsPlugins) return idleProvider();
     this.emit = emit;
     const running = await this.takeKept(plugin.directory, env);
     if (running !== undefined) return running;
@@ -83,4 +98,28 @@ export class PluginHost {
 async function stop(provider: Provider): Promise<void> {
   await provider.cancel();
   await provider.close();
+}
+
+/** Returns undefined for the built-in command provider. @throws `cliOnlyError` if this engine cannot start the plugin. */
+function locatePlugin(packageName: string, { project, env }: Omit<Run, "emit">): ProjectPlugin | undefined {
+  const named = project.plugins.find(({ name }) => name === packageName);
+  if (named === undefined && packageName === "command") return undefined;
+  const plugin = named ?? findInstalledPlugin(packageName, project.programDirectory, env);
+  if (plugin === undefined) throw cliOnlyError(`the embedded engine could not find provider ${packageName}`);
+  pluginArgs(plugin);
+  return plugin;
+}
+
+/** A provider that accepts all inputs and finds no changes. It can only be used in a preview that reads the inputs. */
+function idleProvider(): Provider {
+  const check: Provider["check"] = async ({ newInputs }) => ({ inputs: newInputs, failures: [] });
+  const diff: Provider["diff"] = async () => noDiff;
+  const nothing = async (): Promise<void> => undefined;
+  const refuse = (): never => {
+    throw invariantError("a plugin that was not started cannot manage a resource");
+  };
+  return {
+    ...{ check, checkConfig: check, diff, diffConfig: diff, configure: nothing, cancel: nothing, close: nothing },
+    ...{ create: refuse, read: refuse, update: refuse, delete: refuse },
+  };
 }

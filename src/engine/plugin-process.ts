@@ -32,7 +32,7 @@ export interface PluginProcess {
  * Returns the node arguments that run the plugin: its `pulumi-resource-<name>` script if it has one, or else the SDK's plugin runner.
  * Source: pulumi/pulumi sdk/go/common/resource/plugin/plugin.go (ExecPlugin).
  */
-function pluginArgs(plugin: ProjectPlugin): readonly string[] {
+export function pluginArgs(plugin: ProjectPlugin): readonly string[] {
   const program = join(plugin.directory, `pulumi-resource-${plugin.name}`);
   if (existsSync(program)) {
     const [first = ""] = readFileSync(program, "utf8").split("\n", 1);

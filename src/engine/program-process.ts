@@ -4,8 +4,9 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
-import { inputError, unsupportedError } from "../core/errors";
+import { inputError } from "../core/errors";
 import { type ChildOptions, deferredModulesHook, locateInSdk, startNode, typescriptHook } from "./child-process";
+import { cliOnlyError } from "./errors";
 import { organization, type RunContext } from "./run-context";
 
 /** Exit code of a program that has already logged its error. */
@@ -36,7 +37,7 @@ function refuseTypeScriptModules(directory: string, entryPoint: string): void {
   const main = join(directory, entryPoint);
   const isTypeScript = main.endsWith(".ts") || existsSync(join(main, "index.ts"));
   if (!isTypeScript || "typescript" in process.features || moduleTypeOf(directory) !== "module") return;
-  throw unsupportedError(
+  throw cliOnlyError(
     `the program in ${directory} uses TypeScript with ES modules ("type": "module" in package.json), which needs Node.js 22.18 or later`,
     { hint: 'remove "type" from package.json, or upgrade Node.js' },
   );
@@ -48,8 +49,11 @@ function renderConfig(values: Readonly<Record<string, string>>): string {
   return JSON.stringify(Object.fromEntries(entries));
 }
 
+/** What a program is told about its run. */
+export type ProgramContext = Pick<RunContext, "project" | "stack" | "config" | "preview" | "parallel">;
+
 export function startProgram(
-  context: RunContext,
+  context: ProgramContext,
   engineAddress: string,
   env: NodeJS.ProcessEnv,
   onLine: ChildOptions["onLine"],

@@ -8,7 +8,6 @@ import { inputError } from "../core/errors";
 import { isJsonList, type JsonObject, type JsonValue, objectAt, textAt, valueAt } from "../core/json";
 import { readUserText } from "../core/user-file";
 import { parseUserYaml } from "../core/user-yaml";
-import { cliOnlyError } from "./errors";
 
 /** A local plugin listed in `plugins.providers`. */
 export interface ProjectPlugin {
@@ -70,7 +69,7 @@ export function readYamlFields(file: string): JsonObject {
 /**
  * Reads the project that contains a directory.
  *
- * @throws RecoveryError "input" if the project file is missing or invalid, "unsupported" if its runtime is not nodejs.
+ * @throws RecoveryError "input" if the project file is missing or invalid.
  */
 export function readProject(start: string) {
   const file = findProjectFile(start);
@@ -80,12 +79,13 @@ export function readProject(start: string) {
   if (typeof name !== "string" || !/^[\w.-]{1,100}$/.test(name)) {
     throw inputError(`${file}: name must be 1 to 100 letters, digits, "_", "-" or "."`);
   }
-  const runtime = readRuntimeName(fields.runtime);
-  if (runtime !== "nodejs") throw cliOnlyError(`${file}: runtime "${runtime}" is not nodejs`);
   const configDirectory = fields.stackConfigDir;
   const backend = valueAt(fields, "backend", "url");
   return {
     name,
+    runtime: readRuntimeName(fields.runtime),
+    /** The configuration that all stacks share. */
+    config: objectAt(fields, "config"),
     /** Absolute path of the directory that contains Pulumi.yaml. */
     root,
     /** Absolute path of Pulumi.yaml. */
@@ -127,12 +127,16 @@ function selectionFile(project: Project, env: NodeJS.ProcessEnv): string {
 
 /** Returns the stack selected with quorate or the Pulumi CLI, if any. */
 export function readSelectedStack(project: Project, env: NodeJS.ProcessEnv): string | undefined {
+  return readSelection(project, env)?.split("/").at(-1);
+}
+
+/** Returns the selected stack as it is stored, which may include its organization and project. */
+export function readSelection(project: Project, env: NodeJS.ProcessEnv): string | undefined {
   try {
     const settings = JSON.parse(readFileSync(selectionFile(project, env), "utf8"));
     // Newer Pulumi CLIs store one selection per backend in `stacks`, and do not update the older `stack` field.
     // Source: pulumi/pulumi pkg/backend/state/stacks.go.
-    const stack = textAt(settings, "stacks", backendUrlOf(project, env)) ?? textAt(settings, "stack");
-    return stack?.slice(stack.lastIndexOf("/") + 1);
+    return textAt(settings, "stacks", backendUrlOf(project, env)) ?? textAt(settings, "stack");
   } catch {
     return undefined;
   }

@@ -5,7 +5,7 @@ import { inputError, isRecoveryError } from "../core/errors";
 import { withNextStep } from "../core/finding-text";
 import { mapValues } from "../core/json";
 import { applyStep, type StepResult } from "./apply-step";
-import { cliOnlyError } from "./errors";
+import { cliOnlyError, isCliOnly } from "./errors";
 import { message } from "./events";
 import type { Goal } from "./goal";
 import { type PlannedStep, planStep, ReportedError } from "./plan-step";
@@ -222,6 +222,10 @@ export class Registrations {
 
   /** Marks a resource that could not be planned as failed. An unsupported feature stops the whole run. */
   private failPlanning(state: ResourceState, error: unknown): void {
+    if (isCliOnly(error)) {
+      this.stop(error);
+      return;
+    }
     const { urn, parent } = state;
     const old = oldStateOf(this.context, urn);
     this.failed.add(urn);

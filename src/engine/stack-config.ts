@@ -34,17 +34,10 @@ export class StackConfig {
     private readonly projectName: string,
   ) {}
 
-  /** @throws RecoveryError "input" when the file is not YAML, "unsupported" for secrets providers and environments. */
+  /** @throws RecoveryError "input" when the file is not YAML. */
   static read(project: Project, stack: string): StackConfig {
     const path = join(project.stackConfigDirectory, `Pulumi.${stack}.yaml`);
-    const document = readConfigDocument(path);
-    const config = new StackConfig(path, document, project.name);
-    for (const key of ["secretsprovider", "encryptedkey", "environment"]) {
-      const value = config.field(key);
-      if (value === undefined || (key === "secretsprovider" && value === "passphrase")) continue;
-      throw cliOnlyError(`${path} sets ${key}`);
-    }
-    return config;
+    return new StackConfig(path, readConfigDocument(path), project.name);
   }
 
   /** Runs `change` on the config under a file lock, so that concurrent processes do not overwrite each other's edits. */
@@ -57,6 +50,19 @@ export class StackConfig {
     } finally {
       await release();
     }
+  }
+
+  /** @throws RecoveryError "unsupported" for secrets providers and environments, which only the Pulumi CLI can open. */
+  requireSupported(): void {
+    for (const key of ["secretsprovider", "encryptedkey", "environment"]) {
+      const value = this.field(key);
+      if (value === undefined || (key === "secretsprovider" && value === "passphrase")) continue;
+      throw cliOnlyError(`${this.path} sets ${key}`);
+    }
+  }
+
+  get secretsProvider(): string | undefined {
+    return this.field("secretsprovider")?.toString();
   }
 
   /** The salt of the stack's passphrase; undefined before the first secret. */
@@ -105,7 +111,7 @@ export class StackConfig {
   }
 
   /** Returns one value, or undefined if it is not set. */
-  find(key: string, crypter: Crypter | undefined, path: readonly PathPart[] = []) {
+  find(key: string, crypter: Pick<Crypter, "decrypt"> | undefined, path: readonly PathPart[] = []) {
     const stored = this.storedAt(key, path);
     return stored === undefined ? undefined : this.entryOf(stored, crypter);
   }
@@ -203,7 +209,7 @@ export class StackConfig {
     }
   }
 
-  private fullKey(key: string): string {
+  fullKey(key: string): string {
     return key.includes(":") ? key : `${this.projectName}:${key}`;
   }
 
@@ -225,6 +231,18 @@ export class StackConfig {
       hint: "restore the file's encryptionsalt line, or set the secrets again with `quorate config set --secret KEY`",
     });
   }
+}
+
+/** Adds the values and defaults in Pulumi.yaml for the keys that the stack does not set. */
+export function withProjectConfig(project: Project, config: PlainConfig): PlainConfig {
+  const values = { ...config.values };
+  for (const [name, entry] of Object.entries(project.config)) {
+    const value = isJsonObject(entry) ? (entry.value ?? entry.default) : entry;
+    const key = name.includes(":") ? name : `${project.name}:${name}`;
+    if (value !== undefined && value !== null)
+      values[key] ??= typeof value === "string" ? value : JSON.stringify(value);
+  }
+  return { ...config, values };
 }
 
 /** Parses a stack config file. A missing file is treated as empty. @throws RecoveryError "input" for invalid YAML. */

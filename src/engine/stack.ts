@@ -2,7 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { didYouMean } from "../core/edit-distance";
-import { inputError, invariantError, isRecoveryError } from "../core/errors";
+import { inputError, invariantError, isRecoveryError, type RecoveryError } from "../core/errors";
 import {
   type Checkpoint,
   emptyCheckpoint,
@@ -11,9 +11,11 @@ import {
   parseCheckpoint,
   renderCheckpoint,
 } from "./checkpoint";
+import { isCliOnly } from "./errors";
 import {
   type FileBackend,
   findBackend,
+  isCloud,
   listStacks,
   openBackend,
   readState,
@@ -21,7 +23,7 @@ import {
   writeState,
 } from "./file-backend";
 import { type Crypter, findPassphrase, openCrypter } from "./passphrase";
-import { checkStackName, type Project, readProject, readSelectedStack } from "./project";
+import { checkStackName, type Project, readProject, readSelection } from "./project";
 import { organization } from "./run-context";
 import { StackConfig } from "./stack-config";
 
@@ -44,11 +46,28 @@ export async function passphraseFor({ env, askPassphrase }: Pick<StackLocation, 
   return isSet || askPassphrase === undefined ? findPassphrase(env) : askPassphrase();
 }
 
+/** Checks whether a passphrase protects the stack's secrets, rather than Pulumi Cloud or a key service. */
+export function usesPassphrase({ project, backend, name }: FoundStack): boolean {
+  const config = StackConfig.read(project, name);
+  const { secretsProvider = "default" } = config;
+  if (secretsProvider !== "default") return secretsProvider === "passphrase";
+  return !isCloud(backend) || config.findSalt() !== undefined;
+}
+
+/** Returns the environment with the stack's passphrase, if it has one. Prompts if necessary. */
+export async function withPassphrase(location: StackLocation, stack: FoundStack): Promise<NodeJS.ProcessEnv> {
+  const { env } = location;
+  if (env.PULUMI_CONFIG_PASSPHRASE !== undefined || !usesPassphrase(stack)) return env;
+  return { ...env, PULUMI_CONFIG_PASSPHRASE: await passphraseFor(location) };
+}
+
 /** A stack that has been located but not read. */
 export interface FoundStack {
   readonly project: Project;
   readonly backend: FileBackend;
   readonly name: string;
+  /** Only on Pulumi Cloud: the name as it was given, with its organization if it has one. */
+  readonly reference?: string;
 }
 
 /** A stack that has been read. */
@@ -63,7 +82,11 @@ export interface OpenStack extends FoundStack {
 export function findProject(location: StackLocation): Omit<FoundStack, "name"> {
   const project = readProject(location.cwd);
   const backend = findBackend(project, location.cwd, location.env);
-  openBackend(backend);
+  try {
+    openBackend(backend);
+  } catch (error) {
+    if (!isCliOnly(error)) throw error;
+  }
   return { project, backend };
 }
 
@@ -75,17 +98,21 @@ export function findProject(location: StackLocation): Omit<FoundStack, "name"> {
 export function findStack(location: StackLocation): FoundStack {
   const found = findProject(location);
   const name = selectedStack(found.project, location);
-  if (name !== undefined) return { ...found, name };
+  const reference = isCloud(found.backend) ? givenName(found.project, location) : undefined;
+  if (name !== undefined) return { ...found, name, ...(reference !== undefined && { reference }) };
   throw inputError("no stack is selected", {
     hint: "pass --stack or run `quorate stack select <name>`; in a fresh clone with no stack yet, run `quorate stack init <name>`",
   });
 }
 
 /** Returns the name of the specified or selected stack, if any. */
-export function selectedStack(project: Project, { stack, env }: Pick<StackLocation, "stack" | "env">) {
-  const fromEnv = env.PULUMI_STACK;
-  const named = stack ?? (fromEnv === "" ? undefined : fromEnv) ?? readSelectedStack(project, env);
+export function selectedStack(project: Project, location: Pick<StackLocation, "stack" | "env">) {
+  const named = givenName(project, location);
   return named === undefined ? undefined : checkStackName(withoutOrganization(named));
+}
+
+function givenName(project: Project, { stack, env }: Pick<StackLocation, "stack" | "env">): string | undefined {
+  return stack ?? (env.PULUMI_STACK || readSelection(project, env));
 }
 
 // Accepts [organization/[project/]]name, like the Pulumi CLI. Any other value with a slash fails validation later.
@@ -98,11 +125,17 @@ function withoutOrganization(named: string): string {
 /** Returns the contents of a stack's state file. @throws RecoveryError "input" if the stack does not exist. */
 export function requireState(found: FoundStack, isOptional = false): string {
   const { backend, project, name } = found;
+  openBackend(backend);
   const text = readState(backend, project.name, name);
   if (text !== undefined) return text;
   if (isOptional && existsSync(StackConfig.read(project, name).path))
     return JSON.stringify({ version: 3, checkpoint: { stack: `${organization}/${project.name}/${name}` } });
-  throw inputError(`stack ${name} of project ${project.name} not found in ${backend.url}`, {
+  throw missingStackError(found);
+}
+
+export function missingStackError(found: FoundStack): RecoveryError {
+  const { backend, project, name } = found;
+  return inputError(`stack ${name} of project ${project.name} not found in ${backend.url}`, {
     hint: withSimilarStack(
       found,
       `set PULUMI_BACKEND_URL to the backend that stores its state, or create a new stack with \`quorate stack init ${name}\``,
@@ -151,7 +184,11 @@ export type ReadStack = Omit<OpenStack, "crypter">;
 function readSealedStack(location: StackLocation): SealedStack {
   const found = findStack(location);
   const file = openCheckpoint(requireState(found, location.isStateOptional));
-  return { ...found, file, config: StackConfig.read(found.project, found.name) };
+  const config = StackConfig.read(found.project, found.name);
+  config.requireSupported();
+  // Report another secrets provider before the passphrase is requested.
+  findSalt(file);
+  return { ...found, file, config };
 }
 
 /** Derives the keys, which takes a third of a second on another thread. @throws RecoveryError "input" if the passphrase is wrong. */
@@ -186,6 +223,7 @@ export async function createStack(
   newSalt?: string,
 ): Promise<FoundStack> {
   const found = findProject(location);
+  openBackend(found.backend);
   const name = checkStackName(location.stack);
   if (readState(found.backend, found.project.name, name) !== undefined) {
     throw inputError(`stack ${name} already exists: ${stateFile(found.backend, found.project.name, name)}`, {
@@ -193,6 +231,7 @@ export async function createStack(
     });
   }
   const config = StackConfig.read(found.project, name);
+  config.requireSupported();
   const salt = config.findSalt();
   const crypter = await openCrypter(await passphraseFor(location), salt ?? newSalt);
   const checkpoint = emptyCheckpoint(`${organization}/${found.project.name}/${name}`);

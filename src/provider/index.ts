@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { redirectVerboseLog } from "../adapters/verbose-log";
 import { localBackupStore } from "../backup/store/local-backup-store";
 import { packageRoot, packageVersion } from "../core/package-root";
+import type { PluginHistory } from "../stack/plugin-history";
 import { socketScheme } from "../wire/private-listener";
 import { boshDeploymentResource } from "./bosh-deployment";
 import { boshResurrectionResource } from "./bosh-resurrection";
@@ -45,7 +46,15 @@ async function main(): Promise<void> {
   // The Pulumi CLI hides a provider's standard error, so send the verbose log through the engine instead. Quorate's embedded engine
   // does not need this, because it forwards standard error.
   if (!isEmbedded) redirectVerboseLog((line) => engineLog.log("", "info", line));
+  let history: PluginHistory | undefined;
+  const recordUpdate: PluginHistory["record"] = (urn, update, isCancelled) => {
+    // Loaded lazily: a `quorate` command records its own runs.
+    const { PluginHistory } = require("../stack/plugin-history") as typeof import("../stack/plugin-history");
+    history ??= new PluginHistory(process.cwd(), process.env, (text) => void engineLog.log("", "warning", text));
+    return history.record(urn, update, isCancelled);
+  };
   const options = {
+    ...(!isEmbedded && { recordUpdate }),
     version: packageVersion(),
     readSchema: () => readFileSync(join(packageRoot, "schemas/pulumi-package.json"), "utf8"),
     types,

@@ -1,7 +1,7 @@
 // Records a run for the CLI command that started it, separately from the engine log. Each resource gets one record: a file with its
 // observations and steps, its runbook and the result of its rehearsal (the simulation of its plan).
 // The CLI creates a private directory, writes the run options to it and passes its path in an environment variable. After the run, the
-// CLI reads the records from that directory (src/cli/run-directory.ts).
+// CLI reads the records from that directory (src/stack/run-directory.ts).
 
 import { createHash } from "node:crypto";
 import { appendFileSync, readFileSync } from "node:fs";
@@ -33,6 +33,7 @@ const runOrderSchema = z.object({
     .boolean()
     .optional()
     .describe("A preview leaves out etcd's data hashes unless its plan depends on them."),
+  isHistoryOnly: z.boolean().optional().describe("No command prints this record: the run is a plain `pulumi up`."),
   isPreviewOnly: z.boolean().optional().describe("No update follows over the same connections."),
   shown: z.array(z.string()).readonly().optional().describe("The `stepKey` of each step that the preview showed."),
   shownNodes: z.array(z.string()).readonly().default([]).describe("The nodes that the steps in `shown` change."),

@@ -170,7 +170,7 @@ describe("the command line on bad input", function () {
     const state = path.join(project.folder, "state/.pulumi/stacks/quorate/demo.json");
     const text = fs.readFileSync(state, "utf8");
     fs.writeFileSync(state, JSON.stringify({ ...JSON.parse(text), version: 99 }));
-    await refused(up, ["version 99"]);
+    await refused(up, ["version 99"], { PATH: "" });
     fs.writeFileSync(state, text);
   });
 

@@ -1,6 +1,7 @@
 import { expect } from "chai";
-import { nodesOfStack, type RecordedStack } from "../../src/cli/doctor-nodes";
+import { nodesOfStack } from "../../src/cli/doctor-nodes";
 import { SecretValue } from "../../src/engine/property-value";
+import type { RecordedStack } from "../../src/stack/stack-engine";
 
 describe("nodesOfStack", () => {
   it("reads the revision that the last up recorded, even if the state stores it as a secret", () => {

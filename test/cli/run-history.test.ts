@@ -4,9 +4,9 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { expect } from "chai";
-import { findRun, listRuns, saveRun } from "../../src/cli/engine/run-history";
 import { isRecoveryError } from "../../src/core/errors";
 import type { FoundStack } from "../../src/engine/stack";
+import { findRun, listRuns, saveRun } from "../../src/stack/run-history";
 
 describe("the history of a stack", () => {
   let root: string;

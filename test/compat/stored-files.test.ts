@@ -7,7 +7,6 @@ import { expect } from "chai";
 import { localFiles } from "../../src/adapters/local-files";
 import { listBackups } from "../../src/backup/converge/take-backup";
 import { localBackupStore, readSealedRecord } from "../../src/backup/store/local-backup-store";
-import { listRuns } from "../../src/cli/engine/run-history";
 import { renderCheckpoint } from "../../src/engine/checkpoint";
 import { SecretValue } from "../../src/engine/property-value";
 import { findStack, openStack, requireState } from "../../src/engine/stack";
@@ -17,6 +16,7 @@ import { declaredResources } from "../../src/provider/declared-resources";
 import { runResultSchema } from "../../src/reports/run-result";
 import { observeNode, openWorldFile } from "../../src/simulator";
 import { findDrills, openDrills } from "../../src/simulator/drill";
+import { listRuns } from "../../src/stack/run-history";
 import { copySite, releases, type Site } from "./site";
 
 /** Blanks the ciphertexts, which differ on every encryption. */

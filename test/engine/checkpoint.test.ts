@@ -92,7 +92,7 @@ describe("parseCheckpoint", () => {
     },
   ];
   for (const { name, change, value } of unsupported) {
-    it(`rejects ${name} by name and points to the pulumi CLI`, () => {
+    it(`rejects ${name} by name`, () => {
       const text = changedState(change);
       expect(() => parse(text)).to.throw(value);
       expectError(() => parse(text), "unsupported");

@@ -94,11 +94,10 @@ describe("commandProvider", () => {
   it("reports invalid inputs with the expected type, and rejects assets by name", async () => {
     const check = (newInputs: object, type = urn) =>
       provider.check({ urn: type, oldInputs: undefined, newInputs: newInputs as never, randomSeed: new Uint8Array() });
-    const { failures } = await check({ create: 1, environment: { A: 1 }, logging: "loud", assetPaths: ["x"] });
-    expect(failures.map(({ reason }) => reason)).to.have.length(4);
-    expect(failures.map(({ reason }) => reason).join())
-      .to.include("create")
-      .and.include("assetPaths");
+    const { failures } = await check({ create: 1, environment: { A: 1 }, logging: "loud" });
+    expect(failures.map(({ reason }) => reason)).to.have.length(3);
+    expect(failures.map(({ reason }) => reason).join()).to.include("create");
+    expect(await rejection(check({ assetPaths: ["x"] }))).to.include("assetPaths");
     expectWording(failures.map(({ reason }) => reason));
     expect(await rejection(check({}, "urn:pulumi:prod::demo::command:remote:Command::x"))).to.include(
       "command:remote:Command",

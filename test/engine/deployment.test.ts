@@ -3,6 +3,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
+import { isCliOnly } from "../../src/engine/errors";
 import { skip } from "../skip";
 import { expectWording } from "../wording";
 import { DemoProject } from "./fixture/demo-project";
@@ -254,12 +255,12 @@ describe("runDeployment", function () {
     },
   ];
   for (const { name, program, value } of refusals) {
-    it(`refuses ${name} by name and points to the pulumi CLI`, async () => {
+    it(`refuses ${name} by name`, async () => {
       start(program);
-      const { result, problems } = await demo.run("preview");
-      expect(result.succeeded).to.equal(false);
-      expect(problems.join("\n")).to.include(value);
-      expectWording(problems.filter((text) => text.includes("pulumi CLI")).slice(0, 1));
+      const error = await demo.run("preview").catch((thrown) => thrown);
+      expect(error).to.satisfy(isCliOnly);
+      expect(error.message).to.include(value);
+      expectWording(error.message);
     });
   }
 
@@ -293,10 +294,10 @@ describe("runDeployment", function () {
   it("rejects a plugin that is not a Node.js script, and starts nothing", async () => {
     start(`new Thing("a", { spec: 1 });`);
     writeFileSync(demo.pluginProgram(), "#!/bin/sh\ntouch started\n");
-    const { result, problems } = await demo.run("preview");
-    expect(result.succeeded).to.equal(false);
-    expect(problems[0]).to.include(demo.pluginProgram());
-    expectWording(problems[0]);
+    const error = await demo.run("preview").catch((thrown) => thrown);
+    expect(error).to.satisfy(isCliOnly);
+    expect(error.message).to.include(demo.pluginProgram());
+    expectWording(error.message);
   });
 
   it("rejects a TypeScript program with ES modules if Node.js cannot run it", async function () {

@@ -39,10 +39,16 @@ describe("file backend", () => {
 
   it("refuses other schemes by name", () => {
     for (const url of ["s3://bucket", "https://app.pulumi.com", "gs://x"]) {
-      expect(() => findBackend(project(), root, { PULUMI_BACKEND_URL: url }))
+      expect(() => openBackend(findBackend(project(), root, { PULUMI_BACKEND_URL: url })))
         .to.throw(url)
         .with.property("code", "unsupported");
     }
+  });
+
+  it("gives each remote store its own local directory, whatever the credentials are", () => {
+    const at = (url: string) => findBackend(project(), root, { PULUMI_BACKEND_URL: url, XDG_STATE_HOME: root });
+    expect(at("postgres://me:hunter2@db/state?password=hunter2")).to.deep.equal(at("postgres://db/state"));
+    expect(at("s3://state?endpoint=a").root).not.to.equal(at("s3://state?endpoint=b").root);
   });
 
   it("creates the layout file of a new backend and rejects unknown layouts", () => {

@@ -2,11 +2,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
-import { RunDirectory } from "../../src/cli/run-directory";
 import { signalGroup } from "../../src/engine/child-process";
 import { runDeployment } from "../../src/engine/deployment";
 import { PluginHost } from "../../src/engine/plugin-host";
 import { createStack } from "../../src/engine/stack";
+import { RunDirectory } from "../../src/stack/run-directory";
 import { simulatedFleet } from "../cli/simulated-fleet";
 
 describe("quorate's plugin", () => {

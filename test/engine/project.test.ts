@@ -37,7 +37,6 @@ describe("readProject", () => {
   const mistakes = [
     { name: "no name", text: "runtime: nodejs\n", code: "input" },
     { name: "a hostile name", text: 'name: "../x"\nruntime: nodejs\n', code: "input" },
-    { name: "another runtime", text: "name: demo\nruntime: go\n", code: "unsupported" },
     { name: "invalid YAML", text: "name: [\n", code: "input" },
     {
       name: "a plugin without a path",

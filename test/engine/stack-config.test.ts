@@ -169,8 +169,8 @@ config:
   });
 
   it("refuses other secrets providers and environments by name", () => {
-    expectError(() => read("secretsprovider: awskms://x\n"), "unsupported");
-    expectError(() => read("environment: [prod]\n"), "unsupported");
-    expect(() => read("secretsprovider: passphrase\n")).to.not.throw();
+    expectError(() => read("secretsprovider: awskms://x\n").requireSupported(), "unsupported");
+    expectError(() => read("environment: [prod]\n").requireSupported(), "unsupported");
+    expect(() => read("secretsprovider: passphrase\n").requireSupported()).to.not.throw();
   });
 });

@@ -1,5 +1,4 @@
 import { expect } from "chai";
-import { RunDirectory } from "../../src/cli/run-directory";
 import { type JsonObject, valueAt } from "../../src/core/json";
 import type { OpenNodes } from "../../src/provider/open-nodes";
 import { unwrapProperties } from "../../src/provider/property-value";
@@ -11,6 +10,7 @@ import {
   simulatedNodes,
   type WorldHolder,
 } from "../../src/simulator";
+import { RunDirectory } from "../../src/stack/run-directory";
 import { kubeadmDeclaration, kubeadmWorld, misspeltScheduler } from "../simulator/worlds";
 import { expectWording } from "../wording";
 import { initFailureOf, openProvider } from "./provider-client";

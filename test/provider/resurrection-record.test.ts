@@ -3,12 +3,12 @@
 import { expect } from "chai";
 import { accessDirectly } from "../../src/bosh/simulated/direct-access";
 import type { SimulatedDirector } from "../../src/bosh/simulated/simulated-director";
-import { RunDirectory } from "../../src/cli/run-directory";
 import { lockedError } from "../../src/core/errors";
 import type { JsonObject } from "../../src/core/json";
 import { boshResurrectionResource } from "../../src/provider/bosh-resurrection";
 import { openRecorder, openRun, type RunRequest, runDirectoryVariable } from "../../src/provider/run-recorder";
 import { resultOfRun } from "../../src/reports/text/result-of-run";
+import { RunDirectory } from "../../src/stack/run-directory";
 import { practiceDirector } from "../bosh/simulated/practice-director";
 import { expectWording } from "../wording";
 

@@ -2,16 +2,18 @@
 
 import { mkdirSync } from "node:fs";
 import { userInfo } from "node:os";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { type Schedule, scheduleUnits } from "../../backup/text/schedule-units";
 import type { StoreDeclaration } from "../../control-plane/backup-policy";
 import { countText } from "../../core/count";
 import { replaceFile } from "../../core/durable-file";
 import { inputError } from "../../core/errors";
 import { packageRoot } from "../../core/package-root";
-import { findStack } from "../../engine/stack";
+import { absoluteBackendUrl } from "../../engine/file-backend";
+import { type FoundStack, findStack, usesPassphrase } from "../../engine/stack";
 import { runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
+import { findPulumi } from "../../stack/pulumi/pulumi-cli";
 import { type CommandContext, locate, renderResult } from "../context";
 import { parseEvery } from "../watch/schedule";
 import { findSite, policyOf, type SiteOptions } from "./site";
@@ -37,7 +39,8 @@ function scheduleOf(context: CommandContext, options: ScheduleOptions): Schedule
   if (metrics !== undefined && !metrics.endsWith(".prom"))
     throw inputError(`invalid --metrics file ${metrics}`, { hint: "use a name that ends in .prom" });
   const location = locate(context, options);
-  const { name: stack, backend } = findStack(location);
+  const found = findStack(location);
+  const stack = found.name;
   const name = (controlPlane === undefined ? stack : `${stack}-${controlPlane}`).replace(/[^\w.-]/g, "_");
   const selected = controlPlane === undefined ? [] : ["--control-plane", controlPlane];
   return {
@@ -45,24 +48,40 @@ function scheduleOf(context: CommandContext, options: ScheduleOptions): Schedule
     everySeconds: parseEvery(options.every),
     user,
     program: [process.execPath, join(packageRoot, "bin", "quorate.js")],
-    siteOptions: ["--cwd", location.cwd, "--stack", stack, ...selected],
-    environment: {
-      PULUMI_BACKEND_URL: `file://${backend.root}`,
-      PULUMI_CONFIG_PASSPHRASE_FILE: resolve(
-        context.cwd,
-        context.env.PULUMI_CONFIG_PASSPHRASE_FILE || usualPassphraseFile,
-      ),
-    },
+    siteOptions: ["--cwd", location.cwd, "--stack", found.reference ?? stack, ...selected],
+    environment: environmentOf(context, found),
     environmentFile: `/etc/quorate/${name}.env`,
     stream: options.stream ? { metricsFile: metrics && resolve(context.cwd, metrics) } : undefined,
   };
 }
 
+function environmentOf({ cwd, env }: CommandContext, stack: FoundStack): Record<string, string> {
+  const environment: Record<string, string> = {};
+  const url = absoluteBackendUrl(stack.project, stack.backend, env);
+  // Every user can read a unit.
+  const hasCredentials = stack.backend.isRemote === true && /@|[?&]\w*(password|secret|token|sig)\w*=/i.test(url);
+  if (!hasCredentials) environment.PULUMI_BACKEND_URL = url;
+  if (usesPassphrase(stack))
+    environment.PULUMI_CONFIG_PASSPHRASE_FILE = resolve(cwd, env.PULUMI_CONFIG_PASSPHRASE_FILE || usualPassphraseFile);
+  // The stack may need the CLI only later. The CLI looks for node on PATH. Source of the rest: systemd.exec(5).
+  const pulumi = findPulumi(env);
+  if (pulumi !== undefined)
+    environment.PATH = `${pulumi}:${dirname(process.execPath)}:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin`;
+  return environment;
+}
+
 /** Returns what the services need besides their units. */
 function preparations({ environment, environmentFile, user }: Schedule, store: StoreDeclaration): readonly string[] {
+  const { PULUMI_CONFIG_PASSPHRASE_FILE: passphraseFile, PULUMI_BACKEND_URL: url } = environment;
   const steps = [
-    `Put the stack's passphrase in ${environment.PULUMI_CONFIG_PASSPHRASE_FILE}, readable only by ${user}.`,
+    passphraseFile === undefined
+      ? `Set the credentials of the stack's secrets provider in ${environmentFile}, with mode 0600.`
+      : `Put the stack's passphrase in ${passphraseFile}, readable only by ${user}.`,
   ];
+  if (url?.startsWith("file://") !== true) {
+    const what = url === undefined ? "PULUMI_BACKEND_URL" : "the state backend's credentials";
+    steps.push(`Set ${what} in ${environmentFile}, with mode 0600.`);
+  }
   if (store.kind === "s3" && (store.accessKeyId === undefined || store.secretAccessKey === undefined))
     steps.push(`Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in ${environmentFile}, with mode 0600.`);
   return [...steps, `Check that ${user} can reach the nodes without an ssh agent or a prompt.`];

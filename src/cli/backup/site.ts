@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import type { BackupPolicy } from "../../control-plane/backup-policy";
 import { inputError } from "../../core/errors";
 import { type CommandContext, type LocationOptions, locate, withLocation } from "../context";
-import type { DeclaredControlPlane } from "../declared-control-planes";
+import type { DeclaredControlPlane, Purpose } from "../declared-control-planes";
 
 export interface SiteOptions extends LocationOptions {
   readonly controlPlane?: string;
@@ -15,13 +15,15 @@ export function withSite(command: Command): Command {
 }
 
 /** Runs the stack's program without contacting a node. The stack needs no state. */
-export async function findSite(context: CommandContext, options: SiteOptions): Promise<DeclaredControlPlane> {
+export async function findSite(
+  context: CommandContext,
+  options: SiteOptions,
+  purpose: Exclude<Purpose, "compare"> = "backup",
+): Promise<DeclaredControlPlane> {
   const { declaredControlPlanes } =
     require("../declared-control-planes") as typeof import("../declared-control-planes");
   const type = "ControlPlane ";
-  const all = (await declaredControlPlanes({ ...locate(context, options), isStateOptional: true })).filter(
-    ({ resource }) => resource.startsWith(type),
-  );
+  const all = await declaredControlPlanes({ ...locate(context, options), isStateOptional: true }, purpose);
   const names = all.map(({ resource }) => resource.slice(type.length));
   if (all.length === 0)
     throw inputError("this stack declares no control plane", { hint: "select the control plane's stack with --stack" });

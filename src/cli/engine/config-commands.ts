@@ -10,12 +10,12 @@ import { parsedJson } from "../../core/json";
 import { packageRoot } from "../../core/package-root";
 import { quoteWord } from "../../core/quote";
 import { tableLines } from "../../core/table";
-import { findSalt, openCheckpoint } from "../../engine/checkpoint";
-import { readState } from "../../engine/file-backend";
-import { type Crypter, openCrypter } from "../../engine/passphrase";
-import { type PathPart, parsePath } from "../../engine/property-path";
-import { findStack, openStack, passphraseFor, withSimilarStack } from "../../engine/stack";
+import { memberOf, structureOf } from "../../engine/config-value";
+import { parsePath } from "../../engine/property-path";
+import { findStack, withPassphrase, withSimilarStack } from "../../engine/stack";
 import { StackConfig } from "../../engine/stack-config";
+import { stackEngine } from "../../stack/choose-engine";
+import type { ConfigPlace } from "../../stack/stack-engine";
 import { type CommandContext, type LocationOptions, locate, renderResult, runCommand, withLocation } from "../context";
 import { writeData } from "../screen";
 
@@ -24,12 +24,6 @@ interface ConfigOptions extends LocationOptions {
   readonly secret?: boolean;
   readonly showSecrets?: boolean;
   readonly json?: boolean;
-}
-
-/** A config key and a path inside its value. */
-interface ConfigPlace {
-  readonly key: string;
-  readonly path: readonly PathPart[];
 }
 
 /** A stand-in decrypter that masks every secret. */
@@ -54,7 +48,7 @@ async function list(context: CommandContext, options: ConfigOptions): Promise<vo
   const found = findStack(location);
   const config = StackConfig.read(found.project, found.name);
   const isShown = options.showSecrets === true;
-  const { values, secretKeys } = config.decrypt(isShown ? (await openStack(location)).configCrypter : blinded);
+  const { values, secretKeys } = isShown ? await stackEngine(location, found).config() : config.decrypt(blinded);
   if (options.json === true) {
     const entries = Object.entries(values).map(([key, value]) => {
       const secret = secretKeys.includes(key);
@@ -86,30 +80,25 @@ async function set(
   const { key, path } = parsePlace(name, options.path === true);
   const location = locate(context, options);
   const found = findStack(location);
-  const state = readState(found.backend, found.project.name, found.name);
+  const engine = stackEngine(location, found);
   const { isFile, path: file } = StackConfig.read(found.project, found.name);
-  if (!isFile && state === undefined)
+  if (!isFile && !(await engine.exists()))
     throw inputError(`stack ${found.name} not found, and ${file} does not exist`, {
       hint: withSimilarStack(found, `run \`quorate stack init ${found.name}\`, or select another stack with --stack`),
     });
-  const passphrase = options.secret === true ? await passphraseFor(location) : undefined;
+  // Prompt for the passphrase before the value is read from the terminal.
+  if (options.secret === true) await withPassphrase(location, found);
   const value = given ?? (await text(context.stdin)).replace(/\r?\n$/, "");
-  await StackConfig.change(found.project, found.name, async (config) => {
-    if (passphrase === undefined && config.isSecret(key, path))
-      throw inputError(`${name} is a secret in ${file}; refusing to replace it with plain text`, {
-        hint: `pass --secret; to store plain text, first run \`quorate config rm ${options.path === true ? "--path " : ""}${quoteWord(name)}\``,
-      });
-    let crypter: Crypter | undefined;
-    if (passphrase !== undefined) {
-      const configSalt = config.findSalt();
-      // If the config file has no salt, use the state's salt, so that one passphrase decrypts both the config and the state.
-      const salt = configSalt ?? (state === undefined ? undefined : findSalt(openCheckpoint(state)));
-      crypter = await openCrypter(passphrase, salt);
-      if (configSalt === undefined) config.setSalt(crypter.salt);
-    }
-    config.set(key, value, crypter, path);
-    config.write();
-  });
+  if (options.secret === true) await engine.setSecret({ key, path }, value);
+  else
+    await StackConfig.change(found.project, found.name, async (config) => {
+      if (config.isSecret(key, path))
+        throw inputError(`${name} is a secret in ${file}; refusing to replace it with plain text`, {
+          hint: `pass --secret; to store plain text, first run \`quorate config rm ${options.path === true ? "--path " : ""}${quoteWord(name)}\``,
+        });
+      config.set(key, value, undefined, path);
+      config.write();
+    });
   const quorateKey = `quorate:${key}`;
   if (found.project.name !== "quorate" && isQuorateKey(quorateKey))
     context.stderr.write(
@@ -127,14 +116,19 @@ async function get(context: CommandContext, name: string, options: ConfigOptions
   const location = locate(context, options);
   const found = findStack(location);
   const config = StackConfig.read(found.project, found.name);
-  const crypter = config.isSecret(key, path) ? (await openStack(location)).configCrypter : undefined;
-  const entry = config.find(key, crypter, path);
+  const entry = config.find(key, blinded, path);
   if (entry === undefined) {
     throw inputError(`${name} is not set in ${config.path}`, {
       hint: config.suggestKey(key) ?? "run `quorate config` to list the keys that are set",
     });
   }
-  const { value, secret } = entry;
+  const { secret } = entry;
+  let { value } = entry;
+  if (secret) {
+    const whole = (await stackEngine(location, found).config()).values[config.fullKey(key)];
+    const part = path.length === 0 ? whole : path.reduce<unknown>(memberOf, structureOf(whole));
+    value = typeof part === "string" ? part : JSON.stringify(part);
+  }
   writeData(context.stdout, options.json === true ? renderResult({ name, ...valuesOf(value), secret }) : `${value}\n`);
 }
 
@@ -169,7 +163,7 @@ export function addConfigCommands(program: Command, context: CommandContext): vo
   withPath(
     config.command("set <key> [value]").description("set a configuration value; reads stdin if no value is given"),
   )
-    .option("--secret", "encrypt the value with the stack's passphrase")
+    .option("--secret", "encrypt the value with the stack's secrets provider")
     .addHelpText(
       "after",
       "\nExamples:\n  quorate config set --secret quorate:clientSecret < secret.txt\n" +

@@ -5,16 +5,17 @@ import { inputError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import { stepKey } from "../../core/planned-step";
 import { printable } from "../../core/printable";
-import { type DeploymentOptions, type DeploymentResult, runDeployment } from "../../engine/deployment";
 import type { DeploymentKind } from "../../engine/events";
-import { PluginHost } from "../../engine/plugin-host";
-import { findStack, passphraseFor, requireState } from "../../engine/stack";
+import { findStack, missingStackError, withPassphrase } from "../../engine/stack";
 import type { RunRequest } from "../../provider/run-recorder";
 import type { RunResult } from "../../reports/run-result";
 import { resultOfRun } from "../../reports/text/result-of-run";
 import { renderResultBody, renderVerdict } from "../../reports/text/result-text";
 import { exitCodes } from "../../reports/text/verdict";
 import type { UpRun } from "../../reports/up-run";
+import { stackEngine } from "../../stack/choose-engine";
+import { runSaver, saveIntervalMs } from "../../stack/run-history";
+import type { RunOptions, RunSummary, StackEngine } from "../../stack/stack-engine";
 import {
   type CommandContext,
   commandName,
@@ -31,10 +32,7 @@ import { writeControls, writeData } from "../screen";
 import { Details } from "./display/details";
 import { Progress } from "./display/progress";
 import { PulumiFields } from "./pulumi-fields";
-import { saveRun } from "./run-history";
 import { checkWritable, RunLog, writeRunReport } from "./run-log";
-
-const saveIntervalMs = 1000;
 
 export interface DeployOptions extends LocationOptions, ProbeTimeoutOptions {
   readonly json?: boolean;
@@ -74,7 +72,7 @@ function parseRefresh(value: boolean | string | undefined): boolean | undefined 
 }
 
 interface DeploymentOutcome {
-  readonly deployment: DeploymentResult;
+  readonly deployment: RunSummary;
   readonly result: RunResult;
   /** Returns what `--json` prints in addition to the result. */
   readonly pulumiFields: () => Partial<RunResult> | undefined;
@@ -84,11 +82,11 @@ interface DeploymentOutcome {
 async function runAndPrint(
   context: CommandContext,
   options: DeployOptions,
-  run: Pick<DeploymentOptions, "kind" | "previewOf" | "signal" | "previewReads" | "plugins">,
+  engine: StackEngine,
+  run: Pick<RunOptions, "kind" | "previewOf" | "signal" | "keepsPlugin">,
   log: RunLog,
 ): Promise<DeploymentOutcome> {
-  const plain = locate(context, options);
-  const location = { ...plain, env: { ...plain.env, ...log.environment } };
+  const location = locate(context, options);
   const { name } = findStack(location);
   const isPreview = run.kind === "preview";
   const isText = options.json !== true;
@@ -98,12 +96,14 @@ async function runAndPrint(
   const heading = `${title} (${name})`;
   if (isText) context.stdout.write(`${heading}\n`);
   const progress = isText ? new Progress(context.stdout, heading, isPreview) : undefined;
-  let deployment: DeploymentResult;
+  let deployment: RunSummary;
   try {
-    deployment = await runDeployment(
+    deployment = await engine.run(
       {
         ...run,
-        ...location,
+        ...log.runOptions,
+        env: { ...context.env, ...log.environment },
+        isNodeLimited: (options.node ?? []).length > 0,
         parallel: options.parallel,
         refresh: parseRefresh(options.refresh),
         continueOnError: options.continueOnError,
@@ -152,30 +152,31 @@ function rejectUnknownNodes(requested: readonly string[], { nodes }: RunResult):
   });
 }
 
-/** Shows what a deployment would do. Previews are not recorded in the history. */
+/** Shows what a deployment would do. Previews are not recorded in the history. Set `keepsPlugin` if the deployment follows at once. */
 export async function preview(
   context: CommandContext,
   options: DeployOptions,
+  engine: StackEngine,
   previewOf: Exclude<DeploymentKind, "preview">,
   signal: AbortSignal,
-  plugins?: PluginHost,
+  keepsPlugin = false,
 ): Promise<DeploymentOutcome> {
   const { project, name } = findStack(locate(context, options));
   const log = new RunLog(`${name} of ${project.name}`, true, {
     nodes: options.node ?? [],
     probeTimeoutSeconds: options.probeTimeout,
-    isPreviewOnly: plugins === undefined,
+    isPreviewOnly: !keepsPlugin,
     restore: options.restore,
   });
   try {
-    return await runAndPrint(context, options, { kind: "preview", previewOf, signal, plugins }, log);
+    return await runAndPrint(context, options, engine, { kind: "preview", previewOf, signal, keepsPlugin }, log);
   } finally {
     log.close();
   }
 }
 
 /** Returns the limits of a run: the selected nodes, the probe timeout, and the steps that the preview (`before`) showed. */
-export function orderOf(
+function orderOf(
   { node = [], yes, probeTimeout }: Pick<DeployOptions, "node" | "yes" | "probeTimeout">,
   before?: RunResult,
 ): Partial<RunRequest> {
@@ -190,31 +191,32 @@ export function orderOf(
 export async function runAndRecord(
   context: CommandContext,
   options: DeployOptions,
+  engine: StackEngine,
   kind: Exclude<DeploymentKind, "preview">,
   signal: AbortSignal,
   before?: DeploymentOutcome,
-  plugins?: PluginHost,
 ): Promise<DeploymentOutcome> {
-  const found = findStack(locate(context, options));
+  const location = locate(context, options);
+  const found = findStack(location);
   const order = { ...orderOf(options, before?.result), restore: options.restore };
   const log = new RunLog(`${found.name} of ${found.project.name}`, false, order);
   const command = options.restore === undefined ? kind : "restore";
   try {
     let end = { succeeded: false, isCancelled: false };
+    const saveRun = runSaver(found, command, location.warn);
+    const save = (): void => void saveRun(() => log.read(end), false);
     // Record the run before the first change, so that it is in the history even if the process is killed.
-    const id = saveRun(found, command, log.read(end), false);
-    // Save periodically, so that the steps of a killed run are recorded too.
-    const saveTimer = setInterval(() => saveRun(found, command, log.read(end), false, id), saveIntervalMs).unref();
+    save();
+    const saveTimer = setInterval(save, saveIntervalMs).unref();
     try {
-      const run = { kind, signal, plugins, previewReads: before?.deployment.reads };
-      const shown = await runAndPrint(context, options, run, log);
+      const shown = await runAndPrint(context, options, engine, { kind, signal }, log);
       end = shown.deployment;
       return shown;
     } finally {
       clearInterval(saveTimer);
       const run = log.read(end);
-      saveRun(found, command, run, true, id);
-      if (!end.succeeded && options.json !== true && command !== "restore" && hasReplaced(run))
+      const id = saveRun(() => run, true);
+      if (id !== undefined && !end.succeeded && options.json !== true && command !== "restore" && hasReplaced(run))
         context.stderr.write(`to restore the previous manifests: ${commandName()} undo ${id} --stack ${found.name}\n`);
       if (options.report !== undefined) writeRunReport(resolve(context.cwd, options.report), run);
     }
@@ -252,19 +254,20 @@ export async function deploy(given: CommandContext, action: DeploymentKind, opti
     });
   if (options.report !== undefined) checkWritable(resolve(given.cwd, options.report));
   // Report a wrong directory or stack before prompting.
-  requireState(findStack(locate(given, options)));
+  const location = locate(given, options);
+  const stack = findStack(location);
+  const engine = stackEngine(location, stack);
+  if (!(await engine.exists())) throw missingStackError(stack);
   // Ask for the passphrase only once. Do it now, because the progress line would overwrite a later prompt.
-  const passphrase = await passphraseFor(locate(given, options));
-  const context = { ...given, env: { ...given.env, PULUMI_CONFIG_PASSPHRASE: passphrase } };
+  const context = { ...given, env: await withPassphrase(location, stack) };
   const { signal, stop } = listenForInterrupts(context);
-  const plugins = new PluginHost();
   try {
     const kind = action === "preview" ? "up" : action;
-    if (isPreviewOnly) return conclude(context, options, await preview(context, options, kind, signal));
+    if (isPreviewOnly) return conclude(context, options, await preview(context, options, engine, kind, signal));
     let before: DeploymentOutcome | undefined;
     // --json prints a single document, the result of the update, so it skips the preview.
     if (options.skipPreview !== true && options.json !== true) {
-      before = await preview(context, options, kind, signal, plugins);
+      before = await preview(context, options, engine, kind, signal, true);
       if (!before.deployment.succeeded) return conclude(context, options, before);
       // Without changes there is nothing to confirm.
       if (options.yes !== true && !before.deployment.hasChanges) return conclude(context, options, before);
@@ -273,11 +276,11 @@ export async function deploy(given: CommandContext, action: DeploymentKind, opti
         return exitCodes.error;
       }
     }
-    const shown = await runAndRecord(context, options, kind, signal, before, plugins);
+    const shown = await runAndRecord(context, options, engine, kind, signal, before);
     if (options.report !== undefined && options.json !== true) context.stdout.write(`wrote ${options.report}\n`);
     return conclude(context, options, shown);
   } finally {
-    await plugins.close();
+    await engine.close();
     stop();
   }
 }

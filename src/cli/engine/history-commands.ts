@@ -5,10 +5,12 @@ import type { Command } from "commander";
 import { durationText } from "../../core/duration";
 import { nextStepLine } from "../../core/finding-text";
 import { tableLines } from "../../core/table";
-import { findStack, requireState } from "../../engine/stack";
+import { findStack, missingStackError } from "../../engine/stack";
 import { wholeDirector } from "../../reports/run-record";
 import { summarizeStoredRun } from "../../reports/text/result-of-run";
 import { reportOfUp } from "../../reports/text/up-report";
+import { stackEngine } from "../../stack/choose-engine";
+import { findRun, listRuns } from "../../stack/run-history";
 import {
   type CommandContext,
   commandName,
@@ -19,7 +21,6 @@ import {
   withLocation,
 } from "../context";
 import { writeData } from "../screen";
-import { findRun, listRuns } from "./run-history";
 import { checkWritable, writeRunReport } from "./run-log";
 
 interface HistoryOptions extends LocationOptions {
@@ -39,10 +40,11 @@ export function addHistoryCommands(program: Command, context: CommandContext): v
     .action((run: string, options: HistoryOptions) => runCommand(context, async () => show(context, run, options)));
 }
 
-function history(context: CommandContext, options: HistoryOptions): void {
-  const found = findStack(locate(context, options));
+async function history(context: CommandContext, options: HistoryOptions): Promise<void> {
+  const location = locate(context, options);
+  const found = findStack(location);
   const runs = listRuns(found);
-  if (runs.length === 0) requireState(found);
+  if (runs.length === 0 && !(await stackEngine(location, found).exists())) throw missingStackError(found);
   if (options.json === true) {
     const rows = runs.map((kept) => {
       const { run, ...who } = kept;

@@ -1,12 +1,12 @@
 // Adds the `pulumi preview --json` fields to a deployment's result: config, diagnostics, duration and changeSummary.
 
 import { mapValues } from "../../core/json";
-import type { DeploymentResult } from "../../engine/deployment";
 import type { EngineEvent } from "../../engine/events";
 import type { FoundStack } from "../../engine/stack";
 import { StackConfig } from "../../engine/stack-config";
 import { hasCredential } from "../../provider/known-secrets";
 import type { OldFields } from "../../reports/old-fields";
+import type { RunSummary } from "../../stack/stack-engine";
 
 const masked = "[secret]";
 
@@ -29,7 +29,7 @@ export class PulumiFields {
     this.diagnostics.push({ urn, message: text, severity });
   }
 
-  read({ project, name }: FoundStack, { counts, durationMs }: DeploymentResult): OldFields {
+  read({ project, name }: FoundStack, { counts, durationMs }: RunSummary): OldFields {
     const { refresh: _refreshed, ...changeSummary } = counts;
     return {
       config: maskedConfig(StackConfig.read(project, name)),

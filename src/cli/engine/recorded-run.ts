@@ -1,11 +1,12 @@
 // Runs a change that does not go through the engine, such as an undo, under the stack's lock, and records it in the stack's history.
 
 import { systemClock } from "../../adapters/system-clock";
-import { takeLock } from "../../engine/lock";
 import type { FoundStack } from "../../engine/stack";
 import { openRecorder, openRun, runDirectoryVariable } from "../../provider/run-recorder";
+import { stackEngine } from "../../stack/choose-engine";
+import { runSaver } from "../../stack/run-history";
 import type { CommandContext } from "../context";
-import { saveRun } from "./run-history";
+import { locate } from "../context";
 import { RunLog } from "./run-log";
 
 export interface RecordedRun {
@@ -18,7 +19,7 @@ export interface RecordedRun {
 }
 
 interface RunRequest<Result> {
-  readonly command: Parameters<typeof saveRun>[1];
+  readonly command: Parameters<typeof runSaver>[1];
   readonly signal?: AbortSignal;
   readonly run: (run: RecordedRun) => Promise<Result>;
   /** Default: the run has succeeded unless it throws. */
@@ -27,17 +28,18 @@ interface RunRequest<Result> {
 
 /** @throws RecoveryError "locked" if another command is changing the stack. */
 export async function withRecordedRun<Result>(
-  context: Pick<CommandContext, "stderr">,
+  context: CommandContext,
   stack: FoundStack,
   { command, signal, run, hasSucceeded = () => true }: RunRequest<Result>,
 ): Promise<Result> {
-  const lock = takeLock(stack.backend, stack.project.name, stack.name);
+  const location = locate(context, {});
+  const lock = await stackEngine(location, stack).lock();
   for (const note of lock.notes) context.stderr.write(`${note}\n`);
   const log = new RunLog(`${stack.name} of ${stack.project.name}`);
   let succeeded = false;
-  let id: string | undefined;
-  const save = (isOver: boolean): string =>
-    saveRun(stack, command, log.read({ succeeded, isCancelled: signal?.aborted === true }), isOver, id);
+  const saveRun = runSaver(stack, command, location.warn);
+  const save = (isOver: boolean): string | undefined =>
+    saveRun(() => log.read({ succeeded, isCancelled: signal?.aborted === true }), isOver);
   const openRecord: RecordedRun["openRecord"] = (resource, mask) => {
     const [type = "", name = ""] = resource.split(" ");
     const began = { urn: resource, type, name, phase: "converge" } as const;
@@ -45,7 +47,7 @@ export async function withRecordedRun<Result>(
   };
   try {
     // Saved before the first change, so that the run is in the history even if the process is killed.
-    id = save(false);
+    const id = save(false) ?? "unsaved";
     const result = await run({ id, openRecord, save: () => void save(false) });
     succeeded = hasSucceeded(result);
     return result;
@@ -53,11 +55,8 @@ export async function withRecordedRun<Result>(
     log.recordFailure(error);
     throw error;
   } finally {
-    try {
-      if (id !== undefined) save(true);
-    } finally {
-      log.close();
-      lock.release();
-    }
+    save(true);
+    log.close();
+    await lock.release();
   }
 }

@@ -13,10 +13,11 @@ import type { RunEntry } from "../../reports/run-record";
 import { renderReport } from "../../reports/text/report";
 import { reportOfUp, type UpAuthor } from "../../reports/text/up-report";
 import type { UpResource, UpRun } from "../../reports/up-run";
-import { RunDirectory } from "../run-directory";
+import { RunDirectory } from "../../stack/run-directory";
+import { currentRunAuthor } from "../../stack/run-history";
+import type { RunOptions } from "../../stack/stack-engine";
 import { changedProperties } from "./display/diff";
 import { shortType } from "./display/progress";
-import { currentRunAuthor } from "./run-history";
 
 export class RunLog {
   private readonly clock = systemClock();
@@ -37,6 +38,11 @@ export class RunLog {
   /** The environment variables that make the plugin write its resources' records. */
   get environment(): NodeJS.ProcessEnv {
     return this.folder.environment;
+  }
+
+  /** The options that connect a run to this log. */
+  get runOptions(): Pick<RunOptions, "env" | "onRestart"> {
+    return { env: this.environment, onRestart: () => this.folder.clear() };
   }
 
   handleEvent(event: EngineEvent): void {

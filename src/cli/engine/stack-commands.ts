@@ -5,21 +5,11 @@ import { resolve } from "node:path";
 import { text } from "node:stream/consumers";
 import type { Command } from "commander";
 import { inputError } from "../../core/errors";
-import { openCheckpoint, parseCheckpoint, renderCheckpoint } from "../../engine/checkpoint";
-import { listStacks, readState, removeState } from "../../engine/file-backend";
-import { removeLocks, takeLock } from "../../engine/lock";
 import { readSelectedStack, writeSelectedStack } from "../../engine/project";
 import { type PropertyMap, withoutSecrets } from "../../engine/property-value";
-import {
-  createStack,
-  findProject,
-  findStack,
-  openStack,
-  requireState,
-  saveStack,
-  withSimilarStack,
-} from "../../engine/stack";
+import { findProject, findStack, missingStackError, withSimilarStack } from "../../engine/stack";
 import { stackType } from "../../engine/urn";
+import { stackEngine, stackNames } from "../../stack/choose-engine";
 import {
   type CommandContext,
   confirm,
@@ -45,16 +35,19 @@ interface StackOptions extends LocationOptions {
 }
 
 async function init(context: CommandContext, name: string, options: StackOptions): Promise<void> {
-  const created = await createStack({ ...locate(context, options), stack: name });
-  writeSelectedStack(created.project, context.env, created.name);
+  const location = locate(context, options, name);
+  const created = findStack(location);
+  await stackEngine(location, created).create();
+  writeSelectedStack(created.project, context.env, created.reference ?? created.name);
   context.stdout.write(`Created stack '${created.name}'\n`);
 }
 
 async function select(context: CommandContext, name: string, options: StackOptions): Promise<void> {
   const found = findStack(locate(context, options, name));
-  if (readState(found.backend, found.project.name, found.name) === undefined) {
+  const engine = stackEngine(locate(context, options, name), found);
+  if (!(await engine.exists())) {
     if (options.create === true) return init(context, name, options);
-    const known = listStacks(found.backend, found.project.name).join(", ");
+    const known = (await engine.list()).join(", ");
     throw inputError(`stack ${name} of project ${found.project.name} not found in ${found.backend.url}`, {
       hint: withSimilarStack(
         found,
@@ -62,13 +55,16 @@ async function select(context: CommandContext, name: string, options: StackOptio
       ),
     });
   }
-  writeSelectedStack(found.project, context.env, found.name);
+  writeSelectedStack(found.project, context.env, found.reference ?? found.name);
 }
 
 async function list(context: CommandContext, options: StackOptions): Promise<void> {
   const { project, backend } = findProject(locate(context, options));
   const current = readSelectedStack(project, context.env);
-  const stacks = listStacks(backend, project.name).map((name) => ({ name, current: name === current }));
+  const stacks = (await stackNames(locate(context, options))).map((name) => ({
+    name,
+    current: name.split("/").at(-1) === current,
+  }));
   if (options.json === true) context.stdout.write(renderResult(stacks));
   else for (const stack of stacks) context.stdout.write(`${stack.name}${stack.current ? "*" : ""}\n`);
   // Write to stderr, so that scripts do not mistake the message for a stack name.
@@ -76,12 +72,7 @@ async function list(context: CommandContext, options: StackOptions): Promise<voi
 }
 
 async function exportState(context: CommandContext, options: StackOptions): Promise<void> {
-  const stack = await openStack(locate(context, options));
-  const file = JSON.parse(renderCheckpoint(stack.checkpoint, stack.crypter, new Date())) as Json;
-  const deployment = (file.checkpoint as Json).latest;
-  const { version, features } = file;
-  const exported = { version, ...(features === undefined ? {} : { features }), deployment };
-  const json = `${JSON.stringify(exported, undefined, 4)}\n`;
+  const json = await stackEngine(locate(context, options)).exportState();
   if (options.file === undefined) writeData(context.stdout, json);
   else writeFileSync(resolve(context.cwd, options.file), json, { mode: 0o600 });
 }
@@ -89,7 +80,7 @@ async function exportState(context: CommandContext, options: StackOptions): Prom
 const exportFirst = "use a file written by `quorate stack export`";
 
 async function importState(context: CommandContext, options: StackOptions): Promise<void> {
-  const stack = await openStack(locate(context, options));
+  const engine = stackEngine(locate(context, options));
   let given: string;
   try {
     given = await text(
@@ -109,26 +100,12 @@ async function importState(context: CommandContext, options: StackOptions): Prom
   }
   if (exported.deployment === undefined)
     throw inputError('the state to import has no "deployment" field', { hint: exportFirst });
-  const { version, features, deployment } = exported;
-  const envelope = { version, features, checkpoint: { stack: stack.checkpoint.stack, latest: deployment } };
-  const checkpoint = parseCheckpoint(openCheckpoint(JSON.stringify(envelope)), stack.crypter);
-  const foreign = checkpoint.resources.find(
-    ({ urn }) => !urn.startsWith(`urn:pulumi:${stack.name}::${stack.project.name}::`),
-  );
-  if (foreign !== undefined) {
-    throw inputError(`the state to import belongs to another stack or project: it contains ${foreign.urn}`);
-  }
-  const lock = takeLock(stack.backend, stack.project.name, stack.name);
-  try {
-    saveStack(stack, checkpoint);
-  } finally {
-    lock.release();
-  }
+  await engine.importState(given);
   context.stdout.write("Import complete.\n");
 }
 
 async function output(context: CommandContext, name: string | undefined, options: StackOptions): Promise<void> {
-  const stack = await openStack(locate(context, options));
+  const stack = await stackEngine(locate(context, options)).state();
   const root = stack.checkpoint.resources.find(({ type }) => type === stackType);
   const recorded = root?.outputs ?? {};
   const outputs = (options.showSecrets === true ? withoutSecrets(recorded) : recorded) as PropertyMap;
@@ -155,7 +132,8 @@ async function output(context: CommandContext, name: string | undefined, options
 }
 
 async function remove(context: CommandContext, name: string | undefined, options: StackOptions): Promise<number> {
-  const found = await openStack(locate(context, options, name));
+  const engine = stackEngine(locate(context, options, name));
+  const found = await engine.state();
   const count = found.checkpoint.resources.length;
   if (count > 0 && options.force !== true) {
     throw inputError(`stack ${found.name} still has ${count} ${count === 1 ? "resource" : "resources"}`, {
@@ -164,26 +142,22 @@ async function remove(context: CommandContext, name: string | undefined, options
   }
   requireConsent(context, options, "stack rm");
   if (options.yes !== true && !(await confirm(context, `Remove stack ${found.name}?`))) return 1;
-  const lock = takeLock(found.backend, found.project.name, found.name);
-  try {
-    removeState(found.backend, found.project.name, found.name);
-  } finally {
-    lock.release();
-  }
+  const backup = (await engine.remove()) ? "; its last state is kept as a .bak file" : "";
   if (readSelectedStack(found.project, context.env) === found.name) {
     writeSelectedStack(found.project, context.env, undefined);
   }
-  context.stdout.write(`Stack '${found.name}' has been removed; its last state is kept as a .bak file\n`);
+  context.stdout.write(`Stack '${found.name}' has been removed${backup}\n`);
   return 0;
 }
 
 async function cancel(context: CommandContext, name: string | undefined, options: StackOptions): Promise<number> {
   const found = findStack(locate(context, options, name));
-  requireState(found);
+  const engine = stackEngine(locate(context, options, name), found);
+  if (!(await engine.exists())) throw missingStackError(found);
   requireConsent(context, options, "cancel");
   if (options.yes !== true && !(await confirm(context, `Remove the locks of stack ${found.name}?`))) return 1;
-  const removed = removeLocks(found.backend, found.project.name, found.name);
-  for (const holder of removed) context.stdout.write(`removed the lock held by ${holder}\n`);
+  const removed = await engine.cancel();
+  for (const line of removed) context.stdout.write(`${line}\n`);
   if (removed.length === 0) context.stdout.write(`stack ${found.name} is not locked\n`);
   return 0;
 }

@@ -1,9 +1,13 @@
-// The interface between the fleet commands and the engine that runs the stacks.
+// Runs a fleet's stacks, with the same engines, locks and history as `quorate preview` and `quorate up`.
 
+import { findProject, withPassphrase } from "../../engine/stack";
 import { type Cluster, clusterVariable } from "../../fleet/declaration";
 import type { RunResult } from "../../reports/run-result";
+import { stackEngine, stackNames } from "../../stack/choose-engine";
+import type { EngineName, RecordedStack, StackEngine } from "../../stack/stack-engine";
 import type { Output } from "../context";
-import type { RecordedStack } from "../doctor-nodes";
+import { type CommandContext, locate } from "../context";
+import { preview, runAndRecord } from "../engine/deploy";
 
 export interface Previewed {
   readonly result: RunResult;
@@ -20,12 +24,62 @@ export interface FleetEngine {
   preview(cluster: Cluster): Promise<Previewed>;
 }
 
-export interface EngineOptions {
+interface EngineOptions {
+  readonly engine: EngineName | undefined;
   readonly yes: boolean;
   readonly expectNoChanges: boolean;
   readonly signal: AbortSignal;
 }
 
-export function environmentOf(cluster: Cluster): Readonly<Record<string, string>> {
-  return { [clusterVariable]: JSON.stringify(cluster) };
+export async function fleetEngine(
+  given: CommandContext,
+  clusters: readonly Cluster[],
+  { signal, engine, ...settings }: EngineOptions,
+): Promise<FleetEngine> {
+  let location = { ...locate(given, {}), engine };
+  const project = findProject(location);
+  // Prompt now, because the progress line would overwrite a later prompt.
+  for (const { name } of clusters)
+    location = { ...location, env: await withPassphrase(location, { ...project, name }) };
+  const engineOf = (stack: string, env = location.env): StackEngine => stackEngine({ ...location, stack, env });
+  // The first stack that this run has created. Stacks are created in turn, so that the others can share its key.
+  let first: Promise<string | undefined> = Promise.resolve(undefined);
+  return {
+    listStacks: () => stackNames(location),
+    createStack: (name, sibling) => {
+      const earlier = first;
+      const created = earlier.then((other) => engineOf(name).create(sibling ?? other));
+      first = created.then(
+        async () => (await earlier) ?? name,
+        () => earlier,
+      );
+      return created;
+    },
+    readStack: (name) => engineOf(name).state(),
+    preview: async (cluster) => {
+      const env = { ...location.env, [clusterVariable]: JSON.stringify(cluster) };
+      const chosen = engineOf(cluster.name, env);
+      const options = { ...settings, stack: cluster.name, parallel: 8, continueOnError: true };
+      const shown = await preview(
+        { ...given, env: withSmallHeap(env) },
+        { ...options, json: true },
+        chosen,
+        "up",
+        signal,
+      );
+      const up = async (output: Output): Promise<RunResult> => {
+        const context = { ...given, env, stdout: output, stderr: output };
+        return (await runAndRecord(context, options, chosen, "up", signal, shown)).result;
+      };
+      return { result: shown.result, up: shown.deployment.succeeded && shown.deployment.hasChanges ? up : undefined };
+    },
+  };
+}
+
+/**
+ * Limits the V8 heap of child processes. Each process then uses about 25% less memory and runs about 20% longer.
+ * The user's NODE_OPTIONS come last and take precedence.
+ */
+function withSmallHeap(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  return { ...env, NODE_OPTIONS: `--max-semi-space-size=1 ${env.NODE_OPTIONS ?? ""}` };
 }

@@ -19,7 +19,7 @@ export function register(program: Command, context: CommandContext): void {
       .addOption(
         new Option(
           "--engine <name>",
-          "engine that runs each stack (default: embedded for a local state directory, otherwise pulumi)",
+          "engine that runs each stack (default: embedded if it can run the stack, otherwise pulumi)",
         ).choices(["embedded", "pulumi"]),
       )
       .option("-p, --parallel <count>", "maximum number of clusters to check in parallel", parseCount, 8)

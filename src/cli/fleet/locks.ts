@@ -1,6 +1,6 @@
 // Locks that prevent two operators or scheduled jobs from repairing a fleet at the same time, even if they repair different clusters.
 
-import { isRecoveryError, lockedError } from "../../core/errors";
+import { lockedError } from "../../core/errors";
 import { quoteWord } from "../../core/quote";
 import { localStateDirectory } from "../../core/state-directory";
 import { type FileBackend, findBackend } from "../../engine/file-backend";
@@ -9,13 +9,9 @@ import type { Project } from "../../engine/project";
 import type { CommandContext } from "../context";
 
 /** Returns the file backend, or undefined if the state is not stored in a local directory. */
-export function findFileBackend({ cwd, env }: CommandContext, project: Project): FileBackend | undefined {
-  try {
-    return findBackend(project, cwd, env);
-  } catch (error) {
-    if (isRecoveryError(error) && error.code === "unsupported") return undefined;
-    throw error;
-  }
+function findFileBackend({ cwd, env }: CommandContext, project: Project): FileBackend | undefined {
+  const backend = findBackend(project, cwd, env);
+  return backend.isRemote === true ? undefined : backend;
 }
 
 /** Prevents concurrent `fleet up` runs. The lock is stored next to the state for a file backend, otherwise on this machine. */

@@ -29,10 +29,9 @@ import { toFileInputError } from "../file-errors";
 import { writeControls, writeData } from "../screen";
 import { WaitingIndicator } from "../waiting-indicator";
 import { prefixed, renderFleet } from "./display";
-import { embeddedEngine } from "./embedded-engine";
-import type { EngineOptions, FleetEngine, Previewed } from "./engine";
-import { findFileBackend, lockFleet, requireStacksUnlocked } from "./locks";
-import { pulumiEngine } from "./pulumi-engine";
+import type { FleetEngine, Previewed } from "./engine";
+import { fleetEngine } from "./engine";
+import { lockFleet, requireStacksUnlocked } from "./locks";
 import { readFleet } from "./read-fleet";
 
 export type FleetAction = "init" | "doctor" | "preview" | "up";
@@ -74,7 +73,7 @@ export async function runFleet(
   setMaxListeners(0, signal);
   try {
     const settings = { signal, yes: options.yes === true, expectNoChanges: options.expectNoChanges === true };
-    const engine = await openEngine(context, project, options.engine, settings);
+    const engine = await fleetEngine(context, clusters, { ...settings, engine: options.engine });
     const run = new FleetRun(context, action, project, options, signal);
     const checked = await run.check(engine, clusters, all);
     return action === "up" ? await run.repair(checked) : run.report(checked);
@@ -151,7 +150,7 @@ class FleetRun {
     const underRepair = new Set<string>();
     const repairOne = async ({ name, result: shown, up }: CheckedCluster): Promise<ClusterOutcome> => {
       if (up === undefined) {
-        // With the Pulumi CLI, a preview with blockers fails, so it has no `up`.
+        // A failed preview has no `up`.
         if (shown.blockers.length > 0) noteFailure(name, shown);
         return { name, result: shown };
       }
@@ -252,14 +251,4 @@ function readClusters({ programDirectory }: Project, names: readonly string[]): 
       hint: `use one of: ${all.map(({ name }) => name).join(", ")}`,
     });
   return all;
-}
-
-async function openEngine(
-  context: CommandContext,
-  project: Project,
-  wanted: FleetOptions["engine"],
-  options: EngineOptions,
-): Promise<FleetEngine> {
-  const isEmbedded = wanted === undefined ? findFileBackend(context, project) !== undefined : wanted === "embedded";
-  return isEmbedded ? embeddedEngine(context, options) : pulumiEngine(context, project, options);
 }

@@ -7,12 +7,11 @@ import { countText } from "../../core/count";
 import { nextStepLine } from "../../core/finding-text";
 import { quoteWord } from "../../core/quote";
 import { syncPath } from "../../core/sync-path";
-import { PluginHost } from "../../engine/plugin-host";
-import { openStack } from "../../engine/stack";
 import { idsRestoredUnder } from "../../etcd/cluster-id";
 import type { EtcdRestore } from "../../etcd/declaration";
 import { type RunResult, runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
+import { stackEngine } from "../../stack/choose-engine";
 import { commandName, confirm, listenForInterrupts, locate } from "../context";
 import { type DeployOptions, preview, runAndRecord } from "../engine/deploy";
 import { recordedControlPlane } from "../recorded-control-plane";
@@ -41,14 +40,15 @@ export async function restoreEtcd(
     parallel: 1,
     continueOnError: false,
     refresh: true,
-    target: [name],
+    // A name could also match another provider's resource.
+    target: [site.urn],
     restore: { controlPlane: name, restore },
     adjustPreview: (result) => asRestorePreview(session, withoutOldErrors(result, nodesWithFiles)),
   };
   const { signal, stop } = listenForInterrupts(context);
-  const plugins = new PluginHost();
+  const engine = stackEngine(locate(context, options));
   try {
-    const before = await preview(context, deployOptions, "up", signal, plugins);
+    const before = await preview(context, deployOptions, engine, "up", signal, true);
     const { blockers, plan } = before.result;
     // Unlike `up`, do not repair anything else if the restore itself is refused.
     const isRefused = blockers.length > 0 && !plan.some(({ kind }) => kind?.startsWith("etcd"));
@@ -69,7 +69,7 @@ export async function restoreEtcd(
     const replacedData = keepReplacedData(session, restore, currentFile);
     if (replacedData !== undefined) print(`The data from before the restore is saved in ${replacedData}`);
     named.remember();
-    const { result } = await runAndRecord(context, deployOptions, "up", signal, before, plugins);
+    const { result } = await runAndRecord(context, deployOptions, engine, "up", signal, before);
     const isRestored = await isRecorded(session, restore);
     if (isRestored) named.forget();
     print(
@@ -81,7 +81,7 @@ export async function restoreEtcd(
     if (isRestored || result.exitCode !== exitCodes.asWanted) return { ...result, details };
     return { ...result, details, verdict: keptOwnData, exitCode: exitCodes.blocked };
   } finally {
-    await plugins.close();
+    await engine.close();
     stop();
   }
 }
@@ -138,7 +138,7 @@ export function keepReplacedData(
 
 /** Checks whether the stack's state records the restored cluster, which it does once that cluster has a quorum. */
 async function isRecorded({ context, options, site, etcd }: RestoreSession, { name }: EtcdRestore): Promise<boolean> {
-  const recorded = recordedControlPlane(await openStack(locate(context, options)), site.resource)?.history();
+  const recorded = recordedControlPlane(await stackEngine(locate(context, options)).state(), site.resource)?.history();
   return idsRestoredUnder(etcd, name).some((id) => id === recorded?.lastClusterId);
 }
 

@@ -16,8 +16,7 @@ import { renderStepLine } from "../../control-plane/text/plan-text";
 import { blockedError, inputError, isRecoveryError } from "../../core/errors";
 import { errorText, renderBlocker, withNextStep } from "../../core/finding-text";
 import { printable } from "../../core/printable";
-import { readState } from "../../engine/file-backend";
-import { createStack, findStack, passphraseFor } from "../../engine/stack";
+import { findStack, withPassphrase } from "../../engine/stack";
 import { StackConfig } from "../../engine/stack-config";
 import { observedViews } from "../../etcd/assessment";
 import type { EtcdRestore } from "../../etcd/declaration";
@@ -30,6 +29,7 @@ import { renderRestoreCost } from "../../objects/text/diff-text";
 import { openNodes } from "../../provider/open-nodes";
 import { type RunResult, runResult } from "../../reports/run-result";
 import { exitCodeOfBlockers, exitCodes } from "../../reports/text/verdict";
+import { stackEngine } from "../../stack/choose-engine";
 import { findSite } from "../backup/site";
 import { type CommandContext, confirm, locate, renderResult, requireConsent } from "../context";
 import { checkWritable } from "../engine/run-log";
@@ -51,16 +51,16 @@ export async function restore(given: CommandContext, options: RestoreOptions): P
   const point = requestedPoint(options, Date.now());
   const stack = findStack(locate(given, options));
   if (options.previewOnly !== true) requireConsent(given, options, "restore");
-  const passphrase = await passphraseFor(locate(given, options));
-  const context = { ...given, env: { ...given.env, PULUMI_CONFIG_PASSPHRASE: passphrase } };
+  const context = { ...given, env: await withPassphrase(locate(given, options), stack) };
+  const engine = stackEngine(locate(context, options, stack.name), stack);
   const notify = (note: string): void => void context.stderr.write(`${note}\n`);
   // The state may have been lost with the cluster. The stack config file is all that a restore needs.
-  const isStateless = readState(stack.backend, stack.project.name, stack.name) === undefined;
+  const isStateless = !(await engine.exists());
   if (isStateless && existsSync(StackConfig.read(stack.project, stack.name).path)) {
-    await createStack({ ...locate(context, options), stack: stack.name });
+    await engine.create();
     notify(`stack ${stack.name} had no state in ${stack.backend.url}; created an empty one`);
   }
-  const found = await findSite(context, options);
+  const found = await findSite(context, options, "restore");
   const site = { ...found, controlPlane: overrideProbeTimeout(found.controlPlane, options.probeTimeout) };
   const { etcd } = site.controlPlane;
   if (etcd === undefined)

@@ -4,7 +4,7 @@ import { basename } from "node:path";
 import type { ReplacedManifest } from "../../control-plane/plan/undo";
 import { inputError } from "../../core/errors";
 import type { RunEntry } from "../../reports/run-record";
-import type { SavedRun } from "../engine/run-history";
+import type { SavedRun } from "../../stack/run-history";
 import type { UndoOptions } from "./options";
 
 /** A replaced manifest and the resource that declared its replacement. */

@@ -5,8 +5,8 @@ import type { Plan } from "../../control-plane/control-plane-plan";
 import { type ConvergeEvent, type ConvergeResult, converge, observeAll } from "../../control-plane/converge/round";
 import { declareEarlier, type EarlierManifest, planUndo } from "../../control-plane/plan/undo";
 import { inputError } from "../../core/errors";
-import type { OpenStack } from "../../engine/stack";
 import { openNodes, withNodes } from "../../provider/open-nodes";
+import type { RecordedStack } from "../../stack/stack-engine";
 import { type RecordedControlPlane, recordedControlPlane } from "../recorded-control-plane";
 import { readArchivedManifest } from "./earlier-manifests";
 import type { RecordedManifest } from "./replaced-manifests";
@@ -23,7 +23,7 @@ type Notify = (note: string) => void;
 
 /** Reads the archives and the live nodes, and plans the rollback. @throws RecoveryError "input" if the resource or a node is gone. */
 export async function planManifestRollback(
-  stack: OpenStack,
+  stack: RecordedStack,
   resource: string,
   replaced: readonly RecordedManifest[],
   notify: Notify,

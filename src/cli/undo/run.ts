@@ -8,7 +8,6 @@ import type { Blocker } from "../../core/blocker";
 import { countText } from "../../core/count";
 import { nextStepLine, renderBlocker } from "../../core/finding-text";
 import { quoteWord } from "../../core/quote";
-import { type OpenStack, openStack } from "../../engine/stack";
 import { isManifestDrift } from "../../nodes/drift";
 import { reasonsOf, unresolvedOf } from "../../provider/control-plane-outputs";
 import { eventEntry } from "../../provider/control-plane-record";
@@ -16,9 +15,11 @@ import { repairOutcome } from "../../provider/resource";
 import { endEntry } from "../../provider/run-recorder";
 import { runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
+import { stackEngine } from "../../stack/choose-engine";
+import { findRun } from "../../stack/run-history";
+import type { RecordedStack } from "../../stack/stack-engine";
 import { type CommandContext, commandName, confirm, listenForInterrupts, locate, renderResult } from "../context";
 import { type RecordedRun, withRecordedRun } from "../engine/recorded-run";
-import { findRun } from "../engine/run-history";
 import type { UndoOptions } from "./options";
 import { chooseManifests } from "./replaced-manifests";
 import { applyManifestRollback, type ManifestRollback, planManifestRollback } from "./rollback";
@@ -33,7 +34,7 @@ interface UndoOutcome {
 
 /** Restores the manifests that a run replaced. Returns the exit code. */
 export async function undo(context: CommandContext, id: string, options: UndoOptions): Promise<number> {
-  const stack = await openStack(locate(context, options));
+  const stack = await stackEngine(locate(context, options)).state();
   const replaced = chooseManifests(findRun(stack, id), options);
   const isText = options.json !== true;
   const print = (...lines: readonly string[]) => isText && context.stdout.write(`${lines.join("\n")}\n`);
@@ -90,7 +91,7 @@ export async function undo(context: CommandContext, id: string, options: UndoOpt
 
 async function restoreAll(
   context: CommandContext,
-  stack: OpenStack,
+  stack: RecordedStack,
   rollbacks: readonly ManifestRollback[],
   notify: (note: string) => void,
   print: (line: string) => void,

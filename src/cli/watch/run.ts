@@ -9,7 +9,8 @@ import { listBackups } from "../../backup/converge/take-backup";
 import { localBackupStore } from "../../backup/store/local-backup-store";
 import { replaceFile } from "../../core/durable-file";
 import { inputError } from "../../core/errors";
-import { type FoundStack, openStack, passphraseFor } from "../../engine/stack";
+import { type FoundStack, findStack, withPassphrase } from "../../engine/stack";
+import { stackEngine } from "../../stack/choose-engine";
 import { type CommandContext, locate } from "../context";
 import { checkWritable } from "../file-errors";
 import { writeData } from "../screen";
@@ -35,8 +36,10 @@ export async function watchStack(context: CommandContext, options: WatchCommandO
     throw inputError("--backups requires --metrics", { hint: "add --metrics, or remove --backups" });
   const location = locate(context, options);
   // Prompt for the passphrase once, not before every check.
-  const env = { ...context.env, PULUMI_CONFIG_PASSPHRASE: await passphraseFor(location) };
-  const stack = await openStack({ ...location, env });
+  const stack = findStack(location);
+  const env = await withPassphrase(location, stack);
+  // An outage of a remote backend is the result of a check, so that it reaches the webhook and the metrics.
+  if (stack.backend.isRemote !== true) await stackEngine({ ...location, env }, stack).state();
   const warn = (text: string) => void context.stderr.write(`warning: ${text}\n`);
   const clock = systemClock();
   // Watch is read-only, so it can exit immediately. Child processes exit with this one.

@@ -15,6 +15,8 @@ import { isRecorded, lanesOf, type ResourceRun, recordedObservations, resourceRu
 export type UpAuthor = Omit<ReportAuthor, "atMs"> & {
   readonly command: string;
   readonly isOver: boolean;
+  /** Default: "quorate". */
+  readonly tool?: string | undefined;
 };
 
 /** Builds the report of one run: the remaining problems, each node's health over time, and every step with its outcome. */
@@ -25,7 +27,7 @@ export function reportOfUp(run: UpRun, author?: UpAuthor): Report {
   const unresolved = unresolvedFindings(run, ends);
   const actions = upActions(blockers, unresolved);
   const cutOff = runs.filter(({ entries }) => entries.at(-1)?.kind !== "ended");
-  const { isOver = true, command = "up" } = author ?? {};
+  const { isOver = true, command = "up", tool = "quorate" } = author ?? {};
   const isGood = run.hasSucceeded && isOver && actions.length === 0 && cutOff.length === 0;
   const others = run.resources.filter((resource) => resource.operation !== "refresh" && !isRecorded(resource, runs));
   const repairs = runs.flatMap((resourceRun) => repairSteps(resourceRun, unresolved));
@@ -37,7 +39,7 @@ export function reportOfUp(run: UpRun, author?: UpAuthor): Report {
   const endSeconds = seconds * 1.03 + 1;
   return {
     origin: runs.flatMap(recordedObservations).some(({ isSimulated }) => isSimulated === true) ? "simulated-up" : "up",
-    title: `quorate ${command}: ${run.stack}`,
+    title: `${tool} ${command}: ${run.stack}`,
     summary: summarizeStoredRun({ command, isOver, run }),
     isGood,
     facts: [{ name: "Cluster", value: run.stack }],

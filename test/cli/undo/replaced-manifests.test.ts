@@ -1,7 +1,7 @@
 import { expect } from "chai";
-import type { SavedRun } from "../../../src/cli/engine/run-history";
 import { chooseManifests } from "../../../src/cli/undo/replaced-manifests";
 import type { RunEntry } from "../../../src/reports/run-record";
+import type { SavedRun } from "../../../src/stack/run-history";
 import { expectError } from "../../wording";
 
 const began: RunEntry = { kind: "began", atMs: 0, wallMs: 0, type: "ControlPlane", name: "site", phase: "converge" };

@@ -262,7 +262,7 @@ describe("engine commands", function () {
   it("refuses a state of an unknown version by name", async () => {
     start("");
     writeFileSync(demo.stateFile(), '{"version":7,"checkpoint":{}}');
-    const { code, stderr } = await quorate(["preview", "-s", "prod"]);
+    const { code, stderr } = await quorate(["preview", "-s", "prod"], { PATH: "" });
     expect(code).to.equal(1);
     expect(stderr).to.include("version 7");
     expectWording(stderr);

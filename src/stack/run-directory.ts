@@ -2,7 +2,7 @@
 // observations, its steps and its result. Records do not fit into the engine's events. src/provider/run-recorder.ts writes them.
 
 import { randomBytes } from "node:crypto";
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { privateDirectory } from "../adapters/private-directory";
 import { type RunRequest, runDirectoryVariable, runRequestFile } from "../provider/run-recorder";
@@ -41,6 +41,13 @@ export class RunDirectory {
     const entries = [...known.entries, ...parseRunRecord(bytes.toString("utf8", known.byteCount, byteCount))];
     this.parsed.set(name, { byteCount, entries });
     return entries;
+  }
+
+  /** Deletes the records, for a run that starts again. */
+  clear(): void {
+    this.read();
+    for (const name of this.parsed.keys()) rmSync(join(this.directory.path, name));
+    this.parsed.clear();
   }
 
   remove(): void {

@@ -1,0 +1,22 @@
+// Reads resources from any state that the Pulumi CLI writes. The result is for reading only: it lacks the fields that an update needs.
+
+import { type JsonValue, objectsAt } from "../core/json";
+import { parseResource } from "../engine/checkpoint-resource";
+import type { Crypter } from "../engine/passphrase";
+import type { ResourceState } from "../engine/resource-state";
+
+/** Checks whether a type is a view: a part of one of Quorate's resources, which Pulumi shows as its own row. */
+export function isViewType(type: string): boolean {
+  return type.startsWith("quorate:view:");
+}
+
+export function readResource(stored: Readonly<Record<string, unknown>>, crypter: Crypter): ResourceState {
+  const { urn, type, id, custom, inputs, outputs } = stored;
+  return parseResource({ urn, type, id, custom, inputs, outputs, delete: stored.delete }, crypter);
+}
+
+export function recordedResources(deployment: JsonValue | undefined, crypter: Crypter): readonly ResourceState[] {
+  return objectsAt(deployment, "resources")
+    .filter(({ type }) => !isViewType(String(type)))
+    .map((stored) => readResource(stored, crypter));
+}
