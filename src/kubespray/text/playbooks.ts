@@ -44,18 +44,21 @@ export function renderPlaybooks(
     const path = `scripts/${name}.sh`;
     files.set(path, readFileSync(join(templateDirectory, path), "utf8"));
   }
-  const plan = Object.entries(planOf(situation, derived)).map(([name, value]) =>
-    settingOf(name, value, situation.request.program),
-  );
-  return render("settings.yml", { plan });
+  return render("settings.yml", settingsOf(planOf(situation, derived), situation.request.program));
 }
 
-/** A path in the project is stored relative to the recovery directory, with an expression that makes it absolute. */
-function settingOf(name: string, value: string, program: ProgramLocation | undefined) {
-  const inner = fromProgram(program, value);
-  if (program === undefined || inner === undefined) return { name, value, expression: "" };
-  const expression = `(playbook_dir ~ '/' ~ quorate_relative_${name}) | realpath`;
-  return { name, value: `${program.fromOutput}/${inner}`, expression };
+/** A path in the project is stored relative to the recovery directory, and Ansible makes it absolute. */
+function settingsOf(plan: Readonly<Record<string, string>>, program: ProgramLocation | undefined) {
+  const relative = (path = "") => {
+    const inner = fromProgram(program, path);
+    return inner === undefined ? "" : `${program?.fromOutput}/${inner}`;
+  };
+  const literals = Object.entries(plan).filter(([, value]) => relative(value) === "");
+  return {
+    plan: literals.map(([name, value]) => ({ name, value })),
+    relativeSnapshot: relative(plan.SNAPSHOT),
+    relativePki: relative(plan.PKI_BACKUP),
+  };
 }
 
 /** Returns the plan as shell variables. Broken hosts have the names of their replacements. */
