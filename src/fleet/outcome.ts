@@ -17,7 +17,7 @@ export function isCleanResult({ command, exitCode, findings, plan, resources, no
   return exitCode === 0 && !isDue && plan.length === 0 && findings.every(({ severity }) => severity === "note");
 }
 
-export function isChange(operation: string): boolean {
+function isChange(operation: string): boolean {
   return !["same", "refresh", "read"].includes(operation);
 }
 
