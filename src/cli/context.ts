@@ -109,8 +109,13 @@ export function locate(context: CommandContext, options: LocationOptions, stack 
     },
   };
   dialogs.set(context, dialog);
-  return { cwd: resolve(context.cwd, options.cwd ?? "."), stack, env: context.env, ...dialog };
+  const location = { cwd: resolve(context.cwd, options.cwd ?? "."), stack, env: context.env, ...dialog };
+  lastLocations.set(context.stderr, location);
+  return location;
 }
+
+/** The stack that a command has worked on, by its error stream, which the copies of its context share. */
+const lastLocations = new WeakMap<object, EngineLocation>();
 
 /** Returns the command that the user ran quorate with, for use in suggested commands. */
 export function commandName(env: NodeJS.ProcessEnv = process.env): string {
@@ -147,7 +152,7 @@ export async function runCommand(
 
 /** Reports a failed command, as text or as JSON if requested. Prints a stack trace only for bugs in quorate. */
 export function reportError(context: CommandContext, thrown: unknown): void {
-  const error = toFileInputError(thrown) ?? thrown;
+  const error = withFittingHint(context, toFileInputError(thrown) ?? thrown);
   context.exit(exitCodeOfError(error));
   if (!isRecoveryError(error) || error.code === "invariant") {
     // V8 formats a stack trace on first access, so installing the source maps here is early enough.
@@ -158,6 +163,15 @@ export function reportError(context: CommandContext, thrown: unknown): void {
     const { resultOfError } = require("./error-result") as typeof import("./error-result");
     context.stdout.write(renderResult(resultOfError(context.jsonCommand, error, exitCodeOfError(error))));
   } else context.stderr.write(renderError(error));
+}
+
+/** Adapts a hint that names a config key, if the stack has a hand-written program. */
+export function withFittingHint(context: CommandContext, error: unknown): unknown {
+  const location = lastLocations.get(context.stderr);
+  if (location === undefined || !isRecoveryError(error) || error.hint === undefined) return error;
+  // Loaded lazily: only an error needs it.
+  const { hintFor } = require("./hand-written") as typeof import("./hand-written");
+  return Object.assign(error, { hint: hintFor(location, error.hint) });
 }
 
 /** Returns the exit code for an error. Unreachable hosts have their own code, so that scheduled jobs can detect network outages. */

@@ -12,6 +12,7 @@ import { inputError } from "../core/errors";
 import { type Finding, note, shellDeniedCode } from "../core/finding";
 import { knownFields } from "../core/known-fields";
 import { printable } from "../core/printable";
+import { toTypeScript } from "../core/settings-text";
 import { findUnsupportedNodes, withUnsupportedNodes } from "../nodes/distribution";
 import type { NodeObservation } from "../nodes/observation";
 import { startObservingBackups } from "../provider/newest-backup";
@@ -24,6 +25,7 @@ import type { NamedDeployment } from "./doctor-deployment";
 import { type DoctorNodeOptions, type NodesToExamine, nodesToExamine } from "./doctor-nodes";
 import { type Comparison, type DeploymentDiagnosis, doctorResult, isFault } from "./doctor-result";
 import { checkWritable } from "./file-errors";
+import { adviceFor, hasHandWrittenProgram } from "./hand-written";
 import { observeUndeclaredNodes, withNodes } from "./node-option";
 import { type ProbeTimeoutOptions, probeTimeoutOption } from "./probe-timeout-option";
 import { writeControls } from "./screen";
@@ -71,12 +73,17 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
   const examined = await nodesToExamine(context, options, location);
   const compare = (seen: readonly NodeObservation[]) =>
     (require("./doctor-outdated") as typeof import("./doctor-outdated")).compareWithDeclaration(seen, location);
-  const { result, observations, declarable } = await diagnose(
+  const {
+    result: found,
+    observations,
+    declarable,
+  } = await diagnose(
     { ...examined, nodes: overrideProbeTimeout(examined.nodes, options.probeTimeout) },
     new WaitingIndicator(context.stderr),
     examined.isOfStack ? compare : undefined,
     options.preflight === true ? (require("./doctor-preflight") as typeof import("./doctor-preflight")) : undefined,
   );
+  const result = examined.isOfStack ? { ...found, findings: adviceFor(location, found.findings) } : found;
   writeOutputFiles(context, options, result, observations);
   if (options.json === true) {
     // `node` is an alias of `where`, kept for compatibility with the first release.
@@ -87,7 +94,7 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
   const screen = screenOf(context);
   const lines = [
     ...renderResultBody(result, screen),
-    ...howToDeclare(declarable),
+    ...howToDeclare(declarable, examined.isOfStack && hasHandWrittenProgram(location)),
     ...(examined.isOfStack && result.exitCode === exitCodes.findings ? [howToRepair] : []),
     ...renderVerdict(result, screen),
   ];
@@ -196,10 +203,19 @@ function needsEtcdRepair(symptoms: readonly Finding[], findings: readonly Findin
 }
 
 /** Returns the lines that show the user which etcd config to add. A stack can only repair members that it declares. */
-function howToDeclare(declarable: object | undefined): readonly string[] {
+function howToDeclare(
+  declarable: { readonly "quorate:etcd": object } | undefined,
+  isProgram: boolean,
+): readonly string[] {
   if (declarable === undefined) return [];
-  const yaml = printable(stringify(declarable)).replace(/^/gm, "  ").trimEnd();
-  return ["To repair etcd, add this to the stack config file and run `quorate up`:", "", yaml, ""];
+  const lines = isProgram ? toTypeScript({ etcd: declarable["quorate:etcd"] }) : stringify(declarable);
+  const place = isProgram ? "the arguments of the ControlPlane" : "the stack config file";
+  return [
+    `To repair etcd, add this to ${place} and run \`quorate up\`:`,
+    "",
+    printable(lines).replace(/^/gm, "  ").trimEnd(),
+    "",
+  ];
 }
 
 /** Checks whether none of the nodes has any control-plane component. In that case, `doctor` does not report that etcd is missing. */

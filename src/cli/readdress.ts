@@ -4,12 +4,12 @@ import { isIP } from "node:net";
 import type { Command } from "commander";
 import { inputError } from "../core/errors";
 import { isJsonList, isJsonObject, type JsonValue, objectAt, parsedJson, textAt } from "../core/json";
+import type { PathPart } from "../core/property-path";
 import { quoteWord } from "../core/quote";
 import { addressPattern, hostOfUrl } from "../core/url";
-import type { PathPart } from "../engine/property-path";
-import { findStack } from "../engine/stack";
-import { StackConfig } from "../engine/stack-config";
-import { type CommandContext, type LocationOptions, locate, runCommand, withLocation } from "./context";
+import { type CommandContext, type LocationOptions, runCommand, withLocation } from "./context";
+import { type DeclarationEdit, editDeclaration } from "./members/edit-declaration";
+import type { Settings } from "./members/program-settings";
 
 interface Move {
   readonly node: string;
@@ -33,16 +33,17 @@ export function register(program: Command, context: CommandContext): void {
     .addHelpText("after", "\nExample:\n  quorate readdress -s prod cp-1=10.0.0.21")
     .action((moves: readonly string[], options: LocationOptions & { readonly json?: boolean }) =>
       runCommand(context, async () => {
-        const { project, name } = findStack(locate(context, options));
         const asked = moves.map(parseMove);
-        const changes = await StackConfig.change(project, name, async (config) => {
-          const made = asked.flatMap((move) => declareMove(config, move));
-          if (made.length > 0) config.write();
-          return made;
+        return editDeclaration(context, options, {
+          nodes: asked.map(({ node }) => node),
+          unchanged: "these addresses are already declared; nothing was changed",
+          inProgram: "replace the old addresses in the nodes' `values` and pods too",
+          edit: (settings, { name }) =>
+            describe(
+              asked.flatMap((move) => declareMove(settings, move)),
+              name,
+            ),
         });
-        const former = changes.filter(({ place }) => /\.formerPeerUrl$/.test(place)).map(({ to }) => hostOfUrl(to));
-        const text = options.json === true ? `${JSON.stringify({ changes })}\n` : describe(changes, former, name);
-        context.stdout.write(text);
       }),
     );
 }
@@ -56,7 +57,7 @@ function parseMove(text: string): Move {
 }
 
 /** Replaces the old address with the new one throughout the node's declaration. */
-function declareMove(config: StackConfig, { node, address }: Move): readonly Change[] {
+function declareMove(config: Settings, { node, address }: Move): readonly Change[] {
   const read = (key: string, path: readonly PathPart[]) => {
     const found = config.find(key, undefined, path);
     return found === undefined ? undefined : ((parsedJson(found.value) ?? found.value) as JsonValue);
@@ -68,7 +69,7 @@ function declareMove(config: StackConfig, { node, address }: Move): readonly Cha
   const [own, member] = places.map(([key, path]) => read(key, path));
   if (own === undefined)
     throw inputError(`node ${node} is not declared in the stack`, {
-      hint: "run `quorate config get quorate:nodes` to list the nodes; if they come from an inventory or fleet.yaml, change the address there",
+      hint: "use a name from quorate:nodes; if they come from an inventory or fleet.yaml, change the address there",
     });
   const peerUrl = textAt(member, "peerUrl");
   const old = textAt(own, "values", "address") ?? hostOfUrl(peerUrl ?? "");
@@ -129,10 +130,10 @@ function stringsIn(value: JsonValue | undefined): readonly (readonly [readonly P
   return members.flatMap(([part, item]) => stringsIn(item).map(([path, text]) => [[part, ...path], text] as const));
 }
 
-function describe(changes: readonly Change[], former: readonly (string | undefined)[], stack: string): string {
-  if (changes.length === 0) return "these addresses are already declared; nothing was changed\n";
-  const lines = changes.map(({ place, from, to }) => `  ${place}: ${from === "" ? "" : `${from} -> `}${to}`);
-  const next = [
+function describe(changes: readonly Change[], stack: string): DeclarationEdit {
+  const former = changes.filter(({ place }) => /\.formerPeerUrl$/.test(place)).map(({ to }) => hostOfUrl(to));
+  const lines = changes.map(({ place, from, to }) => `${place}: ${from === "" ? "" : `${from} -> `}${to}`);
+  const nextSteps = [
     ...(former.length === 0
       ? []
       : [
@@ -142,5 +143,5 @@ function describe(changes: readonly Change[], former: readonly (string | undefin
     "run `quorate trust` for each new address, and update the addresses in your backup stack",
     `run \`quorate preview --stack ${quoteWord(stack)}\``,
   ];
-  return [...lines, "", "Next:", ...next.map((line, index) => `  ${index + 1}. ${line}`), ""].join("\n");
+  return { changes, lines, nextSteps };
 }

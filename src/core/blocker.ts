@@ -1,6 +1,7 @@
 // A blocker is a reason to refuse a change. All planners use this type.
 
 import type { NextAction } from "./next-action";
+import { choicesAsYaml, type SettingsChoice } from "./settings-text";
 
 /** A refused change, with the reason and the smallest safe next step. `Reason` is the feature's set of stable codes. */
 export interface Blocker<Reason extends string = string> {
@@ -20,13 +21,23 @@ export interface Blocker<Reason extends string = string> {
 
 interface Snippet {
   readonly instruction: string;
-  readonly language: "yaml" | "sh";
+  readonly language: "yaml" | "ts" | "sh";
   readonly lines: string;
+  /** Set if the lines are settings. */
+  readonly choices?: readonly SettingsChoice[];
 }
 
 /** Returns a next step that ends with lines to paste. A runbook prints them as a code block. */
 export function stepWithSnippet(snippet: Snippet): Pick<Blocker, "nextStep" | "snippet"> {
   return { nextStep: `${snippet.instruction}\n${snippet.lines}`, snippet };
+}
+
+/** Returns a next step that ends with settings to paste into the stack config file. */
+export function stepWithSettings(
+  instruction: string,
+  choices: readonly SettingsChoice[],
+): Pick<Blocker, "nextStep" | "snippet"> {
+  return stepWithSnippet({ instruction, language: "yaml", lines: choicesAsYaml(choices), choices });
 }
 
 /** The general explanation of a code, printed by `quorate explain CODE`. Each field consists of full sentences. */

@@ -48,6 +48,14 @@ export function childPath(path: string, key: string): string {
   return path === "" ? key : `${path}.${key}`;
 }
 
+/** Joins names and indexes into a property path. */
+export function renderPath(parts: readonly PropertyKey[]): string {
+  return parts.reduce<string>(
+    (path, key) => (typeof key === "number" ? `${path}[${key}]` : childPath(path, String(key))),
+    "",
+  );
+}
+
 type Place = PropertyChange & { readonly observedPath: string };
 
 function diffAt(place: Place, pairElements: PairElements | undefined): readonly PropertyChange[] {

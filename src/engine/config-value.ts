@@ -1,7 +1,7 @@
 // Helpers for values in the stack config file: plain data in which each secret is stored as { secure: ... }.
 
 import { isJsonObject, parsedJson } from "../core/json";
-import type { PathPart } from "./property-path";
+import type { PathPart } from "../core/property-path";
 
 export function isSealed(stored: unknown): stored is { readonly secure: string } {
   return isJsonObject(stored) && Object.keys(stored).length === 1 && typeof stored.secure === "string";

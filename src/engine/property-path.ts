@@ -10,8 +10,6 @@ import {
   SecretValue,
 } from "./property-value";
 
-export { type PathPart, parsePath };
-
 /** Returns the value at a path, or undefined if there is none. A part of a secret is returned as a secret. */
 export function findAtPath(value: PropertyValue | undefined, path: readonly PathPart[]): PropertyValue | undefined {
   const [first, ...rest] = path;

@@ -1,7 +1,7 @@
 // The resource option `replaceOnChanges`: turns an update of the listed properties into a replacement.
 // `@pulumi/command` sets it on every command. Source: pulumi/pulumi pkg/resource/deploy/step_generator.go.
 
-import { type PathPart, parsePath } from "./property-path";
+import { type PathPart, parsePath } from "../core/property-path";
 import type { PropertyDiff, ProviderDiffResult } from "./provider";
 
 /** The placeholder property name that Pulumi reports as changed when it replaces an unhealthy resource. Only the path "*" matches it. */

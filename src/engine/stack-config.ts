@@ -8,6 +8,7 @@ import { replaceFile } from "../core/durable-file";
 import { didYouMean } from "../core/edit-distance";
 import { inputError } from "../core/errors";
 import { isJsonObject, mapValues, parsedJson } from "../core/json";
+import type { PathPart } from "../core/property-path";
 import { readUserText } from "../core/user-file";
 import { parseUserDocument, renderUserDocument } from "../core/user-yaml";
 import { checkedAliases } from "../core/yaml-text";
@@ -15,7 +16,6 @@ import { containsEncryptedValue, findPathConflict, isSealed, memberOf, structure
 import { cliOnlyError } from "./errors";
 import type { Crypter } from "./passphrase";
 import type { Project } from "./project";
-import type { PathPart } from "./property-path";
 
 /** The configuration passed to the program. Keys are <namespace>:<name>. */
 export interface PlainConfig {

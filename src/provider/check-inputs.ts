@@ -3,7 +3,7 @@
 import type { z } from "zod";
 import type { JsonObject } from "../core/json";
 import { plainMessages } from "../core/mistake";
-import { childPath } from "../core/property-diff";
+import { renderPath } from "../core/property-diff";
 import { findUnresolvedText } from "../core/unresolved-text";
 
 /** The validated inputs, or one message for each problem, including its path. */
@@ -29,9 +29,6 @@ export function rejectUnresolvedText(inputs: JsonObject): CheckedInputs | undefi
 
 /** Formats a validation error as `path: message`. */
 export function renderIssue(issue: z.core.$ZodIssue): string {
-  const path = issue.path.reduce<string>(
-    (joined, key) => (typeof key === "number" ? `${joined}[${key}]` : childPath(joined, String(key))),
-    "",
-  );
+  const path = renderPath(issue.path);
   return path === "" ? issue.message : `${path}: ${issue.message}`;
 }

@@ -23,6 +23,7 @@ import { renderStepLine, renderWaitLine } from "../control-plane/text/plan-text"
 import type { Finding } from "../core/finding";
 import { findingSentence, renderBlocker } from "../core/finding-text";
 import { isJsonObject, type JsonObject, stringsAt } from "../core/json";
+import { adviceForProgram } from "../core/program-advice";
 import { isEtcdStep } from "../etcd/steps";
 import { renderEndpoints } from "../etcd/text/etcd-text";
 import { manifestFileName } from "../nodes/declaration";
@@ -89,6 +90,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
       recorded: recordedState(context.recorded),
       listSnapshots: () => storedSnapshotsOf(controlPlane, recordedState(context.recorded)),
       declares: part.declares,
+      isHandWritten: context.isHandWritten,
       ...more,
     });
   return resourceType<Observed>({
@@ -122,7 +124,9 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         const { notes, ...backup } = await observeBackups(observations, clock.nowMs());
         record?.add({ ...seenEntry(controlPlane, observations, plan), ...backup });
         const diagnosed = isToBeShown ? await diagnosePlan(controlPlane, nodes, plan, observations) : [];
-        const causes = [...diagnosed, ...notes];
+        const causes = [...diagnosed, ...notes].map((cause) =>
+          context.isHandWritten ? adviceForProgram(cause) : cause,
+        );
         record?.add(planEntry(plan, planSecrets(part.podPath, context.isSecret), record.order, causes));
         const podNames = podNamesOf(controlPlane, context.recorded);
         return { controlPlane, podNames, observations, floor, input, plan, causes, record };

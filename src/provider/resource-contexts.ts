@@ -1,7 +1,9 @@
 // Builds the context of each call for a resource: its log, its secrets and its run record.
 
 import { maskInVerboseLog } from "../adapters/verbose-log";
+import { withNextStep } from "../core/finding-text";
 import type { EngineLog } from "./engine-log";
+import { isHandWritten } from "./hand-written";
 import { hasSecretAt, maskSecrets, type PlainProperties } from "./property-value";
 import type { ResourceContext } from "./resource";
 import { openRecorder, type RequestedRun } from "./run-recorder";
@@ -22,6 +24,8 @@ export interface ResourceCall {
 export class ResourceContexts {
   /** URN -> type and ID of each resource that was read. */
   private readonly reads = new Map<string, string>();
+  /** The stack's `quorate:` config keys, without that prefix. Undefined until the engine has configured the provider. */
+  configKeys: readonly string[] | undefined;
 
   constructor(
     private readonly engineLog: EngineLog,
@@ -30,6 +34,7 @@ export class ResourceContexts {
 
   open(call: ResourceCall): ResourceContext {
     const { urn, phase, recorded, run, ignoreChanges } = call;
+    const { configKeys } = this;
     const known = knownOf(call);
     maskInVerboseLog(known.flatMap(({ secretTexts }) => secretTexts));
     const mask = maskOf(call);
@@ -43,11 +48,21 @@ export class ResourceContexts {
       status: (message) => this.engineLog.log(urn, "info", mask(message), true),
       isSecret: (path) => known.some((properties) => hasSecretAt(properties, path)),
       isCancelled: this.isCancelled,
+      isHandWritten: configKeys !== undefined && isHandWritten((key) => configKeys.includes(key), ".", nameOf(urn)),
       ignoreChanges,
       probeTimeoutSeconds: run?.order.probeTimeoutSeconds,
       restore: run?.order.restore?.controlPlane === nameOf(urn) ? run.order.restore.restore : undefined,
       openRecord: (clock) => run && openRecorder(run, resource, clock, mask),
     };
+  }
+
+  /** An older Pulumi CLI compares a program only with the state, so "no changes" would read as an all-clear. */
+  async reportIfNotRead(urn: string, run: RequestedRun | undefined): Promise<void> {
+    if (this.configKeys === undefined || this.reads.size > 0) return;
+    const text = "this Pulumi CLI has not read the live state, so it cannot show or repair drift";
+    // An error keeps a quorate command from exiting with 0.
+    const severity = run === undefined ? "warning" : "error";
+    await this.engineLog.log(urn, severity, withNextStep(text, "add --refresh, or upgrade the Pulumi CLI"));
   }
 
   /** A resource with an alias is read under its old URN and updated under its new one. Both calls belong in one run record. */

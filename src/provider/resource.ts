@@ -26,6 +26,8 @@ export interface ResourceContext {
   isSecret(path: string): boolean;
   /** True once the operator has asked to stop. */
   isCancelled(): boolean;
+  /** True if a hand-written program declares the resource, and not the stack's configuration. */
+  readonly isHandWritten?: boolean;
   /** The paths of the resource option `ignoreChanges`. Set only in an update. */
   readonly ignoreChanges?: readonly string[] | undefined;
   /** Shows each drifted part in its own row. Set only in a preview that the Pulumi CLI prints. */

@@ -47,7 +47,8 @@ export class ResurrectionLog implements ResurrectionRun {
     const { title, where, command = "" } = step;
     this.isInStep = true;
     this.record?.add({ kind: "step-started", title, where, command });
-    void this.context.log("info", this.record === undefined ? `${stepText(step)}: ${command}` : stepText(step));
+    const isOnlyOutput = this.record === undefined || this.record.order.isHistoryOnly === true;
+    void this.context.log("info", isOnlyOutput ? `${stepText(step)}: ${command}` : stepText(step));
   };
 
   readonly onDone = (): void => {

@@ -64,6 +64,7 @@ export async function serveProvider(options: ProviderOptions, engineAddress = ""
 
 class Provider {
   private isCancelled = false;
+  private refreshesByItself = false;
   private readonly contexts: ResourceContexts;
 
   constructor(private options: ProviderOptions) {
@@ -113,11 +114,14 @@ class Provider {
 
   private async handshake(request: wire.ProviderHandshakeRequest): Promise<wire.ProviderHandshakeResponse> {
     this.options.engineLog.connect(request.getEngineAddress());
+    this.refreshesByItself = request.getSupportsRefreshBeforeUpdate();
     return new wire.ProviderHandshakeResponse().setAcceptSecrets(true);
   }
 
   private async configure(request: wire.ConfigureRequest): Promise<wire.ConfigureResponse> {
-    maskSecretProperties(propertiesOf(request.getArgs()));
+    const config = propertiesOf(request.getArgs());
+    maskSecretProperties(config);
+    this.contexts.configKeys = Object.keys(config);
     return new wire.ConfigureResponse().setAcceptsecrets(true).setSupportspreview(true);
   }
 
@@ -138,6 +142,7 @@ class Provider {
     const type = this.typeOf(request.getUrn());
     const recorded = plainOf(request.getOldInputs() ?? request.getOlds()).value;
     const news = plainOf(request.getNews()).value;
+    if (!this.refreshesByItself) await this.contexts.reportIfNotRead(request.getUrn(), this.options.run);
     return diffResponse(withoutIgnored(type.diff(recorded, news), recorded, news, request.getIgnorechangesList()));
   }
 

@@ -55,7 +55,10 @@ export class ControlPlane extends generated.ControlPlane {
     const expanded = mapEntries<ControlPlaneNodeArgs>(nodes, (own, node) =>
       expandNode(node, own, staticPods, services),
     );
-    super(name, { ...controlPlane, nodes: expanded as generated.ControlPlaneArgs["nodes"] }, options);
+    // The engine sees the common pods and services only under each node.
+    const ignoreChanges = options?.ignoreChanges?.map((path) => path.replace(/^(staticPods|services)\b/, "nodes.*.$1"));
+    const inputs = { ...controlPlane, nodes: expanded as generated.ControlPlaneArgs["nodes"] };
+    super(name, inputs, ignoreChanges === undefined ? options : { ...options, ignoreChanges });
   }
 }
 

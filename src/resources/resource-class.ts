@@ -32,7 +32,10 @@ export function resourceClass<Args extends object, Outputs>(
   const unset = Object.fromEntries(names.map((name) => [name, undefined]));
   class Declared extends pulumi.CustomResource {
     constructor(name: string, args: Args, options?: pulumi.CustomResourceOptions) {
-      super(token, name, { ...unset, ...args }, options);
+      // Pulumi passes this option to neither a refresh nor a create, so a resource that needs it there has it as an input too.
+      const ignoreChanges = options?.ignoreChanges ?? [];
+      const copied = "ignoreChanges" in unset && ignoreChanges.length > 0 ? { ignoreChanges } : {};
+      super(token, name, { ...unset, ...copied, ...args }, options);
     }
 
     static get(name: string, id: pulumi.Input<pulumi.ID>, args: Args, options?: pulumi.CustomResourceOptions) {

@@ -1,8 +1,8 @@
 // The interface through which commands reach a stack. The embedded engine and the Pulumi CLI implement it; choose-engine.ts selects one.
 
+import type { PathPart } from "../core/property-path";
 import type { DeploymentOptions, DeploymentResult } from "../engine/deployment";
 import type { EventSink } from "../engine/events";
-import type { PathPart } from "../engine/property-path";
 import type { ResourceState } from "../engine/resource-state";
 import type { FoundStack, StackLocation } from "../engine/stack";
 import type { PlainConfig } from "../engine/stack-config";

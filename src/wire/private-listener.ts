@@ -22,8 +22,9 @@ export function listenAtSocket(server: Server, path: string): Promise<string> {
 /**
  * Listens on a free loopback port, for Pulumi engines that support only TCP. Resolves to the port. On Linux, a connection from another
  * user is closed before any data is read. Other systems do not expose a connection's owner, so every connection is accepted there.
+ * `signal` closes the port.
  */
-export function listenOnLoopback(server: Server): Promise<number> {
+export function listenOnLoopback(server: Server, signal?: AbortSignal): Promise<number> {
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
   const listener = createServer((socket) => {
     const peer = { address: socket.remoteAddress ?? "", port: socket.remotePort ?? 0 };
@@ -39,7 +40,7 @@ export function listenOnLoopback(server: Server): Promise<number> {
   });
   return new Promise((resolve, reject) => {
     listener.once("error", reject);
-    listener.listen(0, "127.0.0.1", () => resolve((listener.address() as AddressInfo).port));
+    listener.listen({ port: 0, host: "127.0.0.1", signal }, () => resolve((listener.address() as AddressInfo).port));
   });
 }
 

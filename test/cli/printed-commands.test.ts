@@ -69,8 +69,6 @@ const typed: readonly Typed[] = [
   { printed: "explain etcd-quorum-lost", shows: /restore/ },
   { printed: "explain certificates-not-signable", shows: /expired-authority/ },
   { printed: "explain certificates-ca-replaced", shows: /acceptAuthorities/ },
-  { printed: "config get quorate:nodes", shows: /cp-0/ },
-  { printed: "config set --path quorate:certificates.renewBeforeDays 30" },
 ];
 
 /** Commands that need hosts, a director or minutes are run by other tests. Maps a command's first word to its test. */

@@ -1,5 +1,6 @@
 import { expect } from "chai";
-import { findAtPath, parsePath, resetPaths } from "../../src/engine/property-path";
+import { parsePath } from "../../src/core/property-path";
+import { findAtPath, resetPaths } from "../../src/engine/property-path";
 import { SecretValue } from "../../src/engine/property-value";
 import { expectError } from "../wording";
 

@@ -20,8 +20,8 @@ describe("a control plane in a program", () => {
   });
 
   /** Returns the provider's inputs for arguments that were not type-checked. */
-  async function inputsOf(args: unknown): Promise<Record<string, unknown>> {
-    const made = new ControlPlane("control-plane", args as ControlPlaneArgs);
+  async function inputsOf(args: unknown, options = {}): Promise<Record<string, unknown>> {
+    const made = new ControlPlane("control-plane", args as ControlPlaneArgs, options);
     await new Promise((resolve) => made.urn.apply(resolve));
     return asked;
   }
@@ -34,6 +34,13 @@ describe("a control plane in a program", () => {
     });
     expect(inputs.nodes).to.have.nested.property("a.staticPods.etcd.kind", "Pod");
     expect(inputs.nodes).to.have.nested.property("a.services").that.has.all.keys("kubelet", "etcd");
+  });
+
+  it("copies the option ignoreChanges into its inputs, and applies a common pod's path to every node", async () => {
+    const args = { staticPods: { etcd: pod }, nodes: { a: { access } } };
+    const { ignoreChanges } = await inputsOf(args, { ignoreChanges: ['staticPods["etcd"]', "nodes.a.services"] });
+    expect(ignoreChanges).to.deep.equal(['nodes.*.staticPods["etcd"]', "nodes.a.services"]);
+    expect(await inputsOf(args)).not.to.have.property("ignoreChanges");
   });
 
   it("has every input and output as a property, and is recognized by isInstance", async () => {

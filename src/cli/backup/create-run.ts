@@ -13,7 +13,7 @@ import { encryptionFlag } from "../../nodes/encryption";
 import { openNodes } from "../../provider/open-nodes";
 import { runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
-import { type CommandContext, listenForInterrupts, renderResult } from "../context";
+import { type CommandContext, listenForInterrupts, renderResult, withFittingHint } from "../context";
 import type { DeclaredControlPlane } from "../declared-control-planes";
 import { resultOfError } from "../error-result";
 import { findSite, policyOf, type SiteOptions } from "./site";
@@ -40,7 +40,8 @@ export async function create(
     const onProgress = options.json === true ? undefined : notify;
     const past = { recorded: recordedPoint(site), acceptsOlder: options.acceptOlder };
     created = await createBackup({ controlPlane, policy, nodes, store, clock, onProgress, signal, ...past });
-  } catch (error) {
+  } catch (thrown) {
+    const error = withFittingHint(context, thrown);
     if (!isRecoveryError(error) || error.code !== "blocked") throw error;
     if (options.json === true) context.stdout.write(renderResult(resultOfError(command, error, exitCodes.blocked)));
     else context.stderr.write(`refused: ${errorText(error)}\n`);

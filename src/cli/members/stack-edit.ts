@@ -1,12 +1,13 @@
-// Collects changes to the stack config file and manifests, and writes them only if the result is valid.
+// Collects changes to the stack config file and manifests, and checks that the result is valid.
 
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { inputError } from "../../core/errors";
 import { type JsonValue, parsedJson } from "../../core/json";
 import { plainMessages } from "../../core/mistake";
-import type { StackConfig } from "../../engine/stack-config";
 import { type EtcdDeclaration, etcdDeclarationSchema } from "../../etcd/declaration";
+import type { DeclarationEdit } from "./edit-declaration";
+import { ProgramSettings, type Settings } from "./program-settings";
 
 interface Change {
   readonly action: "added" | "removed";
@@ -19,7 +20,7 @@ export class StackEdit {
   private readonly files = new Map<string, string>();
 
   constructor(
-    private readonly config: StackConfig,
+    private readonly config: Settings,
     /** The directory that `quorate:manifests` is relative to. */
     readonly programDirectory: string,
   ) {}
@@ -32,9 +33,11 @@ export class StackEdit {
 
   /** Returns the declared etcd. @throws RecoveryError "input" if there is none or it is invalid. */
   etcd(): EtcdDeclaration {
-    if (!this.config.isFile)
-      throw inputError(`${this.config.path} does not exist`, { hint: "check the value of --stack" });
     const declared = this.read("etcd");
+    if (declared === undefined && this.config instanceof ProgramSettings)
+      throw inputError("cannot change members: the program's ControlPlane does not declare etcd", {
+        hint: "add the input `etcd`; docs/how-to/own-program.md has an example",
+      });
     if (declared === undefined)
       throw inputError(`cannot change members: ${this.config.path} does not declare quorate:etcd`, {
         hint: "run `quorate capture` to declare it; if the nodes come from an inventory or fleet.yaml, edit that file instead",
@@ -61,15 +64,16 @@ export class StackEdit {
     this.changes.push({ action: "added", place: file });
   }
 
-  /** Validates and writes everything. The stack config file is written last, so it never lists a node whose manifests are missing. */
-  save(): readonly Change[] {
-    if (this.changes.length === 0) return [];
-    this.etcd();
-    for (const [file, text] of this.files) {
-      fs.mkdirSync(path.dirname(file), { recursive: true });
-      fs.writeFileSync(file, text);
-    }
-    this.config.write();
-    return this.changes;
+  /** Validates the result, and returns the edit. */
+  finish(nextSteps: readonly string[]): DeclarationEdit {
+    const { changes, files } = this;
+    if (changes.length > 0) this.etcd();
+    const writeFiles = (): void => {
+      for (const [file, text] of files) {
+        fs.mkdirSync(path.dirname(file), { recursive: true });
+        fs.writeFileSync(file, text);
+      }
+    };
+    return { changes, lines: changes.map(({ action, place }) => `${action} ${place}`), nextSteps, writeFiles };
   }
 }

@@ -34,6 +34,7 @@ import { findSite } from "../backup/site";
 import { type CommandContext, confirm, locate, renderResult, requireConsent } from "../context";
 import { checkWritable } from "../engine/run-log";
 import { resultOfError } from "../error-result";
+import { adviceFor } from "../hand-written";
 import { writeData } from "../screen";
 import { checkFinalCertificates } from "./certificates";
 import { costOfSnapshot, costOfSurvivor, highestStoredRevision, type RestoreCost, salvageAdvice } from "./cost";
@@ -203,7 +204,8 @@ function declare(
 }
 
 /** Reports the blockers that were found before the first file was written. */
-function refused({ context, options }: RestoreSession, blockers: readonly Blocker[]): RunResult {
+function refused({ context, options }: RestoreSession, found: readonly Blocker[]): RunResult {
+  const blockers = adviceFor(locate(context, options), found);
   const discardsData = options.rollBack !== true && blockers.some(({ reason }) => reason === "etcd-restore-source");
   const message = `the restore ${discardsData ? "would discard data" : "could not finish"}; no file was replaced`;
   const hint = discardsData ? rollBackHint : "fix the problems above, then run the same command again";

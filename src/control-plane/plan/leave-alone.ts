@@ -28,13 +28,14 @@ export function holdIgnored(plan: Plan, { controlPlane }: ScopeFacts): PlanHold 
   const direct = new Set([
     ...own,
     ...plan.steps.filter((step) => stalled.includes(step.node) && concernsItsNode(step)),
-    ...(holdsChain ? withDependents(chain, plan) : []),
+    ...(holdsChain ? [...chain, ...plan.steps.filter((step) => needsChain(step, chain, plan))] : []),
   ]);
   const unpaused = holdUnpausedStarts({ ...plan, steps: plan.steps.filter((step) => !direct.has(step)) }).steps;
   const steps = [...direct, ...unpaused];
   const needed = own.find((step) => !isWait(step)) ?? steps[0];
   if (needed === undefined) return noHold;
-  const isNeeded = (holdsChain && isChainNeeded(plan, ignored)) || strandsRepair(plan, steps, ignored);
+  const kept = plan.steps.filter((step) => !steps.includes(step));
+  const isNeeded = (holdsChain && isChainNeeded(plan, ignored)) || strandsRepair(plan, steps, kept, ignored);
   return { steps, blockers: isNeeded ? [refusal(needed.node, guideStep(needed).title)] : [] };
 }
 
@@ -80,11 +81,14 @@ function startsPods(step: Step): boolean {
   return ["kubelet", "runtime"].includes(componentOfService(step.service));
 }
 
-/** Returns the etcd steps and the later steps that need them: all without quorum, otherwise those beside a member under repair. */
-function withDependents(chain: readonly Step[], plan: Plan): readonly Step[] {
-  const nodes = [...chain.filter(changesMember), ...plan.drifts.filter(isOfEtcd)].map(({ node }) => node);
-  const later = plan.steps.slice(plan.steps.findIndex((step) => chain.includes(step)));
-  return later.filter((step) => chain.includes(step) || isWithoutQuorum(plan) || nodes.includes(step.node));
+/** Checks whether a step needs the etcd steps before it. Without quorum all do, and otherwise those beside a member under repair. */
+function needsChain(step: Step, chain: readonly Step[], plan: Plan): boolean {
+  if (plan.steps.indexOf(step) < plan.steps.findIndex((other) => chain.includes(other))) return false;
+  return (
+    isWithoutQuorum(plan) ||
+    chain.some((other) => changesMember(other) && other.node === step.node) ||
+    plan.drifts.some((drift) => isOfEtcd(drift) && drift.node === step.node)
+  );
 }
 
 function isChainNeeded(plan: Plan, ignored: IgnoredParts): boolean {
@@ -96,8 +100,7 @@ function isChainNeeded(plan: Plan, ignored: IgnoredParts): boolean {
 }
 
 /** Checks whether holding the steps leaves a drift that is not ignored without any step. */
-function strandsRepair(plan: Plan, held: readonly Step[], ignored: IgnoredParts): boolean {
-  const kept = plan.steps.filter((step) => !held.includes(step));
+function strandsRepair(plan: Plan, held: readonly Step[], kept: readonly Step[], ignored: IgnoredParts): boolean {
   const runnable = kept.filter(isRunnable);
   if (kept.length > 0 && runnable.length === 0) return true;
   const isOn = (steps: readonly Step[], node: string): boolean =>

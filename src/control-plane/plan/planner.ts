@@ -2,6 +2,7 @@
 // so `quorate rehearse` simulates the same plan that `up` runs.
 
 import { knownFields } from "../../core/known-fields";
+import { adviceForProgram } from "../../core/program-advice";
 import type { EtcdNodeView } from "../../etcd/assessment";
 import { unrecordedRevisionKind } from "../../etcd/etcd-plan";
 import { adoptableRevision } from "../../etcd/plan/adopt";
@@ -50,6 +51,8 @@ export interface PlannerOptions extends Pick<PlannerInput, "controlPlane" | "onl
   readonly recorded: RecordedState;
   /** Called for every plan, because a step may have just stored a snapshot. */
   readonly listSnapshots: () => StoredSnapshots;
+  /** True if next steps must refer to a program instead of a stack config file. Default: false. */
+  readonly isHandWritten?: boolean | undefined;
   readonly agreement?: Agreement | undefined;
   /** Receives the steps that the preview did not show. */
   readonly onUnshownSteps?: (steps: readonly string[]) => void;
@@ -91,7 +94,9 @@ export class Planner {
     const full = reportDeniedShells(timed, observations);
     const own = narrowReports(full, declares, observations);
     const allowed = applyScopeRules(own, { controlPlane, observations, declares, onlyNodes, agreed: this.agreed });
-    return withNextActions(reportIgnored(allowed, controlPlane), controlPlane);
+    const plan = withNextActions(reportIgnored(allowed, controlPlane), controlPlane);
+    if (this.options.isHandWritten !== true) return plan;
+    return { ...plan, blockers: plan.blockers.map(adviceForProgram), notes: plan.notes.map(adviceForProgram) };
   }
 
   /** Returns what to record in the stack's state after the run's last plan. */

@@ -9,7 +9,7 @@ import {
 } from "../../certificates/observation";
 import { issuingCaOf } from "../../certificates/plan/ca-comparison";
 import { isCaCertificatePath, predatesCa } from "../../certificates/rules";
-import { stepWithSnippet } from "../../core/blocker";
+import { stepWithSettings } from "../../core/blocker";
 import { isEtcdStep } from "../../etcd/steps";
 import { type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
 import type { Blocker, Plan } from "../control-plane-plan";
@@ -90,11 +90,10 @@ export function replacedCaBlocker(
     reason: "certificates-ca-replaced",
     where: node,
     message: `node ${node}: the cluster's CA was replaced: ${replaced.map(({ path, evidence }) => `${path} ${evidence}`).join("; ")}`,
-    ...stepWithSnippet({
-      instruction: `put the old CA back, which keeps etcd's data: ${fromPeers}${how}; then run \`quorate up\`; only if the CA was replaced on purpose, add this to quorate:certificates`,
-      language: "yaml",
-      lines: ["acceptAuthorities:", ...ids.map((id) => `  - ${JSON.stringify(id)}`)].join("\n"),
-    }),
+    ...stepWithSettings(
+      `put the old CA back, which keeps etcd's data: ${fromPeers}${how}; then run \`quorate up\`; only if the CA was replaced on purpose, add this to quorate:certificates`,
+      [{ settings: { acceptAuthorities: ids } }],
+    ),
     nextActions: [
       { kind: "fix-node", node, problem: "certificates" },
       { kind: "edit-declaration", edits: [{ path: ["certificates", "acceptAuthorities"], value: ids }] },

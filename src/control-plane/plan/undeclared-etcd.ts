@@ -26,7 +26,7 @@ export function undeclaredEtcdNotes(
   const [node] = unhealthy.sort();
   const etcd = node === undefined ? undefined : etcdOfPods(controlPlane, observations);
   if (node === undefined || etcd === undefined) return [];
-  const text = `etcd on ${node} is unhealthy, but Quorate cannot check or replace members until etcd is declared; declare it with this command`;
+  const text = `etcd on ${node} is unhealthy, but Quorate cannot check or replace members until etcd is declared`;
   return [
     note("etcd-undeclared", node, text, {
       nextStep: `quorate config set quorate:etcd ${quoteWord(JSON.stringify(etcd))}`,

@@ -20,7 +20,7 @@ import { adviseOnRetired } from "./uncounted-retired";
 import { findMembership, isRetiredVoter, undeclaredVoters } from "./voters";
 
 export function lostBlocker(planning: Planning): EtcdBlocker {
-  const { text, yaml, actions } = adviseRecovery(planning);
+  const { text, choices, actions } = adviseRecovery(planning);
   const first =
     countMissingVoters(planning) === 0
       ? ""
@@ -29,7 +29,7 @@ export function lostBlocker(planning: Planning): EtcdBlocker {
     "etcd-quorum-lost",
     survivorNode(planning),
     `${planning.assessment.clusterState.summary}; the quorum is lost, and a restore must be declared because it can lose acknowledged writes`,
-    { text: `${first}${text}`, yaml, actions },
+    { text: `${first}${text}`, choices, actions },
   );
 }
 
@@ -41,14 +41,14 @@ export function countMissingVoters({ input: { etcd, views, history } }: Planning
 
 export function forkBlocker(planning: Planning): EtcdBlocker {
   const { summary } = planning.assessment.clusterState;
-  const { text, yaml, actions } = adviseOwnMembers(planning) ?? adviseRecovery(planning);
+  const { text, choices, actions } = adviseOwnMembers(planning) ?? adviseRecovery(planning);
   const lastResort =
     restoreSources(planning).length > 0
       ? ""
       : "; to start over with the empty cluster instead, declare etcd.acceptRevision: 1";
   return advisedBlocker("etcd-forked", survivorNode(planning), summary, {
     text: `${text}${lastResort}`,
-    yaml,
+    choices,
     actions,
   });
 }
@@ -102,8 +102,12 @@ function emptyStoreBlockers(planning: Planning): readonly EtcdBlocker[] {
   if (status === undefined || !isEmptyStore(status.revision, answered(etcd?.keyCount))) return [];
   const message = `etcd on ${node} is serving an empty store, and there is no record of whether it ever contained data`;
   const unused = "if it was never used, declare etcd.acceptRevision: 1";
-  const { text, yaml, actions } = adviseRecovery(planning);
-  const advice = { text: `${unused}; otherwise ${text}`, yaml, actions: [...actions, editEtcd({ acceptRevision: 1 })] };
+  const { text, choices, actions } = adviseRecovery(planning);
+  const advice = {
+    text: `${unused}; otherwise ${text}`,
+    choices,
+    actions: [...actions, editEtcd({ acceptRevision: 1 })],
+  };
   return [advisedBlocker("etcd-unknown", node, message, advice)];
 }
 

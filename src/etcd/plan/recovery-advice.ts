@@ -1,8 +1,9 @@
 // Builds the next steps for recovering from a lost quorum or a fork. The text for the operator and the machine-readable actions are
 // built from the same list of restore sources.
 
-import { stepWithSnippet } from "../../core/blocker";
+import { stepWithSettings } from "../../core/blocker";
 import type { NextAction } from "../../core/next-action";
+import type { SettingsChoice } from "../../core/settings-text";
 import { observedViews } from "../assessment";
 import { retireCommand } from "../change-members";
 import { idsRestoredUnder, offeredRestoreNames, restoreFileName } from "../cluster-id";
@@ -26,8 +27,8 @@ import { findMembership, isNewMachine } from "./voters";
 
 export interface Advice {
   readonly text: string;
-  /** Lines to paste, printed below the text. */
-  readonly yaml?: string | undefined;
+  /** Settings to paste, printed below the text. */
+  readonly choices?: readonly SettingsChoice[] | undefined;
   readonly actions: readonly NextAction[];
 }
 
@@ -42,9 +43,8 @@ interface Settings {
 const offersMax = 3;
 
 export function advisedBlocker(reason: EtcdBlockerReason, where: string, message: string, advice: Advice): EtcdBlocker {
-  const { text, yaml, actions } = advice;
-  const step =
-    yaml === undefined ? { nextStep: text } : stepWithSnippet({ instruction: text, language: "yaml", lines: yaml });
+  const { text, choices, actions } = advice;
+  const step = choices === undefined ? { nextStep: text } : stepWithSettings(text, choices);
   return { reason, where, message, ...step, nextActions: actions };
 }
 
@@ -91,7 +91,7 @@ export function adviseRecovery(planning: Planning): Advice {
 }
 
 /**
- * Offers sources to recover from, newest first, with the YAML to paste. For each cluster, only the best source of each kind is offered.
+ * Offers sources to recover from, newest first, with the settings to paste. For each cluster, only the best source of each kind is offered.
  * The kinds are a serving cluster, a member's data and a snapshot.
  */
 export function adviseSources(
@@ -113,16 +113,13 @@ export function adviseSources(
       : "";
     return { text: `${text}${salvage}`, actions: [{ kind: "investigate" }] };
   }
-  const blocks = offers.map(
-    ({ title, settings }, index) => `# ${index === 0 ? "" : "or "}${title}:\n${toYaml(settings)}`,
-  );
   const what = offers[0]?.settings.restore === undefined ? "the cluster to keep" : "etcd.restore";
   const identity = identityOf(planning);
   const isOnlyForeign = sources.every(({ kind, clusterId }) => kind === "serving" && isForeign(identity, clusterId));
   const lost = isOnlyForeign ? "if this cluster lacks your data, run `quorate restore`; otherwise " : "";
   return {
     text: `${lost}declare ${what} by adding these lines under quorate:etcd in the stack config file`,
-    yaml: blocks.join("\n"),
+    choices: offers,
     actions: offers.map(({ settings }) => editEtcd(settings)),
   };
 }
@@ -194,14 +191,4 @@ function unusedRestoreName(planning: Planning): string {
   const names = offeredRestoreNames(identityOf(planning).id ?? held[0]);
   const lastUsed = names.map(isUsed).lastIndexOf(true);
   return names[lastUsed + 1] ?? `restore-${Math.floor(Math.max(0, ...views.map(({ timeSeconds }) => timeSeconds)))}`;
-}
-
-/** Renders lines to paste. Strings are quoted, because YAML would read an id such as 12e4 as a number. */
-function toYaml(settings: object, indent = ""): string {
-  const lines = Object.entries(settings).map(([key, value]) => {
-    if (value === undefined) return `# and delete \`${key}\``;
-    if (typeof value === "object") return `${indent}${key}:\n${toYaml(value, `${indent}  `)}`;
-    return `${indent}${key}: ${key === "name" ? value : JSON.stringify(value)}`;
-  });
-  return lines.join("\n");
 }

@@ -61,11 +61,11 @@ function survivorBlocker(planning: Planning, goal: RestoreGoal, node: string): E
   const { state, isQuarantined, damage } = etcd.data;
   // guard: restore-from-quarantined-data
   if (isQuarantined) {
-    const { text, yaml, actions } = adviseRecovery(planning);
+    const { text, choices, actions } = adviseRecovery(planning);
     const { archiveDirectory } = settingsOf(planning, node);
     const unmark = `only if you are sure that this data is correct, remove its quarantined-* marker from ${archiveDirectory}`;
     const message = `the data on ${node} was found to be bad and is quarantined`;
-    return refuseSource(planning, node, message, { text: `${unmark}; otherwise ${text}`, yaml, actions });
+    return refuseSource(planning, node, message, { text: `${unmark}; otherwise ${text}`, choices, actions });
   }
   // guard: restore-from-damaged-data
   if (damage !== undefined) return refuseSource(planning, node, `the database on ${node} is damaged: ${damage}`);
@@ -154,11 +154,15 @@ function newerDataBlocker(planning: Planning, goal: RestoreGoal): EtcdBlocker | 
   if (best === undefined) return undefined;
   const declared = source.kind === "survivor" ? source.node : "the declared snapshot";
   const holder = best.kind === "survivor" ? best.node : "a snapshot";
-  const { text, yaml, actions } = adviseSources(planning, newer);
+  const { text, choices, actions } = adviseSources(planning, newer);
   return refuseSource(
     planning,
     source.node ?? goal.nodes[0] ?? "",
     `${declared} is at revision ${revision}, but ${holder} is at revision ${best.revision}: restoring from ${declared} would lose the newer writes`,
-    { text: `to discard the newer data, declare etcd.acceptRevision: ${revision}; otherwise ${text}`, yaml, actions },
+    {
+      text: `to discard the newer data, declare etcd.acceptRevision: ${revision}; otherwise ${text}`,
+      choices,
+      actions,
+    },
   );
 }

@@ -46,7 +46,7 @@ export const staticPod: EtcdRunnerKind<z.infer<typeof staticPodSchema>> = {
   isMember: () => false,
   isStartedBy: () => false,
   renewal:
-    "enable certificate renewal (`quorate config set --path quorate:certificates.renewBeforeDays 30`, with the --stack of these nodes) and run `quorate up`, or renew the certificates on the node (`for name in server peer healthcheck-client; do kubeadm certs renew etcd-$name; done`), or correct the node's clock",
+    "set `quorate:certificates: {}` to enable certificate renewal and run `quorate up`, or renew the certificates on the node (`for name in server peer healthcheck-client; do kubeadm certs renew etcd-$name; done`), or correct the node's clock",
   renewalCommand: "for name in server peer healthcheck-client; do kubeadm certs renew etcd-$name; done",
   issuing: "`kubeadm init phase certs etcd-server`, and the same for etcd-peer and etcd-healthcheck-client",
   installing: "set the host name, install the container runtime, the kubelet and openssl, and do not run kubeadm",

@@ -27,7 +27,7 @@ export function resultOfRun({
   expectsNoChanges = false,
   forgets = false,
 }: CommandRun): RunResult {
-  const runs = resourceRunsOf(run);
+  const runs = resourceRunsOf(run).filter((resourceRun) => forgets || !isRemoved(resourceRun, run));
   const ends = runs.flatMap(({ entries }) => entries.findLast((entry) => entry.kind === "ended") ?? []);
   const blockers = uniqueBy(
     ends.flatMap((end) => end.blockers),
@@ -102,6 +102,14 @@ export function resultOfRun({
     resources,
     messages,
   });
+}
+
+/** A resource that the program no longer declares is still refreshed first. Its faults and its plan are not part of the result. */
+function isRemoved({ type, name }: ResourceRun, { resources }: UpRun): boolean {
+  const own = resources.filter(
+    (resource) => resource.type === type && resource.name === name && resource.operation !== "refresh",
+  );
+  return own.length > 0 && own.every(({ operation, isDone }) => operation === "delete" && isDone);
 }
 
 /**

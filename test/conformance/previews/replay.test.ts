@@ -1,7 +1,13 @@
 // Sends the plugin the calls that Pulumi 3.259.0 made in the previews of cases.ts.
 
 import * as fs from "node:fs";
-import * as wire from "@pulumi/pulumi/proto/provider_pb";
+import {
+  CheckRequest,
+  ConfigureRequest,
+  DiffRequest,
+  ReadRequest,
+  UpdateRequest,
+} from "@pulumi/pulumi/proto/provider_pb";
 import { ViewStep } from "@pulumi/pulumi/proto/resource_status_pb";
 import { expect } from "chai";
 import { memoryWorld, simulatedClock, simulatedNodes } from "../../../src/simulator";
@@ -18,6 +24,8 @@ const callsOf = (name) =>
     .split("\n")
     .map((line) => JSON.parse(line));
 const requestOf = (name, method) => callsOf(name).findLast((call) => call.method === method).request;
+
+const wire = { CheckRequest, ConfigureRequest, DiffRequest, ReadRequest, UpdateRequest };
 
 function toMessage(method, fields) {
   const message = new wire[`${method}Request`]();
@@ -79,6 +87,16 @@ describe("the plugin, called as in a recorded `pulumi preview`", () => {
     await send("Update", requestOf("drift", "Update"));
     expect(rows()).to.deep.equal([]);
     expect(log()).to.contain('"kube-schedulerrrr" => "kube-scheduler"');
+  });
+
+  it("warns if an older CLI compares the program with the state alone", async () => {
+    await send("Configure", {});
+    await send("Diff", requestOf("drift", "Diff"));
+    expect(log()).to.contain("add --refresh");
+    await send("Read", requestOf("drift", "Read")).catch(initFailureOf);
+    provider.logged.length = 0;
+    await send("Diff", requestOf("drift", "Diff"));
+    expect(log()).to.equal("");
   });
 
   it("shows neither the declared nor the live value of a secret in a view", async () => {

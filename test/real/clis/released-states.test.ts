@@ -1,10 +1,12 @@
 // The Pulumi CLI and the embedded engine take turns on the stack that each release stored.
 
 import { spawnSync } from "node:child_process";
+import * as fs from "node:fs";
+import * as path from "node:path";
 import { expect } from "chai";
 import { advance, injectFault, openWorldFile } from "../../../src/simulator";
 import { runInProcess } from "../../cli/in-process";
-import { copySite, releasesWithStacks, type Site } from "../../compat/site";
+import { copySite, releasesWithStacks, repository, type Site } from "../../compat/site";
 import { misspeltScheduler } from "../../simulator/worlds";
 import { skip } from "../../skip";
 import { expectExit } from "../lab/project";
@@ -40,6 +42,7 @@ describe("both engines on a released state", function () {
   for (const release of releasesWithStacks) {
     it(`show and repair drift in turn, starting from ${release}`, async () => {
       site = copySite(release);
+      fs.symlinkSync(path.join(repository, "dist"), site.path("dist"));
       // The release left this scheduler broken. Mend it by hand, so that the CLI sees the untouched state of a healthy cluster.
       await inject({ ...misspeltScheduler("cp-1"), value: "kube-scheduler" });
       pulumi("preview", "--expect-no-changes");

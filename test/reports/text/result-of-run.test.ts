@@ -26,6 +26,14 @@ describe("the result of a run", () => {
     expect(result.steps.every(({ outcome }) => outcome === "done")).to.equal(true);
   });
 
+  it("leaves out the nodes of a resource that the program no longer declares", async () => {
+    const run = await upRun();
+    const { type, name } = run.records[0][0];
+    const removed = { type, name, operation: "delete", isDone: true, atSeconds: 0, seconds: 0, changes: [] };
+    const result = resultOfUp({ ...run, resources: [removed], hasSucceeded: true, messages: [] });
+    expect([result.nodes, result.verdict]).to.deep.equal([[], "1 resource deleted."]);
+  });
+
   it("reports no changes and exits with 0 for healthy nodes", async () => {
     const { entries } = await recordedRun([]);
     const result = resultOfUp(await upRun({ records: [entries], hasSucceeded: true, messages: [] }));

@@ -2,8 +2,9 @@
 //   ~ command: [
 //       ~ [0]: "kube-schedulerrrr" => "kube-scheduler"
 
+import { type PathPart, parsePath } from "../../../core/property-path";
 import type { Step } from "../../../engine/events";
-import { findAtPath, type PathPart, parsePath } from "../../../engine/property-path";
+import { findAtPath } from "../../../engine/property-path";
 import {
   isPropertyList,
   isPropertyMap,

@@ -55,7 +55,7 @@ function refuseReversal(reversal: Reversal, { controlPlane }: Comparison): HeldM
   const declaredFlag = change.declared.length === 0 ? "does not set it" : "has a different value";
   const declared = isImage ? `has ${versionedImage(change.declared[0])?.tag}` : declaredFlag;
   const origin = isDeclared ? " (last applied)" : "";
-  const entry = `{ pod: ${pod}, from: ${JSON.stringify(consent.from)} }`;
+  const entry = `{ pod: ${JSON.stringify(pod)}, from: ${JSON.stringify(consent.from)} }`;
   const canUpdate = change.live.length > 0;
   const keep: NextAction = canUpdate ? { kind: "update-declaration" } : { kind: "investigate" };
   const edits = [{ path: ["allowRollback"], value: [...(controlPlane.allowRollback ?? []), consent] }];
