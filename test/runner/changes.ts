@@ -56,6 +56,7 @@ export const changeRules: readonly ChangeRule[] = [
   {
     change: [
       "src/engine",
+      "src/stack",
       "src/fleet",
       "src/cli/fleet",
       "src/provider",
@@ -66,7 +67,7 @@ export const changeRules: readonly ChangeRule[] = [
       "bin",
       "test/conformance",
     ],
-    run: ["real/clis/"],
+    run: ["real/clis/", "real/lab/remote-stack"],
     note: "with a `pulumi` CLI on PATH",
   },
   {
