@@ -6,7 +6,7 @@ import { message, type Step } from "./events";
 import { diffResource, type PlannedStep } from "./plan-step";
 import { valuesEqual } from "./property-value";
 import { type DiffKind, noDiff, type ProviderDiffResult } from "./provider";
-import { declaredOf, type ResourceState } from "./resource-state";
+import { declaredOf, lacksRefreshMark, type ResourceState } from "./resource-state";
 import { indexOlds, type RunContext } from "./run-context";
 import { isComponentOrProvider, isProviderType } from "./urn";
 
@@ -93,7 +93,8 @@ export async function refresh(
   const base = context.snapshot.baseResources();
   const chosen = base.filter(
     (state) =>
-      (only === "all" || state.refreshBeforeUpdate) && (isComponentOrProvider(state) || context.isTarget(state.urn)),
+      (only === "all" || state.refreshBeforeUpdate || lacksRefreshMark(state)) &&
+      (isComponentOrProvider(state) || context.isTarget(state.urn)),
   );
   for (const state of chosen) await context.registry.ensure(state.provider, base);
   if (!(await mayRead)) return false;

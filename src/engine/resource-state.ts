@@ -115,3 +115,8 @@ function descendantsOf(component: ResourceState, resources: readonly ResourceSta
     return true;
   });
 }
+
+/** Checks whether one of Quorate's resources has lost `refreshBeforeUpdate`. An older Pulumi CLI drops it whenever it writes the state. */
+export function lacksRefreshMark(state: ResourceState): boolean {
+  return state.custom && state.type.startsWith("quorate:index:") && !state.refreshBeforeUpdate && !state.delete;
+}

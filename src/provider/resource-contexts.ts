@@ -56,13 +56,17 @@ export class ResourceContexts {
     };
   }
 
-  /** An older Pulumi CLI compares a program only with the state, so "no changes" would read as an all-clear. */
+  /** An older Pulumi CLI reads nothing by itself, nor does a newer one on its state. "No changes" would look like an all-clear. */
   async reportIfNotRead(urn: string, run: RequestedRun | undefined): Promise<void> {
     if (this.configKeys === undefined || this.reads.size > 0) return;
     const text = "this Pulumi CLI has not read the live state, so it cannot show or repair drift";
     // An error keeps a quorate command from exiting with 0.
     const severity = run === undefined ? "warning" : "error";
-    await this.engineLog.log(urn, severity, withNextStep(text, "add --refresh, or upgrade the Pulumi CLI"));
+    await this.engineLog.log(
+      urn,
+      severity,
+      withNextStep(text, "add --refresh, or run `pulumi refresh` once with a current Pulumi CLI"),
+    );
   }
 
   /** A resource with an alias is read under its old URN and updated under its new one. Both calls belong in one run record. */

@@ -10,7 +10,7 @@ import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
 import { systemClock } from "../adapters/system-clock";
 import { blockedError, inputError, unsupportedError } from "../core/errors";
-import type { JsonObject } from "../core/json";
+import { isEqualJson, type JsonObject } from "../core/json";
 import { printable } from "../core/printable";
 import { nextRunMethod } from "../wire/next-run";
 import { listenAtSocket, listenOnLoopback, socketScheme } from "../wire/private-listener";
@@ -65,6 +65,8 @@ export async function serveProvider(options: ProviderOptions, engineAddress = ""
 class Provider {
   private isCancelled = false;
   private refreshesByItself = false;
+  /** After a change of its configuration, the CLI reads and updates through two different plugin processes. */
+  private hasSameConfig = false;
   private readonly contexts: ResourceContexts;
 
   constructor(private options: ProviderOptions) {
@@ -91,7 +93,10 @@ class Provider {
       checkConfig: unary(async (request: wire.CheckRequest) =>
         new wire.CheckResponse().setInputs(structOf(markConfigSecrets(propertiesOf(request.getNews())))),
       ),
-      diffConfig: unary(async () => new wire.DiffResponse()),
+      diffConfig: unary(async (request: wire.DiffRequest) => {
+        this.hasSameConfig = isEqualJson(plainOf(request.getOldInputs()).value, plainOf(request.getNews()).value);
+        return new wire.DiffResponse();
+      }),
       configure: unary((request: wire.ConfigureRequest) => this.configure(request)),
       cancel: unary(() => this.cancel()),
       check: unary((request: wire.CheckRequest) => this.check(request)),
@@ -142,7 +147,10 @@ class Provider {
     const type = this.typeOf(request.getUrn());
     const recorded = plainOf(request.getOldInputs() ?? request.getOlds()).value;
     const news = plainOf(request.getNews()).value;
-    if (!this.refreshesByItself) await this.contexts.reportIfNotRead(request.getUrn(), this.options.run);
+    const { run, recordUpdate } = this.options;
+    const isPlainCli = run === undefined && recordUpdate !== undefined;
+    if (!this.refreshesByItself || (isPlainCli && this.hasSameConfig))
+      await this.contexts.reportIfNotRead(request.getUrn(), run);
     return diffResponse(withoutIgnored(type.diff(recorded, news), recorded, news, request.getIgnorechangesList()));
   }
 

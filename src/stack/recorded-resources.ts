@@ -11,8 +11,10 @@ export function isViewType(type: string): boolean {
 }
 
 export function readResource(stored: Readonly<Record<string, unknown>>, crypter: Crypter): ResourceState {
-  const { urn, type, id, custom, inputs, outputs } = stored;
-  return parseResource({ urn, type, id, custom, inputs, outputs, delete: stored.delete }, crypter);
+  const { urn, type, id, custom, inputs, outputs, external, refreshBeforeUpdate } = stored;
+  // Every run reads the resource of a `get`.
+  const flags = { delete: stored.delete, refreshBeforeUpdate: refreshBeforeUpdate === true || external === true };
+  return parseResource({ urn, type, id, custom, inputs, outputs, ...flags }, crypter);
 }
 
 export function recordedResources(deployment: JsonValue | undefined, crypter: Crypter): readonly ResourceState[] {

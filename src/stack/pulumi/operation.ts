@@ -3,7 +3,7 @@
 import { inputError } from "../../core/errors";
 import { quoteWord } from "../../core/quote";
 import { type EventSink, message, StepTally } from "../../engine/events";
-import type { ResourceState } from "../../engine/resource-state";
+import { lacksRefreshMark, type ResourceState } from "../../engine/resource-state";
 import { unknownTargetsText } from "../../engine/targets";
 import { isComponentOrProvider, matchesTarget, packageOf, parseUrn } from "../../engine/urn";
 import type { RunOptions, RunSummary } from "../stack-engine";
@@ -19,8 +19,9 @@ export async function runOperation(
   options: RunOptions,
   sink: EventSink,
 ): Promise<RunSummary> {
-  const { kind, previewOf = "up", targets = [], refresh } = options;
+  const { kind, previewOf = "up", targets = [] } = options;
   const operation = kind === "preview" ? previewOf : kind;
+  const refresh = operation === "up" ? refreshFor(recorded, options.refresh) : options.refresh;
   const tally = new StepTally(operation === "refresh");
   if (operation === "destroy") refuseRealDeletes(cli, recorded, targets);
   const patterns = targetPatterns(options);
@@ -60,6 +61,19 @@ export async function runOperation(
   return { ...totals, succeeded, isCancelled };
 }
 
+/** Without a refresh, the CLI would compare an unmarked resource only with the state, and report a broken cluster as unchanged. */
+function refreshFor(recorded: readonly ResourceState[], requested: boolean | undefined): boolean | undefined {
+  if (requested === true || !recorded.some(lacksRefreshMark)) return requested;
+  if (requested === undefined && recorded.every((state) => isComponentOrProvider(state) || isOwn(state))) return true;
+  throw inputError("an older Pulumi CLI wrote this state, so the nodes are read only if all resources are refreshed", {
+    hint: "add --refresh to `quorate preview` or `quorate up`; for other commands, upgrade the Pulumi CLI and run `quorate refresh` once",
+  });
+}
+
+function isOwn({ type }: ResourceState): boolean {
+  return /^(quorate|pulumi|command:local):/.test(type);
+}
+
 function targetPatterns({ targets = [], onlyPackage, isNodeLimited }: RunOptions): string[] {
   if (onlyPackage === undefined && isNodeLimited !== true) return targets.map(targetPattern);
   if (targets.length === 0) return [ownResources];
@@ -77,7 +91,6 @@ function refuseRealDeletes(cli: PulumiCli, recorded: readonly ResourceState[], t
   const chosen = recorded
     .filter((state) => !isComponentOrProvider(state))
     .filter(({ urn }) => targets.length === 0 || targets.some((target) => matchesTarget(urn, target)));
-  const isOwn = ({ type }: ResourceState): boolean => /^(quorate|pulumi|command:local):/.test(type);
   const others = chosen.filter((state) => !isOwn(state));
   // guard: destroy-other-providers
   if (others.length > 0)
