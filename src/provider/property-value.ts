@@ -1,7 +1,8 @@
 // Converts property values to and from Pulumi's wire format: plain JSON in which fixed signature strings mark secrets and unknown values.
 // Source: pulumi sdk/go/common/resource/plugin/rpc.go and sdk/nodejs/runtime/rpc.ts.
 
-import { isJsonList, isJsonObject, type JsonObject, type JsonValue } from "../core/json";
+import { defaultArchiveDirectory, defaultManifestDirectory } from "../control-plane/declaration";
+import { isJsonList, isJsonObject, type JsonObject, type JsonValue, objectAt, textAt } from "../core/json";
 import { replaceEscaped } from "../core/markdown";
 import { markPasswords } from "../core/password";
 import { childPath } from "../core/property-diff";
@@ -55,8 +56,30 @@ export function unwrapProperties(properties: JsonObject): PlainProperties {
     return mapInside(value, path, (inner, innerPath) => unwrap(inner, innerPath, isSecret));
   };
   const value = unwrap(properties, "", false) as JsonObject;
-  secretTexts.sort((a, b) => b.length - a.length);
-  return { value, secretPaths: secretPaths.sort(), unknownPaths: unknownPaths.sort(), secretTexts, plainTexts };
+  const hidden = withoutPublicNames(secretTexts, value, plainTexts).sort((a, b) => b.length - a.length);
+  return { value, secretPaths: secretPaths.sort(), unknownPaths: unknownPaths.sort(), secretTexts: hidden, plainTexts };
+}
+
+/**
+ * Drops the words that the output `status` has in plain text: the names of nodes, pods and services, and "running". A secret map of
+ * nodes contains them all. Also drops the parts of those names and of the manifests' paths, where a mask would give itself away.
+ */
+function withoutPublicNames(texts: readonly string[], properties: JsonObject, plain: ReadonlySet<string>): string[] {
+  const nodes = Object.keys(objectAt(properties, "nodes"));
+  const parts = nodes.flatMap((node) =>
+    ["staticPods", "services"].flatMap((kind) => Object.keys(objectAt(properties, "nodes", node, kind))),
+  );
+  const files = parts.concat(textAt(properties, "pod", "metadata", "name") ?? []).map((name) => `${name}.yaml`);
+  const directories = ["manifestDirectory", "archiveDirectory"].flatMap((key) => textAt(properties, key) ?? []);
+  const names = [
+    ...nodes,
+    ...files,
+    ...directories.filter((path) => plain.has(path)),
+    defaultManifestDirectory,
+    defaultArchiveDirectory,
+    "running",
+  ];
+  return texts.filter((text) => !names.some((name) => name.includes(text)));
 }
 
 /**
@@ -73,11 +96,14 @@ export function wrapSecrets(
   const lists = new Set(
     secretPaths.flatMap((path) => [...path.matchAll(/\[\d+\]/g)].map((match) => path.slice(0, match.index))),
   );
+  // The same field of another element counts too, such as the value of an `env` entry that has moved.
+  const fieldOf = (path: string): string => path.replace(/\[\d+\]/g, "[]");
+  const fields = new Set(secretPaths.map(fieldOf));
   const isSecret = (inner: JsonValue, path: string): boolean => {
     if (paths.has(path)) return true;
     if (typeof inner !== "string") return false;
     const list = path.replace(/\[\d+\]$/, "");
-    const mayBeOlder = list !== path && lists.has(list) && !plainTexts.has(inner);
+    const mayBeOlder = ((list !== path && lists.has(list)) || fields.has(fieldOf(path))) && !plainTexts.has(inner);
     return mayBeOlder || secretTexts.some((text) => inner.includes(text));
   };
   const secretOf = (inner: JsonValue): JsonObject => ({ [signatureKey]: secretSignature, value: inner });

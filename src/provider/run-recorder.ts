@@ -12,11 +12,12 @@ import type { Blocker } from "../core/blocker";
 import type { Clock } from "../core/clock";
 import { inputError } from "../core/errors";
 import type { Finding } from "../core/finding";
-import { mapStrings } from "../core/json";
+import type { JsonValue } from "../core/json";
 import type { PlannedStep } from "../core/planned-step";
 import { probeTimeoutSchema } from "../core/probe-timeout";
 import { etcdRestoreSchema } from "../etcd/declaration";
 import type { RunEntry } from "../reports/run-record";
+import { maskEntry } from "./record-secrets";
 
 /** The environment variable that contains the path of the run directory. If it is unset, nothing is recorded. */
 export const runDirectoryVariable = "QUORATE_RUN_FOLDER";
@@ -59,6 +60,8 @@ export interface RequestedRun {
 
 export interface RunRecorder {
   readonly order: RunRequest;
+  /** Returns a text as the record would have it. */
+  mask(text: string): string;
   /** Appends an entry with the current time. Ignores undefined. */
   add(entry: NewEntry | undefined): void;
 }
@@ -78,7 +81,7 @@ export function openRecorder(
     const timed = { ...entry, atMs: clock.nowMs() };
     try {
       // Mask each string before serializing: JSON would escape a quote in a secret, and the mask would no longer match.
-      const line = JSON.stringify(order.showSecrets ? timed : mapStrings(timed, mask));
+      const line = JSON.stringify(order.showSecrets ? timed : maskEntry(timed as JsonValue, mask));
       appendFileSync(file, `${line}\n`, { mode: 0o600 });
     } catch {
       // A full disk on the operator's machine stops the recording, but never the repair.
@@ -86,7 +89,7 @@ export function openRecorder(
     }
   };
   add({ kind: "began", ...began, wallMs: systemClock().nowMs() });
-  return { order, add };
+  return { order, mask, add };
 }
 
 /** Returns the title of a step in a record, both as one string and in parts. */

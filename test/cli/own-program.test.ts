@@ -60,7 +60,7 @@ describe("a program whose nodes are an Output", function () {
     declare('pulumi.secret(ip.replace("10.0.0", "192.0.2"))');
     for (const format of ["--diff", "--json"]) {
       const { output } = await run("preview", format);
-      expect(output).to.contain("[secret] differs");
+      expect(output).to.contain("etcd differs").and.contain("[secret]");
       expect(output.match(/.*(10\.0\.0|192\.0\.2)\.1\d.*/g)).to.equal(null);
     }
   });

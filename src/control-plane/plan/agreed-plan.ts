@@ -15,6 +15,8 @@ export interface Agreement {
   /** The nodes that those steps change. */
   readonly shownNodes?: readonly string[];
   readonly digestKey?: string;
+  /** Masks secrets as the preview did. */
+  readonly mask?: (text: string) => string;
   /** The operator approved these steps and no others. */
   readonly isAgreed?: boolean;
 }
@@ -62,11 +64,13 @@ export class AgreedPlan {
   }
 
   private compareWithPreview(plan: Plan, shown: readonly string[]): PlanHold | undefined {
-    const { digestKey, isAgreed = false } = this.order ?? {};
+    const { digestKey, isAgreed = false, mask = String } = this.order ?? {};
     this.retiring = plan.drifts.filter(({ kind }) => kind === "etcd-retired-member").map(({ node }) => node);
     const changes = plan.steps.filter((step) => !isWait(step));
     const planned = plannedSteps({ steps: changes, drifts: plan.drifts }, digestKey);
-    const unshown = planned.filter((step) => !shown.includes(stepKey(step)));
+    const unshown = planned.filter(
+      (step) => ![step, { ...step, subject: mask(step.subject) }].some((form) => shown.includes(stepKey(form))),
+    );
     const [first] = unshown;
     this.state = changes.length > 0 && (first === undefined || !isAgreed) ? "begun" : "comparing";
     if (first === undefined) return undefined;
