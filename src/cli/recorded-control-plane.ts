@@ -35,10 +35,12 @@ export function recordedControlPlane(
   resource: string,
 ): RecordedControlPlane | undefined {
   for (const other of checkpoint.resources) maskSecretProperties(wireInputsOf(other));
-  const state = checkpoint.resources.find(({ urn, delete: isLeaving }) => {
-    const { type: full, name } = parseUrn(urn);
-    return !isLeaving && `${full.replace(/^quorate:index:/, "")} ${name}` === resource;
-  });
+  const named = (nameOf: (state: ResourceState) => string | undefined) =>
+    checkpoint.resources.find(
+      (state) => !state.delete && `${state.type.replace(/^quorate:index:/, "")} ${nameOf(state)}` === resource,
+    );
+  // A resource that an alias has renamed keeps its first name as its ID.
+  const state = named(({ urn }) => parseUrn(urn).name) ?? named(({ id }) => id);
   return state && controlPlaneOfResource(state, project);
 }
 

@@ -34,6 +34,7 @@ import { controlPlaneOutputs, podNamesOf, reasonsOf, undeclaredCaReasons, unreso
 import { eventEntry, runbookEntry, seenEntry } from "./control-plane-record";
 import { driftedParts } from "./control-plane-views";
 import { recordedState, retireSnapshotsAfterRestore, storedSnapshotsOf } from "./etcd-history";
+import { keptPodNames, noteLostPods } from "./ignored-pods";
 import { startObservingBackups } from "./newest-backup";
 import { declarationKey, ObservationCache } from "./observation-cache";
 import { type OpenNodes, withNodes } from "./open-nodes";
@@ -120,7 +121,8 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         const fullPlan = await planWithApiChecks(observed, (seen) => planner.plan(seen), checkApi);
         if (isWithoutQuorum(fullPlan)) withoutQuorum.add(declarationKey(controlPlane));
         const floor = { ...recorded, ...planner.adoptCas(fullPlan) };
-        const plan = isToBeShown ? fullPlan : withoutChangeRefusals(fullPlan);
+        const noted = noteLostPods(fullPlan, controlPlane, context.recorded, observations);
+        const plan = isToBeShown ? noted : withoutChangeRefusals(noted);
         const { notes, ...backup } = await observeBackups(observations, clock.nowMs());
         record?.add({ ...seenEntry(controlPlane, observations, plan), ...backup });
         const diagnosed = isToBeShown ? await diagnosePlan(controlPlane, nodes, plan, observations) : [];
@@ -190,7 +192,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
 
     outputs: controlPlaneOutputs,
     expectedOutputs: (inputs, observed) =>
-      controlPlaneOutputs(inputs, { ...observed, podNames: podNamesOf(observed.controlPlane, {}) }),
+      controlPlaneOutputs(inputs, { ...observed, podNames: keptPodNames(observed.controlPlane, observed.podNames) }),
     reasons: ({ controlPlane, plan }) => [...reasonsOf(plan), ...undeclaredCaReasons(controlPlane, plan)],
 
     async converge(inputs, context) {
@@ -204,7 +206,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         let firstNotes: readonly string[] | undefined;
         const planner = plannerFor(controlPlane, context, {
           onlyNodes: record?.order.nodes,
-          agreement: record?.order,
+          agreement: record && { ...record.order, mask: record.mask },
           onUnshownSteps: (steps) =>
             void context.log("info", `the nodes changed after the preview; additional steps: ${steps.join("; ")}`),
         });
@@ -213,7 +215,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
           nodes,
           clock,
           planner: async (_declared, seen) => {
-            const unguarded = planner.plan(seen);
+            const unguarded = noteLostPods(planner.plan(seen), controlPlane, context.recorded, seen);
             const guarded = await rehearsal.guard(planner.inputFor(seen), unguarded);
             if (guarded.words !== undefined) {
               void context.log("info", guarded.words);
@@ -241,7 +243,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
           await context.log("info", renderEndpoints(plan.etcd.assessment, observations));
         const outcome = repairOutcome(result, { reasons: reasonsOf(plan), unresolved: unresolvedOf(plan) });
         record?.add({ ...planEntry(plan, secrets, record.order), ...outcome });
-        const podNames = podNamesOf(controlPlane, {});
+        const podNames = keptPodNames(controlPlane, podNamesOf(controlPlane, context.recorded));
         retireSnapshotsAfterRestore(controlPlane, plan, planner.recorded);
         const settled = planner.settle(plan);
         const outputs = controlPlaneOutputs(inputs, { controlPlane, podNames, observations, plan, floor: settled });

@@ -5,11 +5,12 @@ import { controlPlaneSchema } from "../control-plane/declaration";
 import { alignInputs } from "../control-plane/plan/live-inputs";
 import { isJsonObject, type JsonObject, type JsonValue, objectAt, stringsAt } from "../core/json";
 import { knownFields } from "../core/known-fields";
-import { isCoveredBy } from "../core/property-path";
+import { isCoveredBy, isValidPath } from "../core/property-path";
 import { accessSchema, nodeSchema, objectName, podSchema } from "../nodes/declaration";
 import { isEtcdPod } from "../nodes/etcd-pod";
 import { diffPods } from "../nodes/plan/pod-diff";
 import { podName } from "../nodes/pod";
+import { type CheckedInputs, checkInputs } from "./check-inputs";
 import { controlPlanePart } from "./control-plane-part";
 import type { OpenNodes } from "./open-nodes";
 import type { ResourceType } from "./resource";
@@ -38,7 +39,7 @@ export const staticPodSchema = z
   });
 
 export function staticPodResource(openNodes: OpenNodes): ResourceType {
-  return controlPlanePart(
+  const type = controlPlanePart(
     {
       name: "StaticPod",
       schema: staticPodSchema,
@@ -61,6 +62,17 @@ export function staticPodResource(openNodes: OpenNodes): ResourceType {
     },
     openNodes,
   );
+  return { ...type, check: (inputs) => (hasIgnoredGap(inputs) ? checkWithoutPod(inputs) : type.check(inputs)) };
+}
+
+/** The engine passes the live value of an ignored `pod`. If the manifest is missing or unusable, that is not a Pod. */
+function hasIgnoredGap(inputs: JsonObject): boolean {
+  const paths = (stringsAt(inputs, "ignoreChanges") ?? []).filter(isValidPath);
+  return isCoveredBy(paths, ["pod", "*"]) && !podSchema.safeParse(inputs.pod).success;
+}
+
+function checkWithoutPod(inputs: JsonObject): CheckedInputs {
+  return checkInputs(z.strictObject({ ...staticPodSchema.shape, pod: z.unknown().optional() }), inputs);
 }
 
 /** Returns the declaration of a control plane that contains only this pod. */

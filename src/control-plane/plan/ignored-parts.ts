@@ -68,7 +68,7 @@ export class IgnoredParts {
     if (drift.kind === "etcd-alarm") return this.has("etcd", "*");
     if (drift.kind.startsWith("etcd-")) return this.hasMember(node);
     if (drift.kind === "manifest-owner" && this.has("nodes", node, "manifestOwner")) return true;
-    if ("pod" in drift) return this.hasPod(node, drift.pod) || (this.isEtcdPod(drift.pod) && this.hasMember(node));
+    if ("pod" in drift) return this.leavesPod(node, drift.pod);
     if ("service" in drift) return this.hasService(node, drift.service);
     if (drift.kind === "manifest-stray") return this.hasPod(node, "*");
     if (drift.kind === "certificate") return this.hasCertificates(node);
@@ -84,9 +84,9 @@ export class IgnoredParts {
     if (isEtcdStep(step)) return this.has("etcd", "*") || (changesMember(step) && this.hasMember(node));
     if (this.hasNode(node)) return true;
     if (step.kind === "setManifestOwner" && this.has("nodes", node, "manifestOwner")) return true;
-    if ("pod" in step) return this.hasPod(node, step.pod) || (this.isEtcdPod(step.pod) && this.hasMember(node));
+    if ("pod" in step) return this.leavesPod(node, step.pod);
     if ("service" in step) return this.hasService(node, step.service);
-    if (step.kind === "archiveStrayManifest") return this.hasPod(node, step.duplicateOf ?? "*");
+    if (step.kind === "archiveStrayManifest") return this.leavesPod(node, step.duplicateOf ?? "*");
     if (step.kind === "waitForNode") return this.hasComponent(node, "kubelet");
     if (this.hasCertificates(node)) return true;
     if (step.kind !== "renewCertificates") return false;
@@ -104,6 +104,11 @@ export class IgnoredParts {
   private isEtcdPod(pod: string): boolean {
     const runner = this.controlPlane.etcd?.runner;
     return runner?.kind === "static-pod" && runner.pod === pod;
+  }
+
+  /** Checks whether the pod is left alone, by its own path or as a member's pod. */
+  leavesPod(node: string, pod: string): boolean {
+    return this.hasPod(node, pod) || (this.isEtcdPod(pod) && this.hasMember(node));
   }
 
   private hasPod(node: string, pod: string): boolean {

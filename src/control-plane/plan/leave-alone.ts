@@ -56,7 +56,14 @@ export function reportIgnored(plan: Plan, controlPlane: ControlPlaneDeclaration)
   return {
     ...plan,
     drifts,
-    blockers: plan.blockers.filter((blocker) => !dropped.includes(blocker)),
+    blockers: plan.blockers
+      .filter((blocker) => !dropped.includes(blocker))
+      .map((blocker) =>
+        // The program declares the pod. The engine has replaced it with its live value, which is missing.
+        blocker.reason === "etcd-pod-undeclared" && ignored.hasMember(blocker.where)
+          ? refusal(blocker.where, "Write the etcd manifest")
+          : blocker,
+      ),
     problems: plan.problems.filter((problem) => !isLeft(problem)),
     notes: [
       ...plan.notes,
@@ -123,7 +130,7 @@ function describe(drift: Drift): string {
   return drift.kind === "manifest-differs" ? `${drift.pod} differs from the declaration` : driftFinding(drift).cause;
 }
 
-function leftAlone(node: string, fault: string): Finding {
+export function leftAlone(node: string, fault: string): Finding {
   return note("left-alone", node, `left alone because of ignoreChanges: ${fault}`);
 }
 

@@ -17,6 +17,7 @@ import type { Step } from "../step";
 import { noHistory } from "./etcd";
 import type { History } from "./history";
 import { applyUndoRules } from "./holds/apply";
+import { IgnoredParts } from "./ignored-parts";
 import { planOnce } from "./planner";
 import { describeMemberMismatch, limitToRestarts } from "./undo-etcd";
 
@@ -55,6 +56,12 @@ export function checkEarlierManifest(
       "undo-unusable",
       content.kind === "pod" ? `it defines the Pod ${podName(content.pod)}` : describeUnreadable(content),
       "read the archived file on the node and copy the settings that you need into the declaration, or select other manifests with `--node` and `--file`",
+    );
+  if (new IgnoredParts(controlPlane).leavesPod(node, pod))
+    return refuse(
+      "ignored-part-needed",
+      "ignoreChanges covers this pod",
+      "select other manifests with `--node` and `--file`, or remove the path from ignoreChanges and run `quorate up` first",
     );
   const { etcd, nodes } = controlPlane;
   if (etcd !== undefined && pod === etcdPodOf(controlPlane)) {

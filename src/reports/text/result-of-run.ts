@@ -143,7 +143,9 @@ function findingsOfMachines(findings: RunResult["findings"], machines: Machines)
 
 // A node can have drifted while everything runs: it may have a stray file, or a manifest that the kubelet has not read yet.
 function withFaults(node: ResultPart, findings: RunResult["findings"]): ResultPart {
-  const hasFault = findings.some(({ severity, where }) => severity === "fault" && where === node.name);
+  const hasFault = findings.some(
+    ({ severity, kind, where }) => (severity === "fault" || kind === "left-alone") && where === node.name,
+  );
   return hasFault && node.health === "up" ? { ...node, health: "partial", detail: "running, but has drifted" } : node;
 }
 

@@ -2,6 +2,7 @@
 
 import { type BlockerReason, isSettled, type Plan } from "../../control-plane/control-plane-plan";
 import type { ConvergeResult } from "../../control-plane/converge/round";
+import { IgnoredParts } from "../../control-plane/plan/ignored-parts";
 import { isRetired } from "../../etcd/retired";
 import { type EtcdWorld, memberData, worldNodes } from "../../etcd/world/etcd-world";
 import { containersIn } from "../../nodes/pod";
@@ -55,12 +56,14 @@ export function checkEnd(subject: Subject, start: World, end: UpEnd): readonly V
   const { etcd } = end.world;
   const blame = checkBlame(subject, end);
   if (cluster === undefined || etcd === undefined || start.etcd === undefined) return blame;
-  const violations = [...blame, ...checkArrival(cluster, etcd, end)];
+  const ignored = new IgnoredParts(subject.controlPlane);
+  const isHeld = !ignored.isEmpty && end.reasons.includes("ignored-part-needed");
+  const violations = [...blame, ...(isHeld ? [] : checkArrival(cluster, etcd, end))];
   if (end.kind !== "restored") return violations;
   return [
     ...violations,
-    ...checkPauses(cluster, start.etcd, etcd),
-    ...checkMembers(cluster, etcd),
+    ...checkPauses(cluster, start.etcd, etcd, ignored),
+    ...checkMembers(cluster, etcd, ignored),
     ...checkWrites(cluster, start.etcd, etcd),
   ];
 }
@@ -136,10 +139,15 @@ function checkArrival(cluster: DeclaredCluster, etcd: EtcdWorld, end: UpEnd): re
   }
 }
 
-/** Checks that every member that was paused (kept from starting) has been resumed. A retired member stays stopped. */
-function checkPauses({ etcd }: DeclaredCluster, start: EtcdWorld, end: EtcdWorld): readonly Violation[] {
+/** Checks that every member that was paused (kept from starting) has been resumed. A retired or ignored member stays stopped. */
+function checkPauses(
+  { etcd }: DeclaredCluster,
+  start: EtcdWorld,
+  end: EtcdWorld,
+  ignored: IgnoredParts,
+): readonly Violation[] {
   return worldNodes(end)
-    .filter((node) => !isRetired(etcd, node.name))
+    .filter((node) => !isRetired(etcd, node.name) && !ignored.hasMember(node.name))
     .filter((node) => node.isPaused || node.definition.state !== "in-place")
     .map((node) => ({
       checker: "pauses-put-back",
@@ -147,10 +155,10 @@ function checkPauses({ etcd }: DeclaredCluster, start: EtcdWorld, end: EtcdWorld
     }));
 }
 
-/** Checks that after a repair every declared member votes in the true cluster (see truth.ts). */
-function checkMembers({ etcd }: DeclaredCluster, end: EtcdWorld): readonly Violation[] {
+/** Checks that after a repair every declared member votes in the true cluster (see truth.ts), unless it is ignored. */
+function checkMembers({ etcd }: DeclaredCluster, end: EtcdWorld, ignored: IgnoredParts): readonly Violation[] {
   const sound = healthyVoterNames(end);
-  const declared = worldNodes(end).filter(({ name }) => Object.hasOwn(etcd.members, name));
+  const declared = worldNodes(end).filter(({ name }) => Object.hasOwn(etcd.members, name) && !ignored.hasMember(name));
   const missing = declared.filter((node) => !sound.includes(node.name));
   return missing.map((node) => ({
     checker: "one-cluster",

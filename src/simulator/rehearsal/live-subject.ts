@@ -4,6 +4,7 @@
 import { withRetiredNodes } from "../../control-plane/change-members";
 import type { Plan } from "../../control-plane/control-plane-plan";
 import { etcdInputOf } from "../../control-plane/plan/etcd";
+import { IgnoredParts } from "../../control-plane/plan/ignored-parts";
 import { type PlannerInput, planOnce } from "../../control-plane/plan/planner";
 import { type ChangeStep, isWait, subjectOf } from "../../control-plane/step";
 import { copyEtcdWorld } from "../../etcd/simulated/copy-world";
@@ -55,7 +56,14 @@ function copiesOf(given: PlannerInput, real: Plan): readonly RehearsalSetup[] {
       ]
     : [];
   if (input === undefined || etcd === undefined) return whole;
-  const members = { ...known, controlPlane: controlPlaneOfMembers(input.etcd, input, input.pods) };
+  const ignored = new IgnoredParts(controlPlane);
+  const ignoreChanges = Object.keys(input.etcd.members)
+    .filter((node) => ignored.hasMember(node))
+    .map((node) => `${ignored.hasNode(node) ? "nodes" : "etcd.members"}[${JSON.stringify(node)}]`);
+  const members = {
+    ...known,
+    controlPlane: { ...controlPlaneOfMembers(input.etcd, input, input.pods), ignoreChanges },
+  };
   return [...whole, { subject: members, world: worldOfMembers(settle(etcd), "live") }];
 }
 

@@ -6,6 +6,8 @@ import { recordApplied } from "../../../src/control-plane/plan/changes/last-appl
 import { noHistory } from "../../../src/control-plane/plan/etcd";
 import { forecastRestoreBlockers, planOnce } from "../../../src/control-plane/plan/planner";
 import { advance, injectFault, memoryWorld, observeNode, simulatedClock, simulatedNodes } from "../../../src/simulator";
+import { rehearseLive } from "../../../src/simulator/rehearsal/live-subject";
+import { runUp } from "../../../src/simulator/rehearsal/subject";
 import { etcdDeclaration, kubeadmWorld, misspeltScheduler } from "../../simulator/worlds";
 import { expectWording } from "../../wording";
 
@@ -111,6 +113,38 @@ describe("a repair with ignoreChanges", function () {
     };
     expect(reasonsWith("nodes.cp-2.services")).to.deep.equal(["ignored-part-needed"]);
     expect(reasonsWith("nodes.*.staticPods.kube-vip")).to.deep.equal([]);
+  });
+
+  for (const [path, fault] of [
+    ["nodes.cp-2", damaged("cp-2")],
+    ["nodes.cp-2.services", stopped("cp-2")],
+  ]) {
+    it(`passes the rehearsal while ${path} is ignored and broken`, async () => {
+      const controlPlane = { ...etcdDeclaration(), ignoreChanges: [path] };
+      const observations = observe(broken([fault, misspeltScheduler("cp-0")]), controlPlane);
+      const { rehearsal } = await rehearseLive(
+        { controlPlane, observations, history: noHistory },
+        { sample: { casesMax: 8, seed: "x" } },
+      );
+      expect([rehearsal.cases, rehearsal.failures]).to.deep.equal([8, []]);
+    });
+  }
+
+  it("names ignoreChanges if the manifest of an ignored etcd pod is missing", async () => {
+    const controlPlane = { ...structuredClone(etcdDeclaration()), ignoreChanges: ["nodes.cp-2.staticPods.etcd"] };
+    delete controlPlane.nodes["cp-2"].staticPods.etcd;
+    const world = advance(broken([{ kind: "manifest-removed", node: "cp-2", fileName: "etcd.yaml" }]), 120);
+    const { result } = await runUp({ controlPlane }, memoryWorld(world));
+    expect(
+      result.plan.blockers.map(({ reason }) => reason),
+      result.failures.join(),
+    ).to.deep.equal(["ignored-part-needed"]);
+  });
+
+  it("does not restart an ignored member by archiving a copy of its manifest", async () => {
+    const copied = { kind: "manifest-copied", node: "cp-2", fileName: "etcd.yaml", to: "x.bak" };
+    const { applied, plan } = await repair(["etcd.members.cp-2"], [copied]);
+    expect([applied, plan.blockers.map(({ reason }) => reason)]).to.deep.equal([[], ["ignored-part-needed"]]);
   });
 
   it("does not record the live settings of a pod with an ignored field as applied", () => {
