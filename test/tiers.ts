@@ -64,6 +64,8 @@ export const longFiles: readonly string[] = [
   "cli/fleet.test.ts",
   "cli/own-program.test.ts",
   "stacks/examples.test.ts",
+  "scenarios/kubelet-keeps-etcd.test.ts",
+  "stack/resource-options.test.ts",
   "resources/input-types.test.ts",
   "bin/compiled.test.ts",
   "cli/init-deployment.test.ts",

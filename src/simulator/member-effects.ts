@@ -5,10 +5,11 @@ import type { EtcdManifestLocation } from "../etcd/runners/runner-kind";
 import { applyEtcdEffect } from "../etcd/simulated/etcd-effects";
 import { type EtcdChangeStep, type EtcdEffectKind, etcdStepKind } from "../etcd/steps";
 import type { ManifestMove } from "../etcd/steps/manifests";
+import { isKubelet } from "../nodes/declaration";
 import { podIdentity } from "../nodes/pod";
 import { archiveManifest, putManifest, removeManifestFile } from "../nodes/world/manifest-files";
 import type { EffectResult } from "../nodes/world/node-world";
-import { stopService } from "../nodes/world/services";
+import { isKubeletRunning, restartService, stopService } from "../nodes/world/services";
 import { podFile } from "./bare-nodes";
 import { terminateProgram } from "./containers";
 import { etcdNow, memberOn, syncMembersWithNodes, withEtcd } from "./etcd-on-nodes";
@@ -31,8 +32,21 @@ export function applyMemberEffect(
   const moves = member.isHosted === true ? etcdStepKind(step).moveManifests?.(step, effect) : undefined;
   if (moves !== undefined) return moveManifests(world, step.node, moves);
   const { world: next, refusal } = applyEtcd(etcd, step, effect);
-  const followed = syncMembersWithNodes(withEtcd(world, next));
+  const isEmptied = member.isHosted === true && step.kind === "etcdArchiveData";
+  const followed = syncMembersWithNodes(withEtcd(isEmptied ? dropRemovedPods(world, step.node) : world, next));
   return refusal === undefined ? { world: followed } : { world: followed, error: refusal };
+}
+
+/** Restarts a kubelet that keeps a pod whose manifest is gone, as templates/etcd/parts/drop-pod.hbs does. */
+function dropRemovedPods(world: World, node: string): World {
+  const { kubelet, manifests, services } = nodeOf(world, node);
+  const service = Object.keys(services).find(isKubelet);
+  const keepsPod =
+    kubelet.ignores === "changes" &&
+    Object.values(kubelet.store).some(({ fileName }) => manifests[fileName] === undefined);
+  return service !== undefined && keepsPod && isKubeletRunning(world, node)
+    ? restartService(world, node, service).world
+    : world;
 }
 
 function moveManifests(world: World, node: string, moves: readonly ManifestMove[]): EffectResult<World> {

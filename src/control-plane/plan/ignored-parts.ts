@@ -81,6 +81,9 @@ export class IgnoredParts {
     const { node } = step;
     // An ignored API server would never be started again.
     if (step.kind === "etcdStopWriters" && this.hasKubernetes(node)) return true;
+    // Archiving the data of a static pod may restart the kubelet.
+    const emptiesPod = step.kind === "etcdArchiveData" && step.at.runner.kind === "static-pod";
+    if (emptiesPod && this.hasComponent(node, "kubelet")) return true;
     if (isEtcdStep(step)) return this.has("etcd", "*") || (changesMember(step) && this.hasMember(node));
     if (this.hasNode(node)) return true;
     if (step.kind === "setManifestOwner" && this.has("nodes", node, "manifestOwner")) return true;

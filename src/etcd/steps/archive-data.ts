@@ -1,10 +1,14 @@
-// Moves the old data out of the data directory. Nothing is deleted.
+// Moves the old data out of the data directory. Nothing is deleted. A kubelet that still has the removed etcd pod is restarted first.
 
 import { quoteWord } from "../../core/quote";
 import { noOutputExpected } from "../../core/step-kind";
 import { type Planning, settingsOf } from "../planning";
+import { podNameOf } from "../runners";
 import { hasProcess } from "../world/etcd-world";
 import { changeOwnNode, type EtcdStepKind, loseOwnVote, stepOn } from "./step-kind";
+
+const mayRestartKubelet =
+  "No output, unless the kubelet still has the removed etcd pod after 25 s. It is then restarted.";
 
 export function archiveData(planning: Planning, node: string, reason: string) {
   return stepOn("etcdArchiveData", planning, node, settingsOf(planning, node).dataDirectory, reason);
@@ -15,10 +19,10 @@ export const archivingData: EtcdStepKind<ReturnType<typeof archiveData>, "archiv
   effects: ["archiveEtcdData"],
   needs: ["data", "service", "definition"],
   describe: ({ at }) => `move the old data from ${at.dataDirectory} to ${at.archiveDirectory}`,
-  variables: () => ({}),
+  variables: ({ at }) => ({ pod: podNameOf(at.runner) ?? "" }),
   guide: ({ at }) => ({
     title: "Archive the old data",
-    expected: noOutputExpected,
+    expected: podNameOf(at.runner) === undefined ? noOutputExpected : mayRestartKubelet,
     verification: { command: `ls -A ${quoteWord(at.dataDirectory)}`, shows: "nothing" },
     stop: "Stop if any files remain. Nothing is deleted: the moved files are in the archive.",
   }),

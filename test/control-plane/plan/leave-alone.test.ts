@@ -86,6 +86,7 @@ describe("a repair with ignoreChanges", function () {
   const refused = [
     ["a pod whose kubelet is ignored and stopped", "nodes.cp-2.services", [stopped("cp-2"), misspeltScheduler("cp-2")]],
     ["a member whose kubelet is ignored and stopped", "nodes.cp-2.services", [stopped("cp-2"), damaged("cp-2")]],
+    ["a member whose ignored kubelet may need a restart", "nodes.cp-2.services", [damaged("cp-2")]],
     ["a restore that would change an ignored node", "nodes.cp-2", [damaged("cp-1"), damaged("cp-2")], { restore }],
     [
       "a restore that would stop an ignored API server",

@@ -16,6 +16,7 @@ interface Proof {
 type Fault =
   | { readonly kind: "member"; readonly index: number; readonly loss: Loss }
   | { readonly kind: "first-node" }
+  | { readonly kind: "frozen-kubelet" }
   | { readonly kind: "survivor" }
   | { readonly kind: "snapshot" };
 
@@ -27,6 +28,10 @@ const members = ([0, 1, 2] as const).flatMap((index) =>
 );
 const all: readonly { readonly name: string; readonly fault: Fault }[] = [
   ...members,
+  {
+    name: "restarts a kubelet that keeps the removed pod before it archives the data",
+    fault: { kind: "frozen-kubelet" },
+  },
   {
     name: "repairs the first node's manifest, data and kubelet at once, just as rehearsed, with no fork",
     fault: { kind: "first-node" },
@@ -89,6 +94,18 @@ describe("stacked etcd of three real kubeadm nodes", function () {
     expect(preview.output, preview.output).to.contain(`cp-${index}: etcd member cp-${index}`);
     expect(preview.output).to.match(/remove member [0-9a-f]+\b/);
     await expectRepair(before);
+  };
+
+  const replaceUnderFrozenKubelet = async () => {
+    const before = await digest(1);
+    await leadThrough(lab.etcdctl, lab.hosts, host(1));
+    const since = (await host(0).run("date +%s")).trim();
+    await host(0).run("pkill -STOP -x kubelet; pkill -KILL -x etcd; rm -r /var/lib/etcd/member/wal");
+    await expectRepair(before);
+    const stop = `journalctl -u kubelet _PID=1 --since @${since} -o short-unix -q | grep -m 1 Stopping | cut -d . -f 1`;
+    const stoppedAt = Number(await host(0).run(stop));
+    const archivedAt = Number(await host(0).run("stat -c %Y /var/lib/etcd-archive/* | sort -n | tail -n 1"));
+    expect(stoppedAt).to.be.within(Number(since), archivedAt);
   };
 
   const repairFirstNode = async () => {
@@ -169,6 +186,8 @@ describe("stacked etcd of three real kubeadm nodes", function () {
         return replaceMember(fault.index, fault.loss);
       case "first-node":
         return repairFirstNode();
+      case "frozen-kubelet":
+        return replaceUnderFrozenKubelet();
       case "survivor":
         return rebuildFromSurvivor();
       case "snapshot":
