@@ -73,9 +73,9 @@ export type Loss =
 /** Deletes a member's data. */
 export async function loseData(host: LabHost, loss: Loss): Promise<void> {
   if (loss === "stopped") await host.run("systemctl stop kubelet");
+  const [before = ""] = (await host.run("pgrep -x etcd")).split("\n");
   await host.run(`rm -rf ${dataDirectory}/member`);
   if (loss === "running") return;
-  const [before = ""] = (await host.run("pgrep -x etcd")).split("\n");
   // etcd may exit by itself first, because its files are missing.
   await host.run(`kill -KILL ${before} || [ ! -e /proc/${before} ]`);
   await waitUntil(`${host.name}: etcd has exited`, async () => {
