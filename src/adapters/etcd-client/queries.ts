@@ -91,9 +91,11 @@ export class Queries {
    * voters leave no majority.
    */
   private async statusAfterElection(): Promise<EtcdAnswer<EtcdStatus>> {
-    const endMs = performance.now() + this.callMs;
+    let endMs: number | undefined;
     for (;;) {
       const status = await this.status();
+      // Counted from the first response, like the timer. After a slow response, the next query would otherwise wait again.
+      endMs ??= performance.now() + this.callMs;
       if (status.kind === "failed" || status.value.leaderId !== undefined || status.value.isLearner) return status;
       if (this.leaderless.note(status.value) >= this.callMs || performance.now() >= endMs) return status;
       const listed = this.stopped.hasAny ? answered(await this.ask(api.localMemberListCall)) : undefined;
