@@ -14,7 +14,7 @@ interface Aliased {
   readonly ofParent: readonly string[];
 }
 
-/** Returns the URNs that the resource may have in the state: those of its own aliases, and those that follow from its parent's. */
+/** Returns the URNs that the resource may have in the state, from its own aliases and its parent's aliases. */
 export function earlierUrns(
   stack: string,
   project: string,

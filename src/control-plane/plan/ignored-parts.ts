@@ -21,7 +21,7 @@ export class IgnoredParts {
     return this.paths.length === 0;
   }
 
-  /** A node counts as a whole if a path covers any of its fields, as `nodes["cp-2"]` and `nodes["cp-2"].*` do. */
+  /** A node counts as a whole if a path covers all of its fields, as `nodes["cp-2"]` and `nodes["cp-2"].*` do. */
   hasNode(node: string): boolean {
     return this.has("nodes", node, "*");
   }

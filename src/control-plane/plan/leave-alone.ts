@@ -21,7 +21,7 @@ export function holdIgnored(plan: Plan, { controlPlane }: ScopeFacts): PlanHold 
   const own = plan.steps.filter((step) => ignored.hasStep(step));
   const stalled = own.filter(startsPods).map(({ node }) => node);
   const chain = plan.etcd?.chain ?? [];
-  // The etcd steps cannot run partially. Those that remove or add a member run on another node, so only the drift names that member.
+  // The etcd steps cannot run partially. A member is removed and added from another node, so only its drift names it.
   const holdsChain =
     chain.some((step) => own.includes(step) || (changesMember(step) && stalled.includes(step.node))) ||
     (chain.length > 0 && plan.drifts.some((drift) => isOfEtcd(drift) && ignored.hasDrift(drift)));
@@ -88,7 +88,7 @@ function startsPods(step: Step): boolean {
   return ["kubelet", "runtime"].includes(componentOfService(step.service));
 }
 
-/** Checks whether a step needs the etcd steps before it. Without quorum all do, and otherwise those beside a member under repair. */
+/** Checks whether a step needs the etcd steps before it. With quorum, only the steps on a repaired member's node do. */
 function needsChain(step: Step, chain: readonly Step[], plan: Plan): boolean {
   if (plan.steps.indexOf(step) < plan.steps.findIndex((other) => chain.includes(other))) return false;
   return (

@@ -48,7 +48,7 @@ export class DeclarationReader {
     }
   }
 
-  /** Returns the packages of the providers in the state, and of those that the CLI's errors name. */
+  /** Returns the packages of the providers that appear in the state or in the CLI's errors. */
   private providersIn(evidence: string): readonly string[] {
     const mentions = evidence.matchAll(/(?:pulumi-resource-|pulumi:providers:|\binvocation of )([a-z][\w-]*)/g);
     const recorded = this.recorded.filter(({ type }) => isProviderType(type)).map(({ type }) => packageOf(type));
