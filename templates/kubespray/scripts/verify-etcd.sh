@@ -5,8 +5,12 @@ retry etcd_serves || fail "the etcd member does not serve"
 alarms=$(local_etcdctl alarm list)
 # guard: verify-alarm
 [ -z "$alarms" ] || fail "etcd has an alarm: $alarms"
-members=$(list_members)
-if ! printf '%s\n' "$members" | awk -v wanted="$MEMBER_COUNT" '$2 == "voter" { voters++ } END { exit !(voters == wanted && NR == wanted) }'; then
+all_vote() {
+  members=$(list_members) || exit
+  printf '%s\n' "$members" | awk -v wanted="$MEMBER_COUNT" '$2 == "voter" { voters++ } END { exit !(voters == wanted && NR == wanted) }'
+}
+# A new member is listed as unstarted until it has caught up and published its name.
+if ! retry all_vote; then
   # guard: verify-voters
   fail "expected $MEMBER_COUNT etcd voters, found: $(printf '%s\n' "$members" | cut -d ' ' -f 2,3 | paste -s -d , -)"
 fi

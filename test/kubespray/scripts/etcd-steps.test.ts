@@ -172,6 +172,16 @@ describe("the recovery's etcd scripts", () => {
     expect(result).to.deep.include({ out: "14841639068965178418\n", changed: {}, actions: ["sleep 2"] });
   });
 
+  it("wait for a new member on another host to start", () => {
+    const early = [...members.split("\n").slice(1), unstartedMember].join("\n");
+    const answers = {
+      "* member list*": `if [ -e "$STATE/started" ]; then ${prints(members)}; else ${prints(early)}; fi`,
+      "sleep *": ': >"$STATE/started"',
+    };
+    const result = host.pass("verify-etcd", { answers, variables: { MEMBER_COUNT: "3", WAIT_SECONDS: "40" } });
+    expect(result.actions).to.deep.equal(["sleep 2"]);
+  });
+
   for (const command of ["alarm list", "member list", "endpoint status"]) {
     it(`fail the verification if ${command} times out`, () => {
       const setup = { answers: { [`* ${command}*`]: timesOut }, variables: { MEMBER_COUNT: "3" } };
