@@ -3,10 +3,10 @@
 import * as wire from "@pulumi/pulumi/proto/provider_pb";
 import type { PropertyChange } from "../core/property-diff";
 
-export function diffResponse(changes: readonly PropertyChange[]): wire.DiffResponse {
+export function diffResponse(changes: readonly PropertyChange[], needsUpdate = changes.length > 0): wire.DiffResponse {
   const { DIFF_SOME, DIFF_NONE } = wire.DiffResponse.DiffChanges;
   const { ADD, DELETE, UPDATE } = wire.PropertyDiff.Kind;
-  const response = new wire.DiffResponse().setChanges(changes.length > 0 ? DIFF_SOME : DIFF_NONE);
+  const response = new wire.DiffResponse().setChanges(needsUpdate ? DIFF_SOME : DIFF_NONE);
   const roots = changes.map((change) => /^[^.[]+/.exec(change.path)?.[0] ?? change.path);
   response.setDiffsList([...new Set(roots)]).setHasdetaileddiff(true);
   // The engine looks up the old and the new value at the same path. If a changed value has also moved to another path, report it as a

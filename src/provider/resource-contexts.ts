@@ -1,7 +1,6 @@
 // Builds the context of each call for a resource: its log, its secrets and its run record.
 
 import { maskInVerboseLog } from "../adapters/verbose-log";
-import { withNextStep } from "../core/finding-text";
 import type { EngineLog } from "./engine-log";
 import { isHandWritten } from "./hand-written";
 import { hasSecretAt, maskSecrets, type PlainProperties } from "./property-value";
@@ -56,17 +55,9 @@ export class ResourceContexts {
     };
   }
 
-  /** An older Pulumi CLI reads nothing by itself, nor does a newer one on its state. "No changes" would look like an all-clear. */
-  async reportIfNotRead(urn: string, run: RequestedRun | undefined): Promise<void> {
-    if (this.configKeys === undefined || this.reads.size > 0) return;
-    const text = "this Pulumi CLI has not read the live state, so it cannot show or repair drift";
-    // An error keeps a quorate command from exiting with 0.
-    const severity = run === undefined ? "warning" : "error";
-    await this.engineLog.log(
-      urn,
-      severity,
-      withNextStep(text, "add --refresh, or run `pulumi refresh` once with a current Pulumi CLI"),
-    );
+  /** Checks whether an engine is running the resource without having read it through this process. */
+  isUnread(urn: string): boolean {
+    return this.configKeys !== undefined && !this.reads.has(urn);
   }
 
   /** A resource with an alias is read under its old URN and updated under its new one. Both calls belong in one run record. */

@@ -10,7 +10,7 @@ import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
 import { systemClock } from "../adapters/system-clock";
 import { blockedError, inputError, unsupportedError } from "../core/errors";
-import { isEqualJson, type JsonObject } from "../core/json";
+import type { JsonObject } from "../core/json";
 import { printable } from "../core/printable";
 import { nextRunMethod } from "../wire/next-run";
 import { listenAtSocket, listenOnLoopback, socketScheme } from "../wire/private-listener";
@@ -65,8 +65,6 @@ export async function serveProvider(options: ProviderOptions, engineAddress = ""
 class Provider {
   private isCancelled = false;
   private refreshesByItself = false;
-  /** After a change of its configuration, the CLI reads and updates through two different plugin processes. */
-  private hasSameConfig = false;
   private readonly contexts: ResourceContexts;
 
   constructor(private options: ProviderOptions) {
@@ -93,10 +91,7 @@ class Provider {
       checkConfig: unary(async (request: wire.CheckRequest) =>
         new wire.CheckResponse().setInputs(structOf(markConfigSecrets(propertiesOf(request.getNews())))),
       ),
-      diffConfig: unary(async (request: wire.DiffRequest) => {
-        this.hasSameConfig = isEqualJson(plainOf(request.getOldInputs()).value, plainOf(request.getNews()).value);
-        return new wire.DiffResponse();
-      }),
+      diffConfig: unary(async () => new wire.DiffResponse()),
       configure: unary((request: wire.ConfigureRequest) => this.configure(request)),
       cancel: unary(() => this.cancel()),
       check: unary((request: wire.CheckRequest) => this.check(request)),
@@ -144,14 +139,23 @@ class Provider {
   }
 
   private async diff(request: wire.DiffRequest): Promise<wire.DiffResponse> {
-    const type = this.typeOf(request.getUrn());
-    const recorded = plainOf(request.getOldInputs() ?? request.getOlds()).value;
+    const urn = request.getUrn();
+    const type = this.typeOf(urn);
+    const inputs = plainOf(request.getOldInputs() ?? request.getOlds());
     const news = plainOf(request.getNews()).value;
+    const changesFrom = (olds: JsonObject) =>
+      withoutIgnored(type.diff(olds, news), olds, news, request.getIgnorechangesList());
+    const changes = changesFrom(inputs.value);
     const { run, recordUpdate } = this.options;
-    const isPlainCli = run === undefined && recordUpdate !== undefined;
-    if (!this.refreshesByItself || (isPlainCli && this.hasSameConfig))
-      await this.contexts.reportIfNotRead(request.getUrn(), run);
-    return diffResponse(withoutIgnored(type.diff(recorded, news), recorded, news, request.getIgnorechangesList()));
+    const mayLackRead = !this.refreshesByItself || (run === undefined && recordUpdate !== undefined);
+    if (changes.length > 0 || !mayLackRead || !this.contexts.isUnread(urn)) return diffResponse(changes);
+    // An older Pulumi CLI reads nothing by itself, nor does a newer one on its state. "No changes" would be a false all-clear.
+    const recorded = plainOf(request.getOlds());
+    const context = this.contexts.open({ urn, id: request.getId(), inputs, recorded, run, phase: "read" });
+    const live = await type.read(inputs.value, context);
+    await context.log("warning", ...live.reasons);
+    // Name no property: the CLI would print its recorded value, not the live one.
+    return diffResponse([], live.reasons.length > 0 || changesFrom(live.inputs).length > 0);
   }
 
   private async create(request: wire.CreateRequest): Promise<wire.CreateResponse> {

@@ -1,3 +1,4 @@
+import { ConfigureRequest, DiffResponse } from "@pulumi/pulumi/proto/provider_pb";
 import { expect } from "chai";
 import { type JsonObject, valueAt } from "../../src/core/json";
 import type { OpenNodes } from "../../src/provider/open-nodes";
@@ -70,6 +71,19 @@ describe("the ControlPlane resource", () => {
     expect((await provider.diff("ControlPlane", read.inputs, inputs)).paths).to.deep.equal([]);
     expect(read.properties).to.deep.equal(outputs);
   });
+
+  const { DIFF_NONE, DIFF_SOME } = DiffResponse.DiffChanges;
+  for (const [outcome, faults, changes] of [
+    ["no change on healthy nodes", [], DIFF_NONE],
+    ["an edited manifest", [typo], DIFF_SOME],
+    ["an unreachable node", [{ kind: "power-lost", node: "cp-1" }], DIFF_SOME],
+  ]) {
+    it(`reports ${outcome} to an engine that compares without reading first`, async () => {
+      await provider.send("configure", new ConfigureRequest());
+      await inject(...faults);
+      expect(await provider.diff("ControlPlane", inputs, inputs)).to.deep.equal({ changes, paths: [] });
+    });
+  }
 
   it("adds the CAs to a state that has none when it reads a healthy control plane", async () => {
     await provider.close();

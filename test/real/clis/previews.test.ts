@@ -71,6 +71,20 @@ describe("a hand-written program under the Pulumi CLI", function () {
     });
   }
 
+  it("shows and repairs drift although the state does not ask for a refresh, as an older CLI leaves it", async () => {
+    write({});
+    const { checkpoint } = state();
+    for (const resource of checkpoint.latest.resources) delete resource.refreshBeforeUpdate;
+    fs.writeFileSync(inProject("state/.pulumi/stacks/quorate/own.json"), JSON.stringify({ version: 3, checkpoint }));
+    await startFrom([]);
+    expectExit(await pulumi("preview", "--expect-no-changes"), 0);
+    await startFrom(previewCases[0].faults);
+    expect(expectExit(await pulumi("preview", "--expect-no-changes"), 7)).to.contain("cp-0/kube-scheduler");
+    expectExit(await pulumi("config", "set", "quorate:unrelated", "1"), 0);
+    expectExit(await pulumi("up", "--yes", "--skip-preview"), 0);
+    expectExit(await site.project.preview("--expect-no-changes"), 0);
+  });
+
   const ignored = `ignoreChanges: ['nodes["cp-2"].services']`;
   const renamed = `aliases: [{ name: "prod" }]`;
 
