@@ -74,6 +74,11 @@ export function isWaitForServer(step: Step): step is NodeWaitStep {
   );
 }
 
+/** Checks whether the plan only displays the step. */
+export function isForecast(step: Step): boolean {
+  return "isForecast" in step && step.isForecast === true;
+}
+
 export function isWait(step: Step): step is WaitStep {
   return effectsOf(step).length === 0;
 }

@@ -26,7 +26,7 @@ import {
 } from "../engine/stack";
 import { type PlainConfig, StackConfig } from "../engine/stack-config";
 import { packageOf, parseUrn } from "../engine/urn";
-import { isViewType, recordedResources } from "./recorded-resources";
+import { recordedResources } from "./recorded-resources";
 import type {
   ConfigPlace,
   Declaration,
@@ -83,7 +83,7 @@ export class EmbeddedEngine implements StackEngine {
   async state(): Promise<RecordedStack> {
     try {
       const { resources } = (await openStack(this.location)).checkpoint;
-      return { ...this.stack, checkpoint: { resources: resources.filter(({ type }) => !isViewType(type)) } };
+      return { ...this.stack, checkpoint: { resources } };
     } catch (error) {
       if (!isCliOnly(error)) throw error;
       // A state that this engine could not update may still be readable.

@@ -5,11 +5,6 @@ import { parseResource } from "../engine/checkpoint-resource";
 import type { Crypter } from "../engine/passphrase";
 import type { ResourceState } from "../engine/resource-state";
 
-/** Checks whether a type is a view: a part of one of Quorate's resources, which Pulumi shows as its own row. */
-export function isViewType(type: string): boolean {
-  return type.startsWith("quorate:view:");
-}
-
 export function readResource(stored: Readonly<Record<string, unknown>>, crypter: Crypter): ResourceState {
   const { urn, type, id, custom, inputs, outputs, external, refreshBeforeUpdate } = stored;
   // Every run reads the resource of a `get`.
@@ -18,7 +13,5 @@ export function readResource(stored: Readonly<Record<string, unknown>>, crypter:
 }
 
 export function recordedResources(deployment: JsonValue | undefined, crypter: Crypter): readonly ResourceState[] {
-  return objectsAt(deployment, "resources")
-    .filter(({ type }) => !isViewType(String(type)))
-    .map((stored) => readResource(stored, crypter));
+  return objectsAt(deployment, "resources").map((stored) => readResource(stored, crypter));
 }

@@ -9,7 +9,7 @@ import type { PlainConfig } from "../engine/stack-config";
 
 export type EngineName = "embedded" | "pulumi";
 
-/** A stack's recorded state, without views. After a refresh, its inputs hold live values. */
+/** A stack's recorded state. After a refresh, its inputs hold live values. */
 export interface RecordedStack extends FoundStack {
   readonly checkpoint: { readonly resources: readonly ResourceState[] };
 }

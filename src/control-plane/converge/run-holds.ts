@@ -7,7 +7,7 @@ import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { awaitsPause } from "../plan/boot-order";
 import { cannotCauseOutage, revivesKubelet } from "../plan/harmless-steps";
-import { type ChangeStep, isWait, type Step, subjectOf } from "../step";
+import { type ChangeStep, isForecast, isWait, type Step, subjectOf } from "../step";
 import type { Joiners } from "./joiners";
 import type { RolloutTracker } from "./rollout-tracker";
 
@@ -88,7 +88,7 @@ function holdUntilPaused(step: Step, { plan }: RunFacts): RunHold | undefined {
 /** Holds a forecast: a later step that the plan only displays. It never runs from this plan, even if all earlier steps are held. */
 // guard: hold-forecast
 function holdForecast(step: Step): RunHold | undefined {
-  return "isForecast" in step && step.isForecast === true ? skipped : undefined;
+  return isForecast(step) ? skipped : undefined;
 }
 
 /** A member that fails to start gets one retry in each run. */

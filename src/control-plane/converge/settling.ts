@@ -3,7 +3,7 @@
 
 import type { Clock } from "../../core/clock";
 import type { Blocker, Plan } from "../control-plane-plan";
-import type { ChangeStep } from "../step";
+import { type ChangeStep, isForecast } from "../step";
 import { stepKey } from "./run-holds";
 
 /** systemd reports a service as running before it has read its configuration. One with a bad configuration exits within this time. */
@@ -31,7 +31,7 @@ export class Settling {
   isTooEarly({ steps, blockers }: Plan): boolean {
     const { last } = this;
     if (last === undefined || this.clock.nowMs() - last.atMs >= this.settleMs) return false;
-    const isRepeated = steps.some((step) => stepKey(step) === last.step && !("isForecast" in step && step.isForecast));
+    const isRepeated = steps.some((step) => stepKey(step) === last.step && !isForecast(step));
     return isRepeated || blockers.some((blocker) => !last.blockers.includes(blockerKey(blocker)));
   }
 }

@@ -2,6 +2,7 @@
 // none: the engine puts the live value of that field into the declaration instead.
 
 import { isCoveredBy, type PathPart, parsePath } from "../../core/property-path";
+import { etcdRunnerKinds } from "../../etcd/runners";
 import { writersOf } from "../../etcd/settings";
 import { etcdStepKind, isEtcdStep } from "../../etcd/steps";
 import { leaderElectedPods } from "../../nodes/api-checks";
@@ -56,9 +57,9 @@ export class IgnoredParts {
     const runner = this.controlPlane.etcd?.runner;
     if (runner === undefined) return false;
     if (runner.kind === "static-pod") return this.hasPod(node, runner.pod);
-    const own = componentOfService(runner.kind === "systemd" ? runner.unit : runner.process);
+    const { isMember } = etcdRunnerKinds[runner.kind];
     const services = Object.keys(this.controlPlane.nodes[node]?.services ?? {});
-    return services.some((service) => componentOfService(service) === own && this.hasService(node, service));
+    return services.some((service) => isMember(runner, service) && this.hasService(node, service));
   }
 
   hasDrift(drift: Drift): boolean {

@@ -6,7 +6,7 @@ import { isEtcdStep } from "../../etcd/steps";
 import { componentOfService } from "../../nodes/declaration";
 import { type Blocker, type Drift, isWithoutQuorum, type Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
-import { guideStep, isWait, type Step } from "../step";
+import { guideStep, isForecast, isWait, type Step } from "../step";
 import { holdUnpausedStarts } from "./boot-order";
 import { driftFinding } from "./drift-finding";
 import type { ScopeFacts } from "./holds/facts";
@@ -44,7 +44,7 @@ export function reportIgnored(plan: Plan, controlPlane: ControlPlaneDeclaration)
   const ignored = new IgnoredParts(controlPlane);
   if (ignored.isEmpty) return plan;
   const drifts = plan.drifts.filter((drift) => !ignored.hasDrift(drift));
-  const isStuck = drifts.length > 0 && !plan.steps.some(isRunnable);
+  const isStuck = drifts.length > 0 && plan.steps.every(isForecast);
   const keepsBlockers = isStuck || isWithoutQuorum(plan) || controlPlane.etcd?.restore !== undefined;
   const dropped = plan.blockers.filter(
     (blocker) => !keepsBlockers && blocker.reason !== "ignored-part-needed" && ignored.hasBlocker(blocker),
@@ -108,7 +108,7 @@ function isChainNeeded(plan: Plan, ignored: IgnoredParts): boolean {
 
 /** Checks whether holding the steps leaves a drift that is not ignored without any step. */
 function strandsRepair(plan: Plan, held: readonly Step[], kept: readonly Step[], ignored: IgnoredParts): boolean {
-  const runnable = kept.filter(isRunnable);
+  const runnable = kept.filter((step) => !isForecast(step));
   if (kept.length > 0 && runnable.length === 0) return true;
   const isOn = (steps: readonly Step[], node: string): boolean =>
     steps.some((step) => step.node === node && concernsItsNode(step));
@@ -136,10 +136,6 @@ export function leftAlone(node: string, fault: string): Finding {
 
 function isOfEtcd({ kind }: Drift): boolean {
   return kind.startsWith("etcd-");
-}
-
-function isRunnable(step: Step): boolean {
-  return !("isForecast" in step && step.isForecast === true);
 }
 
 /** False for an etcd step that only uses its node to send a request. */

@@ -10,7 +10,7 @@ import { briefProgramError } from "../../engine/program-process";
 import { noDiff, type PropertyDiff } from "../../engine/provider";
 import type { ResourceState } from "../../engine/resource-state";
 import { parseUrn, stackType } from "../../engine/urn";
-import { isViewType, readResource } from "../recorded-resources";
+import { readResource } from "../recorded-resources";
 
 /** Unlisted operations are bookkeeping. Pulumi's "replace" is one of them: "create-replacement" does the work. */
 const operations: Readonly<Record<string, StepOp>> = {
@@ -85,7 +85,7 @@ export class EventTranslator {
   private start(metadata: Automation.StepEventMetadata): void {
     const op = operations[metadata.op];
     const isSkippedCreate = metadata.op === "same" && metadata.new?.custom === true && !metadata.old?.id;
-    if (op === undefined || isViewType(metadata.type) || isSkippedCreate) return;
+    if (op === undefined || isSkippedCreate) return;
     const step = stepOf(op, metadata);
     if (op !== "refresh") this.planned.add(step.urn);
     this.emit({ kind: "step-started", step });
@@ -109,7 +109,6 @@ export class EventTranslator {
     const text = stripVTControlCharacters(event.message).trim();
     // Debug messages may contain secret values.
     if (String(severity) === "debug" || forwardVerboseLine(text) || /^(update|preview) failed$/.test(text)) return;
-    if (urn !== "" && isViewType(parseUrn(urn).type)) return;
     if (severity === "error") {
       this.hasReportedError = true;
       this.withErrors.add(urn);
