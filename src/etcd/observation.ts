@@ -2,6 +2,7 @@
 // and the service. These are raw facts; src/etcd/plan derives the cluster state from them.
 
 import { z } from "zod";
+import { observedSettingsSchema } from "./effective-settings";
 import { type MemberId, parseHexId } from "./member-id";
 import { etcdProbeSections } from "./probe-sections";
 
@@ -217,6 +218,7 @@ export const etcdObservationSchema = z.object({
   data: dataSchema,
   service: serviceSchema,
   definition: definitionSchema,
+  settings: observedSettingsSchema.optional(),
   certificates: z.array(certificateSchema),
   snapshots: answer(snapshotsSchema).describe(
     "A failure means that the snapshots are unknown, not that there are none.",
