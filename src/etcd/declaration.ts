@@ -29,6 +29,8 @@ const member = z
     clientUrl: url.describe(
       "The member's client URL, such as https://host:2379. Queries from the node itself also use it.",
     ),
+    dataDirectory: absolutePath.optional().describe("Overrides the cluster's `dataDirectory` on this node."),
+    walDirectory: absolutePath.optional().describe("Overrides the cluster's `walDirectory` on this node."),
     client: client.optional().describe("Overrides the cluster's `client` settings on this node."),
     certificates: z
       .array(certificateSchema)
@@ -47,6 +49,8 @@ const retiredMember = z
     peerUrl: url.describe("Its peer URL. A member at another URL is not removed."),
     formerPeerUrl: url.optional().describe("Its previous peer URL, if a change of address was not finished."),
     clientUrl: url.optional().describe("Its client URL. Required with `access`."),
+    dataDirectory: member.shape.dataDirectory,
+    walDirectory: member.shape.walDirectory,
     client: member.shape.client,
     certificates: member.shape.certificates,
     access: accessSchema
@@ -133,6 +137,9 @@ export const etcdDeclarationSchema = z
     dataDirectory: absolutePath
       .optional()
       .describe("etcd's data directory on the nodes. Default: depends on `runner`."),
+    walDirectory: absolutePath
+      .optional()
+      .describe("etcd's `--wal-dir`, as a path on the nodes. Default: <dataDirectory>/member/wal."),
     archiveDirectory: absolutePath
       .optional()
       .describe(

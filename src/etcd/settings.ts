@@ -6,6 +6,7 @@ import { manifestFileName } from "../nodes/declaration";
 import { etcdContainer } from "../nodes/etcd-pod";
 import type { EtcdDeclaration } from "./declaration";
 import type { EtcdWriter } from "./declared-fields";
+import { separateWalOf } from "./directories";
 import { etcdRunnerKinds, podNameOf } from "./runners";
 
 /** One member's settings with all defaults applied. */
@@ -34,7 +35,7 @@ export function resolveMember(etcd: EtcdDeclaration, node: string) {
   const member = etcd.members[node];
   if (member === undefined) return undefined;
   const { defaults } = etcdRunnerKinds[etcd.runner.kind];
-  const dataDirectory = etcd.dataDirectory ?? defaults.dataDirectory;
+  const dataDirectory = member.dataDirectory ?? etcd.dataDirectory ?? defaults.dataDirectory;
   const isTls = member.clientUrl.startsWith("https:");
   const client = { ...etcd.client, ...member.client };
   return {
@@ -46,6 +47,8 @@ export function resolveMember(etcd: EtcdDeclaration, node: string) {
     clientUrl: member.clientUrl,
     runner: etcd.runner,
     dataDirectory,
+    /** Undefined if the write-ahead log is in its default place. */
+    walDirectory: separateWalOf({ dataDirectory, walDirectory: member.walDirectory ?? etcd.walDirectory }),
     archiveDirectory: etcd.archiveDirectory ?? `${dataDirectory}-archive`,
     snapshotDirectory: etcd.snapshotDirectory ?? `${dataDirectory}-snapshots`,
     /** user:group of the data directory. */
