@@ -6,6 +6,7 @@ import { accessSchema, ownerName } from "../nodes/declaration";
 import { absolutePath, certificateSchema, name, url, word, writerSchema } from "./declared-fields";
 import { isSameId, type MemberId, parseHexId } from "./member-id";
 import { etcdRunnerSchema } from "./runners";
+import { checkUniqueMembers } from "./unique-members";
 
 const client = z
   .strictObject({
@@ -21,6 +22,12 @@ const member = z
   .strictObject({
     name: name.describe("The member's etcd name. Must be unique in the cluster."),
     peerUrl: url.describe("The member's peer URL, such as https://host:2380."),
+    otherPeerUrls: z
+      .array(url)
+      .optional()
+      .describe(
+        "The member's other peer URLs, such as its second address on a dual-stack network. Default: not managed, and a member that has other peer URLs is not replaced or restored.",
+      ),
     formerPeerUrl: url
       .optional()
       .describe(
@@ -47,6 +54,7 @@ const retiredMember = z
   .strictObject({
     name: name.describe("The member's etcd name. A member with another name is not removed."),
     peerUrl: url.describe("Its peer URL. A member at another URL is not removed."),
+    otherPeerUrls: z.array(url).optional().describe("Its other peer URLs."),
     formerPeerUrl: url.optional().describe("Its previous peer URL, if a change of address was not finished."),
     clientUrl: url.optional().describe("Its client URL. Required with `access`."),
     dataDirectory: member.shape.dataDirectory,
@@ -216,34 +224,7 @@ export const etcdDeclarationSchema = z
     if (members.length === 0) refuse(["members"], "must contain at least one member");
     if (etcd.keptSnapshots !== undefined && etcd.storedSnapshots !== undefined)
       refuse(["keptSnapshots"], "is an alias of storedSnapshots: set only one of them");
-    for (const [node, retired] of Object.entries(etcd.retired ?? {})) {
-      if (Object.hasOwn(etcd.members, node))
-        refuse(["retired", node], "is also in members: a node is either a member or retired");
-      for (const field of ["name", "peerUrl"] as const) {
-        const owner = members.find(([other, value]) => other !== node && value[field] === retired[field])?.[0];
-        if (owner !== undefined)
-          refuse(
-            ["retired", node, field],
-            `is also used by ${owner}: finish the removal with \`quorate up\` and delete this entry before you reuse the value`,
-          );
-      }
-    }
-    for (const field of ["name", "peerUrl", "clientUrl"] as const) {
-      const seen = new Map<string, string>();
-      for (const [node, value] of members) {
-        const earlier = seen.get(value[field]);
-        if (earlier !== undefined) refuse(["members", node, field], `is also used by ${earlier}: it must be unique`);
-        seen.set(value[field], node);
-      }
-    }
-    for (const [node, { formerPeerUrl }] of members) {
-      const owner = members.find(([, { peerUrl }]) => peerUrl === formerPeerUrl)?.[0];
-      if (owner !== undefined && owner !== node)
-        refuse(
-          ["members", node, "formerPeerUrl"],
-          `is the current peer URL of ${owner}: to swap two addresses, move one member to a third address first`,
-        );
-    }
+    checkUniqueMembers(etcd, refuse);
     const restoreNode = etcd.restore?.source.node;
     // Allow a retired node as the source, because it may have the newest data.
     if (restoreNode !== undefined && (etcd.members[restoreNode] ?? etcd.retired?.[restoreNode]?.access) === undefined)

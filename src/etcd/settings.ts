@@ -2,6 +2,7 @@
 
 import type { JsonObject } from "../core/json";
 import { memoized } from "../core/memoized";
+import { includesUrl } from "../core/url";
 import { manifestFileName } from "../nodes/declaration";
 import { etcdContainer } from "../nodes/etcd-pod";
 import type { EtcdDeclaration } from "./declaration";
@@ -43,6 +44,7 @@ export function resolveMember(etcd: EtcdDeclaration, node: string) {
     /** The member's name in etcd. */
     name: member.name,
     peerUrl: member.peerUrl,
+    otherPeerUrls: member.otherPeerUrls,
     formerPeerUrl: member.formerPeerUrl,
     clientUrl: member.clientUrl,
     runner: etcd.runner,
@@ -85,7 +87,18 @@ export function isListedAt(
   peerUrls: readonly string[],
   { peerUrl, formerPeerUrl }: Pick<EtcdDeclaration["members"][string], "peerUrl" | "formerPeerUrl">,
 ): boolean {
-  return peerUrls.includes(peerUrl) || (formerPeerUrl !== undefined && peerUrls.includes(formerPeerUrl));
+  return includesUrl(peerUrls, peerUrl) || includesUrl(peerUrls, formerPeerUrl);
+}
+
+/** Returns all declared peer URLs of a member. */
+export function peerUrlsOf({
+  peerUrl,
+  otherPeerUrls = [],
+}: {
+  readonly peerUrl: string;
+  readonly otherPeerUrls?: readonly string[] | undefined;
+}): readonly string[] {
+  return [peerUrl, ...otherPeerUrls];
 }
 
 /** Adds the manifest paths to the settings if the member is a static pod. */
