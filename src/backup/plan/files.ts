@@ -1,15 +1,16 @@
-// Decides which files a backup takes from a node: the usual paths of its distribution, and the files that its static pods, units and
+// Decides which files a backup takes from a node: the usual paths of its distribution, etcd's files, and those that its pods, units and
 // kubelet refer to. This module reads the pods, which need a YAML parser. The node follows the other references.
 
 import { posix } from "node:path";
+import { usualKeyPaths } from "../../certificates/key-paths";
 import type { CollectPkiStep, FileReferences } from "../../certificates/steps/collect-pki";
 import { type JsonObject, objectsAt, textAt } from "../../core/json";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import { etcdRunnerKinds } from "../../etcd/runners";
 import type { PkiPaths } from "../../etcd/runners/runner-kind";
-import { resolveMember } from "../../etcd/settings";
 import { intendedPod, type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
 import { commandLineOf, containersIn, hostPathOf } from "../../nodes/pod";
+import { etcdFilesOf } from "./etcd-files";
 
 export interface NodeLayout {
   readonly etcd: EtcdDeclaration;
@@ -40,12 +41,15 @@ export function collectNodeFiles(
   const containers = manifests.flatMap(({ content }) => containerPaths(intendedPod(content) ?? {}));
   const logs = containers.flatMap((container) => container.logs);
   const usual = etcdRunnerKinds[etcd.runner.kind].pki;
+  const ofEtcd = etcdFilesOf(etcd, node, observations);
+  const usable = (paths: readonly string[]) => paths.filter(isUsablePath).map(normalized);
   const references: FileReferences = {
     manifestDirectory,
     units: [...usualUnits, ...(etcd.runner.kind === "systemd" ? [etcd.runner.unit] : [])],
-    files: [...new Set(containers.flatMap(({ files }) => files))].sort(),
+    files: [...new Set([...containers.flatMap(({ files }) => files), ...usable(ofEtcd.wanted)])].sort(),
+    required: usable(ofEtcd.required),
     mounts: containers.flatMap(({ mounts }) => mounts).filter(({ inContainer, onHost }) => inContainer !== onHost),
-    unwanted: [...usual.excluded, ...dataDirectories(etcd, node), ...logs],
+    unwanted: [...usual.excluded, ...usable(ofEtcd.dataDirectories), ...logs],
   };
   const paths = [...usual.paths, ...extraPaths.map(normalized)];
   const excluded = [...usual.excluded, ...logs.flatMap(withRotatedLogs)];
@@ -62,11 +66,6 @@ export function outermostPaths(paths: readonly string[]): readonly string[] {
   return [...all].filter((path) => !hasListedParent(path));
 }
 
-function dataDirectories(etcd: EtcdDeclaration, node: string): readonly string[] {
-  const member = resolveMember(etcd, node);
-  return member === undefined ? [] : [member.dataDirectory, member.archiveDirectory, member.snapshotDirectory];
-}
-
 /** Returns, for each container, its hostPath mounts and the host paths that its arguments name. */
 function containerPaths(pod: JsonObject) {
   const onHost = (path: string): readonly string[] =>
@@ -78,7 +77,13 @@ function containerPaths(pod: JsonObject) {
       mounts: mountPaths
         .filter(isUsablePath)
         .flatMap((path) => onHost(path).map((found) => ({ inContainer: normalized(path), onHost: found }))),
-      files: named.filter(({ flag }) => !logFlags.includes(flag)).flatMap(({ path }) => onHost(path)),
+      files: [
+        ...named.filter(({ flag }) => !logFlags.includes(flag)).flatMap(({ path }) => onHost(path)),
+        // With an external etcd, a control-plane node may be the only one that has the key of etcd's CA.
+        ...named
+          .filter(({ flag }) => flag === "--etcd-cafile")
+          .flatMap(({ path }) => onHost(path).flatMap(usualKeyPaths)),
+      ],
       logs: named.filter(({ flag }) => logFlags.includes(flag)).flatMap(({ path }) => onHost(path)),
     };
   });

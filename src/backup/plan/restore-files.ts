@@ -31,6 +31,8 @@ export interface FilePlan {
   readonly replaced: readonly string[];
   /** The files that differ from the backup and stay as they are. */
   readonly kept: readonly string[];
+  /** The files of etcd's CAs, which can have any name. Default: CAs are recognized only by their usual names. */
+  readonly etcdCas?: { readonly certificates: readonly string[]; readonly keys: readonly string[] };
 }
 
 /** Returns the files and links that may be written. Manifests are left to the planner, which starts etcd only once its data is there. */
@@ -74,16 +76,22 @@ function linkTarget(listing: ArchiveListing, path: string): string | undefined {
   return entry?.kind === "link" ? posix.resolve(posix.dirname(path), entry.content) : undefined;
 }
 
-const isCaKey = (path: string): boolean => /^(.*-)?ca(\.key|-key\.pem)$/.test(posix.basename(path));
+function isCaKey({ etcdCas }: FilePlan, path: string): boolean {
+  return /^(.*-)?ca(\.key|-key\.pem)$/.test(posix.basename(path)) || etcdCas?.keys.includes(path) === true;
+}
+
+export function isCaCertificate({ etcdCas }: FilePlan, path: string): boolean {
+  return isCaCertificatePath(path) || etcdCas?.certificates.includes(path) === true;
+}
 
 /** Checks whether a CA is replaced. A node may have only the CA's certificate. */
-export function replacesCa({ replaced }: FilePlan): boolean {
-  return replaced.some((path) => isCaKey(path) || isCaCertificatePath(path));
+export function replacesCa(plan: FilePlan): boolean {
+  return plan.replaced.some((path) => isCaKey(plan, path) || isCaCertificate(plan, path));
 }
 
 /** Returns the CA keys that would stay although they differ. The restored cluster's workers and clients trust only the backup's CAs. */
-export function keptCaKeys({ kept }: FilePlan): readonly string[] {
-  return kept.filter(isCaKey);
+export function keptCaKeys(plan: FilePlan): readonly string[] {
+  return plan.kept.filter((path) => isCaKey(plan, path));
 }
 
 /** Returns the step that writes the files, or undefined if there are none. Replaced files are saved in `archiveDirectory`. */

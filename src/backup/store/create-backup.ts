@@ -13,7 +13,7 @@ import type { Clock } from "../../core/clock";
 import { blockedError, inputError, invariantError, isRecoveryError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import { viewOf } from "../../etcd/plan/views";
-import { type NodeObservation, valueIn } from "../../nodes/observation";
+import { type NodeObservation, type ObservedNode, valueIn } from "../../nodes/observation";
 import { keyStatus } from "../../objects/encryption";
 import type { ObjectStore } from "../object-store";
 import { isFromFuture } from "../plan/backup";
@@ -172,11 +172,17 @@ function archiveNodes(
       const { node } = observation;
       if (observation.kind === "unreachable") return { kind: "failed", node, message: observation.message };
       const archive = await archiveNode(nodes, collectNodeFiles(layout, node, observations), directory);
-      if (archive.kind === "failed" || valueIn(observation.manifests) !== undefined) return archive;
+      const unread = unreadPart(observation);
+      if (archive.kind === "failed" || unread === undefined) return archive;
       // The archive is still stored, because it has the CA keys.
-      return { ...archive, message: "the manifests could not be read, so files that they name may be missing" };
+      return { ...archive, message: `${unread} could not be read, so files that they name may be missing` };
     }),
   );
+}
+
+function unreadPart({ manifests, etcd }: ObservedNode): string | undefined {
+  if (valueIn(manifests) === undefined) return "the manifests";
+  return etcd?.kind === "unknown" || valueIn(etcd)?.unseen?.includes("definition") ? "etcd's settings" : undefined;
 }
 
 function failuresOf(archives: readonly NodeArchive[]): CreatedBackup["nodeFailures"] {

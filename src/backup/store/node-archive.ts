@@ -36,8 +36,14 @@ export async function archiveNode(nodes: NodeAccess, step: CollectPkiStep, direc
   if (outcome.kind !== "done") return { kind: "failed", node, message: outcome.message };
   try {
     await pipeline(createReadStream(`${tarFile}.gz`), createGunzip(), createWriteStream(tarFile, { mode: 0o600 }));
-    const keys = encryptionKeysIn(await readArchive(tarFile));
-    return { kind: "archived", node, tarFile, keys, paths: outermostPaths(await entriesOf(tarFile)).toSorted() };
+    const files = await readArchive(tarFile);
+    const paths = outermostPaths(await entriesOf(tarFile)).toSorted();
+    const archive = { kind: "archived", node, tarFile, keys: encryptionKeysIn(files), paths } as const;
+    const missing = step.references?.required.filter((path) => !files.has(path)) ?? [];
+    // guard: complete-backup-without-etcd-files
+    if (missing.length > 0)
+      return { ...archive, message: `etcd needs files that were not found: ${missing.join(", ")}` };
+    return archive;
   } catch (error) {
     return { kind: "failed", node, message: `could not read the received archive: ${(error as Error).message}` };
   }
@@ -45,6 +51,9 @@ export async function archiveNode(nodes: NodeAccess, step: CollectPkiStep, direc
 
 async function entriesOf(tarFile: string): Promise<readonly string[]> {
   const paths: string[] = [];
-  await readTarEntries(createReadStream(tarFile), (path) => ({ onEnd: () => paths.push(path) }));
+  await readTarEntries(createReadStream(tarFile), (path, { name }) =>
+    // An entry such as ./etc/./ records only the owner and mode of a parent directory.
+    name.endsWith("/./") ? {} : { onEnd: () => paths.push(path) },
+  );
   return paths;
 }

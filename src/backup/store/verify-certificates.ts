@@ -1,6 +1,7 @@
 // Checks that the certificates and keys in a backup belong together, and that they belong to the cluster in its snapshot.
 
 import { createPrivateKey, createPublicKey, type KeyObject, type X509Certificate } from "node:crypto";
+import { usualKeyPaths } from "../../certificates/key-paths";
 import { readCertificates, readPublicKey } from "../../certificates/pem";
 import { isoTimeText } from "../../core/duration";
 import { type Finding, fault, note } from "../../core/finding";
@@ -112,12 +113,21 @@ export function flaggedPairs(files: ArchivedFiles): ReadonlyMap<string, string> 
   return pairs;
 }
 
-/** Returns certificate path -> key path, by the API server's flags and by the file names of kubeadm and kubespray. */
+/** Returns certificate path -> key path, by the API server's flags and by the usual file names. */
 export function pairsIn(files: ArchivedFiles): ReadonlyMap<string, string> {
-  const named = [...files.keys()]
-    .map((path) => [path, path.replace(/\.pem$/, "-key.pem").replace(/\.crt$/, ".key")] as const)
-    .filter(([path, keyPath]) => keyPath !== path && files.has(keyPath));
+  const named = new Map<string, string>();
+  for (const path of files.keys()) {
+    const [likely = "", ...others] = usualKeyPaths(path);
+    // A key under a less common name may belong to another certificate, so it counts only if it matches.
+    const keyPath = files.has(likely) ? likely : others.find((other) => isPair(files, path, other));
+    if (keyPath !== undefined) named.set(path, keyPath);
+  }
   return new Map([...named, ...flaggedPairs(files)]);
+}
+
+function isPair(files: ArchivedFiles, path: string, keyPath: string): boolean {
+  const key = privateKeyIn(files.get(keyPath));
+  return key !== undefined && certificatesIn(files.get(path))[0]?.checkPrivateKey(key) === true;
 }
 
 /** Checks whether each certificate was issued by the next one, until one was issued by a CA or is a CA itself. */

@@ -2,6 +2,7 @@
 // nodes, so anything that is not a plain path or name is dropped.
 
 import type { X509Certificate } from "node:crypto";
+import { usualKeyPaths } from "../key-paths";
 import type { CertificatesObservation, ObservedCa, ObservedCertificate } from "../observation";
 import { factsOf, keyIdOf, readCertificates } from "../pem";
 import { checkKey, isSignedBy } from "../rules";
@@ -49,7 +50,7 @@ export function describeCertificates(files: CertificateFiles): CertificatesObser
     ({ path, server }) => managedKubeconfig.test(path) && plainServer.test(server),
   );
   const keyOf = (path: string, certificate: X509Certificate) => {
-    const usual = usualKeyPaths(path);
+    const usual = [path, ...usualKeyPaths(path)];
     // Parsing a key is slow, so try the usual paths first.
     const candidates = [...usual.flatMap((keyPath) => files.keys.filter((key) => key.path === keyPath)), ...files.keys];
     const found = candidates.find((key) => checkKey(certificate, key) === undefined)?.path;
@@ -110,9 +111,4 @@ function describe(certificate: X509Certificate, authorities: readonly ReadFile[]
     ...factsOf(certificate),
     ...(signer === undefined ? {} : { authority: signer.path }),
   };
-}
-
-/** Returns the usual paths of a certificate's key: the same file, NAME.key (kubeadm) or NAME-key.pem (kubespray's etcd). */
-function usualKeyPaths(path: string): readonly string[] {
-  return [path, path.replace(/\.(crt|pem)$/, (end) => (end === ".crt" ? ".key" : "-key.pem"))];
 }

@@ -7,8 +7,10 @@ export interface FileReferences {
   readonly manifestDirectory: string;
   /** The systemd units whose definitions and arguments are searched. */
   readonly units: readonly string[];
-  /** Files that are archived wherever they are stored, because an argument of a static pod names them. */
+  /** Files that are archived wherever they are stored, because a static pod or etcd uses them. */
   readonly files: readonly string[];
+  /** The archive is incomplete without one of these files. */
+  readonly required: readonly string[];
   /** The hostPath volumes that a container has at another path than the host. */
   readonly mounts: readonly { readonly inContainer: string; readonly onHost: string }[];
   /** Directories and files that hold data or logs. */

@@ -5,15 +5,18 @@ import { createReadStream, createWriteStream } from "node:fs";
 import { join, posix } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGunzip, createGzip } from "node:zlib";
+import { etcdFilesOf } from "../../backup/plan/etcd-files";
 import {
   deliverFilesStep,
   type FilePlan,
+  isCaCertificate,
   keptCaKeys,
   planFiles,
   restorablePaths,
 } from "../../backup/plan/restore-files";
 import {
   type ArchivedFiles,
+  apiServerFlag,
   encryptionConfigIn,
   encryptionKeysIn,
   readArchive,
@@ -21,8 +24,8 @@ import {
 } from "../../backup/store/file-archive";
 import { fetchBackupFile } from "../../backup/store/repository";
 import { listArchive } from "../../backup/store/restore-archive";
+import { usualKeyPaths } from "../../certificates/key-paths";
 import { keyIdOf, readCertificates } from "../../certificates/pem";
-import { isCaCertificatePath } from "../../certificates/rules";
 import type { DeliverPkiStep } from "../../certificates/steps/deliver-pki";
 import { countText } from "../../core/count";
 import { blockedError, convergenceError } from "../../core/errors";
@@ -77,7 +80,10 @@ export async function compareFiles(
     throw blockedError("the files on the nodes do not fit the backup; nothing was changed", problems, {
       hint: "pass --files replace to use the backup's files, or --files none to keep the nodes' files",
     });
-  const unreadable = encrypted.filter((values) => found.some(({ finalKeys }) => lacks(finalKeys, values)));
+  // An etcd host without an API server decrypts nothing.
+  const servers = found.filter(({ finalFiles }) => apiServerFlag(finalFiles, "--etcd-servers") !== undefined);
+  const readers = servers.length > 0 ? servers : found;
+  const unreadable = encrypted.filter((values) => readers.some(({ finalKeys }) => lacks(finalKeys, values)));
   const unarchived = reachable.filter((_, index) => compared[index] === undefined);
   return {
     nodes: found.map(({ files }) => files),
@@ -123,12 +129,23 @@ async function compareNode(
   const keptPath = plan.kept.find((path) => config !== undefined && contents.get(path)?.equals(config.content));
   const keptConfig = keptPath === undefined ? undefined : current.get(keptPath);
   const final = config && keptConfig ? new Map([...contents, [config.path, keptConfig]]) : contents;
-  const files: NodeFiles = { node, ...plan, step };
+  const { caCertificates } = etcdFilesOf(session.etcd, node, []);
+  const etcdCas = {
+    certificates: withLinkTargets(contents, caCertificates),
+    keys: withLinkTargets(contents, caCertificates.flatMap(usualKeyPaths)),
+  };
+  const files: NodeFiles = { node, ...plan, etcdCas, step };
   const authorities = [...contents]
-    .filter(([path]) => isCaCertificatePath(path))
+    .filter(([path]) => isCaCertificate(files, path))
     .flatMap(([, content]) => readCertificates(content.toString()).map(keyIdOf));
   const finalFiles = withKeptFiles(contents, current, plan.kept);
   return { files, finalFiles, authorities, backupKeys: encryptionKeysIn(contents), finalKeys: encryptionKeysIn(final) };
+}
+
+/** Returns every path under which the archive has one of these files. A file shares its buffer with the links that lead to it. */
+function withLinkTargets(files: ArchivedFiles, paths: readonly string[]): readonly string[] {
+  const contents = paths.map((path) => files.get(path));
+  return [...files].filter(([, content]) => contents.includes(content)).map(([path]) => path);
 }
 
 /** Downloads the paths that exist on the node into `tarFile`. Changes nothing on the node. */

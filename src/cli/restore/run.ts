@@ -149,7 +149,7 @@ export async function restoreFrom(opened: RestoreSession, source: RestoreData): 
   const details = {
     restore: { name: named.name, source: source.title, isResumed: named.isResumed },
     cost: { notes: cost.notes, groups: groupChanges(cost.diff?.changes ?? []) },
-    files: files.nodes.map(({ step: _step, ...node }) => node),
+    files: files.nodes.map(({ step: _step, etcdCas: _etcdCas, ...node }) => node),
     warnings: [...warnings, ...advice, ...files.warnings],
   };
   const changed = files.nodes.flatMap(({ step }) => step ?? []);

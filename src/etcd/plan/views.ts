@@ -25,7 +25,12 @@ export function viewOf(observation: NodeObservation): EtcdNodeView {
 
 /** Assesses the members from these views. `lastRevision` is a revision that the cluster has served before, if one is known. */
 export function planningOver(etcd: EtcdDeclaration, seen: readonly EtcdNodeView[], lastRevision?: number): Planning {
-  const views = discardMisroutedAnswers(etcd, seen);
+  // A control-plane node with an external etcd has no member, and must not count as one that could not be observed.
+  const members = { ...etcd.members, ...etcd.retired };
+  const views = discardMisroutedAnswers(
+    etcd,
+    seen.filter(({ node }) => Object.hasOwn(members, node)),
+  );
   const history: EtcdHistory = { lastRevision, backups: [] };
   const assessment = assessEtcd(etcd, views, history);
   const rest = { repairSeveral: false, manifestDirectory: "", archiveDirectory: "", pods: {}, definitionDrifts: {} };

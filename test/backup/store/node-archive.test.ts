@@ -1,6 +1,7 @@
 // Runs the real script that archives a node's files, on a node that is a temporary directory.
 
-import { chmodSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { chmodSync, mkdirSync, mkdtempSync, realpathSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect } from "chai";
@@ -11,6 +12,7 @@ import { readArchive } from "../../../src/backup/store/file-archive";
 import { archiveNode } from "../../../src/backup/store/node-archive";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
 import type { JsonObject } from "../../../src/core/json";
+import { seen } from "../../../src/nodes/observation";
 import { observed } from "../../builders";
 import { declare } from "../../etcd/plan/builders";
 import { expectHolds } from "../../property/parameters";
@@ -43,10 +45,11 @@ describe("the archive of a node's files", function () {
   };
 
   /** Archives the node. Its usual path is `kubernetes`. Returns the paths relative to the root. */
-  async function archive(pod: JsonObject) {
+  async function archive(pod: JsonObject, configured?: object) {
     const manifestDirectory = dirname(write("kubernetes/manifests/kube-apiserver.yaml", JSON.stringify(pod, null, 1)));
     const etcd = declare(1, "static-pod", { dataDirectory: join(root, "data") });
-    const step = collectNodeFiles({ etcd, manifestDirectory }, "cp-0", [observed("cp-0", [pod])]);
+    const node = observed("cp-0", [pod], configured && { etcd: seen({ settings: { configured } }) });
+    const step = collectNodeFiles({ etcd, manifestDirectory }, "cp-0", [node]);
     const nodes = openLocalNode(
       controlPlaneSchema.parse({ nodes: { "cp-0": { access: { kind: "local", sudo: false } } } }),
     );
@@ -97,6 +100,30 @@ describe("the archive of a node's files", function () {
     const { paths, files } = await archive(apiServer(args, { "/k": `${root}/kubernetes` }));
     expect(paths).to.deep.equal(["kubernetes", "vault/current", "vault/pki", "vault/v2/token.csv"]);
     expect(files).to.include.members(["kubernetes/pki/ca.key", "kubernetes/token.csv"]);
+  });
+
+  it("has the files in etcd's settings and the key of each CA, and the mode of their directories", async () => {
+    const serverTls = { ca: write("my pki/ca.pem"), certificate: write("my pki/a.pem"), key: write("my pki/b") };
+    const peerTls = { ca: write("ssl/certs/peers-cert.pem") };
+    for (const path of ["my pki/ca-key.pem", "ssl/private/peers.key", "ssl/private/web.key"]) write(path);
+    chmodSync(join(root, "my pki"), 0o750);
+    const { paths, message, tarFile } = await archive(apiServer([], {}), { serverTls, peerTls, files: [] });
+    expect(message).to.equal(undefined);
+    expect(paths).to.deep.equal([
+      "kubernetes",
+      ...["a.pem", "b", "ca-key.pem", "ca.pem"].map((name) => `my pki/${name}`),
+      "ssl/certs/peers-cert.pem",
+      "ssl/private/peers.key",
+    ]);
+    execFileSync("sh", ["-c", 'umask 077 && tar -xpf "$0"', tarFile], { cwd: join(root, "out") });
+    expect(statSync(join(root, "out", root, "my pki")).mode & 0o777).to.equal(0o750);
+  });
+
+  it("is incomplete without a key that etcd needs [guard: complete-backup-without-etcd-files]", async () => {
+    const serverTls = { certificate: write("pki/server.pem"), key: join(root, "pki/lost.pem") };
+    const { paths, message } = await archive(apiServer([], {}), { serverTls, peerTls: {}, files: [] });
+    expect(paths).to.include("pki/server.pem");
+    expect(message).to.equal(`etcd needs files that were not found: ${serverTls.key}`);
   });
 
   it("leaves out audit logs, etcd's data, programs and large files", async () => {
