@@ -2,6 +2,7 @@
 
 import { type ControlPlaneDeclaration, probeTimeoutOf } from "../control-plane/declaration";
 import type { NodeAccess } from "../control-plane/node-access";
+import { withEtcdctlLogin } from "./etcd-client/etcdctl-login";
 import { StoppedMembers } from "./etcd-client/stopped-members";
 import { type NodeObserver, openObserver } from "./node-observer";
 import type { NodeShell } from "./node-shell";
@@ -23,7 +24,7 @@ export function accessByLinks(controlPlane: ControlPlaneDeclaration, linkTo: (no
   const open = (node: string) => {
     const known = opened.get(node);
     if (known !== undefined) return known;
-    const link = linkTo(node);
+    const link = withEtcdctlLogin(controlPlane.etcd, node, linkTo(node));
     const entry = { link, observer: openObserver(controlPlane, node, link, stopped) };
     opened.set(node, entry);
     return entry;

@@ -18,6 +18,7 @@ import { findUnsupportedNodes } from "../nodes/distribution";
 import { isShellDenied, type ObservedNode, observedNode } from "../nodes/observation";
 import { isControlPlaneRole } from "../nodes/role";
 import type { CapturedDeployment } from "./capture-deployment";
+import { etcdLoginNotes, refuseDeniedEtcd, withEtcdUser } from "./capture-etcd-login";
 import { type CapturedFiles, declaredMasters, writeCaptured } from "./captured-files";
 import { type CommandContext, commandName, renderResult, requireConsent, runCommand } from "./context";
 import { hasNodeOptions, type NodeOptions, nodesOf, observeUndeclaredNodes, withNodes } from "./node-option";
@@ -101,6 +102,7 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
   const seen = await observeUndeclaredNodes(await nodesOf(options, { knownNames: declaredMasters(options) }));
   refuseUnsupportedNodes(seen);
   if (deployment !== undefined && seen.observations.every(isShellDenied)) return withoutMasters(options, deployment);
+  refuseDeniedEtcd(seen.observations);
   if (options.etcd && seen.etcd.kind === "unclear")
     throw inputError(`cannot declare etcd: ${seen.etcd.reason}`, {
       hint: `${seen.etcd.nextStep}; or use --no-etcd, which leaves etcd unprotected`,
@@ -122,6 +124,7 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
         options.cwd,
       ),
       describeEtcd(options, seen),
+      ...(options.etcd && seen.etcd.kind === "seen" ? etcdLoginNotes(options.stack) : []),
       ...seen.events.map(({ where, cause }) => findingSentence({ where, cause })),
       ...Object.keys(marks).map(
         (node) =>
@@ -210,7 +213,7 @@ function settingsOf(
           ...(hasPods ? { "quorate:manifests": `${stack}/manifests` } : {}),
           "quorate:services": Object.fromEntries(Object.keys(services).map((name) => [name, {}])),
         }),
-    ...(wantsEtcd && etcd.kind === "seen" ? { "quorate:etcd": etcd.etcd as JsonValue } : {}),
+    ...(wantsEtcd && etcd.kind === "seen" ? { "quorate:etcd": withEtcdUser(etcd.etcd) as JsonValue } : {}),
   };
 }
 

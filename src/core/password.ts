@@ -16,6 +16,7 @@ const harmless = /^((\/[\w.@%+-]+){2,}|true|false|\d{1,6}(ms|[smhd])?)$/;
 const others: readonly (readonly [RegExp, string])[] = [
   [/-----BEGIN[^-]*PRIVATE KEY-----[\s\S]*?(?:-----END[^-]*PRIVATE KEY-----|$)/g, masked],
   [/\b(Bearer|Basic) +[\w.~+/=-]{8,}/gi, `$1 ${masked}`],
+  [/(\bETCDCTL_USER=["']?[^\s:]{0,100}):(?!"?\$PASSWORD\b).+/g, `$1:${masked}`],
   // A kubeadm bootstrap token. Source: kubernetes cluster-bootstrap/token/api (BootstrapTokenPattern).
   [/\b[a-z0-9]{6}\.(?=[a-z]*\d)[a-z0-9]{16}\b/g, masked],
   [/\/\/([^/\s:@]*):[^/\s]+@/g, `//$1:${masked}@`],

@@ -21,6 +21,13 @@ export const etcdReasons = {
     act: "Find out who restored the cluster. If the current data is correct, set `acceptRevision` under `quorate:etcd`. Otherwise, set `restore` to a source with the correct data.",
     avoid: "Do not delete old snapshots or archives until this is resolved.",
   },
+  "etcd-access-denied": {
+    meaning:
+      "etcd has authentication enabled, and denies Quorate's requests, so etcd is left unchanged. The members may be healthy.",
+    cause:
+      "There is no password and the client certificate's common name is not an etcd user, the password is wrong, or the user lacks the root role.",
+    act: "Export `QUORATE_ETCD_USER` and `QUORATE_ETCD_PASSWORD`, or set `client.user` under `quorate:etcd` and run `quorate config set --secret quorate:etcdPassword`. To work without a password, grant the root role to the certificate's common name.",
+  },
   "etcd-tool-failure": {
     meaning: "etcd on this node could not be queried, or a repair needs `etcdctl` on it, so no changes are made.",
     cause: "`etcdctl` is not installed on the node, or its version is incompatible.",

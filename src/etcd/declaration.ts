@@ -3,20 +3,11 @@
 
 import { z } from "zod";
 import { accessSchema, ownerName } from "../nodes/declaration";
+import { clientSchema } from "./declared-client";
 import { absolutePath, certificateSchema, name, url, word, writerSchema } from "./declared-fields";
 import { isSameId, type MemberId, parseHexId } from "./member-id";
 import { etcdRunnerSchema } from "./runners";
 import { checkUniqueMembers } from "./unique-members";
-
-const client = z
-  .strictObject({
-    command: z.array(word).min(1).optional().describe("The command that runs etcdctl, as an argument list."),
-    fileCommand: z.array(word).min(1).optional().describe("The command that runs etcdutl (etcd 3.5 and later)."),
-    ca: absolutePath.optional().describe("The CA certificate that verifies the servers, as a path on the node."),
-    certificate: absolutePath.optional().describe("The client certificate, as a path on the node."),
-    key: absolutePath.optional().describe("The client key, as a path on the node."),
-  })
-  .meta({ id: "EtcdClient", description: "How to query etcd on a node." });
 
 const member = z
   .strictObject({
@@ -38,7 +29,7 @@ const member = z
     ),
     dataDirectory: absolutePath.optional().describe("Overrides the cluster's `dataDirectory` on this node."),
     walDirectory: absolutePath.optional().describe("Overrides the cluster's `walDirectory` on this node."),
-    client: client.optional().describe("Overrides the cluster's `client` settings on this node."),
+    client: clientSchema.optional().describe("Overrides the cluster's `client` settings on this node."),
     certificates: z
       .array(certificateSchema)
       .optional()
@@ -162,7 +153,7 @@ export const etcdDeclarationSchema = z
       .regex(/^3\.[3-9](\.[0-9]+)?$/, "must be 3.3 or later, such as 3.5 or 3.5.21")
       .optional()
       .describe("The etcd version to assume if no server or tool reports one."),
-    client: client
+    client: clientSchema
       .optional()
       .describe("How to query etcd on each node. Default: with the node's own etcd certificates."),
     certificates: z
@@ -225,6 +216,10 @@ export const etcdDeclarationSchema = z
     if (etcd.keptSnapshots !== undefined && etcd.storedSnapshots !== undefined)
       refuse(["keptSnapshots"], "is an alias of storedSnapshots: set only one of them");
     checkUniqueMembers(etcd, refuse);
+    for (const group of ["members", "retired"] as const)
+      for (const [node, { client }] of Object.entries(etcd[group] ?? {}))
+        if ((client?.user ?? client?.password) !== undefined)
+          refuse([group, node, "client"], "must have no user or password: set them in etcd.client, for all members");
     const restoreNode = etcd.restore?.source.node;
     // Allow a retired node as the source, because it may have the newest data.
     if (restoreNode !== undefined && (etcd.members[restoreNode] ?? etcd.retired?.[restoreNode]?.access) === undefined)

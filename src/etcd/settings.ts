@@ -64,6 +64,8 @@ export function resolveMember(etcd: EtcdDeclaration, node: string) {
       declaredPrograms: [client.command?.[0], client.fileCommand?.[0]].filter(
         (program): program is string => program?.startsWith("/") === true,
       ),
+      // The user that logs in with a password. The password itself must not get into a plan.
+      ...((client.user ?? client.password) !== undefined && { user: client.user ?? "root" }),
       /** The endpoint to query, which is the node's own. */
       endpoint: member.clientUrl,
       /** Undefined if TLS is off, or if the command is a wrapper that sets the TLS flags. */

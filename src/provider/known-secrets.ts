@@ -10,6 +10,7 @@ export const secretInputs: ReadonlySet<string> = new Set([
   "caCert",
   "clientSecret",
   "passphrase",
+  "password",
   "privateKey",
   "secretAccessKey",
 ]);

@@ -1,7 +1,9 @@
 // Queries one etcd member over its gRPC API. The connection is kept between observations, and replaced when it is old or broken.
 
+import type { EtcdLogin } from "../../etcd/login";
 import type { EtcdAnswer, EtcdCallFailure, FailedAnswer } from "../../etcd/observation";
-import { GrpcConnection, type Pipe } from "./grpc";
+import type { GrpcCalls, Pipe } from "./grpc";
+import { connectAs } from "./login";
 import { allFailed, type EtcdAnswers, type EtcdVotes, LeaderlessTimer, Queries } from "./queries";
 import { StoppedMembers } from "./stopped-members";
 
@@ -15,7 +17,7 @@ type Dial = (timeoutSeconds: number) => Promise<Pipe | FailedAnswer>;
 const connectionFailures: readonly EtcdCallFailure[] = ["no-connection", "garbage", "not-asked"];
 
 interface Lease {
-  readonly connection: Promise<GrpcConnection | FailedAnswer>;
+  readonly connection: Promise<GrpcCalls | FailedAnswer>;
   readonly openedAtMs: number;
   /** The number of queries that are using the connection. */
   users: number;
@@ -33,6 +35,7 @@ export class EtcdApiClient {
     private readonly dial: Dial,
     private readonly leaderless = new LeaderlessTimer(),
     private readonly stopped = new StoppedMembers(),
+    private readonly login?: EtcdLogin,
   ) {}
 
   answers(withHash: boolean, timeoutSeconds: number): Promise<EtcdAnswers> {
@@ -99,7 +102,7 @@ export class EtcdApiClient {
     if (this.current !== undefined && nowMs - this.current.openedAtMs < connectionSecondsMax * 1000)
       return this.current;
     this.reconnect();
-    const connection = this.dial(timeoutSeconds).then((pipe) => ("kind" in pipe ? pipe : new GrpcConnection(pipe)));
+    const connection = this.dial(timeoutSeconds).then((pipe) => ("kind" in pipe ? pipe : connectAs(this.login, pipe)));
     this.current = { connection, openedAtMs: nowMs, users: 0, isUsed: false };
     this.open.add(this.current);
     return this.current;

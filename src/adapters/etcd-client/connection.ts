@@ -5,6 +5,7 @@ import { oneLine } from "../../core/printable";
 import { scaleLimit } from "../../core/probe-timeout";
 import { type EtcdConnection, snapshotError, type WatchEvent, type WatchUpdate } from "../../etcd/connection";
 import type { EtcdDeclaration } from "../../etcd/declaration";
+import { etcdLoginOf } from "../../etcd/login";
 import type { EtcdAnswer, FailedAnswer } from "../../etcd/observation";
 import { type ApiCall, readResponse, statusCall } from "../../etcd/probe/api-calls";
 import { readSnapshotResponse, readWatchResponse, revisionCall, watchRequest } from "../../etcd/probe/stream-calls";
@@ -15,7 +16,8 @@ import { inBlocks } from "../blocks";
 import { transferBufferBytes } from "../checksum-stream";
 import type { NodeShell } from "../node-shell";
 import { releaseBuffers } from "../release-buffers";
-import { GrpcConnection } from "./grpc";
+import type { GrpcCalls } from "./grpc";
+import { connectAs } from "./login";
 import { NodePipes } from "./node-pipe";
 
 /** The node ends the pipe after this time. A caller that still needs it reconnects, with the node's current certificates. */
@@ -35,14 +37,14 @@ export async function openEtcdConnection(
     return failed("not-asked", `${node} has no etcd member with an https client URL and without a client command`);
   const pipe = await new NodePipes(shell, target, pipeSecondsMax).dial(timeoutSeconds);
   if ("kind" in pipe) return pipe;
-  const connection = connectionOver(new GrpcConnection(pipe), node, timeoutSeconds);
+  const connection = connectionOver(connectAs(etcdLoginOf(etcd, process.env), pipe), node, timeoutSeconds);
   const status = await connection.status();
   if (status.kind === "seen") return connection;
   await connection.close();
   return status;
 }
 
-function connectionOver(grpc: GrpcConnection, node: string, timeoutSeconds: number): EtcdConnection {
+function connectionOver(grpc: GrpcCalls, node: string, timeoutSeconds: number): EtcdConnection {
   const ask = async <T>(call: ApiCall<T>, timeoutMs: number, requiresLeader: boolean): Promise<EtcdAnswer<T>> => {
     const result = await grpc.call(call.method, call.request, timeoutMs, requiresLeader);
     return Buffer.isBuffer(result) ? readResponse(call, result).answer : result;

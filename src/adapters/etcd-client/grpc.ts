@@ -31,12 +31,16 @@ const connectionBytesMax = 16 * 1024 * 1024;
 /** How far etcd may be ahead of a stream's reader. HTTP/2's default of 64 KiB would allow only that much for each round trip. */
 const windowBytes = 4 * 1024 * 1024;
 
-interface StreamOptions {
+export interface StreamOptions {
+  /** From a login. Default: none. */
+  readonly token?: string;
   /** The call fails if the reader has waited this long for data. Default: no limit. */
   readonly silenceMs?: number;
   /** Keeps the request open, as a watch needs. The member ends such a call when it loses its leader. */
   readonly staysOpen?: boolean;
 }
+
+export type GrpcCalls = Pick<GrpcConnection, "call" | "stream" | "close">;
 
 export class GrpcConnection {
   /** Why the connection can take no more calls. Undefined while it is open. */
@@ -74,11 +78,17 @@ export class GrpcConnection {
   }
 
   /** Returns the response message. With `requiresLeader`, a member without a leader rejects the call instead of waiting for one. */
-  call(method: string, request: Buffer, timeoutMs: number, requiresLeader: boolean): Promise<Buffer | FailedAnswer> {
+  call(
+    method: string,
+    request: Buffer,
+    timeoutMs: number,
+    requiresLeader: boolean,
+    token?: string,
+  ): Promise<Buffer | FailedAnswer> {
     if (this.failure !== undefined) return Promise.resolve(this.failure);
     if (this.session.closed || this.session.destroyed) return Promise.resolve(this.explain());
     return new Promise((resolve) => {
-      const stream = this.request(method, requiresLeader);
+      const stream = this.request(method, requiresLeader, token);
       const finish = (result: Buffer | FailedAnswer) => {
         clearTimeout(timer);
         this.pending.delete(finish);
@@ -119,7 +129,7 @@ export class GrpcConnection {
       return yield this.failure ?? this.explain();
     this.session.settings({ initialWindowSize: windowBytes });
     this.session.setLocalWindowSize(2 * windowBytes);
-    const stream = this.request(method, options.staysOpen === true);
+    const stream = this.request(method, options.staysOpen === true, options.token);
     const headers: IncomingHttpHeaders = {};
     stream.on("response", (received) => Object.assign(headers, received));
     stream.on("trailers", (received) => Object.assign(headers, received));
@@ -160,7 +170,7 @@ export class GrpcConnection {
     return this.pipe.close();
   }
 
-  private request(method: string, requiresLeader: boolean): ClientHttp2Stream {
+  private request(method: string, requiresLeader: boolean, token = ""): ClientHttp2Stream {
     return this.session.request({
       ":method": "POST",
       ":path": `/etcdserverpb.${method}`,
@@ -168,6 +178,7 @@ export class GrpcConnection {
       te: "trailers",
       // Source: etcd api/v3rpc/rpctypes/md.go.
       ...(requiresLeader && { hasleader: "true" }),
+      ...(token !== "" && { token }),
     });
   }
 

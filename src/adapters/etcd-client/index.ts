@@ -3,6 +3,7 @@
 import type { SectionScript } from "../../control-plane/probe/session-script";
 import { finishedSection, type ProbeSections } from "../../core/probe-output";
 import type { EtcdDeclaration } from "../../etcd/declaration";
+import { etcdLoginOf } from "../../etcd/login";
 import { pipeTarget } from "../../etcd/probe/tls-pipe";
 import { type EtcdProbeSection, etcdSectionName } from "../../etcd/probe-sections";
 import { type EtcdMemberSettings, resolveMember } from "../../etcd/settings";
@@ -73,10 +74,15 @@ export function openMemberQueries(
   const [target, settings] = etcd === undefined ? [] : [pipeTarget(etcd, node), resolveMember(etcd, node)];
   if (target === undefined || settings === undefined) return withEtcdctlOnly;
   const pipes = new NodePipes(shell, target);
+  const login = etcdLoginOf(etcd, process.env);
+  // Without a password, a denied call is repeated with etcdctl, because the node's etcdctl may be a wrapper that logs in.
+  const needsEtcdctl = (answers: EtcdVotes) =>
+    hasFailure(answers, login === undefined ? ["not-asked", "denied"] : ["not-asked"]);
   const client = new EtcdApiClient(
     (timeoutSeconds) => pipes.dial(timeoutSeconds),
     leaderlessTimerOf(settings),
     stopped,
+    login,
   );
   let etcdctlUntilMs = 0;
   const prefersEtcdctl = () => performance.now() < etcdctlUntilMs;
@@ -120,11 +126,6 @@ export function openMemberQueries(
       await Promise.all([pipes.close(), client.close()]);
     },
   };
-}
-
-/** A denied call is repeated with etcdctl, because the node's etcdctl may be a wrapper that logs in with a password. */
-function needsEtcdctl(answers: EtcdVotes): boolean {
-  return hasFailure(answers, ["not-asked", "denied"]);
 }
 
 function isUnreachable(result: Printed | UnreachableNode): result is UnreachableNode {

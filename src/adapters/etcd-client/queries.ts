@@ -16,7 +16,7 @@ import * as api from "../../etcd/probe/api-calls";
 import { failed } from "../../etcd/probe/tool-output";
 import { callSeconds, hashSeconds, secondHashWithinSeconds } from "../../etcd/probe-sections";
 import { isAtLeast } from "../../etcd/version";
-import type { GrpcConnection } from "./grpc";
+import type { GrpcCalls } from "./grpc";
 import type { StoppedMembers } from "./stopped-members";
 
 export type EtcdVotes = Pick<EtcdObservation, "status" | "members">;
@@ -53,7 +53,7 @@ export class Queries {
   private isQuorumLost = false;
 
   constructor(
-    private readonly connection: GrpcConnection,
+    private readonly connection: GrpcCalls,
     private readonly leaderless: LeaderlessTimer,
     private readonly stopped: StoppedMembers,
     private readonly timeoutSeconds: number,

@@ -4,6 +4,7 @@ import type { CollectPkiStep } from "../../certificates/steps/collect-pki";
 import { defaultManifestDirectory } from "../../control-plane/declaration";
 import type { AssessedMember, EtcdNodeView, EtcdQuorum } from "../../etcd/assessment";
 import { answered } from "../../etcd/observation";
+import { accessBlockers } from "../../etcd/plan/access";
 import { adoptableRevision } from "../../etcd/plan/adopt";
 import { snapshotSource } from "../../etcd/plan/disk-space";
 import { planningOver } from "../../etcd/plan/views";
@@ -147,6 +148,9 @@ export function snapshotSources(planning: Planning): SnapshotSources {
   const partlyObserved = planning.assessment.members.filter(({ state }) => state === "half-seen");
   const sources = [...healthyVoters(planning), ...partlyObserved];
   if (quorum !== undefined && sources.length > 0) return { kind: "ready", quorum, sources };
+  const [denied] = accessBlockers(planning);
+  if (denied !== undefined)
+    return { kind: "blocked", message: `cannot take a snapshot: ${denied.message}`, nextStep: denied.nextStep };
   return {
     kind: "blocked",
     message: `cannot take a snapshot: no healthy etcd member is part of a quorum (${clusterState.summary})`,

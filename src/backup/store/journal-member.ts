@@ -4,6 +4,7 @@ import type { NodeAccess } from "../../control-plane/node-access";
 import { majorityOf } from "../../core/majority";
 import { oneLine } from "../../core/printable";
 import type { EtcdConnection } from "../../etcd/connection";
+import { adviseOnDenial, denialMessage } from "../../etcd/login";
 import type { SegmentHeader } from "../journal";
 
 export interface FollowedMember {
@@ -70,13 +71,15 @@ export class MemberChooser {
       this.discard();
       return chosen;
     }
-    return [
+    const reasons = [
       ...problems,
       ...serving.map(
         ({ node, clusterId: id }) => `${node}: fewer than a majority of the members serve its cluster ${id}`,
       ),
       ...[...waiting.keys()].map((node) => `${node}: no response yet`),
     ].sort();
+    const denial = reasons.find((reason) => denialMessage.test(reason));
+    return denial === undefined ? reasons : [...reasons, adviseOnDenial(denial)];
   }
 
   /** Closes the connections that are still being opened. */

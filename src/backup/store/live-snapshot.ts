@@ -12,6 +12,7 @@ import type { NodeAccess } from "../../control-plane/node-access";
 import type { Clock } from "../../core/clock";
 import { blockedError, hostUnreachableError, inputError, RecoveryError, unsupportedError } from "../../core/errors";
 import type { EtcdDeclaration } from "../../etcd/declaration";
+import { adviseOnDenial, denialMessage } from "../../etcd/login";
 import { answered } from "../../etcd/observation";
 import { snapshotObstacle } from "../../etcd/plan/disk-space";
 import { viewOf } from "../../etcd/plan/views";
@@ -110,11 +111,12 @@ export async function saveLiveSnapshot(
     }
   }
   throwIfCancelled(signal);
+  const denial = problems.find((problem) => denialMessage.test(problem));
   throw new RecoveryError({
     code: "command-failed",
     message: "could not get a snapshot from any etcd member",
     problems,
-    hint: "run `quorate doctor`, then retry",
+    hint: denial === undefined ? "run `quorate doctor`, then retry" : adviseOnDenial(denial),
     retriable: true,
   });
 }

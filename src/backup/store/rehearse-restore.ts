@@ -2,6 +2,7 @@
 
 import { randomBytes } from "node:crypto";
 import { statSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { privateDirectory } from "../../adapters/private-directory";
 import { inputError, unsupportedError } from "../../core/errors";
@@ -10,6 +11,7 @@ import { textAt } from "../../core/json";
 import { lastError } from "../../core/last-error";
 import { minorText, parseVersion } from "../../core/version";
 import { openSnapshot } from "../../etcd-data/snapshot";
+import { readRootUsers, writeWithoutAuthentication } from "../../etcd-data/users";
 import { containersIn } from "../../nodes/pod";
 import { type DecodedObject, decodeObject } from "../../objects/decode";
 import { decryptValue, encryptionPrefixOf } from "../../objects/encryption";
@@ -74,7 +76,7 @@ export async function rehearseRestore(scratch: ScratchRestore): Promise<Outcome<
   let sandbox: Sandbox | undefined;
   try {
     sandbox = await openSandbox(programs, directory.path, Object.values(scratchPorts));
-    const etcd = await restoreEtcd(scratch, sandbox);
+    const etcd = await restoreEtcd(scratch, sandbox, directory.path);
     if (etcd.proof === undefined) return { findings: etcd.findings };
     const api = apiServer && (await serveObjects(scratch, sandbox, apiServer, directory.path));
     const proof = { fetchSeconds, etcd: etcd.proof, ...(api?.proof && { apiServer: api.proof }) };
@@ -130,23 +132,29 @@ function failure({ record }: ScratchRestore, what: string, program: SandboxProce
   return fault("backup-not-restorable", record.id, what, { evidence, nextStep });
 }
 
-async function restoreEtcd(scratch: ScratchRestore, sandbox: Sandbox): Promise<Outcome<RestoreProof["etcd"]>> {
-  const { record, snapshotFile, inventory, programs, onProgress } = scratch;
+async function restoreEtcd(
+  scratch: ScratchRestore,
+  sandbox: Sandbox,
+  directory: string,
+): Promise<Outcome<RestoreProof["etcd"]>> {
+  const { record, inventory, programs, onProgress } = scratch;
   const { path, version } = programs.etcd;
   const findings = [...versionNotes(record.id, "etcd", version, record.etcdVersion)];
+  let { snapshotFile } = scratch;
+  // The scratch API server is none of the snapshot's users.
+  if (readRootUsers(snapshotFile) !== undefined) {
+    snapshotFile = join(directory, "without-authentication.db");
+    writeWithoutAuthentication(scratch.snapshotFile, snapshotFile);
+    const cause = "restored a copy with etcd's authentication disabled, so its users and passwords were not checked";
+    findings.push(note("backup-etcd-authentication", record.id, cause));
+  }
   const startMs = performance.now();
   onProgress(`restore the snapshot into a scratch etcd ${version}`);
   const restorer = sandbox.start("restore", programs.restorer, ["snapshot", "restore", snapshotFile, ...memberFlags]);
   if ((await restorer.exited) !== "0")
     return { findings: [...findings, failure(scratch, "`snapshot restore` rejected the snapshot", restorer)] };
   const etcd = sandbox.start("etcd", path, etcdFlags(statSync(snapshotFile).size));
-  const answer = await untilServing(etcd, async () => {
-    const counted = await countEtcdKeys(sandbox, record.revision);
-    if (!/user name is empty/.test(counted.body)) return counted;
-    throw unsupportedError("--restore does not support an etcd that has authentication enabled", {
-      hint: "run `quorate backup verify` without --restore",
-    });
-  });
+  const answer = await untilServing(etcd, () => countEtcdKeys(sandbox, record.revision));
   if (answer.status !== 200)
     return { findings: [...findings, failure(scratch, "etcd did not start on the restored data", etcd)] };
   const keys = Number(textAt(answer.json, "count") ?? 0);

@@ -28,6 +28,7 @@ export function register(parent: Command, context: CommandContext): void {
     .option("--snapshot <file>", "restore this etcd snapshot file")
     .option("--roll-back", "replace the data on the nodes even if it is newer or etcd has a quorum")
     .option("--other-cluster", "accept a snapshot whose members are not the declared ones")
+    .option("--disable-etcd-auth", "restore the data with etcd's authentication turned off")
     .addOption(
       new Option("--files <which>", "which of a backup's certificates and settings to write to the nodes")
         .choices(["missing", "replace", "none"])
@@ -56,6 +57,10 @@ function checkCombination({ backup, at, survivor, snapshot, ...options }: Restor
   if (survivor !== undefined && options.rollBack === true)
     throw inputError("--roll-back cannot be combined with --survivor", {
       hint: "remove --roll-back; if another member has newer data, the preview says how to discard it",
+    });
+  if (survivor !== undefined && options.disableEtcdAuth === true)
+    throw inputError("--disable-etcd-auth cannot be combined with --survivor", {
+      hint: "write the survivor's data to a file with `quorate salvage`, and restore that with --snapshot",
     });
   if (options.filesFrom !== undefined && (snapshot === undefined || options.files === "none"))
     throw inputError("--files-from needs --snapshot, and cannot be combined with --files none", {

@@ -15,6 +15,7 @@ export type RestoreOptions = SiteOptions &
     readonly snapshot?: string;
     readonly rollBack?: boolean;
     readonly otherCluster?: boolean;
+    readonly disableEtcdAuth?: boolean;
     readonly filesFrom?: string;
     readonly files: FileMode;
     readonly previewOnly?: boolean;

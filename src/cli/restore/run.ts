@@ -38,6 +38,7 @@ import { adviceFor } from "../hand-written";
 import { writeData } from "../screen";
 import { checkFinalCertificates } from "./certificates";
 import { costOfSnapshot, costOfSurvivor, highestStoredRevision, type RestoreCost, salvageAdvice } from "./cost";
+import { requireSnapshotAccess } from "./etcd-users";
 import { compareFiles, fileLines, noFiles } from "./files";
 import type { RestoreOptions } from "./options";
 import { nameRestore } from "./pending";
@@ -140,6 +141,7 @@ export async function restoreFrom(opened: RestoreSession, source: RestoreData): 
       hint: `run \`quorate up\` to repair the cluster without losing data${undelete}${rollBack}`,
     });
   }
+  if (source.kind === "snapshot" && !isUnderWay) requireSnapshotAccess(session, source.file);
   // guard: roll-back-without-copy
   if (options.rollBack === true && !isUnderWay) requireCopy(session, cost);
   const { blockers, stops } = checkBeforeFiles(input, plan, files.nodes, checkFinalCertificates(input, files));

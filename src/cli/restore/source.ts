@@ -9,6 +9,7 @@ import { sharedStoreWarnings } from "../../backup/store/verify-origin";
 import { blockedError, inputError, unsupportedError } from "../../core/errors";
 import type { KeySpace } from "../../etcd-data/key-space";
 import { openSnapshot, verifySnapshotHash } from "../../etcd-data/snapshot";
+import { readRootUsers, writeWithoutAuthentication } from "../../etcd-data/users";
 import { readIdentities } from "../backup/identity";
 import { zonedTimeText } from "../backup/point-option";
 import { foreignMembers, type OpenedStore, writePoint } from "../backup/point-source";
@@ -61,7 +62,17 @@ export async function openSource(session: RestoreSession, point: PointRequest): 
     options.snapshot === undefined ? await openBackup(session, point) : await openFile(session, options.snapshot);
   // guard: restore-other-clusters-snapshot
   if (options.otherCluster !== true) requireOwnCluster(session, data);
-  return data;
+  return options.disableEtcdAuth === true ? withoutAuthentication(session, data) : data;
+}
+
+function withoutAuthentication({ directory }: RestoreSession, data: SnapshotData): SnapshotData {
+  if (readRootUsers(data.file) === undefined) return data;
+  const file = join(directory, "without-authentication.db");
+  const { sha256 } = writeWithoutAuthentication(data.file, file);
+  const warning =
+    "etcd's authentication will be off: afterwards, set the passwords with `etcdctl user passwd` and run `etcdctl auth enable`";
+  const warnings = [...(data.warnings ?? []), warning];
+  return { ...data, file, sha256, key: `${data.key} without authentication`, warnings };
 }
 
 export function openPolicyStore({ context, options, site }: RestoreSession): OpenedStore {

@@ -47,6 +47,7 @@ const advice: Readonly<Partial<Record<BlockerReason, Advice>>> = {
   "etcd-disk-full": fix("disk-space"),
   "etcd-corrupt-no-majority": () => [{ kind: "choose-survivor" }],
   "etcd-node-unready": fix("settings", "storage"),
+  "etcd-access-denied": () => [{ kind: "update-declaration" }],
   "etcd-pod-undeclared": () => [{ kind: "update-declaration" }],
   "several-nodes-down": () => [{ kind: "edit-declaration", edits: [{ path: ["repairSeveral"], value: true }] }],
 };

@@ -11,6 +11,8 @@ export interface SectionScript {
   /** Already scaled by the probe timeout. */
   readonly deadlineSeconds: number;
   readonly text: string;
+  /** Secrets go here, because every user of the node can read `text` in the process list. */
+  readonly environment?: Readonly<Record<string, string>>;
 }
 
 export interface SectionsToRun {
@@ -58,12 +60,16 @@ export class SentTexts {
   sectionCommands({ sections, first, isFollowUp = false }: SectionsToRun): readonly string[] {
     // A session that has received no text is new, and has not checked PATH.
     const commands = isFollowUp && this.count > 0 ? [] : ["check_path"];
-    const call = (command: string, { name, deadlineSeconds, text }: SectionScript) => {
+    const call = (command: string, { name, deadlineSeconds, text, environment = {} }: SectionScript) => {
       const stored = this.store(text, commands, () => {
         const pieces = text.split(pieceStart).map((piece) => this.store(piece, commands, () => quoteWord(piece)));
         return `"${pieces.join("")}"`;
       });
-      commands.push(`${command} ${quoteWord(name)} ${deadlineSeconds} "${stored}"`);
+      commands.push(
+        ...Object.entries(environment).map(([variable, value]) => `export ${variable}=${quoteWord(value)}`),
+        `${command} ${quoteWord(name)} ${deadlineSeconds} "${stored}"`,
+        ...Object.keys(environment).map((variable) => `unset ${variable}`),
+      );
     };
     if (first !== undefined) call("run_first", first);
     for (const section of sections) call("start_section", section);

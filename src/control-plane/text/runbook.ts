@@ -5,6 +5,7 @@ import type { Blocker } from "../../core/blocker";
 import { findingSentence, renderBlocker } from "../../core/finding-text";
 import { quoteMarkdown } from "../../core/markdown";
 import { oneLine } from "../../core/printable";
+import { quoteWord } from "../../core/quote";
 import { renderTemplate } from "../../core/template";
 import { isEtcdStep } from "../../etcd/steps";
 import { isSettled, type Plan } from "../control-plane-plan";
@@ -25,6 +26,7 @@ export function renderRunbook(name: string, plan: Plan, isHidden: (step: Step) =
     blockers: plan.blockers.map(blockerItem),
     problems: plan.problems.map((problem) => prose(problem.cause)),
     notes: plan.notes.map((note) => prose(findingSentence(note))),
+    etcdLogin: etcdLoginCommands(plan),
     hasChain: plan.steps.some(isEtcdStep),
     steps: plan.steps.map((step, index) => {
       const { title, expected, verification, stop } = guideStep(step);
@@ -68,4 +70,13 @@ export function fenced(text: string, language = "sh"): string {
 /** Escapes text as one line of Markdown, so that names and messages from nodes are not treated as markup. */
 export function prose(text: string): string {
   return quoteMarkdown(oneLine(text, "; "));
+}
+
+/** Returns the commands that ask for etcd's password. Empty if no step needs one. */
+function etcdLoginCommands({ steps }: Plan): string {
+  const user = steps.find(isEtcdStep)?.at.client.user;
+  if (user === undefined) return "";
+  return fenced(
+    `QUORATE_ETCD_USER=${quoteWord(user)}\nIFS= read -rs QUORATE_ETCD_PASSWORD && export ETCDCTL_USER="$QUORATE_ETCD_USER:$QUORATE_ETCD_PASSWORD"\n`,
+  );
 }

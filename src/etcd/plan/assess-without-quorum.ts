@@ -14,6 +14,7 @@ import { restoredClusterIds } from "../cluster-id";
 import type { EtcdDeclaration } from "../declaration";
 import { isSameId } from "../member-id";
 import { answered, clusterHeldBy, revisionHeldBy } from "../observation";
+import { nodesHidingQuorum } from "./access";
 import { isForeign } from "./cluster-identity";
 import { describeVoter, isEntryOf, type KnownMembership, memberHeldBy, undeclaredVoters } from "./voters";
 
@@ -41,6 +42,11 @@ export function judgeLostQuorum(
   // A member that etcd lists at an address other than the declared one may be voting from that address.
   const unseen = count("unreachable", "unknown", "moved");
   const [failedTools, refused] = [count("tool-failure", "misrouted"), count("certificates")];
+  const denying = nodesHidingQuorum(own);
+  if (denying.length > 0) {
+    const summary = `etcd's authentication denies the queries on ${denying.join(", ")}, so the quorum cannot be confirmed`;
+    return { kind: "tool-failure", summary, evidence };
+  }
   const isProven = observedViews(own).some(({ etcd: { read } }) => read.kind === "seen");
   if (isProven) {
     const summary = "a read proves that etcd has quorum, but too few voters responded to confirm its members";

@@ -5,6 +5,7 @@ import { observedViews } from "../assessment";
 import { type EtcdDrift, unrecordedRevisionKind } from "../etcd-plan";
 import { etcdOf, keptMembers, type Planning, runnerOf, settingsOf } from "../planning";
 import { canBumpRevision, fileToolFor } from "../version";
+import { accessBlockers } from "./access";
 import { expiredCertificates, expiringCertificates } from "./certificates";
 import { firstNode } from "./plan-part";
 import { retirementDrifts, retirementNotes } from "./retired-state";
@@ -18,6 +19,7 @@ export function driftsOf(planning: Planning): readonly EtcdDrift[] {
   const isUnrecorded = clusterState.kind === "unknown" && clusterState.reason === "no-recorded-revision";
   const isQuorumHidden = quorum === undefined && clusterState.kind === "timed-out";
   const first = firstNode(planning);
+  const denying = accessBlockers(planning).map(({ where }) => where);
   return [
     ...retirementDrifts(planning),
     ...keptMembers(planning).flatMap((member): readonly EtcdDrift[] => {
@@ -27,7 +29,8 @@ export function driftsOf(planning: Planning): readonly EtcdDrift[] {
       // A timeout is reported as a blocker, not as drift. If the timeout leaves the quorum unknown, the members that do respond cannot
       // be assessed, so they are not drift either.
       const isOpen = isTimedOut(member) || (isQuorumHidden && ["unknown", "isolated", "starting"].includes(state));
-      if (state !== "voting" && !isUnrecorded && !isOpen)
+      const isDenied = denying.includes(node) && ["unknown", "half-seen", "tool-failure"].includes(state);
+      if (state !== "voting" && !isUnrecorded && !isOpen && !isDenied)
         drifts.push({ kind: "etcd-member", node, member: name, observed: state, detail });
       const desired = settingsOf(planning, node).peerUrl;
       if (entry !== undefined && !entry.peerUrls.includes(desired))

@@ -9,6 +9,7 @@ import type {
   ObservedView,
   StartFailure,
 } from "../assessment";
+import { isRejectedAsLearner } from "../login";
 import { isSameId } from "../member-id";
 import { answered, type EtcdMember, type EtcdObservation, type EtcdStatus, type FailedAnswer } from "../observation";
 import { type EtcdMemberSettings, isListedAt } from "../settings";
@@ -262,6 +263,7 @@ function judgePresent(
     return { state: "damaged", evidence: [`its database cannot be opened: ${data.damage}`, ...evidence] };
   // The member may already be running or starting, so it cannot be treated as stopped.
   if (service.state === "unknown") return { state: "unknown", evidence };
+  if (isRejectedAsLearner(etcd) && entry?.isLearner === true) return { state: "learning", evidence };
   const failed = judgeFailedStart(etcd, evidence);
   if (failed !== undefined) return failed;
   // A requested start takes time: one monit cycle, or up to 20 s for the kubelet.

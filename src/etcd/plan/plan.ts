@@ -4,6 +4,7 @@
 import type { EtcdBlocker, EtcdPlan } from "../etcd-plan";
 import { mayRun } from "../observation";
 import { type EtcdPlanInput, etcdOf, type Planning, planningOf } from "../planning";
+import { requireAccess } from "./access";
 import { assessEtcd } from "./assess";
 import { isRejoinAccepted } from "./cluster-identity";
 import { withFailedStarts } from "./failed-starts";
@@ -36,7 +37,8 @@ function assess(given: EtcdPlanInput): Planning {
 export function checkRestore(given: EtcdPlanInput): readonly EtcdBlocker[] {
   const planning = assess(given);
   const { restore } = planning.input.etcd;
-  return restore === undefined ? [] : requireEtcdctl(planning, restoreQuorum(planning, restore)).blockers;
+  if (restore === undefined) return [];
+  return requireAccess(planning, requireEtcdctl(planning, restoreQuorum(planning, restore))).blockers;
 }
 
 /** Returns etcd's steps and blockers, and the members that must not be started in the meantime. */
@@ -45,7 +47,8 @@ export function planEtcd(given: EtcdPlanInput): EtcdPlan {
   const { input, assessment } = planning;
   const { clusterState, quorum } = assessment;
   const planned = planMembers(planning);
-  const part = withTimeoutBlockers(planning, requireEtcdctl(planning, withFailedStarts(planning, planned)));
+  const runnable = requireAccess(planning, requireEtcdctl(planning, withFailedStarts(planning, planned)));
+  const part = withTimeoutBlockers(planning, runnable);
   // A timeout in the middle of a restore must not let the API servers start.
   const mayBeRestoring = quorum === undefined && clusterState.kind === "timed-out" && input.etcd.restore !== undefined;
   const pauses = planPauses(planning);

@@ -3,6 +3,7 @@
 // point.
 
 import type { AssessedMember } from "../assessment";
+import { isRejectedAsLearner } from "../login";
 import type { MemberId } from "../member-id";
 import { initialCluster, isStartedAs } from "../membership";
 import { answered, type EtcdObservation } from "../observation";
@@ -151,7 +152,8 @@ export function finishLearner(planning: QuorumPlanning, member: AssessedMember):
   const indexOn = (name: string) => answered(etcdOf(planning, name)?.status)?.raftIndex;
   const ahead = Math.max(0, ...planning.quorum.nodes.flatMap((voter) => indexOn(voter) ?? []));
   // Source: etcd server readyPercentThreshold, 0.9 of the leader's index.
-  const isReady = (indexOn(node) ?? -1) >= 0.9 * ahead;
+  // If the learner cannot report its index, the step retries until etcd accepts the promotion.
+  const isReady = (indexOn(node) ?? -1) >= 0.9 * ahead || isRejectedAsLearner(etcdOf(planning, node));
   const wait = waitForMember(planning, node, false, `${node} is still catching up as a learner`);
   const promote = promoteMember(planning, survivor.node, node, entry?.id);
   return act(isReady ? [promote] : [wait, promote]);

@@ -3,6 +3,7 @@
 
 import { bootstrapClusterId, restoreFileName, restoreToken } from "../cluster-id";
 import type { EtcdRestore } from "../declaration";
+import { needsQuorumToLogIn } from "../login";
 import { isSameId } from "../member-id";
 import { declaredCluster } from "../membership";
 import { answered, type EtcdObservation, type EtcdSnapshot, revisionHeldBy } from "../observation";
@@ -58,11 +59,12 @@ export function snapshotOn(planning: Planning, goal: RestoreGoal, node: string):
 
 /**
  * Checks whether the snapshot must be made from the files of the survivor (the node whose data is restored). This is the case if its
- * member is not responding, or is a learner: learners do not serve snapshots.
+ * member is not responding, accepts no login, or is a learner: learners do not serve snapshots.
  */
 export function isReadFromFiles(planning: Planning, goal: RestoreGoal): boolean {
   const { source } = goal.restore;
   if (source.kind !== "survivor" || snapshotOn(planning, goal, source.node) !== undefined) return false;
   const etcd = etcdOf(planning, source.node);
-  return etcd !== undefined && answered(etcd.status)?.isLearner !== false && !isRestoredData(etcd, goal);
+  if (etcd === undefined || isRestoredData(etcd, goal)) return false;
+  return answered(etcd.status)?.isLearner !== false || needsQuorumToLogIn(etcd);
 }

@@ -2,6 +2,7 @@
 // The patterns match the messages of etcd 3.3 to 3.7. Any other failure is "other", and no decision depends on it.
 
 import { certificateError } from "../certificate-error";
+import { denialMessage } from "../login";
 import type { EtcdAnswer, EtcdCallFailure, FailedAnswer } from "../observation";
 
 /** The result of one section. stdout and stderr are kept separate: etcdctl 3.4 prints some output to stderr that 3.5 prints to stdout. */
@@ -31,7 +32,9 @@ const failurePatterns: readonly (readonly [EtcdCallFailure, RegExp])[] = [
   ["corrupt", /corrupt cluster/],
   ["learner", /rpc not supported for learner/],
   ["refused", /connection refused/],
-  ["denied", /permission denied|authentication is not enabled|invalid auth token|user name (is empty|not found)/],
+  ["denied", denialMessage],
+  // A key file that cannot be read, or a token from before a change of the users.
+  ["denied", /permission denied|authentication is not enabled|revision (of auth store|in header) is old/],
   ["no-leader", /no leader/],
   [
     "no-connection",

@@ -4,6 +4,7 @@
 import { knownFields } from "../../core/known-fields";
 import type { AssessedMember, EtcdBackup, EtcdMemberState, EtcdNodeView } from "../assessment";
 import type { EtcdDeclaration } from "../declaration";
+import { needsQuorumToLogIn } from "../login";
 import { isSameId } from "../member-id";
 import { lacksEtcdctl } from "../missing-etcdctl";
 import { answered, type EtcdCallFailure, type EtcdObservation } from "../observation";
@@ -28,6 +29,7 @@ export function copyObservationFaults(
   return knownFields({
     late: late.length === 0 ? undefined : late,
     leadsTo,
+    needsLogin: needsQuorumToLogIn(view.etcd) || undefined,
     slow: state === "timed-out" && isUnanswered ? slow(true) : undefined,
   });
 }

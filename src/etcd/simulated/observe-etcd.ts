@@ -91,7 +91,10 @@ function observeMember(world: EtcdWorld, node: EtcdWorldNode, quorums: Quorums):
     ...(members.kind === "seen" ? {} : loggedMembersOf(world, node)),
     alarms: answer(({ group }): EtcdAlarm[] => [...group.alarms], "leader"),
     read: answer(({ data }) => ({ revision: data.revision }), "leader"),
-    keyCount: answer(({ data }) => (data.revision > emptyRevisionMax ? keysUsed : 0), "own"),
+    keyCount: answer(
+      ({ data }) => (data.revision > emptyRevisionMax ? keysUsed : 0),
+      node.needsLogin ? "leader" : "own",
+    ),
     // The hash is computed locally, but learners reject the request.
     hash: standing?.isLearner === true ? (failure ?? learnerCall) : answer(hashOf, "own"),
     data: observeData(world, node),

@@ -3,7 +3,7 @@
 
 import { etcdctlCommand } from "../etcdctl-command";
 import { isSameId, type MemberId } from "../member-id";
-import { type Planning, settingsOf } from "../planning";
+import { healthyVoters, type Planning, settingsOf } from "../planning";
 import { withVote } from "../vote-count";
 import { memberData } from "../world/etcd-world";
 import { type Answer, type AskedMember, askCluster, changeEntry } from "../world/request";
@@ -19,8 +19,15 @@ export function promoteMember(planning: Planning, survivor: string, node: string
     node,
     `${node} has caught up as a learner and can become a voter`,
   );
+  const voters = healthyVoters(planning, node).toSorted((a, b) => Number(b.isLeader) - Number(a.isLeader));
+  const voterUrls = voters.map((voter) => settingsOf(planning, voter.node).clientUrl);
   // The new voter's hash is compared with the hash of the member on `survivor`.
-  return { ...base, memberId, promotedClientUrl: settingsOf(planning, node).clientUrl };
+  return {
+    ...base,
+    ...(voterUrls.length > 1 && { voterUrls }),
+    memberId,
+    promotedClientUrl: settingsOf(planning, node).clientUrl,
+  };
 }
 
 export const promotingMember: EtcdStepKind<
@@ -31,7 +38,9 @@ export const promotingMember: EtcdStepKind<
   effects: ["promoteEtcdMember", "compareEtcdHashes"],
   needs: [],
   describe: (step) => `promote ${step.subject} to voter and compare its data hash`,
-  variables: ({ probeTimeoutSeconds, memberId, at, promotedClientUrl }) => ({
+  variables: ({ probeTimeoutSeconds, memberId, at, promotedClientUrl, voterUrls = [at.clientUrl] }) => ({
+    voters: voterUrls.map((url, turn) => ({ turn, words: etcdctlCommand(at.client, url, probeTimeoutSeconds) })),
+    voterCount: voterUrls.length,
     // Without an ID, the step is only printed and never run. Show a placeholder for the ID that `member add` will print.
     memberId: memberId ?? "ID_FROM_MEMBER_ADD",
     promotedWords: etcdctlCommand(at.client, promotedClientUrl, probeTimeoutSeconds),

@@ -111,6 +111,8 @@ export interface EtcdWorldNode {
   readonly tools: "good" | "missing" | "hanging" | "garbage";
   /** Set if this node's declared address is misrouted: the node whose member responds at that address. */
   readonly leadsTo?: string | undefined;
+  /** Set if clients log in with a password, which needs a quorum. */
+  readonly needsLogin?: boolean | undefined;
   /** Probe sections that time out in every observation. */
   readonly late?: readonly LatePart[] | undefined;
   /** The node responds only if the probe timeout is at least `seconds`. With `isEtcdOnly`, only etcd is slow. */

@@ -1,0 +1,65 @@
+// Checks that Quorate will have the root role in the restored cluster. Otherwise the restore would stop after the first member.
+
+import { commonNameOf, readCertificates } from "../../certificates/pem";
+import { blockedError } from "../../core/errors";
+import { observedViews } from "../../etcd/assessment";
+import { type EtcdLogin, etcdLoginOf, loginAdvice } from "../../etcd/login";
+import { resolveMembers } from "../../etcd/settings";
+import { matchesBcrypt } from "../../etcd-data/bcrypt";
+import { readRootUsers } from "../../etcd-data/users";
+import type { ObservedSession } from "./session";
+
+type Session = Pick<ObservedSession, "etcd" | "views" | "print">;
+type RootUsers = ReadonlyMap<string, string>;
+
+interface Check {
+  readonly problem: string;
+  /** Undefined if it could not be checked. */
+  readonly isPassed: boolean | undefined;
+}
+
+/** @throws RecoveryError "blocked" if the snapshot's users would deny Quorate's requests. */
+export function requireSnapshotAccess(session: Session, file: string): void {
+  const users = readRootUsers(file);
+  if (users === undefined) return;
+  const login = etcdLoginOf(session.etcd, process.env);
+  const checks = login === undefined ? checkCertificates(session, users) : [checkPassword(login, users)];
+  const problems = checks.filter(({ isPassed }) => isPassed === false).map(({ problem }) => problem);
+  const listed = `users with the root role in the snapshot: ${[...users.keys()].join(", ")}`;
+  // guard: restore-snapshot-without-access
+  if (problems.length > 0)
+    throw blockedError(
+      "the snapshot has etcd's authentication enabled, and would deny Quorate's requests",
+      [...problems, listed],
+      {
+        hint: `${loginAdvice}; if the snapshot's password is lost or is not that of the running cluster, add --disable-etcd-auth`,
+      },
+    );
+  if (checks.some(({ isPassed }) => isPassed === undefined))
+    session.print(
+      `warning: the snapshot has etcd's authentication enabled, and Quorate's access could not be checked; ${listed}`,
+    );
+}
+
+function checkPassword({ user, password }: EtcdLogin, users: RootUsers): Check {
+  const hash = users.get(user);
+  if (hash === undefined) return { problem: `${user} is not a user with the root role`, isPassed: false };
+  return { problem: `the password of ${user} does not match`, isPassed: hash !== "" && matchesBcrypt(password, hash) };
+}
+
+function checkCertificates({ etcd, views }: Session, users: RootUsers): readonly Check[] {
+  return resolveMembers(etcd).map(({ node, client }) => {
+    const certificates = observedViews(views).find((view) => view.node === node)?.etcd.certificates;
+    const [certificate] = readCertificates(certificates?.find(({ path }) => path === client.certificate)?.pem ?? "");
+    const name = certificate && commonNameOf(certificate);
+    const problem = `${node}: there is no password, and no client certificate of a user with the root role`;
+    // A declared command may log in by itself.
+    if ((etcd.members[node]?.client?.command ?? etcd.client?.command) !== undefined)
+      return { problem, isPassed: undefined };
+    if (client.certificate === undefined) return { problem, isPassed: false };
+    return {
+      problem: `${problem} (its common name is ${name})`,
+      isPassed: name === undefined ? undefined : users.has(name),
+    };
+  });
+}
