@@ -189,7 +189,7 @@ export const etcdReasons = {
   "etcd-node-unready": {
     meaning: "The member is not replaced, because a new member could not start on this node.",
     cause:
-      "The disk is read-only, the data is not in the declared directory, or etcd is started in a way that Quorate cannot change.",
+      "A disk that the repair writes to is full, read-only or not mounted, the data or the WAL is not in the declared directory, or etcd is started in a way that Quorate cannot change.",
     act: "Follow the next step in the message. Then run `quorate preview` again.",
   },
   "etcd-peer-url-strange": {

@@ -1,8 +1,9 @@
 // Inspects a member's declared Pod: where it stores data on the host, and whether it can start a new member.
 
-import { isJsonList, type JsonObject } from "../core/json";
+import { isJsonList, type JsonObject, objectsAt, textAt } from "../core/json";
 import { etcdCommand, etcdContainer, isEtcdProgram } from "../nodes/etcd-pod";
 import { commandLineOf, flagOf, hostPathOf } from "../nodes/pod";
+import { directoryMismatch, type EtcdDirectories } from "./directories";
 import type { EtcdObstacle } from "./observation";
 
 /**
@@ -19,17 +20,16 @@ export function joinObstacle(pod: JsonObject, podName: string): EtcdObstacle | u
     return { detail: `the declared Pod runs ${program}, which may not pass flags on to etcd`, nextStep };
   if (flagOf(args, "config-file") !== undefined)
     return { detail: "the declared Pod starts etcd with --config-file, so etcd ignores all other flags", nextStep };
-  return separateWalObstacle(flagOf(args, "wal-dir"));
+  return walVolumeObstacle(pod, container);
 }
 
-/** Returns an obstacle if the Pod's data directory is not the declared one. Such a Pod must not start any member, new or existing. */
-export function dataDirectoryMismatch(pod: JsonObject, dataDirectory: string): EtcdObstacle | undefined {
-  const directory = dataDirectoryOf(pod);
-  if (directory === undefined || directory === dataDirectory) return undefined;
-  return {
-    detail: `the declared Pod stores etcd's data in ${directory}, but the declared data directory is ${dataDirectory}`,
-    nextStep: `set etcd.dataDirectory: ${directory}`,
-  };
+/** Returns an obstacle if the Pod's directories are not the declared ones. Such a Pod must not start any member, new or existing. */
+export function dataDirectoryMismatch(
+  pod: JsonObject,
+  member: EtcdDirectories & { readonly node: string },
+): EtcdObstacle | undefined {
+  const used = { dataDirectory: dataDirectoryOf(pod), walDirectory: walDirectoryOfPod(pod) };
+  return directoryMismatch("the declared Pod", used, member);
 }
 
 /** Returns the host path of `--data-dir`, resolved through the Pod's hostPath volumes. Undefined if the Pod sets no absolute path. */
@@ -39,14 +39,29 @@ export function dataDirectoryOf(pod: JsonObject): string | undefined {
   return hostPathOf(pod, path) ?? path;
 }
 
-/**
- * Returns an obstacle if the WAL has its own directory. Replacing a member archives only the data directory, so the old WAL would
- * remain and etcd would start as the old member.
- */
-export function separateWalObstacle(walDirectory: string | undefined): EtcdObstacle | undefined {
-  if (walDirectory === undefined || walDirectory === "") return undefined;
+/** Returns the host path of `--wal-dir`, or undefined if the Pod does not set it. */
+export function walDirectoryOfPod(pod: JsonObject): string | undefined {
+  const path = walPathOf(pod);
+  return path && (hostPathOf(pod, path) ?? path);
+}
+
+function walPathOf(pod: JsonObject): string | undefined {
+  return flagOf(etcdCommand(pod), "wal-dir")?.replace(/\/+$/, "") || undefined;
+}
+
+/** A new member renames a temporary directory to its WAL directory, so both must be inside one hostPath volume. */
+function walVolumeObstacle(pod: JsonObject, container: JsonObject): EtcdObstacle | undefined {
+  const path = walPathOf(pod);
+  if (path === undefined) return undefined;
+  const nextStep = `change the declared Pod to mount the parent directory of ${path} from the host`;
+  if (hostPathOf(pod, path) === undefined)
+    return { detail: `the WAL directory ${path} is not on a hostPath volume of the declared Pod`, nextStep };
+  const mountPaths = objectsAt(container, "volumeMounts").map((mount) =>
+    textAt(mount, "mountPath")?.replace(/\/+$/, ""),
+  );
+  if (!mountPaths.includes(path)) return undefined;
   return {
-    detail: `etcd stores its write-ahead log in ${walDirectory}, separately from its data`,
-    nextStep: "replace this member manually, and move its write-ahead log aside together with its data",
+    detail: `the WAL directory ${path} is a mount point in the declared Pod, where etcd cannot create a new log`,
+    nextStep,
   };
 }

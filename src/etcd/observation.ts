@@ -5,6 +5,7 @@ import { z } from "zod";
 import { observedSettingsSchema } from "./effective-settings";
 import { type MemberId, parseHexId } from "./member-id";
 import { etcdProbeSections } from "./probe-sections";
+import { storageFields } from "./storage-observation";
 
 const failedSchema = z.object({
   kind: z.literal("failed"),
@@ -121,6 +122,7 @@ const dataSchema = z.object({
     .describe(
       "Every peer URL in a stopped member's write-ahead log. Set only if the log goes back to the first entry.",
     ),
+  ...storageFields,
   obstacle: obstacleSchema,
   detail: z.string(),
 });
@@ -157,6 +159,7 @@ const definitionSchema = z.object({
     .string()
     .optional()
     .describe("etcd's configuration file. If set, etcd ignores flags and environment variables."),
+  disks: storageFields.disks,
   obstacle: obstacleSchema,
 });
 

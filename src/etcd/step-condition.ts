@@ -16,9 +16,14 @@ export interface StepCondition {
 /** The expected state of etcd's files. */
 export type EtcdDataCondition =
   /** Member data exists. If `identity` is set, the data must belong to that member. */
-  | { readonly kind: "present"; readonly directory: string; readonly identity?: EtcdDataIdentity }
+  | {
+      readonly kind: "present";
+      readonly directory: string;
+      readonly walDirectory?: string;
+      readonly identity?: EtcdDataIdentity;
+    }
   /** No data exists. With `isJoining`, an empty `member` directory must exist. Without that directory, a BOSH job does not join. */
-  | { readonly kind: "blank"; readonly directory: string; readonly isJoining: boolean }
+  | { readonly kind: "blank"; readonly directory: string; readonly walDirectory?: string; readonly isJoining: boolean }
   /** The manifest is not in the manifest directory, so the kubelet will not start etcd. */
   | { readonly kind: "paused"; readonly manifest: string };
 

@@ -114,6 +114,7 @@ const serviceSchema = z.object({
 
 const etcdDataSchema = z.object({
   directory: z.string(),
+  walDirectory: z.string().optional().describe("Set if this directory takes the place of member/wal."),
   state: z
     .enum(["present", "empty", "missing", "unknown"])
     .describe('"present" means that member/wal contains files and member/snap/db exists.'),

@@ -7,7 +7,8 @@ import { expectWording } from "../wording";
 it("a declared Pod is reported if a new member could not join with it, or if it uses another data directory", () => {
   const obstacleOf = (container: object) => {
     const pod = { spec: { containers: [{ name: "etcd", ...container }] } };
-    return (joinObstacle(pod, "etcd") ?? dataDirectoryMismatch(pod, "/var/lib/etcd"))?.detail;
+    return (joinObstacle(pod, "etcd") ?? dataDirectoryMismatch(pod, { node: "cp-0", dataDirectory: "/var/lib/etcd" }))
+      ?.detail;
   };
   expect(obstacleOf({ command: ["etcd", "--data-dir=/var/lib/etcd"] })).to.equal(undefined);
   expect(obstacleOf({ args: ["etcd", "--data-dir=/var/lib/etcd/"] })).to.equal(undefined);

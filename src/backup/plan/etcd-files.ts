@@ -44,6 +44,7 @@ export function etcdFilesOf(etcd: EtcdDeclaration, node: string, observations: r
     dataDirectories: distinct([
       ...[member, ...settings].flatMap(({ dataDirectory, walDirectory }) => [dataDirectory, walDirectory]),
       member.archiveDirectory,
+      member.walDirectory && `${member.walDirectory}-archive`,
       member.snapshotDirectory,
     ]),
   };

@@ -1,7 +1,7 @@
 // Opens the sources of deleted objects: etcd's uncompacted history, a backup with its journal, a snapshot file, and the WAL.
 
 import { mkdirSync } from "node:fs";
-import { join, posix } from "node:path";
+import { join } from "node:path";
 import { keysOfBackup } from "../../backup/store/backup-files";
 import { realEtcdOf } from "../../backup/store/live-snapshot";
 import { openStore } from "../../backup/store/open-store";
@@ -9,6 +9,7 @@ import { openPoint, type PointRequest } from "../../backup/store/point-in-time";
 import { listPolicyBackups } from "../../backup/store/repository";
 import type { BackupPolicy } from "../../control-plane/backup-policy";
 import { inputError, RecoveryError } from "../../core/errors";
+import { walDirectoryOf } from "../../etcd/directories";
 import { resolveMember } from "../../etcd/settings";
 import { openSnapshot } from "../../etcd-data/snapshot";
 import { walPuts } from "../../etcd-data/wal";
@@ -103,7 +104,7 @@ export async function openWal(
     const into = join(directory, `wal-${index}`);
     mkdirSync(into, { mode: 0o700 });
     notify(`${node}: download the write-ahead log`);
-    const outcome = await nodes.copyWal?.(node, posix.join(member.dataDirectory, "member/wal"), into);
+    const outcome = await nodes.copyWal?.(node, walDirectoryOf(member), into);
     if (outcome?.kind !== "done") {
       problems.push(safeLine(`${node}: ${outcome?.message ?? "no connection"}`));
       continue;
@@ -116,6 +117,6 @@ export async function openWal(
     return { kind: "wal", description: `etcd's write-ahead log on ${node}`, objects, warnings };
   }
   const message = "could not copy the write-ahead log of any member";
-  const hint = "check etcd's dataDirectory in the declaration; a separate --wal-dir is not supported";
+  const hint = "check etcd.dataDirectory and etcd.walDirectory in the declaration";
   throw new RecoveryError({ code: "command-failed", message, problems, hint, retriable: true });
 }

@@ -3,6 +3,7 @@
 // `kubeadm init` created could start without data and bootstrap a new cluster that reports itself healthy.
 
 import { unreachable } from "../../core/errors";
+import { knownFields } from "../../core/known-fields";
 import type { EtcdObservation } from "../../etcd/observation";
 import { type EtcdRunner, etcdRunnerKinds, podNameOf } from "../../etcd/runners";
 import type { EtcdDataCondition } from "../../etcd/step-condition";
@@ -48,7 +49,8 @@ export function mayBootMember(step: NodeStep, runner: EtcdRunner | undefined): b
 
 function plainData({ etcdData }: ObservedNode): EtcdDataCondition | undefined {
   if (etcdData?.kind !== "seen" || etcdData.value.state !== "present") return undefined;
-  return { kind: "present", directory: etcdData.value.directory };
+  const { directory, walDirectory } = etcdData.value;
+  return { kind: "present", directory, ...knownFields({ walDirectory }) };
 }
 
 function declaredData(
@@ -56,12 +58,12 @@ function declaredData(
   manifestDirectory: string,
   runner: EtcdRunner,
 ): EtcdDataCondition | undefined {
-  const { directory, state, identity } = data;
+  const { directory, walDirectory, state, identity } = data;
   const pod = podNameOf(runner);
   if (pod !== undefined && definition.state !== "in-place")
     return { kind: "paused", manifest: `${manifestDirectory}/${manifestFileName(pod)}` };
-  if (state === "present") return { kind: "present", directory, ...(identity === undefined ? {} : { identity }) };
+  if (state === "present") return { kind: "present", directory, ...knownFields({ walDirectory, identity }) };
   return etcdRunnerKinds[runner.kind].joinsByMemberDirectory && state === "member-directory-only"
-    ? { kind: "blank", directory, isJoining: true }
+    ? { kind: "blank", directory, ...knownFields({ walDirectory }), isJoining: true }
     : undefined;
 }

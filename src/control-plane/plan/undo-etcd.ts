@@ -3,7 +3,8 @@
 
 import { type JsonObject, objectsAt } from "../../core/json";
 import type { EtcdDeclaration } from "../../etcd/declaration";
-import { dataDirectoryOf, joinObstacle } from "../../etcd/declared-pod";
+import { dataDirectoryMismatch, dataDirectoryOf, joinObstacle } from "../../etcd/declared-pod";
+import { walDirectoryOf } from "../../etcd/directories";
 import { resolveMember } from "../../etcd/settings";
 import type { EtcdStep } from "../../etcd/steps";
 import { etcdCommand } from "../../nodes/etcd-pod";
@@ -16,10 +17,12 @@ export function describeMemberMismatch(pod: JsonObject, etcd: EtcdDeclaration, n
   if (member === undefined) return `${node} is no longer a declared etcd member`;
   const args = etcdCommand(pod);
   if (args.length === 0 || joinObstacle(pod, podName(pod)) !== undefined)
-    return "it must run etcd directly, be configured only by flags, and not set --wal-dir";
+    return "it must run etcd directly, be configured only by flags, and keep any --wal-dir inside a hostPath volume";
   const isOnHost = hostPathOf(pod, flagOf(args, "data-dir")?.replace(/\/+$/, "") ?? "") !== undefined;
   if (!isOnHost || dataDirectoryOf(pod) !== member.dataDirectory)
     return `it does not use ${member.dataDirectory}, so etcd would start without its data`;
+  if (dataDirectoryMismatch(pod, member) !== undefined)
+    return `it does not use ${walDirectoryOf(member)}, so etcd would start without its write-ahead log`;
   if (flagOf(args, "name") !== member.name) return `its --name is not ${member.name}`;
   if (flagOf(args, "initial-advertise-peer-urls")?.split(",").includes(member.peerUrl) !== true)
     return `it does not advertise the peer URL ${member.peerUrl}`;

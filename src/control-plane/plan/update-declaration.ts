@@ -6,7 +6,8 @@
 import { type JsonObject, mapValues } from "../../core/json";
 import { plainMessages } from "../../core/mistake";
 import type { PropertyChange } from "../../core/property-diff";
-import { dataDirectoryMismatch } from "../../etcd/declared-pod";
+import { dataDirectoryMismatch, dataDirectoryOf } from "../../etcd/declared-pod";
+import { walDirectoryOf } from "../../etcd/directories";
 import { answered } from "../../etcd/observation";
 import { adoptableRevision } from "../../etcd/plan/adopt";
 import { viewOf } from "../../etcd/plan/views";
@@ -181,9 +182,12 @@ function memberObjection(
   const guard = guardEtcd(declared, observations, history, () => []);
   const member = guard?.plan.assessment.members.find((candidate) => candidate.node === node);
   if (guard === undefined || member === undefined) return undefined;
-  const dataDirectory = resolveMember(guard.etcd, node)?.dataDirectory ?? "";
-  if (dataDirectoryMismatch(live, dataDirectory) !== undefined)
-    return { kind: "faulty", reason: `its live manifest does not use the declared data directory ${dataDirectory}` };
+  const settings = resolveMember(guard.etcd, node);
+  if (settings !== undefined && dataDirectoryMismatch(live, settings) !== undefined) {
+    const isWal = (dataDirectoryOf(live) ?? settings.dataDirectory) === settings.dataDirectory;
+    const directory = isWal ? `WAL directory ${walDirectoryOf(settings)}` : `data directory ${settings.dataDirectory}`;
+    return { kind: "faulty", reason: `its live manifest does not use the declared ${directory}` };
+  }
   // As in the first `up`, a single member without a recorded revision is accepted if its store is not empty.
   const views = observations.map(viewOf);
   if (member.state === "voting" || adoptableRevision(guard.plan.assessment, views) !== undefined) return undefined;

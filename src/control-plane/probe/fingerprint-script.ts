@@ -2,7 +2,7 @@
 
 import { scaleLimit } from "../../core/probe-timeout";
 import { renderTemplate } from "../../core/template";
-import { etcdDataDirectories, memberVariables } from "../../etcd/probe/script";
+import { etcdDataDirectories, etcdWalDirectory, memberVariables } from "../../etcd/probe/script";
 import { type ControlPlaneDeclaration, observesCertificates } from "../declaration";
 import type { SectionScript } from "./session-script";
 
@@ -18,6 +18,7 @@ export function fingerprintScripts(
     archiveDirectory: controlPlane.archiveDirectory,
     hasCertificates: observesCertificates(controlPlane, node),
     directories: etcdDataDirectories(controlPlane, node),
+    separateWal: etcdWalDirectory(controlPlane, node) ?? "",
     podManifests: member?.podManifests ?? [],
     members: [member ?? []].flat().map((own) => ({
       ...own,

@@ -2,6 +2,8 @@
 // must be read again. templates/control-plane/fingerprint.hbs prints them.
 
 import { type ProbeSection, recordsOf, valuesOf } from "../../core/probe-output";
+import { parseDisks } from "../../etcd/probe/disks";
+import type { EtcdDisk } from "../../etcd/storage-observation";
 
 export interface FileFact {
   /** The device, inode, mode, owner and path. */
@@ -15,8 +17,8 @@ export interface Fingerprint {
   /** The node's clock when the fingerprint was started. */
   readonly timeSeconds: number;
   readonly uptimeSeconds: number;
-  /** Free disk space. Undefined on a node without a declared etcd member. */
-  readonly freeBytes: { readonly snapshots: bigint; readonly data: bigint } | undefined;
+  /** Undefined on a node without a declared etcd member. */
+  readonly disks: readonly EtcdDisk[] | undefined;
   /** Returns the files of a group that exist. */
   files(group: string): readonly FileFact[];
   /** Returns the values of the lines that start with a key. */
@@ -33,17 +35,18 @@ export function parseFingerprint(section: ProbeSection): Fingerprint | undefined
   const uptimeSeconds = Number.parseFloat(values("uptime")[0]?.[0] ?? "");
   const groups = groupFiles(section.stdout.split("\n"));
   const timeSeconds = Number(groups?.get("clock")?.[0]?.changedAt);
-  const free = values("free").map((numbers) => numbers.join(" "));
   if (groups === undefined || !(timeSeconds > 0) || !(uptimeSeconds > 0)) return undefined;
-  if (![0, 2].includes(free.length) || free.some((numbers) => !/^\d+ \d+$/.test(numbers))) return undefined;
-  const [snapshots, data] = values("free").map(([blocks = "", size = ""]) => BigInt(blocks) * BigInt(size));
-  return {
-    timeSeconds,
-    uptimeSeconds,
-    freeBytes: snapshots === undefined || data === undefined ? undefined : { snapshots, data },
-    files: (group) => groups.get(group) ?? [],
-    values,
-  };
+  try {
+    return {
+      timeSeconds,
+      uptimeSeconds,
+      disks: parseDisks(records),
+      files: (group) => groups.get(group) ?? [],
+      values,
+    };
+  } catch {
+    return undefined;
+  }
 }
 
 // The line for /dev/null ends a group. A file name with a newline breaks this format, so nothing is reused on such a node.

@@ -128,7 +128,7 @@ function hasStatusFiles(node: Fingerprint, output: readonly ProbeRecord[]): bool
 }
 
 function dataDependencies(node: Fingerprint, output: readonly ProbeRecord[]): Dependencies | undefined {
-  const isMember = node.freeBytes !== undefined;
+  const isMember = node.disks !== undefined;
   const isRunning = node.values("etcd").length > 0;
   // A crash-looping member may run only while the section is read, and not while the fingerprints before and after it are taken.
   if (isMember && isRunning !== has(output, "running")) return undefined;
@@ -139,7 +139,8 @@ function dataDependencies(node: Fingerprint, output: readonly ProbeRecord[]): De
     facts: [
       filesOf(node, "data").map(({ identity, bytes }) => [identity, bytes > 0]),
       filesOf(node, "ancestors").map(({ identity }) => identity),
-      ...["etcd", "holder", "wal", "mount"].map((key) => node.values(key)),
+      ...["etcd", "holder", "wal", "mount", "disk"].map((key) => node.values(key)),
+      has(output, "user-from-unit") ? node.files("systemd") : [],
       processesOf(node, "kube-apiserver"),
     ],
   };
@@ -209,12 +210,16 @@ export function reuseOutput(
   const dependencies = rules[section as SectionName]?.(now, kept.records);
   if (dependencies === undefined || keyOf(now, dependencies) !== kept.key) return undefined;
   if (kept.kubeletPods !== undefined && !reportsSamePods(kubeletPods, kept.kubeletPods)) return undefined;
+  if (section === "etcd-data") {
+    // The rule has checked that both list the same disks.
+    const lines = now.values("disk-free").map((figures) => `disk-free ${figures.join(" ")}`);
+    return { ...kept.output, stdout: kept.output.stdout.replace(/^disk-free .*$/gm, () => lines.shift() ?? "") };
+  }
   const [[, startTicks] = []] = now.values("etcd");
   const current: Readonly<Record<string, readonly [key: string, value: unknown]>> = {
     host: ["time", Math.floor(now.timeSeconds)],
     "etcd-service": ["age", startTicks && Math.floor(now.uptimeSeconds) - Math.floor(Number(startTicks) / 100)],
-    "etcd-data": ["free", now.freeBytes?.data],
-    "etcd-snapshots": ["free", now.freeBytes?.snapshots],
+    "etcd-snapshots": ["free", now.disks?.find(({ purpose }) => purpose === "snapshots")?.freeBytes],
   };
   const [key, value] = current[section] ?? [];
   if (value === undefined) return kept.output;

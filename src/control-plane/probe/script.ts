@@ -5,7 +5,7 @@ import { limits } from "../../core/limits";
 import { journalTimeoutMarker, timeoutMarker } from "../../core/probe-output";
 import { defaultProbeTimeoutSeconds, scaleLimit } from "../../core/probe-timeout";
 import { renderTemplate } from "../../core/template";
-import { etcdDataDirectories, etcdSections } from "../../etcd/probe/script";
+import { etcdDataDirectories, etcdSections, etcdWalDirectory } from "../../etcd/probe/script";
 import { stagedFilePrefix } from "../../nodes/declaration";
 import {
   type DiagnosticName,
@@ -74,7 +74,7 @@ export function probeSections(
     namespaces,
     containerFilter: containerFilter(namespaces),
     managers: serviceQueries(declared?.services ?? {}),
-    dataDirectories: etcdDataDirectories(controlPlane, node),
+    dataDirectories: etcdDataDirectories(controlPlane, node).concat(etcdWalDirectory(controlPlane, node) ?? []),
   };
   const own = { ...deadlines, ...(canBeSetUp(controlPlane, node) ? machineDeadlines : {}) };
   const sections = Object.entries(own).map(([name, deadlineSeconds]) => ({

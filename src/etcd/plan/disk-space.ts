@@ -5,6 +5,7 @@
 import type { NextAction } from "../../core/next-action";
 import type { AssessedMember } from "../assessment";
 import { diskSpaceForDatabase, formatMegabytes } from "../database-size";
+import { diskObstacle, disksFor } from "../disks";
 import type { EtcdBlocker } from "../etcd-plan";
 import { answered } from "../observation";
 import { databaseBytes, databaseBytesOn, etcdOf, type Planning, settingsOf } from "../planning";
@@ -16,14 +17,16 @@ const logFileBytes = 64 * 1024 * 1024;
 
 /** Returns a blocker if a full disk prevents starting or replacing a member. Applies only to a member that is not serving. */
 export function diskFullBlocker(planning: Planning, member: AssessedMember): EtcdBlocker | undefined {
-  const data = etcdOf(planning, member.node)?.data;
-  if (data?.freeBytes === undefined || data.freeBytes >= logFileBytes) return undefined;
+  const etcd = etcdOf(planning, member.node);
+  const disks = [{ path: etcd?.data.directory, freeBytes: etcd?.data.freeBytes }, ...disksFor(etcd, "wal")];
+  const full = disks.find(({ freeBytes }) => freeBytes !== undefined && freeBytes < logFileBytes);
+  if (full === undefined) return undefined;
   if (member.state === "voting" || member.state === "learning" || member.isCounted) return undefined;
   return blocker(
     "etcd-disk-full",
     member.node,
-    `cannot start a member on ${member.node}: the disk for ${data.directory} is full (${data.freeBytes} bytes free)`,
-    `free up space on ${member.node} outside ${data.directory} (start with logs, old snapshots and archives), then run \`quorate preview\``,
+    `cannot start a member on ${member.node}: the disk for ${full.path} is full (${full.freeBytes} bytes free)`,
+    `free up space on ${member.node} outside ${full.path} (start with logs, old snapshots and archives), then run \`quorate preview\``,
   );
 }
 
@@ -39,16 +42,46 @@ export function replacementSpaceBlocker(planning: Planning, { node, state }: Ass
 /** Returns a blocker if a database of this size does not fit on the node in addition to the old data, which is kept. */
 export function databaseSpaceBlocker(planning: Planning, node: string, databaseBytes: number): EtcdBlocker | undefined {
   const etcd = etcdOf(planning, node);
-  // Free space cannot be measured for a missing data directory, so use the free space of the snapshot directory.
+  // Observations of older releases have no figure for a missing data directory.
   const freeBytes = etcd === undefined ? undefined : (etcd.data.freeBytes ?? answered(etcd.snapshots)?.freeBytes);
   const neededBytes = diskSpaceForDatabase(databaseBytes);
-  if (freeBytes === undefined || freeBytes >= neededBytes) return undefined;
+  if (freeBytes === undefined || freeBytes >= neededBytes) return walSpaceBlocker(planning, node);
   const { dataDirectory, archiveDirectory } = settingsOf(planning, node);
   return blocker(
     "etcd-disk-full",
     node,
     `not enough disk space on ${node} for a new copy of the database: ${formatMegabytes(neededBytes)} needed in ${dataDirectory}, ${formatMegabytes(freeBytes)} free`,
     `free up space on ${node} outside ${dataDirectory} (start with unneeded archives in ${archiveDirectory}), then run \`quorate preview\``,
+  );
+}
+
+/** Returns a blocker if a separate WAL disk has no space for a new log: its first file, the preallocated one, and one to grow. */
+function walSpaceBlocker(planning: Planning, node: string): EtcdBlocker | undefined {
+  const [disk] = disksFor(etcdOf(planning, node), "wal");
+  const neededBytes = 3 * logFileBytes;
+  if (disk === undefined || disk.freeBytes >= neededBytes) return undefined;
+  return blocker(
+    "etcd-disk-full",
+    node,
+    `not enough disk space on ${node} for a new write-ahead log: ${formatMegabytes(neededBytes)} needed in ${disk.path}, ${formatMegabytes(disk.freeBytes)} free`,
+    `free up space on that disk outside ${disk.path} (start with unneeded archives in ${disk.path}-archive), then run \`quorate preview\``,
+  );
+}
+
+/** Returns a blocker if the snapshot for a restore cannot be stored on the node. */
+export function snapshotSpaceBlocker(planning: Planning, node: string): EtcdBlocker | undefined {
+  const etcd = etcdOf(planning, node);
+  const [disk] = disksFor(etcd, "snapshots");
+  if (disk === undefined) return undefined;
+  const neededBytes = diskSpaceForDatabase(databaseBytes(planning));
+  const unwritable = diskObstacle(etcd, ["snapshots"]);
+  if (unwritable === undefined && disk.freeBytes >= neededBytes) return undefined;
+  const shortage = `${formatMegabytes(neededBytes)} needed in ${disk.path}, ${formatMegabytes(disk.freeBytes)} free`;
+  return blocker(
+    "etcd-disk-full",
+    node,
+    `cannot store the snapshot to restore on ${node}: ${unwritable?.detail ?? shortage}`,
+    `${unwritable?.nextStep ?? "free up space on that disk"}, or declare etcd.snapshotDirectory on another disk`,
   );
 }
 
@@ -96,6 +129,7 @@ export function snapshotObstacle(planning: Planning, node: string): string | und
   const size = databaseBytesOn(planning, node);
   if (size === undefined) return "the size of its database is unknown";
   const neededBytes = diskSpaceForDatabase(size);
-  if (snapshots.value.freeBytes >= neededBytes) return undefined;
+  if (snapshots.value.freeBytes >= neededBytes)
+    return diskObstacle(etcdOf(planning, node), ["snapshots", "lock"])?.detail;
   return `${formatMegabytes(neededBytes)} needed in ${snapshotDirectory}, ${formatMegabytes(snapshots.value.freeBytes)} free`;
 }

@@ -4,6 +4,7 @@
 import type { JsonObject } from "../../core/json";
 import { isMemberUrl } from "../declared-fields";
 import { dataDirectoryMismatch, joinObstacle } from "../declared-pod";
+import { diskObstacle } from "../disks";
 import type { EtcdBlocker } from "../etcd-plan";
 import type { EtcdObstacle } from "../observation";
 import { etcdOf, type Planning, settingsOf } from "../planning";
@@ -18,7 +19,8 @@ import { blocker } from "./plan-part";
 export function preflightBlocker(planning: Planning, node: string): EtcdBlocker | undefined {
   const etcd = etcdOf(planning, node);
   const [name, pod] = declaredPod(planning, node);
-  const obstacle = etcd?.definition.obstacle ?? etcd?.data.obstacle ?? (pod && joinObstacle(pod, name));
+  const obstacle =
+    etcd?.definition.obstacle ?? etcd?.data.obstacle ?? diskObstacle(etcd) ?? (pod && joinObstacle(pod, name));
   return startBlocker(planning, node) ?? (obstacle === undefined ? undefined : unready(node, obstacle));
 }
 
@@ -26,7 +28,7 @@ export function preflightBlocker(planning: Planning, node: string): EtcdBlocker 
 export function startBlocker(planning: Planning, node: string): EtcdBlocker | undefined {
   const definition = etcdOf(planning, node)?.definition;
   const [, pod] = declaredPod(planning, node);
-  const elsewhere = pod && dataDirectoryMismatch(pod, settingsOf(planning, node).dataDirectory);
+  const elsewhere = pod && dataDirectoryMismatch(pod, settingsOf(planning, node));
   const isForced = definition?.isForcingNewCluster === true && definition.obstacle !== undefined;
   return (
     heldStart(planning, node) ??

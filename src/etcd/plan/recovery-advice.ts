@@ -12,6 +12,7 @@ import type { EtcdBlocker, EtcdBlockerReason } from "../etcd-plan";
 import { isSameId, type MemberId } from "../member-id";
 import { answered, clusterHeldBy } from "../observation";
 import type { Planning } from "../planning";
+import { settingsOf } from "../planning";
 import { isClusterInUse, isForeign } from "./cluster-identity";
 import { minimumRevisionOf } from "./quorum";
 import {
@@ -118,7 +119,7 @@ export function adviseSources(
   const isOnlyForeign = sources.every(({ kind, clusterId }) => kind === "serving" && isForeign(identity, clusterId));
   const lost = isOnlyForeign ? "if this cluster lacks your data, run `quorate restore`; otherwise " : "";
   return {
-    text: `${lost}declare ${what} by adding these lines under quorate:etcd in the stack config file`,
+    text: `${lost}${salvageFirst(planning, sources)}declare ${what} by adding these lines under quorate:etcd in the stack config file`,
     choices: offers,
     actions: offers.map(({ settings }) => editEtcd(settings)),
   };
@@ -191,4 +192,14 @@ function unusedRestoreName(planning: Planning): string {
   const names = offeredRestoreNames(identityOf(planning).id ?? held[0]);
   const lastUsed = names.map(isUsed).lastIndexOf(true);
   return names[lastUsed + 1] ?? `restore-${Math.floor(Math.max(0, ...views.map(({ timeSeconds }) => timeSeconds)))}`;
+}
+
+/** A member that lost one of its two disks may have newer writes on the other than any snapshot has. */
+function salvageFirst(planning: Planning, [best]: readonly RestoreSource[]): string {
+  const halved = planning.assessment.members.find(
+    ({ node, state }) =>
+      ["damaged", "crash-looping"].includes(state) && settingsOf(planning, node).walDirectory !== undefined,
+  );
+  if (best?.kind !== "snapshot" || halved === undefined) return "";
+  return `the files that are left on ${halved.node} may have newer writes, which \`quorate salvage\` recovers; otherwise `;
 }

@@ -8,8 +8,9 @@ import { answered } from "../observation";
 import { databaseBytes, etcdOf, isBlank, type Planning, settingsOf, versionOn } from "../planning";
 import { fileToolFor } from "../version";
 import { replacedClusters } from "./cluster-identity";
-import { databaseSpaceBlocker } from "./disk-space";
+import { databaseSpaceBlocker, snapshotSpaceBlocker } from "./disk-space";
 import { memberBlockers } from "./member-blockers";
+import { blocker } from "./plan-part";
 import { preflightBlocker } from "./preflight";
 import { type Advice, adviseBringBack, advisedBlocker, adviseRecovery } from "./recovery-advice";
 import { isRestoredData, type RestoreGoal, snapshotOn } from "./restore-goal";
@@ -28,12 +29,13 @@ export function restoreBlockers(planning: Planning, goal: RestoreGoal): readonly
     ...goal.nodes.map((node) => toolBlocker(planning, node)),
     ...unusableNodeBlockers(planning, holders),
     ...[...holders].map((node) => snapshotBlocker(planning, node)),
-    ...goal.nodes.map((node) => spaceBlocker(planning, goal, node)),
+    ...all.map((node) => spaceBlocker(planning, goal, node)),
+    ...goal.nodes.map((node) => ownerBlocker(planning, node)),
     ...all.map((node) => hasLeaderBlocker(planning, goal, node)),
     ...sourceBlockers(planning, goal),
     reusedNameBlocker(planning, goal),
   ];
-  return found.filter((blocker) => blocker !== undefined);
+  return found.filter((refusal) => refusal !== undefined);
 }
 
 /**
@@ -103,9 +105,27 @@ function snapshotBlocker(planning: Planning, node: string): EtcdBlocker | undefi
 function spaceBlocker(planning: Planning, goal: RestoreGoal, node: string): EtcdBlocker | undefined {
   const etcd = etcdOf(planning, node);
   if (etcd === undefined || isRestoredData(etcd, goal)) return undefined;
+  if (!goal.nodes.includes(node)) {
+    // A member that joins later does not hold up the restore of a lost cluster. But a roll-back must not stop one that could not return.
+    return etcd.read.kind === "seen" && isRollBack(goal)
+      ? databaseSpaceBlocker(planning, node, databaseBytes(planning))
+      : undefined;
+  }
   const saved = snapshotOn(planning, goal, node);
-  const bytes = saved?.bytes ?? databaseBytes(planning);
-  return databaseSpaceBlocker(planning, node, saved === undefined ? 2 * bytes : bytes);
+  if (saved !== undefined) return databaseSpaceBlocker(planning, node, saved.bytes);
+  return databaseSpaceBlocker(planning, node, 2 * databaseBytes(planning)) ?? snapshotSpaceBlocker(planning, node);
+}
+
+function isRollBack({ restore: { source } }: RestoreGoal): boolean {
+  return source.kind === "snapshot" && (source.replacesClusters?.length ?? 0) > 0;
+}
+
+// guard: restore-for-wrong-owner
+function ownerBlocker(planning: Planning, node: string): EtcdBlocker | undefined {
+  const obstacle = etcdOf(planning, node)?.data.ownerObstacle;
+  if (obstacle === undefined) return undefined;
+  const message = `cannot restore the data on ${node}: ${obstacle}`;
+  return blocker("etcd-node-unready", node, message, "set etcd.owner to the user:group that etcd runs as");
 }
 
 function toolBlocker(planning: Planning, node: string): EtcdBlocker | undefined {

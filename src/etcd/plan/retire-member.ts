@@ -8,8 +8,9 @@
 //
 // A voter is removed before it is stopped, because the removal needs its vote in a cluster of two.
 
+import { diskObstacle } from "../disks";
 import type { EtcdBlocker } from "../etcd-plan";
-import { healthyVoters, type Planning, type QuorumPlanning } from "../planning";
+import { etcdOf, healthyVoters, type Planning, type QuorumPlanning } from "../planning";
 import type { EtcdStep } from "../steps";
 import { archiveData } from "../steps/archive-data";
 import { makeMemberDirectory } from "../steps/make-member-directory";
@@ -42,8 +43,8 @@ export function retireServing(planning: QuorumPlanning): readonly PlanPart[] {
   return retiredMembers(planning)
     .filter(isServing)
     .map((retired) => {
-      const inUse = inUseBlocker(planning, retired);
-      return inUse === undefined ? retireVoter(planning, retired) : refuse(inUse);
+      const blocking = inUseBlocker(planning, retired) ?? unstoppableBlocker(planning, retired);
+      return blocking === undefined ? retireVoter(planning, retired) : refuse(blocking);
     });
 }
 
@@ -66,6 +67,15 @@ function isServing({ entry, assessed }: RetiredMember): boolean {
 
 function inUseBlocker({ input }: Planning, { node, entry }: RetiredMember): EtcdBlocker | undefined {
   return entry === undefined ? undefined : input.retirement?.inUse[node];
+}
+
+/** A voter is stopped after its removal, so the files that keep it stopped must be writable before. */
+// guard: retire-unstoppable-voter
+function unstoppableBlocker(planning: Planning, { node }: RetiredMember): EtcdBlocker | undefined {
+  const obstacle = diskObstacle(etcdOf(planning, node), ["retirement", "pause", "definition", "lock"]);
+  if (obstacle === undefined) return undefined;
+  const message = `the member on ${node} is not removed, because it could not be stopped: ${obstacle.detail}`;
+  return blocker("etcd-node-unready", node, message, obstacle.nextStep);
 }
 
 function retireVoter(planning: QuorumPlanning, retired: RetiredMember): PlanPart {

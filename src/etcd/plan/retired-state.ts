@@ -3,6 +3,7 @@
 import { unreachable } from "../../core/errors";
 import { type Finding, note } from "../../core/finding";
 import type { AssessedMember, EtcdNodeView } from "../assessment";
+import { diskObstacle } from "../disks";
 import type { EtcdDrift } from "../etcd-plan";
 import { isSameId } from "../member-id";
 import { answered, clusterHeldBy, type EtcdMember, type EtcdObservation } from "../observation";
@@ -72,7 +73,8 @@ function judgeMachine(
   const { keepsPause, joinsByMemberDirectory } = runnerOf(planning);
   // Before archiving data, the node checks with the voters that the quorum still exists. That check needs valid certificates.
   const [rejected] = certificateFaults(etcd, view.timeSeconds, settingsOf(planning, node));
-  const immovable = isBlank(etcd) ? undefined : (data.obstacle?.detail ?? rejected);
+  const obstacle = data.obstacle ?? diskObstacle(etcd);
+  const immovable = isBlank(etcd) ? undefined : (obstacle?.detail ?? rejected);
   const isInstalled = definition.state === "in-place";
   const hasWriterManifest = planning.input.retirement?.withWriterManifest.includes(node) === true;
   const running = service.hasProcess ? clusterHeldBy(etcd) : undefined;
@@ -88,7 +90,7 @@ function judgeMachine(
       joinsByMemberDirectory &&
       data.state !== "member-directory-only" &&
       immovable === undefined &&
-      data.obstacle === undefined,
+      obstacle === undefined,
   };
 }
 

@@ -1,6 +1,7 @@
 // Builds the preconditions of the next etcd step. One describes the data that the step expects to start from, move or replace. Another
 // lists the voters that must keep the quorum while the step takes a vote away. The step's script checks both again on the node.
 
+import { knownFields } from "../../core/known-fields";
 import { majorityOf } from "../../core/majority";
 import type { EtcdQuorum } from "../assessment";
 import { answered } from "../observation";
@@ -47,11 +48,16 @@ function dataCondition(planning: Planning, step: EtcdStep): EtcdDataCondition | 
   const seen = etcdStepKind(step).restsOn?.data;
   const etcd = etcdOf(planning, step.node);
   if (seen === undefined || etcd === undefined) return undefined;
-  const { dataDirectory: directory } = step.at;
+  const { dataDirectory: directory, walDirectory } = step.at;
   const { state, identity } = etcd.data;
-  if (state === "present") return { kind: "present", directory, ...(identity === undefined ? {} : { identity }) };
+  if (state === "present") return { kind: "present", directory, ...knownFields({ walDirectory, identity }) };
   if (!seen.orNone || !isBlank(etcd)) return undefined;
-  return { kind: "blank", directory, isJoining: runnerOf(planning).joinsByMemberDirectory };
+  return {
+    kind: "blank",
+    directory,
+    ...knownFields({ walDirectory }),
+    isJoining: runnerOf(planning).joinsByMemberDirectory,
+  };
 }
 
 /** Returns the voters that must keep the quorum during a step that removes a vote or raises the number of votes needed. */

@@ -7,6 +7,7 @@ import { decodeText, type ProbeRecord, recordsOf, valuesOf } from "../../core/pr
 import type { EtcdDataObservation } from "../../nodes/observation";
 import { isSameId, parseHexId } from "../member-id";
 import type { EtcdData } from "../observation";
+import { parseDisks } from "./disks";
 import { readJsonLine, snapshotStatus } from "./json-reader";
 import { type ToolOutput, whyUnknown } from "./tool-output";
 import { parseWalHead } from "./wal-identity";
@@ -15,9 +16,15 @@ const states = ["present", "empty", "member-directory-only", "missing", "incompl
 
 /** Returns the directories that are declared or found in a manifest. `detail` is the observed content or the read error. */
 function directoriesIn(records: readonly ProbeRecord[]) {
-  return valuesOf(records, "directory").map(([origin, directory, word, detail]) => {
+  return valuesOf(records, "directory").map(([origin, directory, word, detail, wal]) => {
     const state: EtcdData["state"] = states.find((known) => known === word) ?? "unknown";
-    return { isDeclared: origin === "declared", directory: decodeText(directory), state, detail: decodeText(detail) };
+    return {
+      isDeclared: origin === "declared",
+      directory: decodeText(directory),
+      walDirectory: decodeText(wal ?? "") || undefined,
+      state,
+      detail: decodeText(detail),
+    };
   });
 }
 
@@ -38,7 +45,7 @@ export function parseEtcdData(stdout: string): EtcdDataObservation | undefined {
     if (certificate === undefined) return [];
     return [{ path: decodeText(path), notAfterSeconds: factsOf(certificate).notAfterSeconds }];
   });
-  const { directory, state, detail } = data;
+  const { directory, walDirectory, state, detail } = data;
   // Incomplete data is not a usable member, and a bare member directory counts as empty.
   let simpleState: EtcdDataObservation["state"];
   if (state === "incomplete") simpleState = "unknown";
@@ -50,7 +57,7 @@ export function parseEtcdData(stdout: string): EtcdDataObservation | undefined {
     state: simpleState,
     detail,
     ...(certificates.length === 0 ? {} : { certificates }),
-    ...knownFields({ encryption }),
+    ...knownFields({ walDirectory, encryption }),
   };
 }
 
@@ -66,12 +73,13 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
   const textsAt = (key: string) => valuesOf(records, key).map(([text]) => decodeText(text));
   const {
     directory = "",
+    walDirectory,
     state = "unknown",
     detail = "",
   } = directoriesIn(records).find(({ isDeclared }) => isDeclared) ?? {};
   const [[head = ""] = []] = valuesOf(records, "wal-head");
   const [[owner] = []] = valuesOf(records, "owner");
-  const [[free = ""] = []] = valuesOf(records, "free");
+  const disks = parseDisks(records);
   const [obstacle] = valuesOf(records, "obstacle").map(([why, nextStep]) => ({
     detail: decodeText(why),
     nextStep: decodeText(nextStep),
@@ -88,7 +96,10 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
     detail: needsDetail ? detail || whyUnknown(output) : "",
     ...knownFields({
       owner,
-      freeBytes: /^[0-9]{1,15}$/.test(free) ? Number(free) : undefined,
+      freeBytes: disks?.find(({ purpose }) => purpose === "data")?.freeBytes,
+      walDirectory,
+      disks,
+      ...parseUser(records),
       identity,
       // Absent when the tool could not read the database.
       offline,
@@ -101,4 +112,17 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
       obstacle,
     }),
   };
+}
+
+/** Parses the output of templates/etcd/parts/etcd-user.hbs. */
+function parseUser(records: readonly ProbeRecord[]): Pick<EtcdData, "unprepared" | "ownerObstacle"> {
+  const [[user, ownerId, owner] = []] = valuesOf(records, "user");
+  if (user === undefined) return {};
+  const reported = valuesOf(records, "unprepared").flat();
+  const directories = (["data", "wal"] as const).filter((directory) => reported.includes(directory));
+  const canPrepare = directories.length > 0 && /^\d{1,10}$/.test(user);
+  const unprepared = canPrepare ? { userId: Number(user), directories } : undefined;
+  if (ownerId === "unknown") return { unprepared, ownerObstacle: `its owner ${decodeText(owner)} does not exist` };
+  if (user === "0" || user === ownerId) return { unprepared };
+  return { unprepared, ownerObstacle: `its owner would be ${decodeText(owner)}, but etcd runs as user ${user}` };
 }

@@ -8,7 +8,8 @@ import { lacksEncryption } from "../../nodes/encryption";
 import { isEtcdPod } from "../../nodes/etcd-pod";
 import { containersIn } from "../../nodes/pod";
 import type { EtcdDeclaration } from "../declaration";
-import { dataDirectoryOf } from "../declared-pod";
+import { dataDirectoryOf, walDirectoryOfPod } from "../declared-pod";
+import { walDirectoryOf } from "../directories";
 import {
   type EtcdProbeSection,
   etcdProbeSections,
@@ -39,6 +40,7 @@ export function etcdSections(controlPlane: EtcdControlPlane, node: string, timeo
       .map(({ image }) => String(image)),
     manifestDirectory: controlPlane.manifestDirectory,
     directories: etcdDataDirectories(controlPlane, node),
+    separateWal: etcdWalDirectory(controlPlane, node) ?? "",
     isMember: member !== undefined,
     ...member,
   };
@@ -55,7 +57,10 @@ export function loggedMembersScripts({ etcd }: EtcdControlPlane, node: string, t
   const member = etcd && resolveMember(etcd, node);
   if (member === undefined) return [];
   const deadlineSeconds = scaleLimit(etcdSectionTimeouts.members, timeoutSeconds);
-  const text = renderTemplate("etcd/probe/logged-members", { dataDirectory: member.dataDirectory });
+  const text = renderTemplate("etcd/probe/logged-members", {
+    dataDirectory: member.dataDirectory,
+    walDirectory: walDirectoryOf(member),
+  });
   return [{ name: loggedMembersSection, deadlineSeconds, text }];
 }
 
@@ -91,4 +96,12 @@ export function etcdDataDirectories(controlPlane: EtcdControlPlane, node: string
   const fromPods = pods.map(dataDirectoryOf).filter((path) => path !== undefined);
   const declared = controlPlane.etcd === undefined ? undefined : resolveMember(controlPlane.etcd, node)?.dataDirectory;
   return [...new Set(declared === undefined ? fromPods : [declared])];
+}
+
+/** Returns the host path of a node's separate WAL directory, if one is declared. */
+export function etcdWalDirectory(controlPlane: EtcdControlPlane, node: string): string | undefined {
+  const member = controlPlane.etcd && resolveMember(controlPlane.etcd, node);
+  if (member !== undefined) return member.walDirectory;
+  const pod = Object.values(controlPlane.nodes[node]?.staticPods ?? {}).find(isEtcdPod);
+  return pod && walDirectoryOfPod(pod);
 }

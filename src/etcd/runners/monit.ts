@@ -57,6 +57,7 @@ export const monit: EtcdRunnerKind<z.infer<typeof monitSchema>> = {
   issuing: "in the same way as for the other members",
   installing:
     "let BOSH create it with the etcd job: raise the instance count and run `bosh deploy` (TKGI: change the plan and upgrade the cluster)",
+  writtenPaths: ({ peersFile }) => ({ definition: [peersFile] }),
   flag: "isMonit",
   variables: ({ monit, process, peersFile }) => {
     // monit 5.2.5 prints `Process 'etcd'  not monitored`, 5.33 `etcd  Not monitored  Process`. A pending action follows " - ".

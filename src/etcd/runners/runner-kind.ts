@@ -7,6 +7,7 @@
 import type { EtcdCertificateFile, EtcdWriter } from "../declared-fields";
 import type { InitialMember } from "../membership";
 import type { EtcdDefinition } from "../observation";
+import type { DiskPurpose } from "../storage-observation";
 
 /** Defaults for the fields that a declaration may omit. */
 export interface RunnerDefaults {
@@ -89,6 +90,8 @@ export interface EtcdRunnerKind<Runner extends { readonly kind: string }> {
   readonly flag: string;
   /** Returns the template variables for stopping, starting and monitoring etcd. */
   variables(runner: Runner, place: EtcdManifestLocation | undefined): object;
+  /** Returns the paths that are written to when the member is stopped and started. `manifests` are those of a static pod. */
+  writtenPaths(runner: Runner, manifests: readonly string[]): Partial<Record<DiskPurpose, readonly string[]>>;
   /** Returns the template variables for writing the initial cluster. */
   membershipVariables(membership: EtcdMembership): object;
 }

@@ -50,6 +50,7 @@ export const staticPod: EtcdRunnerKind<z.infer<typeof staticPodSchema>> = {
   renewalCommand: "for name in server peer healthcheck-client; do kubeadm certs renew etcd-$name; done",
   issuing: "`kubeadm init phase certs etcd-server`, and the same for etcd-peer and etcd-healthcheck-client",
   installing: "set the host name, install the container runtime, the kubelet and openssl, and do not run kubeadm",
+  writtenPaths: (_runner, manifests) => ({ definition: manifests, pod: ["/var/lib/kubelet/pods", "/var/log/pods"] }),
   flag: "isStaticPod",
   variables: (_runner, place) => (place === undefined ? {} : placeVariables(place)),
   membershipVariables: () => ({}),

@@ -72,6 +72,11 @@ export const systemd: EtcdRunnerKind<z.infer<typeof systemdSchema>> = {
   issuing: "in the same way as for the other members",
   installing:
     "install etcd, its unit, its environment file and its certificates as on the other members, and enable the unit without starting it (kubespray adds a member itself: cluster.yml --limit=etcd,kube_control_plane -e ignore_assert_errors=yes)",
+  writtenPaths: ({ unit, environmentFile }) => ({
+    definition: [environmentFile],
+    pause: [pauseFileOf(unit).directory],
+    retirement: [dirname(disableFileOf(unit))],
+  }),
   flag: "isSystemd",
   variables: ({ unit: declared, environmentFile }) => {
     const unit = declared.includes(".") ? declared : `${declared}.service`;

@@ -4,6 +4,7 @@
 import { checkValidity } from "../../certificates/rules";
 import type { AssessedMember, EtcdAssessment, EtcdNodeView } from "../assessment";
 import { bootstrapClusterId, bootstrapMemberId } from "../cluster-id";
+import { diskObstacle } from "../disks";
 import { isSameId, type MemberId } from "../member-id";
 import { answered, type EtcdDataIdentity, type EtcdMember, type EtcdObservation } from "../observation";
 import { expiredCertificates } from "../plan/certificates";
@@ -207,7 +208,7 @@ function copyNode(copy: Copied, groups: readonly CopiedGroup[], input: EtcdPlanI
     ...(isRunning && state?.state === "starting" && group?.group.leader === undefined ? { isMute: true } : {}),
     isPaused: etcd?.service.isPaused ?? false,
     isDisabled: etcd?.service.isDisabled,
-    data: isHeld ? { kind: "none" } : data,
+    data: isHeld ? { kind: etcd.data.state === "incomplete" ? "damaged" : "none" } : data,
     held: isHeld && data.kind === "present" ? data : undefined,
     definition: {
       state: definition === undefined ? (isDeclaredAlone ? "absent" : "in-place") : definitionState(definition),
@@ -215,7 +216,8 @@ function copyNode(copy: Copied, groups: readonly CopiedGroup[], input: EtcdPlanI
       clusterState: definition?.initialClusterState ?? "existing",
       token: definition?.token ?? input.etcd.token,
     },
-    ground: definition?.obstacle !== undefined ? "flag-wins" : etcd?.data.obstacle && "data-stays",
+    ground:
+      definition?.obstacle !== undefined ? "flag-wins" : (etcd?.data.obstacle ?? diskObstacle(etcd)) && "data-stays",
     quarantined:
       etcd?.data.isQuarantined === true && etcd.data.identity !== undefined ? [etcd.data.identity.memberId] : [],
     archive: [],
@@ -243,7 +245,7 @@ function dataOf(
   const identity = identityOf(copy);
   // For unobserved data, rely on the peers' member list.
   if (state === "unknown") return unseenData(copy, main);
-  if (state === "incomplete") return { kind: "damaged" };
+  if (state === "incomplete" && copy.state?.state !== "wiped-running") return { kind: "damaged" };
   if (state === "member-directory-only") return { kind: "member-directory" };
   if (found === undefined || identity === undefined) return { kind: "none" };
   if (state !== "present" && !etcd.data.isDeletedUnderProcess) return { kind: "none" };

@@ -1,10 +1,11 @@
-// Moves the old data out of the data directory. Nothing is deleted. A kubelet that still has the removed etcd pod is restarted first.
+// Moves the old data and its write-ahead log to the archive. Nothing is deleted.
+// A kubelet that still has the removed etcd pod is restarted first.
 
 import { quoteWord } from "../../core/quote";
 import { noOutputExpected } from "../../core/step-kind";
 import { type Planning, settingsOf } from "../planning";
 import { podNameOf } from "../runners";
-import { hasProcess } from "../world/etcd-world";
+import { hasProcess, withoutWal } from "../world/etcd-world";
 import { changeOwnNode, type EtcdStepKind, loseOwnVote, stepOn } from "./step-kind";
 
 const mayRestartKubelet =
@@ -14,26 +15,29 @@ export function archiveData(planning: Planning, node: string, reason: string) {
   return stepOn("etcdArchiveData", planning, node, settingsOf(planning, node).dataDirectory, reason);
 }
 
-export const archivingData: EtcdStepKind<ReturnType<typeof archiveData>, "archiveEtcdData"> = {
+export const archivingData: EtcdStepKind<ReturnType<typeof archiveData>, "archiveEtcdWal" | "archiveEtcdData"> = {
   kind: "etcdArchiveData",
   effects: ["archiveEtcdData"],
+  effectsWithWal: ["archiveEtcdWal", "archiveEtcdData"],
   needs: ["data", "service", "definition"],
-  describe: ({ at }) => `move the old data from ${at.dataDirectory} to ${at.archiveDirectory}`,
+  describe: ({ at }) =>
+    `move the old data from ${[at.dataDirectory, at.walDirectory ?? []].flat().join(" and ")} to ${at.archiveDirectory}`,
   variables: ({ at }) => ({ pod: podNameOf(at.runner) ?? "" }),
   guide: ({ at }) => ({
     title: "Archive the old data",
     expected: podNameOf(at.runner) === undefined ? noOutputExpected : mayRestartKubelet,
-    verification: { command: `ls -A ${quoteWord(at.dataDirectory)}`, shows: "nothing" },
-    stop: "Stop if any files remain. Nothing is deleted: the moved files are in the archive.",
+    verification: { command: `ls -A ${quoteWord(at.dataDirectory)}`, shows: "no `member` directory" },
+    stop: "Stop if any of etcd's files remain. Nothing is deleted: the moved files are in the archive.",
   }),
   votesAfter: loseOwnVote,
   takesAway: true,
   // If quorum was lost after planning, this data may be the only copy left.
   restsOn: { quorum: true, data: { orNone: false } },
-  act: changeOwnNode((node) => {
+  act: changeOwnNode((node, _step, effect) => {
     if (hasProcess(node)) return `etcd on ${node.name} is still running`;
     if (node.data.kind === "none") return {};
     if (node.ground === "data-stays") return `the data of ${node.name} cannot be moved`;
+    if (effect === "archiveEtcdWal") return { data: withoutWal };
     return { archive: [...node.archive, node.data], data: { kind: "none" } };
   }),
 };

@@ -29,5 +29,7 @@ export function isEtcdStep(step: { readonly kind: string }): step is EtcdStep {
 }
 
 export function etcdStepKind(step: EtcdStep): EtcdStepKind<EtcdStep, EtcdEffectKind> {
-  return etcdSteps[step.kind];
+  const kind = etcdSteps[step.kind];
+  const { effectsWithWal: effects } = kind;
+  return effects === undefined || step.at.walDirectory === undefined ? kind : { ...kind, effects };
 }

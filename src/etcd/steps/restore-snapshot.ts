@@ -16,6 +16,7 @@ import {
   newData,
   newGroup,
   refused,
+  withoutWal,
   worldNode,
 } from "../world/etcd-world";
 import { type EtcdStepKind, loseOwnVote, stepOn } from "./step-kind";
@@ -53,9 +54,13 @@ function bumpOf({ revisionsBehind = 0 }: RestoredSnapshot): number {
 
 const freshName = ".quorate-restore";
 
-export const restoringSnapshot: EtcdStepKind<EtcdRestoreSnapshotStep, "restoreEtcdSnapshot" | "installEtcdData"> = {
+export const restoringSnapshot: EtcdStepKind<
+  EtcdRestoreSnapshotStep,
+  "restoreEtcdSnapshot" | "installEtcdData" | "installEtcdWal"
+> = {
   kind: "etcdRestoreSnapshot",
   effects: ["restoreEtcdSnapshot", "installEtcdData"],
+  effectsWithWal: ["restoreEtcdSnapshot", "installEtcdData", "installEtcdWal"],
   needs: ["data", "service", "definition", "snapshots"],
   describe: (step) => `restore ${step.path} as a new cluster`,
   variables: (step) => ({
@@ -76,7 +81,10 @@ export const restoringSnapshot: EtcdStepKind<EtcdRestoreSnapshotStep, "restoreEt
   guide: ({ at }) => ({
     title: "Restore the snapshot as a new cluster",
     expected: "etcd's list of the restored members.",
-    verification: { command: `ls ${quoteWord(`${at.dataDirectory}/member`)}`, shows: "snap and wal" },
+    verification: {
+      command: `ls ${quoteWord(`${at.dataDirectory}/member`)}`,
+      shows: at.walDirectory === undefined ? "snap and wal" : "snap",
+    },
     stop: "Stop if the data directory already has data, or if another member is still running.",
   }),
   votesAfter: loseOwnVote,
@@ -86,7 +94,7 @@ export const restoringSnapshot: EtcdStepKind<EtcdRestoreSnapshotStep, "restoreEt
     const snapshot = node.snapshots.find((kept) => kept.path === step.path);
     if (snapshot === undefined || snapshot.sha256 !== step.sha256)
       return refused(world, "the snapshot does not match its verified checksum");
-    if (effect === "installEtcdData") return install(world, step, snapshot.revision);
+    if (effect !== "restoreEtcdSnapshot") return install(world, step, snapshot.revision, effect === "installEtcdWal");
     return freeBytesOn(node) < diskSpaceForDatabase(step.databaseBytes)
       ? refused(world, "refused: not enough disk space for the restored data")
       : happened(world);
@@ -94,10 +102,18 @@ export const restoringSnapshot: EtcdStepKind<EtcdRestoreSnapshotStep, "restoreEt
 };
 
 /** Simulates moving the restored data into an empty data directory. The first restored member creates the simulated raft group. */
-function install(world: EtcdWorld, step: EtcdRestoreSnapshotStep, savedRevision: number): EtcdEffectResult {
+function install(
+  world: EtcdWorld,
+  step: EtcdRestoreSnapshotStep,
+  savedRevision: number,
+  isWal: boolean,
+): EtcdEffectResult {
   const node = worldNode(world, step.node);
   if (hasProcess(node)) return refused(world, `etcd on ${node.name} is still running`);
-  if (node.data.kind === "present" || node.data.kind === "damaged") return refused(world, "data-dir not empty");
+  if (node.data.kind === "present" || (node.data.kind === "damaged" && !isWal))
+    return refused(world, "data-dir not empty");
+  if (isWal && node.data.kind !== "damaged") return refused(world, "the restored files are gone");
+  if (!isWal && step.at.walDirectory !== undefined) return happened(changeNode(world, step.node, { data: withoutWal }));
   const urls = step.initialCluster.map((member) => member.peerUrl);
   const clusterId = bootstrapClusterId(urls, step.token);
   const members = bootstrapMembers(step.initialCluster, step.token);

@@ -1,7 +1,9 @@
 // Starts a member with an initial cluster that matches the member list exactly.
 
+import { dirname } from "node:path";
 import { knownFields } from "../../core/known-fields";
 import { noOutputExpected } from "../../core/step-kind";
+import { walDirectoryOf } from "../directories";
 import { isSameId, type MemberId } from "../member-id";
 import { type InitialMember, initialCluster, initialClusterText, podWithMembership } from "../membership";
 import { etcdOf, type Planning, type QuorumPlanning, settingsOf } from "../planning";
@@ -38,6 +40,7 @@ export function startMember(
     place: manifestLocationOf(planning.input),
     // How the declared Pod changes the node's manifest, and whether that restarts a running etcd.
     ...knownFields({ rewrite }),
+    ...knownFields({ unprepared: etcdOf(planning, node)?.data.unprepared }),
   };
 }
 
@@ -64,6 +67,10 @@ export const startingMember: EtcdStepKind<
   },
   variables: (step) => ({
     initialCluster: initialClusterText(step.initialCluster),
+    newDirectories: step.unprepared?.directories.map((directory) => ({
+      path: directory === "data" ? step.at.dataDirectory : dirname(walDirectoryOf(step.at)),
+      userId: step.unprepared?.userId,
+    })),
     ...etcdRunnerKinds[step.at.runner.kind].membershipVariables(step),
   }),
   guide: (step) => ({

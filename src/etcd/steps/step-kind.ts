@@ -53,6 +53,8 @@ export interface EtcdStepKind<Step extends EtcdStepBase & { readonly kind: strin
    * checked and found unchanged, since the last step or wait. For a wait: the sections that show its condition.
    */
   readonly needs: readonly EtcdProbeSection[];
+  /** Replaces `effects` for a member with a separate WAL directory, which cannot be moved together with its data. */
+  readonly effectsWithWal?: readonly Effect[];
   /** Returns the worst-case vote count after the step: a new voter does not vote yet, and an affected member is lost. */
   votesAfter(votes: VoteCount, step: Step, quorum: EtcdQuorum, members: readonly AssessedMember[]): VoteCount;
   /** Returns the vote count while the step runs, if it is lower than afterwards. */

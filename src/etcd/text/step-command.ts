@@ -21,7 +21,6 @@ export function renderEtcdStep(step: EtcdStep): string {
     ...etcdToolVariables(step.at, step.probeTimeoutSeconds),
     clientWords: etcdctlCommand(step.at.client, undefined, step.probeTimeoutSeconds),
     memberDirectory: `${dataDirectory}/member`,
-    walDirectory: `${dataDirectory}/member/wal`,
     archiveDirectory,
     owner,
     ...runnerVariables(step.at, "place" in step ? step.place : undefined),

@@ -1,6 +1,7 @@
 // Renders a step's preconditions as shell commands that run at the start of the step's script.
 
 import { renderTemplate } from "../../core/template";
+import { walDirectoryOf } from "../directories";
 import { etcdctlCommand } from "../etcdctl-command";
 import type { EtcdDataIdentity } from "../observation";
 import type { EtcdVotersCondition, StepCondition } from "../step-condition";
@@ -16,13 +17,15 @@ export function withCondition(
   const { data, voters, leaderless } = condition ?? {};
   if (data === undefined && voters === undefined && leaderless === undefined) return commands;
   const localMember = voters?.at ?? leaderless;
-  const directory = data === undefined || data.kind === "paused" ? "" : data.directory;
+  const files = data?.kind === "paused" ? undefined : data;
+  const directory = files?.directory ?? "";
   const text = renderTemplate("etcd/parts/condition", {
     ...(localMember === undefined ? {} : etcdToolVariables(localMember, timeoutSeconds)),
     node,
     pausedManifest: data?.kind === "paused" ? data.manifest : "",
     directory,
     database: `${directory}/member/snap/db`,
+    walDirectory: walDirectoryOf({ dataDirectory: directory, walDirectory: files?.walDirectory }),
     memberDirectory: `${directory}/member`,
     isPresent: data?.kind === "present",
     identity: data?.kind === "present" && data.identity !== undefined ? identityBytes(data.identity) : "",

@@ -7,6 +7,7 @@ import { callSeconds, hashSeconds, secondHashWithinSeconds } from "../probe-sect
 import { podNameOf } from "../runners";
 import { disableFileOf, pauseFileOf } from "../runners/systemd";
 import type { EtcdMemberSettings } from "../settings";
+import { storageVariables, walVariables } from "./storage-variables";
 
 /** Returns the variables of templates/etcd/parts/questions.hbs and of the templates in templates/etcd/probe that include it. */
 export function etcdClientVariables(settings: EtcdMemberSettings, timeoutSeconds = defaultProbeTimeoutSeconds) {
@@ -16,6 +17,7 @@ export function etcdClientVariables(settings: EtcdMemberSettings, timeoutSeconds
   const clientTimeouts = [`--dial-timeout=${limit(2)}s`, `--command-timeout=${limit(callSeconds)}s`];
   return {
     ...etcdToolVariables(settings, timeoutSeconds),
+    ...storageVariables(settings),
     clientCommand: client.command,
     clientFlags: etcdClientFlags(client, clientTimeouts),
     fileCommand: client.fileCommand,
@@ -39,6 +41,7 @@ export function etcdToolVariables(settings: EtcdMemberSettings, timeoutSeconds =
   const port = Number(/:([0-9]+)$/.exec(client.endpoint)?.[1] ?? 0);
   return {
     dataDirectory,
+    ...walVariables(settings),
     databaseFile: `${dataDirectory}/member/snap/db`,
     ownerUser: owner.split(":")[0] ?? "root",
     clientProgram: program,

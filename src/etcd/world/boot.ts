@@ -120,7 +120,7 @@ function startMember(given: EtcdWorld, { name }: EtcdWorldNode): EtcdWorld {
   const fails = (exit: string) => changeNode(world, node.name, { exit });
   if (isDiskFull(node)) return fails(noSpace);
   if (node.startError !== undefined) return fails(node.startError);
-  if (data.kind === "damaged") return fails(missingWal);
+  if (data.kind === "damaged" && data.lacksWal !== true) return fails(missingWal);
   if (data.kind === "present") return startWithData(world, node, data);
   if (etcdRunnerKinds[world.runner].joinsByMemberDirectory) return startJob(world, node);
   return node.definition.clusterState === "existing" ? join(world, node) : bootstrap(world, node);
@@ -192,7 +192,7 @@ const outOfRange = "panic: tocommit(8) is out of range [lastIndex(0)]. Was the r
 
 /** Starts the BOSH job. With a member directory, etcd joins. Without one, instance 0 bootstraps a cluster and others add themselves. */
 function startJob(world: EtcdWorld, node: EtcdWorldNode): EtcdWorld {
-  if (node.data.kind === "member-directory") return join(world, node);
+  if (node.data.kind !== "none") return join(world, node);
   if (node.name === world.bootstrapNode) return startNewCluster(world, node, [node.peerUrl]);
   const key = Object.keys(world.groups).find(
     (candidate) =>

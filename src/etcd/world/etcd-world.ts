@@ -13,8 +13,8 @@ export type DiskData =
   | { readonly kind: "none" }
   /** An empty `member` directory, which makes a BOSH job join an existing cluster. */
   | { readonly kind: "member-directory" }
-  /** Some files are missing. */
-  | { readonly kind: "damaged" }
+  /** Some files are missing. If the entire write-ahead log is, etcd starts as a new member. */
+  | { readonly kind: "damaged"; readonly lacksWal?: true }
   | {
       readonly kind: "present";
       /** Key of the member's raft group. */
@@ -32,6 +32,8 @@ export type DiskData =
        */
       readonly damage?: "database" | "log" | undefined;
     };
+
+export const withoutWal: DiskData = { kind: "damaged", lacksWal: true };
 
 export type MemberData = Extract<DiskData, { kind: "present" }>;
 

@@ -17,7 +17,9 @@ describe("parseMemberData", () => {
   it("reads the state, owner, free space, identity and quarantine marker", () => {
     const marks = `${sectionLine("quarantined", "ff")}${sectionLine("quarantined", "2a")}`;
     const data = parseMemberData(
-      toolOutput(`${directory("present", "all is there")}owner etcd:etcd\nfree 123\n${marks}wal-head ${head}\n`),
+      toolOutput(
+        `${directory("present", "all is there")}owner etcd:etcd\ndisk data writable %/var/lib/etcd\ndisk-free 123 123 1 0 0 9123683e\n${marks}wal-head ${head}\n`,
+      ),
     );
     expect(data).to.deep.equal({
       directory: "/var/lib/etcd",
@@ -25,6 +27,16 @@ describe("parseMemberData", () => {
       isDeletedUnderProcess: false,
       owner: "etcd:etcd",
       freeBytes: 123,
+      disks: [
+        {
+          purpose: "data",
+          path: "/var/lib/etcd",
+          freeBytes: 123,
+          hasReserve: false,
+          hasInodes: true,
+          isWritable: true,
+        },
+      ],
       identity: { memberId: "2a", clusterId: "63" },
       isQuarantined: true,
       detail: "",

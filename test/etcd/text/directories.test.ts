@@ -23,6 +23,7 @@ import { expect } from "chai";
 import { decodeText } from "../../../src/core/probe-output";
 import { quoteWord } from "../../../src/core/quote";
 import { renderTemplate } from "../../../src/core/template";
+import { diskObstacle } from "../../../src/etcd/disks";
 import { parseMemberData } from "../../../src/etcd/probe/data";
 import { resolveMember } from "../../../src/etcd/settings";
 import type { EtcdStep } from "../../../src/etcd/steps";
@@ -161,7 +162,7 @@ describe("etcd's directories on a node", () => {
 
     it("reports an obstacle if the disk is read-only", () => {
       const text = [`mount -o remount,ro ${quoted()}`, probeText()].join("\n");
-      expectMessage(parse(onMount([data], text).stdout).obstacle?.detail, data);
+      expectMessage(diskObstacle({ data: parse(onMount([data], text).stdout), definition: {} })?.detail, data);
     });
   });
 

@@ -40,6 +40,6 @@ export function describeData(
 
 /** Runs the probe's reader of raft snapshots and write-ahead logs. */
 export function readLoggedMembers(directory: string): ToolOutput {
-  const script = `data=$1\n${renderTemplate("etcd/parts/logged-members", {})}\nlogged_members`;
+  const script = `data=$1 wal_directory=$1/member/wal\n${renderTemplate("etcd/parts/logged-members", {})}\nlogged_members`;
   return runTool("sh", ["-c", script, "sh", directory], 60_000);
 }

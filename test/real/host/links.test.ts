@@ -121,9 +121,10 @@ describe("a root-owned symlink that points to another user's symlink", function 
     });
 
     it(`is followed when root owns both (${kind})`, () => {
+      if (kind === "etcdArchiveData") mkdirSync(join(secret, "member"));
       const ran = run(scriptOf(chain(secret, 0)));
       expect(ran.status, ran.stderr).to.equal(0);
-      expect(readdirSync(secret)).to.not.deep.equal(["keys"]);
+      expect(readdirSync(secret)).to.deep.equal(kind === "etcdArchiveData" ? ["keys"] : ["keys", "member"]);
     });
   }
 

@@ -10,8 +10,10 @@ import { parseManifest } from "../../../nodes/manifest-reader";
 import { containersOf, intendedPod, type ManifestContent, type ManifestFile } from "../../../nodes/observation";
 import { isFromOlderManifest } from "../../../nodes/plan/pod-health";
 import { commandLineOf, flagOf, podName } from "../../../nodes/pod";
-import { separateWalObstacle } from "../../declared-pod";
+import { walDirectoryOfPod } from "../../declared-pod";
+import { directoryMismatch } from "../../directories";
 import type { EtcdDefinition } from "../../observation";
+import type { EtcdMemberSettings } from "../../settings";
 import { definitionOf } from "./definition";
 import type { MemberProbe, RunnerOf, RunnerReader, ServiceState } from "./runner-reader";
 
@@ -25,16 +27,16 @@ export function staticPodReader({ pod }: RunnerOf<"static-pod">): RunnerReader {
   };
 }
 
-function readDefinition(pod: string, { node, definition }: MemberProbe): EtcdDefinition {
+function readDefinition(pod: string, { node, definition, settings }: MemberProbe): EtcdDefinition {
   if (node.manifests.kind === "unknown") return definitionOf("unknown");
   const first = manifestInPlace(pod, node.manifests.value);
-  if (first !== undefined) return fromManifest("in-place", first.content, pod);
+  if (first !== undefined) return fromManifest("in-place", first.content, pod, settings);
   // A paused manifest was moved out of the manifest directory, so only the probe's `definition` section reports it. Without that section,
   // Quorate cannot know whether the manifest is paused or absent.
   if (definition === undefined) return definitionOf("unknown");
   const [pausedManifest] = valuesOf(definition, "paused");
   if (pausedManifest === undefined) return definitionOf("absent");
-  return fromManifest("paused", parseManifest(decodeBytes(pausedManifest[0])), pod);
+  return fromManifest("paused", parseManifest(decodeBytes(pausedManifest[0])), pod, settings);
 }
 
 function manifestInPlace(pod: string, manifests: readonly ManifestFile[]): ManifestFile | undefined {
@@ -56,13 +58,22 @@ function rank(file: ManifestFile, pod: string): number {
   return file.fileName === manifestFileName(pod) ? 0 : 1;
 }
 
-function fromManifest(state: "in-place" | "paused", content: ManifestContent, name: string): EtcdDefinition {
+function fromManifest(
+  state: "in-place" | "paused",
+  content: ManifestContent,
+  name: string,
+  settings: EtcdMemberSettings,
+): EtcdDefinition {
   const pod = intendedPod(content);
   const container = pod && etcdContainer(pod, name);
   if (pod === undefined || container === undefined) return definitionOf(state);
   const args = commandLineOf(container);
   const read = (flag: string) => flagOf(args, flag);
-  const obstacle = separateWalObstacle(read("wal-dir"));
+  const walDirectory = walDirectoryOfPod(pod);
+  const obstacle =
+    walDirectory === undefined
+      ? undefined
+      : directoryMismatch("its manifest", { dataDirectory: undefined, walDirectory }, settings);
   const pausedImage = state === "paused" ? versionedImage(container.image)?.image : undefined;
   return { ...definitionOf(state, read, obstacle && { obstacle }), ...knownFields({ pausedImage }) };
 }

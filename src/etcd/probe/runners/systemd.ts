@@ -2,7 +2,7 @@
 
 import { knownFields } from "../../../core/known-fields";
 import { recordsOf, valuesOf } from "../../../core/probe-output";
-import { separateWalObstacle } from "../../declared-pod";
+import { directoryMismatch } from "../../directories";
 import type { EtcdDefinition, EtcdObstacle } from "../../observation";
 import type { EtcdMemberSettings } from "../../settings";
 import { definitionOf, type ReadSetting } from "./definition";
@@ -37,7 +37,7 @@ function readDefinition(unit: string, environmentFile: string, { settings, defin
       ? membershipFromEnvironment(text, environmentFile)
       : membershipFromFile(text, configurationFile);
   const { read } = source;
-  const obstacle = source.obstacle ?? memberMismatch(settings, unit, read) ?? separateWalObstacle(read("wal-dir"));
+  const obstacle = source.obstacle ?? memberMismatch(settings, unit, read);
   return definitionOf("in-place", read, knownFields({ obstacle, configurationFile }));
 }
 
@@ -49,11 +49,8 @@ function memberMismatch(settings: EtcdMemberSettings, unit: string, read: ReadSe
       detail: `${unit} starts a member named ${name}, but the declared name is ${settings.name}`,
       nextStep: `declare the member's name as ${name}, or correct the name in the unit`,
     };
-  if (directory === undefined || directory.includes("$") || directory === settings.dataDirectory) return undefined;
-  return {
-    detail: `${unit} stores etcd's data in ${directory}, but the declared data directory is ${settings.dataDirectory}`,
-    nextStep: `set etcd.dataDirectory: ${directory}`,
-  };
+  const dataDirectory = directory?.includes("$") ? undefined : directory;
+  return directoryMismatch(unit, { dataDirectory, walDirectory: read("wal-dir") }, settings);
 }
 
 function readService(unit: string, { service }: MemberProbe): ServiceState {

@@ -1,0 +1,26 @@
+// Schema for what the probe observed of a member's directories and disks.
+
+import { z } from "zod";
+
+export const diskSchema = z.object({
+  purpose: z.enum(["data", "wal", "definition", "archive", "pause", "pod", "lock", "snapshots", "retirement"]),
+  path: z.string(),
+  freeBytes: z.number().min(0).describe("Free space for ordinary users."),
+  hasReserve: z.boolean().describe("True if root can still write when `freeBytes` is 0."),
+  hasInodes: z.boolean(),
+  isWritable: z.boolean(),
+});
+
+/** Fields of the observation of a member's data. */
+export const storageFields = {
+  walDirectory: z.string().optional().describe("Absent if the write-ahead log is in its default place."),
+  disks: z.array(diskSchema).optional().describe("The file systems that a repair writes to."),
+  unprepared: z
+    .object({ userId: z.number().int(), directories: z.array(z.enum(["data", "wal"])) })
+    .optional()
+    .describe("The directories of a new member that are missing, or that etcd's user cannot write to."),
+  ownerObstacle: z.string().optional().describe("Why restored data cannot be given to the declared owner."),
+};
+
+export type EtcdDisk = Readonly<z.infer<typeof diskSchema>>;
+export type DiskPurpose = EtcdDisk["purpose"];
