@@ -21,7 +21,7 @@ export function matchUnitErrors(node: NodeFacts, units: readonly string[], patte
 }
 
 /** The units of the container runtimes. */
-export const runtimeUnits: readonly string[] = ["containerd", "crio", "docker", "cri-docker"];
+export const runtimeUnits: readonly string[] = ["containerd", "crio", "docker", "cri-docker", "cri-dockerd"];
 
 /** An error that keeps the node from running pods. */
 export interface NodeError {

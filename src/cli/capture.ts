@@ -5,6 +5,7 @@ import * as path from "node:path";
 import type { Command } from "commander";
 import type { DiscoveredControlPlane } from "../control-plane/converge/discover";
 import { type BrokenNode, type Captured, captureNodes } from "../control-plane/plan/capture";
+import { findMissingEtcdHosts } from "../control-plane/plan/external-etcd";
 import { findFaults } from "../control-plane/plan/findings";
 import { countText } from "../core/count";
 import { hostUnreachableError, inputError } from "../core/errors";
@@ -103,9 +104,11 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
   refuseUnsupportedNodes(seen);
   if (deployment !== undefined && seen.observations.every(isShellDenied)) return withoutMasters(options, deployment);
   refuseDeniedEtcd(seen.observations);
-  if (options.etcd && seen.etcd.kind === "unclear")
-    throw inputError(`cannot declare etcd: ${seen.etcd.reason}`, {
-      hint: `${seen.etcd.nextStep}; or use --no-etcd, which leaves etcd unprotected`,
+  const missing = seen.etcd.kind === "none" ? findMissingEtcdHosts(seen.controlPlane, seen.observations) : undefined;
+  const unclear = seen.etcd.kind === "unclear" ? seen.etcd : missing && { ...missing, reason: missing.cause };
+  if (options.etcd && unclear !== undefined)
+    throw inputError(`cannot declare etcd: ${unclear.reason}`, {
+      hint: `${unclear.nextStep}; or use --no-etcd, which leaves etcd unprotected`,
     });
   const { healthy, broken, faults } = partitionByHealth(seen);
   const captured = captureNodes(healthy, broken, seen.controlPlane.roles);

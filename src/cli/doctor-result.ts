@@ -3,6 +3,7 @@
 import { earliestCertificateExpiry } from "../causes/certificates/earliest-expiry";
 import { notCheckedCode } from "../causes/preflight/risk";
 import { daysUntil } from "../certificates/renewal";
+import { etcdHostsMissingKind } from "../control-plane/plan/external-etcd";
 import { countText } from "../core/count";
 import type { Finding } from "../core/finding";
 import { isTimeoutCode } from "../core/probe-timeout";
@@ -53,6 +54,7 @@ export function doctorResult(
   const denied = observations.filter(isShellDenied).map(({ node }) => node);
   const unobserved = [
     ...(seen?.unobserved === undefined ? [] : [seen.unobserved.what]),
+    ...(findings.some(({ kind }) => kind === etcdHostsMissingKind) ? ["the external etcd"] : []),
     ...(denied.length === 0 ? [] : [`etcd on ${denied.join(", ")}`]),
   ];
   // If Quorate could not open a shell on a master, the master still counts as observed when its BOSH agent responded.

@@ -192,7 +192,7 @@ export function isKubelet(service: string): boolean {
 /** Returns the component name that findings use for a service. All container runtimes map to "runtime". */
 export function componentOfService(service: string): string {
   const name = service.replace(/\.service$/, "");
-  return /^(containerd|crio|docker|cri-docker)$/.test(name) ? "runtime" : name;
+  return /^(containerd|crio|docker|cri-dockerd?)$/.test(name) ? "runtime" : name;
 }
 
 export function manifestFileName(podName: string): string {

@@ -24,11 +24,21 @@ function section<T extends z.ZodType>(value: T) {
 
 export const unsupportedDistributions = ["k3s", "rke2", "k0s"] as const;
 
+export const containerRuntimes = ["containerd", "crio", "docker"] as const;
+
 const hostSchema = z.object({
   hostName: z.string(),
   kubeletNodeName: z.string().describe("The name that the kubelet registers and appends to static pod names."),
   timeSeconds: seconds,
   bootId: z.string().optional(),
+  runtime: z
+    .enum(containerRuntimes)
+    .optional()
+    .describe("The kubelet's container runtime. Absent in older observations."),
+  isStandalone: z
+    .literal(true)
+    .optional()
+    .describe("Set if the node has no kubelet.conf, and so is not a Node of a cluster."),
   distribution: z
     .enum(unsupportedDistributions)
     .optional()

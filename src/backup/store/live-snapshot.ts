@@ -9,6 +9,7 @@ import { systemClock } from "../../adapters/system-clock";
 import { observeSkippingHashes } from "../../control-plane/converge/round";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
+import { findMissingEtcdHosts } from "../../control-plane/plan/external-etcd";
 import type { Clock } from "../../core/clock";
 import { blockedError, hostUnreachableError, inputError, RecoveryError, unsupportedError } from "../../core/errors";
 import type { EtcdDeclaration } from "../../etcd/declaration";
@@ -67,7 +68,9 @@ export function realEtcdOf({ etcd, nodes }: ControlPlaneDeclaration): EtcdDeclar
   }
   if (etcd !== undefined) return etcd;
   throw inputError("cannot take a snapshot: the control plane declares no etcd cluster", {
-    hint: "set quorate:etcd in the stack's config file; `quorate capture` writes it for a new stack",
+    hint:
+      findMissingEtcdHosts({ nodes }, [])?.nextStep ??
+      "set quorate:etcd in the stack's config file; `quorate capture` writes it for a new stack",
   });
 }
 

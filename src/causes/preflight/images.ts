@@ -3,17 +3,31 @@
 import type { Finding } from "../../core/finding";
 import { objectsAt, textAt } from "../../core/json";
 import { quoteWord } from "../../core/quote";
+import { valueIn } from "../../nodes/observation";
 import { containersIn } from "../../nodes/pod";
 import type { NodeFacts } from "../node-facts";
 import { minorRisk, notChecked, risk } from "./risk";
 
-export function checkImages({ node, pods, clues, usesContainerd }: NodeFacts): readonly Finding[] {
+export function checkImages({ node, pods, clues, seen, usesContainerd }: NodeFacts): readonly Finding[] {
   const { kubelet } = clues.preflight ?? {};
   if (kubelet === undefined || pods.length === 0) return [];
   const { images, sandboxImage } = kubelet;
+  const { runtime = "containerd" } = valueIn(seen.host) ?? {};
+  if (images === undefined && runtime !== "containerd")
+    return [
+      notChecked(
+        node,
+        "the images",
+        `crictl did not list them; with ${runtime}, a repair also needs crictl to list the containers`,
+      ),
+    ];
   if (images === undefined) return [notChecked(node, "the images", "neither ctr nor crictl listed them")];
-  // The probe lists containerd's images whenever containerd runs, for example under Docker.
-  if (!usesContainerd && clues.kubelet?.sockets.some((socket) => socket.includes("containerd")))
+  // The probe lists containerd's images if the kubelet's runtime is not installed.
+  if (
+    runtime === "containerd" &&
+    !usesContainerd &&
+    clues.kubelet?.sockets.some((socket) => socket.includes("containerd"))
+  )
     return [notChecked(node, "the images", "containerd runs on the node, but the kubelet uses another runtime")];
   const stored = new Set(images.map(fullName));
   const checkStored = (image: string, about: string, user: string): readonly Finding[] => {

@@ -15,7 +15,7 @@ import type { JsonObject } from "../../core/json";
 import { isKubelet } from "../../nodes/declaration";
 import type { NodeDrift } from "../../nodes/drift";
 import { containersOf, type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
-import { controlPlaneComponents } from "../../nodes/pod";
+import { containerFlag, controlPlaneComponents, hostPathOf } from "../../nodes/pod";
 import type { NodeStep } from "../../nodes/steps";
 import type { RenewCertificatesStep } from "../../nodes/steps/renew-certificates";
 import type { Blocker, Drift } from "../control-plane-plan";
@@ -99,7 +99,10 @@ export function planCertificates(
     const blockers = areValid ? [] : [clockBlocker(name, aheadSeconds)];
     return { drifts: [], steps: [], blockers, isMemberRefused: false };
   }
-  const ofEtcd = faulty.filter(isOfEtcd);
+  // On a node without a member, a certificate in etcd's directory is the API server's.
+  const mayHaveMember = controlPlane.etcd === undefined || Object.hasOwn(controlPlane.etcd.members, name);
+  const ofEtcd = mayHaveMember ? faulty.filter(isOfEtcd) : [];
+  const others = faulty.filter((certificate) => !ofEtcd.includes(certificate));
   return {
     drifts: [
       ...foreign.map((ca) => {
@@ -119,12 +122,7 @@ export function planCertificates(
     steps: [
       ...planCaCopy(controlPlane, name, foreign, observations),
       ...renewal(controlPlane, name, ofEtcd, true),
-      ...renewal(
-        controlPlane,
-        name,
-        faulty.filter((certificate) => !isOfEtcd(certificate)),
-        false,
-      ),
+      ...renewal(controlPlane, name, renewableWithRestart(controlPlane, name, others), false),
     ],
     blockers: [
       ...certificateBlockers(name, faulty),
@@ -181,6 +179,19 @@ function readAt(node: ObservedNode, path: string): number | undefined {
 /** Checks whether a certificate belongs to an etcd member. The API server's etcd client certificate is outside the etcd directory. */
 function isOfEtcd({ path }: Pick<FaultyCertificate, "path">): boolean {
   return path.includes("/etcd/");
+}
+
+/**
+ * Returns nothing while etcd would reject the restarted API server, which may still have an open connection. The key of an external
+ * etcd's CA is usually on another host.
+ */
+function renewableWithRestart({ nodes }: ControlPlaneDeclaration, name: string, faulty: readonly FaultyCertificate[]) {
+  const pod = nodes[name]?.staticPods["kube-apiserver"] ?? {};
+  const flag = containerFlag(pod, "--etcd-certfile");
+  const client = faulty.find(({ path }) => flag !== undefined && path === (hostPathOf(pod, flag) ?? flag));
+  // guard: restart-api-server-without-etcd-client
+  if (client !== undefined && isRejected(client.fault) && !isSignable(client.remedy)) return [];
+  return faulty;
 }
 
 function renewal(

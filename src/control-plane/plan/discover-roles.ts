@@ -1,5 +1,5 @@
 // Decides the role of each node. A control-plane node that has lost its manifests looks like a worker, so only an inventory or a
-// declaration can make a node a worker.
+// declaration can make a Node of the cluster a worker.
 
 import { mapValues } from "../../core/json";
 import { isKubelet } from "../../nodes/declaration";
@@ -7,6 +7,7 @@ import { type NodeObservation, type ObservedNode, observedNode, valueIn } from "
 import { controlPlaneComponents } from "../../nodes/pod";
 import { isPodService, type NodeRole, type NodeRoles } from "../../nodes/role";
 import type { ControlPlaneDeclaration } from "../declaration";
+import { externalEtcdHosts, isNodeAt } from "./external-etcd";
 
 /** A control plane with the roles that are known for its nodes. */
 export type ControlPlaneWithRoles = ControlPlaneDeclaration & { readonly roles?: NodeRoles };
@@ -28,11 +29,39 @@ export function discoverRoles(known: ControlPlaneWithRoles, observations: readon
   const isKubernetes =
     Object.values(known.roles ?? {}).includes("control-plane") || observed.some(hasControlPlaneManifest);
   if (!isKubernetes) return {};
+  const external = externalEtcdRoles(known, observations);
   return mapValues(known.nodes, (_, name): NodeRole => {
     const node = observedNode(observations, name);
     if (node !== undefined && hasControlPlaneManifest(node)) return "control-plane";
-    return known.roles?.[name] ?? (node !== undefined && runsOnlyEtcd(node) ? "etcd-only" : "control-plane");
+    return (
+      known.roles?.[name] ??
+      external[name] ??
+      (node !== undefined && runsOnlyEtcd(node) ? "etcd-only" : "control-plane")
+    );
   });
+}
+
+/** Returns the roles of the hosts of an external etcd. They need a kubelet only if etcd is a static pod. */
+function externalEtcdRoles(known: ControlPlaneWithRoles, observations: readonly NodeObservation[]): NodeRoles {
+  const hosts = externalEtcdHosts(known, observations);
+  if (hosts.length === 0) return {};
+  const names = Object.keys(known.nodes).filter((name) => {
+    const node = observedNode(observations, name);
+    const isListed = hosts.some((host) => isNodeAt(host, name, known, observations));
+    if (node === undefined) return isListed;
+    return valueIn(node.host)?.isStandalone === true && (isListed || hasEtcdManifest(node) || hasEtcdUnit(node));
+  });
+  const observed = names.flatMap((name) => observedNode(observations, name) ?? []);
+  const role = observed.some(hasEtcdManifest) ? "worker" : "etcd-only";
+  return Object.fromEntries(names.map((name) => [name, role]));
+}
+
+function hasEtcdManifest({ manifests }: ObservedNode): boolean {
+  return (valueIn(manifests) ?? []).some(({ fileName }) => fileName.startsWith("etcd"));
+}
+
+function hasEtcdUnit({ services }: ObservedNode): boolean {
+  return (valueIn(services) ?? []).some(({ name, state }) => name === "etcd.service" && state !== "missing");
 }
 
 function hasControlPlaneManifest({ manifests }: ObservedNode): boolean {
@@ -40,10 +69,8 @@ function hasControlPlaneManifest({ manifests }: ObservedNode): boolean {
   return files.some(({ fileName }) => controlPlaneComponents.some((pod) => fileName.startsWith(pod)));
 }
 
-function runsOnlyEtcd({ manifests, services }: ObservedNode): boolean {
-  const units = valueIn(services) ?? [];
-  const hasEtcd = units.some(({ name, state }) => name === "etcd.service" && state !== "missing");
-  const podServices = units.filter(({ name }) => isPodService(name));
+function runsOnlyEtcd(node: ObservedNode): boolean {
+  const podServices = (valueIn(node.services) ?? []).filter(({ name }) => isPodService(name));
   const cannotRunPods = podServices.length > 0 && podServices.every(({ state }) => state === "missing");
-  return hasEtcd && cannotRunPods && valueIn(manifests)?.length === 0;
+  return hasEtcdUnit(node) && cannotRunPods && valueIn(node.manifests)?.length === 0;
 }

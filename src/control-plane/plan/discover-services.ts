@@ -9,6 +9,8 @@ import { eventsUnit } from "./events-cluster";
 type Services = Readonly<Record<string, ServiceDeclaration>>;
 
 const runtimes = ["containerd", "crio"] as const;
+/** The unit of cri-dockerd, as its packages and kubespray name it. */
+const dockerShims = ["cri-docker", "cri-dockerd"];
 /** Probed only to identify a host's role. They are never declared as services. */
 const etcdServices: Services = { ...declare(["etcd"], "monit"), ...declare(["etcd.service", eventsUnit], "systemd") };
 
@@ -20,7 +22,7 @@ export function servicesToProbe(declared: Services): Services {
   if (Object.keys(declared).length > 0) return { ...etcdServices, ...declared };
   return {
     ...etcdServices,
-    ...declare([...runtimes, "kubelet"], "systemd"),
+    ...declare([...runtimes, ...dockerShims, "kubelet"], "systemd"),
     ...declare(controlPlaneComponents, "monit"),
   };
 }
@@ -39,7 +41,16 @@ export function discoverServices(observations: readonly NodeObservation[], known
   const needsKubelet = states("kubelet").length > 0 || Object.values(knownRoles).includes("control-plane");
   if (!needsKubelet && states("etcd.service").length > 0) return {};
   const runs = (name: string) => states(name).some(({ state }) => state === "running");
-  const runtime = runtimes.find(runs) ?? runtimes.find((name) => states(name).length > 0) ?? runtimes[0];
+  const isInstalled = (name: string) => states(name).length > 0;
+  // Docker runs a containerd too, so the kubelet's own setting decides.
+  const hosts = observations.flatMap((node) => (node.kind === "observed" ? (valueIn(node.host) ?? []) : []));
+  const joined = hosts.filter(({ isStandalone }) => isStandalone !== true);
+  const used = (joined.length > 0 ? joined : hosts).map(({ runtime }) => runtime);
+  if (used.includes("docker")) {
+    const shim = dockerShims.find(runs) ?? dockerShims.find(isInstalled);
+    return declare(["docker", ...(shim === undefined ? [] : [shim]), "kubelet"], "systemd");
+  }
+  const runtime = used.includes("crio") ? "crio" : (runtimes.find(runs) ?? runtimes.find(isInstalled) ?? runtimes[0]);
   return declare([runtime, "kubelet"], "systemd");
 }
 

@@ -7,13 +7,16 @@ import type { NodeObservation } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { etcdOfPods } from "./discover-etcd";
+import { findMissingEtcdHosts } from "./external-etcd";
 
-/** Returns a note if etcd runs as static pods and is unhealthy. Call this only if etcd is not declared. */
+/** Returns a note if etcd is external, or runs as static pods and is unhealthy. Call this only if etcd is not declared. */
 export function undeclaredEtcdNotes(
   controlPlane: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
   { drifts, blockers, problems }: Pick<Plan, "drifts" | "blockers" | "problems">,
 ): readonly Finding[] {
+  const external = findMissingEtcdHosts(controlPlane, observations);
+  if (external !== undefined) return [external];
   const isEtcd = (node: string, pod: string) => {
     const declared = controlPlane.nodes[node]?.staticPods[pod];
     return declared !== undefined && isEtcdPod(declared);

@@ -63,6 +63,7 @@ export function etcdToolVariables(settings: EtcdMemberSettings, timeoutSeconds =
     toolMounts: [...mounts].map(([directory, mode]) => ({
       directory,
       mount: `type=bind,src=${directory},dst=${directory},options=rbind:${mode}`,
+      volume: `${directory}:${directory}:${mode}`,
     })),
   };
 }

@@ -19,8 +19,8 @@ import { podWait } from "../steps/wait-for-pod";
 import { declaredPodIn, declaredPods, effectiveServiceState, manifestOf } from "./drift";
 import { assessPodHealth, readinessProbes } from "./pod-health";
 
-/** Container runtimes start before the kubelet, which needs one. All other services start after the kubelet. */
-const runtimes = ["containerd", "crio", "cri-o", "docker", "cri-docker"];
+/** Container runtimes start in this order, and before the kubelet. All other services start after the kubelet. */
+const runtimes = ["containerd", "crio", "cri-o", "docker", "cri-docker", "cri-dockerd"];
 
 /** Seconds that a service may take to start. Matches systemd's default (DefaultTimeoutStartSec). */
 const serviceStartTimeoutSeconds = 90;
@@ -131,8 +131,8 @@ function planServices(declared: NodeDeclaration, node: ObservedNode, limits: Nod
   if (node.services.kind === "unknown") return [];
   const rank = (service: ServiceObservation) => {
     const name = service.name.replace(/\.service$/, "");
-    if (runtimes.includes(name)) return 0;
-    return isKubelet(name) ? 1 : 2;
+    if (runtimes.includes(name)) return runtimes.indexOf(name);
+    return runtimes.length + (isKubelet(name) ? 0 : 1);
   };
   return node.services.value
     .filter((service) => Object.hasOwn(declared.services, service.name) && service.state !== "unknown")

@@ -4,7 +4,7 @@ import { commonNameOf, pemOfBlocks, readCertificates } from "../../certificates/
 import { knownFields } from "../../core/known-fields";
 import { decodeText, type ProbeRecord, recordsOf, valuesOf } from "../../core/probe-output";
 import { parseVersion } from "../../core/version";
-import { type HostObservation, unsupportedDistributions } from "../observation";
+import { containerRuntimes, type HostObservation, unsupportedDistributions } from "../observation";
 import { rejectsApiReferences } from "../pod-references";
 import { parseKubeletVersion } from "./machine";
 
@@ -39,6 +39,8 @@ export function parseHost(stdout: string): HostObservation {
     timeSeconds,
     ...knownFields({
       move,
+      runtime: containerRuntimes.find((name) => name === valuesOf(records, "runtime")[0]?.[0]),
+      isStandalone: valuesOf(records, "standalone").length > 0 ? (true as const) : undefined,
       distribution,
       kubeletVersion,
       rejectsApiReferences: parseReferenceRule(records),

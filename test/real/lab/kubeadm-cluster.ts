@@ -16,6 +16,8 @@ export interface ClusterPlan {
   readonly spares: readonly LabHost[];
   /** Whether the cluster has a load balancer, encryption at rest and ECDSA keys. */
   readonly isProductionLike: boolean;
+  /** The host of an external etcd. Default: etcd is stacked. */
+  readonly etcdHost?: LabHost | undefined;
 }
 
 const kubeadmConfig = "/etc/kubernetes-kubeadm.yaml";
@@ -31,6 +33,7 @@ export async function formCluster(plan: ClusterPlan): Promise<void> {
   const [first, ...others] = plan.hosts;
   if (first === undefined) throw new Error("a lab has at least one host");
   await prepareMachines(plan, first);
+  if (plan.etcdHost !== undefined) await startExternalEtcd(plan, plan.etcdHost, first);
   await kubeadm(first, initCommand, initConfiguration(plan, first));
   for (const host of others) await kubeadm(host, "join", [joinConfiguration(plan, host)]);
   if (plan.isProductionLike || others.length === 0) return;
@@ -46,7 +49,7 @@ export function initAgain(host: LabHost): Promise<void> {
 }
 
 async function prepareMachines(plan: ClusterPlan, first: LabHost): Promise<void> {
-  const machines = [...plan.hosts, ...plan.spares];
+  const machines = [...plan.hosts, ...plan.spares, ...(plan.etcdHost === undefined ? [] : [plan.etcdHost])];
   const network = readFileSync(join(__dirname, "files/pod-network.json"), "utf8");
   const encryption = stringify(encryptionConfiguration());
   for (const [index, host] of machines.entries()) {
@@ -109,6 +112,49 @@ const productionSettings = {
   },
 };
 
+const kubeletConfiguration = {
+  apiVersion: "kubelet.config.k8s.io/v1beta1",
+  kind: "KubeletConfiguration",
+  cgroupDriver: isCgroupV2 ? "systemd" : "cgroupfs",
+  // The kubelet refuses cgroup v1 by default since 1.35.
+  failCgroupV1: false,
+  failSwapOn: false,
+  enforceNodeAllocatable: [],
+  // The disk that the kubelet sees is memory; it must not clean up because of other hosts.
+  imageGCHighThresholdPercent: 100,
+  evictionHard: {},
+};
+
+const etcdClientFiles = {
+  caFile: "/etc/kubernetes/pki/etcd/ca.crt",
+  certFile: "/etc/kubernetes/pki/apiserver-etcd-client.crt",
+  keyFile: "/etc/kubernetes/pki/apiserver-etcd-client.key",
+};
+
+/** Runs etcd as a static pod under a standalone kubelet, as kubeadm's guide for an external etcd does. `client` gets no CA key. */
+async function startExternalEtcd(plan: ClusterPlan, host: LabHost, client: LabHost): Promise<void> {
+  const dropIns = "/etc/systemd/system/kubelet.service.d";
+  const standalone = {
+    ...kubeletConfiguration,
+    authentication: { anonymous: { enabled: false }, webhook: { enabled: false } },
+    authorization: { mode: "AlwaysAllow" },
+    address: "127.0.0.1",
+    containerRuntimeEndpoint: "unix:///var/run/containerd/containerd.sock",
+    staticPodPath: "/etc/kubernetes/manifests",
+  };
+  await writeFile(host, `${dropIns}/kubelet.conf`, stringify(standalone));
+  const unit = `[Service]\nExecStart=\nExecStart=/usr/bin/kubelet --config=${dropIns}/kubelet.conf\n`;
+  await writeFile(host, `${dropIns}/20-etcd-service-manager.conf`, unit);
+  const documents = initConfiguration({ ...plan, etcdHost: undefined }, host);
+  await writeFile(host, kubeadmConfig, documents.map((document) => stringify(document)).join("---\n"));
+  const certificates = ["etcd-ca", "etcd-server", "etcd-peer", "etcd-healthcheck-client", "apiserver-etcd-client"];
+  for (const phase of [...certificates.map((name) => `certs ${name}`), "etcd local"])
+    await host.run(`kubeadm init phase ${phase} --config ${kubeadmConfig}`);
+  await host.run("systemctl daemon-reload && systemctl restart kubelet");
+  for (const path of Object.values(etcdClientFiles))
+    await writeFile(client, path, await host.run(`cat ${path}`), "600");
+}
+
 function initConfiguration(plan: ClusterPlan, host: LabHost): readonly object[] {
   return [
     {
@@ -126,19 +172,11 @@ function initConfiguration(plan: ClusterPlan, host: LabHost): readonly object[] 
       controlPlaneEndpoint: endpointOf(plan, host),
       networking: { podSubnet: "10.244.0.0/16" },
       ...(plan.isProductionLike ? productionSettings : {}),
+      ...(plan.etcdHost && {
+        etcd: { external: { endpoints: [`https://${plan.etcdHost.address}:2379`], ...etcdClientFiles } },
+      }),
     },
-    {
-      apiVersion: "kubelet.config.k8s.io/v1beta1",
-      kind: "KubeletConfiguration",
-      cgroupDriver: isCgroupV2 ? "systemd" : "cgroupfs",
-      // The kubelet refuses cgroup v1 by default since 1.35.
-      failCgroupV1: false,
-      failSwapOn: false,
-      enforceNodeAllocatable: [],
-      // The disk that the kubelet sees is memory; it must not clean up because of other hosts.
-      imageGCHighThresholdPercent: 100,
-      evictionHard: {},
-    },
+    kubeletConfiguration,
   ];
 }
 

@@ -20,6 +20,8 @@ export interface KubeadmLab extends Site {
   readonly version: string;
   /** Machines with containerd, its images and the kubelet, on which kubeadm never ran. They are not in `hosts`, and are off. */
   readonly spares: readonly LabHost[];
+  /** The host of an external etcd. It is not in `hosts`. */
+  readonly etcdHost: LabHost | undefined;
   /** Runs kubectl on a host (the first by default) with admin.conf; throws when it fails. */
   kubectl(command: string, host?: LabHost): Promise<string>;
   /** Runs etcdctl on a host against that host's own member; throws when it fails. */
@@ -49,6 +51,8 @@ const staticPods = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-s
 export async function openKubeadmLab(options: {
   readonly nodes: 1 | 3;
   readonly spares?: number;
+  /** Runs etcd on one more host, `etcd-0`. Default: etcd is stacked. */
+  readonly externalEtcd?: true;
   /** Default: QUORATE_TEST_KUBERNETES, or else "1.37". */
   readonly release?: KubernetesRelease;
 }): Promise<KubeadmLab | LabSkipped> {
@@ -59,8 +63,9 @@ export async function openKubeadmLab(options: {
   if (built.kind === "skipped") return built;
   // The kubeadm packages install crictl. The old three-node lab covers sites without it.
   const hasCrictl = options.nodes === 1 || release !== "1.33";
+  const names = Array.from({ length: options.nodes + (options.spares ?? 0) }, (_, index) => `cp-${index}`);
   const site = await openSite({
-    hostNames: Array.from({ length: options.nodes + (options.spares ?? 0) }, (_, index) => `cp-${index}`),
+    hostNames: options.externalEtcd ? [...names, "etcd-0"] : names,
     trees: ["kubeadm", releases[release].containerdTree],
     programs: [
       ...["kubeadm", "kubelet", "kubectl"].map((name) => ({
@@ -84,13 +89,13 @@ export async function openKubeadmLab(options: {
   });
   try {
     const hosts = site.hosts.slice(0, options.nodes);
-    const spares = site.hosts.slice(options.nodes);
+    const spares = site.hosts.slice(options.nodes, names.length);
     const missing = missingControllers(hosts[0]?.liveDirectory ?? "");
     if (missing.length > 0) {
       await site.close();
       return skipped(`the kubelet needs cgroup controllers that this machine cannot delegate: ${missing.join(", ")}`);
     }
-    const lab = kubeadmLab({ ...site, hosts }, spares, release);
+    const lab = kubeadmLab({ ...site, hosts }, spares, release, site.hosts[names.length]);
     await startCluster(lab);
     await Promise.all(lab.spares.map((host) => host.powerOff()));
     return lab;
@@ -102,23 +107,29 @@ export async function openKubeadmLab(options: {
 
 /** The first lab of a run sets up its cluster, and saves it in QUORATE_TEST_LABS. Labs of the same shape then boot that cluster. */
 async function startCluster(lab: KubeadmLab): Promise<void> {
-  const { release, hosts, spares } = lab;
-  const machines = [...hosts, ...spares];
+  const { release, hosts, spares, etcdHost } = lab;
+  const machines = [...hosts, ...spares, ...(etcdHost === undefined ? [] : [etcdHost])];
   const labs = process.env.QUORATE_TEST_LABS;
-  const saved = labs && join(labs, [release, hosts.length, spares.length, lab.subnet].join("-"));
+  const saved = labs && join(labs, [release, hosts.length, spares.length, machines.length, lab.subnet].join("-"));
   if (saved && Date.now() - (statSync(saved, { throwIfNoEntry: false })?.mtimeMs ?? 0) < savedClusterLifetimeMs) {
     await Promise.all(machines.map((host) => host.powerOff()));
     await loadDisks(machines, saved);
     await lab.snapshot();
     return lab.reset();
   }
-  await formCluster({ release, hosts, spares, isProductionLike: hosts.length === 3 && release !== "1.33" });
+  await formCluster({ release, hosts, spares, etcdHost, isProductionLike: hosts.length === 3 && release !== "1.33" });
   await lab.waitHealthy();
   await lab.snapshot();
   if (saved) await saveDisks(machines, "snapshot", saved);
 }
 
-function kubeadmLab(site: Site, spares: readonly LabHost[], release: KubernetesRelease): KubeadmLab {
+function kubeadmLab(
+  site: Site,
+  spares: readonly LabHost[],
+  release: KubernetesRelease,
+  etcdHost?: LabHost,
+): KubeadmLab {
+  const pods = staticPods.filter((pod) => pod !== "etcd" || etcdHost === undefined);
   const [first] = site.hosts;
   if (first === undefined) throw new Error("a lab has at least one host");
   const kubectl = (command: string, host: LabHost = first): Promise<string> =>
@@ -128,7 +139,7 @@ function kubeadmLab(site: Site, spares: readonly LabHost[], release: KubernetesR
   const waitHealthy = async (hosts = site.hosts): Promise<void> => {
     const running = hosts.filter((host) => host.isOn);
     for (const host of running) {
-      await waitUntil(`${host.name}: the control plane is healthy`, () => isHealthy(running, host, kubectl), {
+      await waitUntil(`${host.name}: the control plane is healthy`, () => isHealthy(running, host, kubectl, pods), {
         deadlineMs: 180_000,
       });
     }
@@ -147,17 +158,22 @@ function kubeadmLab(site: Site, spares: readonly LabHost[], release: KubernetesR
     await waitHealthy();
   };
   const version = `v${releases[release].version}`;
-  return { ...site, kind: "kubeadm", release, version, spares, kubectl, etcdctl, waitHealthy, reset };
+  return { ...site, kind: "kubeadm", release, version, spares, etcdHost, kubectl, etcdctl, waitHealthy, reset };
 }
 
-async function isHealthy(hosts: readonly LabHost[], host: LabHost, kubectl: KubeadmLab["kubectl"]): Promise<boolean> {
+async function isHealthy(
+  hosts: readonly LabHost[],
+  host: LabHost,
+  kubectl: KubeadmLab["kubectl"],
+  podNames: readonly string[],
+): Promise<boolean> {
   // The endpoint may be a load balancer, so also ask this host's own API server.
   await kubectl("get --raw /readyz --server https://127.0.0.1:6443 --tls-server-name kubernetes", host);
   const ready = `-o jsonpath='{range .items[*]}{.metadata.name}={.status.conditions[?(@.type=="Ready")].status} {end}'`;
   const nodes = await kubectl(`get nodes ${ready}`, host);
   const pods = await kubectl(`get pods -n kube-system ${ready}`, host);
   const wanted = hosts.map((each) => `${each.name}=True`);
-  const wantedPods = hosts.flatMap((each) => staticPods.map((pod) => `${pod}-${each.name}=True`));
+  const wantedPods = hosts.flatMap((each) => podNames.map((pod) => `${pod}-${each.name}=True`));
   const missing = [
     ...wanted.filter((word) => !nodes.split(" ").includes(word)),
     ...wantedPods.filter((word) => !pods.split(" ").includes(word)),

@@ -50,11 +50,14 @@ function detailOf(detail: JsonObject | undefined): Partial<RuntimeContainer> {
   const finishedAtSeconds = secondsOf(textAt(detail, "status", "finishedAt"));
   const image = textAt(detail, "status", "image", "userSpecifiedImage") ?? textAt(detail, "status", "image", "image");
   const mounts = objectsAt(detail, "status", "mounts").map((mount) => textAt(mount, "hostPath") ?? "");
+  // CRI-O resolves links in host paths, such as RHEL's /etc/ssl/certs, so its paths cannot be compared with the manifest.
+  // Source: CRI-O server/container_create_linux.go (addOCIBindMounts).
+  const isCrio = textAt(detail, "info", "runtimeSpec", "annotations", "io.container.manager") === "cri-o";
   return {
     state: stateOf(textAt(detail, "status", "state")),
     startedAtSeconds: secondsOf(textAt(detail, "status", "startedAt")),
     command: stringsAt(detail, "info", "runtimeSpec", "process", "args"),
-    hostPaths: hostPathsAmong(mounts),
+    hostPaths: isCrio ? undefined : hostPathsAmong(mounts),
     ...knownFields({ image }),
     ...(isExited
       ? { exitCode, reason: exitReason(textAt(detail, "status", "reason"), exitCode), finishedAtSeconds }
