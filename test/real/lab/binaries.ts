@@ -98,9 +98,25 @@ function installPackage(name: string, spec: string): Promise<Built | LabSkipped>
   return installedBy(directory, ["conda-package.sh", spec, directory]);
 }
 
-async function installedBy(directory: string, command: readonly [string, ...string[]]): Promise<Built | LabSkipped> {
-  const hasMicromamba = (await runProcess("sh", ["-c", "command -v micromamba"])).exitCode === 0;
-  return existsSync(directory) || hasMicromamba ? builtBy(directory, command) : skipped("no micromamba on PATH");
+/** The programs of a Rust crate, in bin/. */
+export function buildCrate(name: string, version: string, ...flags: readonly string[]): Promise<Built | LabSkipped> {
+  const directory = cacheEntry(name, [version, ...flags, inputText("crate.sh")]);
+  return installedBy(directory, ["crate.sh", directory, `${name}@${version}`, ...flags], "cargo");
+}
+
+/** The files of Debian packages, to copy over a host's /usr. */
+export function unpackDebian(...packages: readonly string[]): Promise<Built | LabSkipped> {
+  const directory = cacheEntry("debian", [...packages, inputText("debian-files.sh")]);
+  return installedBy(directory, ["debian-files.sh", directory, ...packages], "apt-get");
+}
+
+async function installedBy(
+  directory: string,
+  command: readonly [string, ...string[]],
+  installer = "micromamba",
+): Promise<Built | LabSkipped> {
+  const hasInstaller = (await runProcess("sh", ["-c", `command -v ${installer}`])).exitCode === 0;
+  return existsSync(directory) || hasInstaller ? builtBy(directory, command) : skipped(`no ${installer} on PATH`);
 }
 
 /** Returns the files of an etcd release to copy to a host. `to` is a directory on the host, without a leading slash. */

@@ -11,16 +11,27 @@ import { waitUntil } from "./wait-until";
 const pauseMs = 150;
 const prefix = "counted-";
 
+/** Writes a key through a host's member, and returns whether etcd acknowledged it. */
+export type PutKey = (host: LabHost, key: string) => Promise<boolean>;
+
 export class CountingWriter {
   private readonly acknowledged: string[] = [];
-  private readonly agent: Agent;
+  private readonly agent: Agent | undefined;
   private readonly running: Promise<void>;
   private isStopped = false;
 
-  /** Starts writing with the first host's client certificate. After a failed write it tries the next host. */
-  constructor(hosts: readonly LabHost[], client?: EtcdClientFiles) {
-    this.agent = clientOf(hosts, client);
-    this.running = this.write(hosts);
+  /** Starts writing, by default with the first host's client certificate. After a failed write it tries the next host. */
+  constructor(hosts: readonly LabHost[], client?: EtcdClientFiles | PutKey) {
+    if (typeof client === "function") {
+      this.running = this.write(hosts, client);
+      return;
+    }
+    const agent = clientOf(hosts, client);
+    this.agent = agent;
+    this.running = this.write(hosts, async ({ address }, key) => {
+      const body = JSON.stringify({ key: Buffer.from(key).toString("base64") });
+      return (await post(agent, address, "/v3/kv/put", body)) !== undefined;
+    });
   }
 
   /** Waits until ten more writes are acknowledged. */
@@ -32,7 +43,7 @@ export class CountingWriter {
   async stop(): Promise<void> {
     this.isStopped = true;
     await this.running;
-    this.agent.destroy();
+    this.agent?.destroy();
   }
 
   /** Stops writing, and expects each host's member to hold every acknowledged write. */
@@ -52,15 +63,13 @@ export class CountingWriter {
     process.stdout.write(`      ${this.acknowledged.length} acknowledged writes, none lost\n`);
   }
 
-  private async write(hosts: readonly LabHost[]): Promise<void> {
+  private async write(hosts: readonly LabHost[], put: PutKey): Promise<void> {
     let failures = 0;
     for (let number = 0; !this.isStopped; number += 1) {
       const host = hosts[failures % hosts.length];
       const key = `${prefix}${number}`;
-      const body = JSON.stringify({ key: Buffer.from(key).toString("base64") });
-      const answer = host?.isOn === true ? await post(this.agent, host.address, "/v3/kv/put", body) : undefined;
-      if (answer === undefined) failures += 1;
-      else this.acknowledged.push(key);
+      if (host?.isOn === true && (await put(host, key))) this.acknowledged.push(key);
+      else failures += 1;
       await delay(pauseMs);
     }
   }
