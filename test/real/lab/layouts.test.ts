@@ -41,6 +41,7 @@ for (const [name, layout] of chooseLayouts())
       this.timeout(openTimeoutMs);
       lab = labOrSkip(this, await openLayoutLab(layout));
       project = new Project("prod");
+      Object.assign(project.environment, { XDG_STATE_HOME: path.join(project.folder, "snapshots") });
     });
     after(async () => {
       await writer?.stop();

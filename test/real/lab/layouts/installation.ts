@@ -57,6 +57,8 @@ export function unitFiles(layout: Layout, member: Member, members: readonly Memb
           `ExecStartPre=-/usr/bin/docker rm -f ${name}`,
           `ExecStart=${tools}/etcd`,
           `ExecStop=/usr/bin/docker stop ${name}`,
+          // With cgroup v1, a lab's systemd can miss that the unit's last process has ended.
+          "TimeoutStopSec=15",
         ),
         "/etc/etcd.env": variables("") + operator,
         [`${labTools}/wrapper`]: `#!/bin/bash\n/usr/bin/docker run --env-file=/etc/etcd.env --net=host \\\n  ${volumes} \\\n  --name=${name} registry.local/etcd:lab /etcd "$@"\n`,
