@@ -2,6 +2,7 @@
 
 import type { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
+import { canonicalHost, withoutBrackets } from "../core/url";
 import type { ExpiryWarning, KeyFault, NameFault, ValidityFault } from "./fault";
 import { readPublicKey } from "./pem";
 import { daySeconds, daysUntil, lifetimeDays } from "./renewal";
@@ -84,13 +85,7 @@ function coversHost(name: string, host: string): boolean {
 
 /** Returns one spelling for each address, or undefined for a host name. An IPv4 address equals its IPv4-mapped IPv6 form. */
 function canonicalAddress(host: string): string | undefined {
-  const address = withoutBrackets(host);
-  const url = `http://[${isIP(address) === 4 ? "::ffff:" : ""}${address}]`;
-  return isIP(address) !== 0 && URL.canParse(url) ? new URL(url).hostname : undefined;
-}
-
-function withoutBrackets(host: string): string {
-  return host.replace(/^\[(.*)\]$/, "$1");
+  return isIP(withoutBrackets(host)) === 0 ? undefined : canonicalHost(host);
 }
 
 /** Checks whether the CA signed the certificate. Verifies the signature, because two CAs may have the same name. */

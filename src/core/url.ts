@@ -91,6 +91,11 @@ export function includesUrl(urls: readonly string[] | undefined, url: string | u
   return urls.some((other) => canonicalUrl(other) === wanted);
 }
 
+/** Checks whether two lists have the same URLs, in any order and spelling. */
+export function areSameUrls(left: readonly string[], right: readonly string[]): boolean {
+  return left.every((url) => includesUrl(right, url)) && right.every((url) => includesUrl(left, url));
+}
+
 /** Checks whether a server that listens on `listenUrl` may accept connections to `url`. A name may resolve to any address. */
 export function mayServe(listenUrl: string, url: string): boolean {
   const listener = parseUrl(listenUrl);

@@ -5,19 +5,23 @@
 import { createHash } from "node:crypto";
 import { invariantError } from "../core/errors";
 import { memoized } from "../core/memoized";
+import { includesUrl } from "../core/url";
 import type { EtcdDeclaration, EtcdRestore } from "./declaration";
 import { compareIds, type MemberId, memberIdOf } from "./member-id";
-import type { InitialMember } from "./membership";
+import { type InitialMember, membersOf, peerUrlsOf } from "./membership";
 import type { EtcdMember } from "./observation";
 
+/** The peer URL of one member, or all of its peer URLs. */
+type PeerUrls = string | readonly string[];
+
 /** Returns the ID of a member that bootstraps a cluster with this token. */
-export function bootstrapMemberId(peerUrl: string, token: string): MemberId {
-  return idFrom(Buffer.from(`${peerUrl}${token}`));
+export function bootstrapMemberId(peerUrls: PeerUrls, token: string): MemberId {
+  return idFrom(Buffer.from(`${[peerUrls].flat().sort().join("")}${token}`));
 }
 
 /** Returns the ID of the cluster that these peers bootstrap with this token. */
-export function bootstrapClusterId(peerUrls: readonly string[], token: string): MemberId {
-  return clusterIdOf(peerUrls.map((url) => bootstrapMemberId(url, token)));
+export function bootstrapClusterId(peers: readonly PeerUrls[], token: string): MemberId {
+  return clusterIdOf(peers.map((urls) => bootstrapMemberId(urls, token)));
 }
 
 /** Returns the ID of the cluster that has these founding members. */
@@ -31,14 +35,19 @@ export function clusterIdOf(founders: readonly MemberId[]): MemberId {
 }
 
 /** Returns the member list of a cluster that these members bootstrap with this token. */
-export function bootstrapMembers(
-  members: readonly (InitialMember & { readonly clientUrl?: string })[],
-  token: string,
-): readonly EtcdMember[] {
-  return members.map(({ name, peerUrl, clientUrl }) => {
-    const clientUrls = clientUrl === undefined ? [] : [clientUrl];
-    return { id: bootstrapMemberId(peerUrl, token), name, peerUrls: [peerUrl], clientUrls, isLearner: false };
-  });
+export function bootstrapMembers(entries: readonly InitialMember[], token: string): readonly EtcdMember[] {
+  return membersOf(entries).map((member) => ({
+    id: bootstrapMemberId(member.peerUrls, token),
+    ...member,
+    clientUrls: [],
+    isLearner: false,
+  }));
+}
+
+/** Returns the ID that the member at this peer URL gets when it bootstraps with this --initial-cluster. */
+export function founderIdAt(peerUrl: string, entries: readonly InitialMember[], token: string): MemberId {
+  const own = membersOf(entries).find(({ peerUrls }) => includesUrl(peerUrls, peerUrl));
+  return bootstrapMemberId(own?.peerUrls ?? peerUrl, token);
 }
 
 /** Returns the cluster token for a declared restore. Each restore name gives a different token. */
@@ -65,14 +74,17 @@ export const restoredClusterIds = memoized((etcd: EtcdDeclaration): readonly Mem
 /** Returns the cluster IDs that a restore with this name can produce. */
 export function idsRestoredUnder(etcd: EtcdDeclaration, name: string): readonly MemberId[] {
   const token = restoreToken({ name });
-  const urlsOf = (members: EtcdDeclaration["retired"] = {}) => Object.values(members).map(({ peerUrl }) => peerUrl);
-  const everyUrl = urlsOf({ ...etcd.members, ...etcd.retired });
-  const retiredUrls = urlsOf(etcd.retired);
-  const wantedUrls = everyUrl.filter((url) => !retiredUrls.includes(url));
+  const all = Object.entries({ ...etcd.members, ...etcd.retired });
+  const wanted = all.filter(([node]) => etcd.retired?.[node] === undefined);
   // A restore creates the cluster in one of two ways. Either one member is restored and the others join it, or (if etcd has no
   // learners) all members are restored from the same snapshot.
-  const founders = [...everyUrl.map((url) => [url]), wantedUrls, ...(retiredUrls.length > 0 ? [everyUrl] : [])];
-  return founders.map((urls) => bootstrapClusterId(urls, token));
+  const founders = [...all.map((member) => [member]), wanted, ...(wanted.length < all.length ? [all] : [])];
+  return founders.map((members) =>
+    bootstrapClusterId(
+      members.map(([, member]) => peerUrlsOf(member)),
+      token,
+    ),
+  );
 }
 
 /**

@@ -92,17 +92,6 @@ export function isListedAt(
   return includesUrl(peerUrls, peerUrl) || includesUrl(peerUrls, formerPeerUrl);
 }
 
-/** Returns all declared peer URLs of a member. */
-export function peerUrlsOf({
-  peerUrl,
-  otherPeerUrls = [],
-}: {
-  readonly peerUrl: string;
-  readonly otherPeerUrls?: readonly string[] | undefined;
-}): readonly string[] {
-  return [peerUrl, ...otherPeerUrls];
-}
-
 /** Adds the manifest paths to the settings if the member is a static pod. */
 export function withPodManifests(
   settings: EtcdMemberSettings,

@@ -1,6 +1,7 @@
 // Models one failure of API requests: a pod that keeps using expired credentials after its kubeconfig was renewed. A node without that
 // fault runs no API checks. Source: kubernetes staging/src/k8s.io/client-go/tools/clientcmd (embedded credentials are read once).
 
+import { joinHostPort } from "../core/url";
 import { type ApiResults, leaderElectedPods } from "../nodes/api-checks";
 import { nodeOf, nodeTimeMs, type World, withNode } from "./world";
 
@@ -24,7 +25,7 @@ export function checkSimulatedApi(world: World, name: string): ApiResults | unde
   );
   if (rejected.length === 0) return undefined;
   const timeSeconds = Math.floor(nodeTimeMs(world, name) / 1000);
-  const server = `https://${address}:6443`;
+  const server = `https://${joinHostPort(address, 6443)}`;
   const answered = {
     kubeconfigChangedAtSeconds: timeSeconds,
     sentAtSeconds: timeSeconds,

@@ -2,6 +2,7 @@
 // They need no kubelet, because the etcd simulation starts and stops the members itself.
 
 import type { JsonObject } from "../core/json";
+import { hostOfUrl } from "../core/url";
 import type { EtcdWorld } from "../etcd/world/etcd-world";
 import { kubeadmManifestMode, kubeadmManifestOwner } from "../nodes/declaration";
 import { type SimulatedFile, type SimulatedNode, type World, worldVersion } from "./world";
@@ -46,7 +47,7 @@ export const bareNode: Omit<SimulatedNode, "address"> = {
 export function worldOfMembers(etcd: EtcdWorld, seed: string): World {
   const nodes = Object.values(etcd.nodes).map(({ name, clientUrl, power, link }): readonly [string, SimulatedNode] => {
     const cut = { kind: "down", level: "timeout", message: "Connection timed out" } as const;
-    const address = new URL(clientUrl).hostname;
+    const address = hostOfUrl(clientUrl) ?? name;
     return [name, { ...bareNode, address, power, link: link === "up" ? { kind: "up" } : cut }];
   });
   return quietWorld(seed, etcd.timeSeconds * 1000, Object.fromEntries(nodes), etcd);

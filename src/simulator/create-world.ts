@@ -4,7 +4,9 @@
 import { defaultManifestDirectory } from "../control-plane/declaration";
 import { inputError } from "../core/errors";
 import { type JsonObject, mapValues } from "../core/json";
+import { joinHostPort } from "../core/url";
 import { etcdDeclarationSchema } from "../etcd/declaration";
+import { pickMemberUrls } from "../etcd/member-urls";
 import { createEtcdWorld } from "../etcd/simulated/create-etcd-world";
 import { lowerVersion } from "../etcd/version";
 import { endProcess } from "../etcd/world/boot";
@@ -87,8 +89,10 @@ export function createMembers({ nodes }: { readonly nodes: readonly KubeadmNode[
     const flag = (flagName: string, usual: string) => flagOf(container, flagName) ?? usual;
     const member = {
       name: flag("--name", name),
-      peerUrl: flag("--initial-advertise-peer-urls", `https://${address}:2380`),
-      clientUrl: flag("--advertise-client-urls", `https://${address}:2379`),
+      ...pickMemberUrls({
+        peerUrls: flag("--initial-advertise-peer-urls", `https://${joinHostPort(address, 2380)}`).split(","),
+        clientUrls: flag("--advertise-client-urls", `https://${joinHostPort(address, 2379)}`).split(","),
+      }),
     };
     return [{ node: name, member, container }];
   });
@@ -136,7 +140,9 @@ export function kubeadmTopology(nodes: readonly KubeadmNode[]): Topology {
     manifestDirectory: defaultManifestDirectory,
     nodes: nodes.map(({ name, address, pods }, index) => {
       // The first node lists only itself and has no cluster state flag. Each later node also lists all earlier nodes.
-      const members = nodes.slice(0, index + 1).map((peer) => `${peer.name}=https://${peer.address}:2380`);
+      const members = nodes
+        .slice(0, index + 1)
+        .map((peer) => `${peer.name}=https://${joinHostPort(peer.address, 2380)}`);
       const state = index > 0 ? ["--initial-cluster-state=existing"] : [];
       const flags = [`--initial-cluster=${members.join(",")}`, ...state];
       return {

@@ -2,6 +2,7 @@
 // Source: kubernetes cmd/kubeadm/app/phases (certs/certlist.go, kubeconfig).
 
 import type { CertificatesObservation, ObservedCertificate } from "../certificates/observation";
+import { joinHostPort } from "../core/url";
 
 const yearSeconds = 365 * 86_400;
 const pki = "/etc/kubernetes/pki";
@@ -24,7 +25,7 @@ export function kubeadmCertificates(node: string, address: string, nowSeconds: n
   };
   const kubeconfigAt = (name: string) => ({
     path: `/etc/kubernetes/${name}.conf`,
-    server: `https://${address}:6443`,
+    server: `https://${joinHostPort(address, 6443)}`,
     trusts: authorities.kubernetes.fingerprints,
   });
   const signed = (

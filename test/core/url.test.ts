@@ -3,7 +3,7 @@
 import { expect } from "chai";
 import { hostOfUrl } from "../../src/core/url";
 
-it("hostOfUrl returns the host of a member URL, including IPv6, and undefined for anything else", () => {
+it("hostOfUrl returns the host of an http(s) URL, including IPv6, and undefined for anything else", () => {
   const urls = [
     "https://cp-0:2380",
     "http://10.0.0.1:2379/",
@@ -12,5 +12,5 @@ it("hostOfUrl returns the host of a member URL, including IPv6, and undefined fo
     "cp-0:2380",
     "",
   ];
-  expect(urls.map(hostOfUrl)).to.deep.equal(["cp-0", "10.0.0.1", "fd00::1", undefined, undefined, undefined]);
+  expect(urls.map(hostOfUrl)).to.deep.equal(["cp-0", "10.0.0.1", "fd00::1", "cp-0", undefined, undefined]);
 });

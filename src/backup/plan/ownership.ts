@@ -3,6 +3,7 @@
 
 import { sharesFingerprint } from "../../certificates/observation";
 import { oneLine } from "../../core/printable";
+import { includesUrl } from "../../core/url";
 import type { BackupRecord } from "../backup";
 import { type ClusterIdentity, oldestKeysMax } from "../cluster-identity";
 
@@ -121,7 +122,7 @@ function ownerOf(backup: Backup, cluster: Cluster, all: readonly Backup[]): Owne
 
 function hasMoved(stored: ClusterIdentity, live: ClusterIdentity): boolean {
   const urls = live.members.flatMap(({ peerUrls }) => peerUrls);
-  return urls.length > 0 && !stored.members.some(({ peerUrls }) => peerUrls.some((url) => urls.includes(url)));
+  return urls.length > 0 && !stored.members.some(({ peerUrls }) => peerUrls.some((url) => includesUrl(urls, url)));
 }
 
 function compareData(stored: ClusterIdentity, storedRevision: number, live: ClusterIdentity): Owner {

@@ -138,13 +138,13 @@ export class Planner {
     const plan = this.planUnscoped(observations);
     if (this.known.lastRevision !== undefined || plan.etcd === undefined) return plan;
     const { quorum } = plan.etcd.assessment;
-    if (quorum !== undefined) {
+    if (quorum !== undefined && this.options.controlPlane.etcd !== undefined) {
       // Record the cluster now, so that it is still recognized after a repair removes members.
       this.known = {
         ...this.known,
         lastRevision: quorum.revision,
         lastClusterId: quorum.clusterId,
-        lastPeerUrls: voterUrlsOf(quorum),
+        lastPeerUrls: voterUrlsOf(this.options.controlPlane.etcd, quorum),
       };
       return plan;
     }

@@ -2,6 +2,7 @@
 
 import { countText } from "../../core/count";
 import { majorityOf } from "../../core/majority";
+import { includesUrl } from "../../core/url";
 import {
   type AssessedMember,
   type EtcdClusterState,
@@ -122,7 +123,7 @@ function isListedAtOldAddress(etcd: EtcdDeclaration, views: readonly EtcdNodeVie
   const { peerUrl, formerPeerUrl } = etcd.members[node] ?? {};
   if (formerPeerUrl === undefined || peerUrl === undefined) return false;
   const lists = observedViews(views).map(({ etcd: { members, loggedMembers } }) => answered(members) ?? loggedMembers);
-  return !lists.some((list) => list?.some(({ peerUrls }) => peerUrls.includes(peerUrl)) === true);
+  return !lists.some((list) => list?.some(({ peerUrls }) => includesUrl(peerUrls, peerUrl)) === true);
 }
 
 /** Checks whether any member is running but could not be queried. */

@@ -47,7 +47,7 @@ export function assessEtcd(
   const peers = observedViews(views).filter(({ node }) => quorum?.nodes.includes(node));
   const minimumRevision = minimumRevisionOf(etcd, history);
   const membership = quorum === undefined ? findMembership(etcd, views, history) : undefined;
-  const knownUrls = membership && knownPeerUrls(observedViews(views), membership, history, minimumRevision);
+  const knownUrls = membership && knownPeerUrls(etcd, observedViews(views), membership, history, minimumRevision);
   const sound = hashes?.sound ?? [];
   const members = settings.map((member) => {
     const judged = judgeMember(member, { settings, views, quorum, corrupt, sound, peers, knownUrls });

@@ -4,6 +4,7 @@ import { defaultRenewBeforeDays } from "../../certificates/declaration";
 import type { CertificateFault } from "../../certificates/fault";
 import { describeMemberFault } from "../../certificates/fault-text";
 import { altNameOf, checkExpiry, checkNames, checkValidity, type Validity } from "../../certificates/rules";
+import { hostOfUrl } from "../../core/url";
 import type { EtcdCertificate, EtcdObservation } from "../observation";
 import type { Planning } from "../planning";
 import type { EtcdMemberSettings } from "../settings";
@@ -59,7 +60,7 @@ export function timeFaults(file: Validity & { readonly path: string }, timeSecon
 function faultsOf(file: EtcdCertificate, timeSeconds: number, member: EtcdMemberSettings): readonly CertificateFault[] {
   if (file.state !== "readable") return [{ kind: file.state }];
   const urls = { server: [member.clientUrl], peer: [member.peerUrl], ca: [], client: [] }[file.role];
-  const hosts = urls.map((url) => new URL(url).hostname.replace(/^\[|\]$/g, ""));
+  const hosts = urls.map((url) => hostOfUrl(url) ?? url);
   const faults: readonly (CertificateFault | undefined)[] = [
     checkValidity(file, timeSeconds),
     file.isSignedByCa === false ? { kind: "wrong-issuer" } : undefined,

@@ -9,6 +9,7 @@ import { isSameId, type MemberId, parseHexId } from "../member-id";
 import { clusterHeldBy } from "../observation";
 import type { EtcdPlanInput } from "../planning";
 import { isEmptyStore } from "./adopt";
+import { mainPeerUrl } from "./peer-urls";
 
 export interface ClusterIdentity {
   /** Undefined if no cluster id has been recorded yet. */
@@ -124,7 +125,7 @@ export function recordOf(etcd: EtcdDeclaration, quorum: EtcdQuorum): Omit<EtcdHi
   return {
     lastRevision: quorum.revision,
     lastClusterId: quorum.clusterId,
-    lastPeerUrls: voterUrlsOf(quorum),
+    lastPeerUrls: voterUrlsOf(etcd, quorum),
     ...knownFields({
       acceptedRevision: etcd.acceptRevision,
       acceptedCluster: etcd.acceptCluster,
@@ -134,6 +135,6 @@ export function recordOf(etcd: EtcdDeclaration, quorum: EtcdQuorum): Omit<EtcdHi
 }
 
 /** Returns one peer URL for each voter, sorted. */
-export function voterUrlsOf({ members }: EtcdQuorum): readonly string[] {
-  return members.flatMap(({ peerUrls, isLearner }) => (isLearner ? [] : peerUrls.slice(0, 1))).sort();
+export function voterUrlsOf(etcd: EtcdDeclaration, { members }: EtcdQuorum): readonly string[] {
+  return members.flatMap(({ peerUrls, isLearner }) => (isLearner ? [] : mainPeerUrl(etcd, peerUrls))).sort();
 }

@@ -1,12 +1,14 @@
 // Reports how etcd differs from the declaration. Also creates notes, which tell the operator about issues that no step handles.
 
 import { type Finding, note } from "../../core/finding";
+import { areSameUrls } from "../../core/url";
 import { observedViews } from "../assessment";
 import { type EtcdDrift, unrecordedRevisionKind } from "../etcd-plan";
 import { etcdOf, keptMembers, type Planning, runnerOf, settingsOf } from "../planning";
 import { canBumpRevision, fileToolFor } from "../version";
 import { accessBlockers } from "./access";
 import { expiredCertificates, expiringCertificates } from "./certificates";
+import { wantedPeerUrls } from "./peer-urls";
 import { firstNode } from "./plan-part";
 import { retirementDrifts, retirementNotes } from "./retired-state";
 import { isTimedOut } from "./timeouts";
@@ -32,9 +34,9 @@ export function driftsOf(planning: Planning): readonly EtcdDrift[] {
       const isDenied = denying.includes(node) && ["unknown", "half-seen", "tool-failure"].includes(state);
       if (state !== "voting" && !isUnrecorded && !isOpen && !isDenied)
         drifts.push({ kind: "etcd-member", node, member: name, observed: state, detail });
-      const desired = settingsOf(planning, node).peerUrl;
-      if (entry !== undefined && !entry.peerUrls.includes(desired))
-        drifts.push({ kind: "etcd-peer-url", node, observed: entry.peerUrls.join(","), desired });
+      const desired = wantedPeerUrls(settingsOf(planning, node), entry?.peerUrls ?? []);
+      if (entry !== undefined && !areSameUrls(entry.peerUrls, desired))
+        drifts.push({ kind: "etcd-peer-url", node, observed: entry.peerUrls.join(","), desired: desired.join(",") });
       const service = etcdOf(planning, node)?.service;
       if (service?.isPaused === true) drifts.push({ kind: "etcd-paused", node, detail: service.detail });
       return drifts;

@@ -1,5 +1,6 @@
 // Matches declared members to entries in etcd's member list, and detects members that may have moved to another machine.
 
+import { includesUrl } from "../../core/url";
 import { type EtcdMemberState, type EtcdNodeView, type EtcdQuorum, observedViews } from "../assessment";
 import { isSameId } from "../member-id";
 import { answered, type EtcdMember } from "../observation";
@@ -13,7 +14,7 @@ export function entryOf(
   list: readonly EtcdMember[],
 ): EtcdMember | undefined {
   const byUrl =
-    list.find((entry) => entry.peerUrls.includes(member.peerUrl)) ??
+    list.find((entry) => includesUrl(entry.peerUrls, member.peerUrl)) ??
     list.find((entry) => isListedAt(entry.peerUrls, member));
   if (byUrl !== undefined) return byUrl;
   const others = all.filter((other) => other.node !== member.node);

@@ -1,6 +1,7 @@
 // Determines the state of one declared member from its node's view (the etcd probe result) and from the quorum, if there is one.
 // Evidence is considered in order of trust: failed queries first, then the endpoint's responses, then the data on disk.
 
+import { includesUrl } from "../../core/url";
 import type {
   AssessedMember,
   EtcdMemberState,
@@ -252,7 +253,11 @@ function judgePresent(
   const isOurs = isSameId(clusterId, quorum?.clusterId) && isSameId(memberId, entry?.id);
   if (quorum !== undefined && !isOurs) return { state: "stale", evidence };
   // Matching ids are not enough: when a BOSH bootstrap instance starts without data, it creates a new cluster with the same ids as before.
-  if (logPeerUrls !== undefined && otherPeerUrls.length > 0 && !otherPeerUrls.some((url) => logPeerUrls.includes(url)))
+  if (
+    logPeerUrls !== undefined &&
+    otherPeerUrls.length > 0 &&
+    !otherPeerUrls.some((url) => includesUrl(logPeerUrls, url))
+  )
     return { state: "stale", evidence: [...evidence, "its log starts from scratch and lists no other member"] };
   // A store without any write is at revision 1, but its database file reports 0.
   if (offline?.totalKeys === 0 && quorum !== undefined && quorum.revision > Math.max(1, offline.revision))

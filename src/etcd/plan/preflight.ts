@@ -10,10 +10,13 @@ import type { EtcdObstacle } from "../observation";
 import { etcdOf, type Planning, settingsOf } from "../planning";
 import { isRetired } from "../retired";
 import { podNameOf } from "../runners";
+import { isListedAt } from "../settings";
 import { expiredOn } from "./certificates";
 import { missingLists } from "./listing";
 import { certificateAdvice } from "./member-blockers";
+import { wantedPeerUrls } from "./peer-urls";
 import { blocker } from "./plan-part";
+import { findMembership } from "./voters";
 
 /** Returns a blocker if a member cannot be replaced or restored on this node. */
 export function preflightBlocker(planning: Planning, node: string): EtcdBlocker | undefined {
@@ -21,7 +24,7 @@ export function preflightBlocker(planning: Planning, node: string): EtcdBlocker 
   const [name, pod] = declaredPod(planning, node);
   const obstacle =
     etcd?.definition.obstacle ?? etcd?.data.obstacle ?? diskObstacle(etcd) ?? (pod && joinObstacle(pod, name));
-  return startBlocker(planning, node) ?? (obstacle === undefined ? undefined : unready(node, obstacle));
+  return startBlocker(planning, node) ?? undeclaredUrlsBlocker(planning, node) ?? (obstacle && unready(node, obstacle));
 }
 
 /** Returns a blocker if a member cannot start on its existing data. etcd then ignores membership flags, so fewer checks are needed. */
@@ -117,5 +120,23 @@ function invalidPeerUrlBlocker(planning: Planning, node: string): EtcdBlocker | 
     node,
     `cannot start a member on ${node}: member ${invalid.id} has the invalid peer URL ${JSON.stringify(url).slice(0, 100)} (must be http(s)://host:port)`,
     `find out who runs member ${invalid.id}, then correct its peer URL (etcdctl member update) or remove it`,
+  );
+}
+
+/** Returns a blocker if the member is listed with peer URLs that are not declared. Its peers may depend on one of them. */
+// guard: replace-member-with-undeclared-urls
+function undeclaredUrlsBlocker(planning: Planning, node: string): EtcdBlocker | undefined {
+  const { etcd, views, history } = planning.input;
+  const own = settingsOf(planning, node);
+  if (own.otherPeerUrls !== undefined || isRetired(etcd, node)) return undefined;
+  const members = planning.assessment.quorum?.members ?? findMembership(etcd, views, history).members;
+  const listed = members?.find(({ peerUrls }) => isListedAt(peerUrls, own))?.peerUrls ?? [];
+  const [, ...undeclared] = wantedPeerUrls(own, listed);
+  if (undeclared.length === 0) return undefined;
+  return blocker(
+    "etcd-node-unready",
+    node,
+    `cannot replace or restore the member on ${node}: it would lose the peer URLs that are not declared: ${undeclared.join(", ")}`,
+    `set etcd.members.${node}.otherPeerUrls: ${JSON.stringify(undeclared)}`,
   );
 }

@@ -3,6 +3,7 @@
 // the other nodes' data are therefore checked too.
 
 import { majorityOf } from "../../core/majority";
+import { includesUrl } from "../../core/url";
 import {
   confirmedBackups,
   type EtcdHistory,
@@ -224,7 +225,7 @@ function sizeDoubt(context: QuorumContext, quorum: EtcdQuorum): UnverifiedCluste
  * many declared members have yet to join.
  */
 function listsRecordedVoters({ lastClusterId, lastPeerUrls = [] }: EtcdHistory, quorum: EtcdQuorum): boolean {
-  const listed = lastPeerUrls.filter((url) => quorum.members.some(({ peerUrls }) => peerUrls.includes(url)));
+  const listed = lastPeerUrls.filter((url) => quorum.members.some(({ peerUrls }) => includesUrl(peerUrls, url)));
   return isSameId(lastClusterId, quorum.clusterId) && listed.length >= majorityOf(lastPeerUrls.length);
 }
 

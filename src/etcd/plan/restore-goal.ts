@@ -5,7 +5,7 @@ import { bootstrapClusterId, restoreFileName, restoreToken } from "../cluster-id
 import type { EtcdRestore } from "../declaration";
 import { needsQuorumToLogIn } from "../login";
 import { isSameId } from "../member-id";
-import { declaredCluster } from "../membership";
+import { declaredCluster, peerUrlsOf } from "../membership";
 import { answered, type EtcdObservation, type EtcdSnapshot, revisionHeldBy } from "../observation";
 import { etcdOf, type Planning, settingsOf, versionOn } from "../planning";
 import { isRetired } from "../retired";
@@ -21,16 +21,15 @@ export function restoreGoal(planning: Planning, restore: EtcdRestore) {
   const canGrow = hasLearners(versionOn(planning, first));
   const nodes = canGrow ? [first] : wanted.map((member) => member.node);
   const own = settingsOf(planning, first);
-  const members = canGrow ? [{ name: own.name, peerUrl: own.peerUrl }] : declaredCluster(wanted);
+  const founders = canGrow ? [own] : wanted;
   const token = restoreToken(restore);
-  const peerUrls = members.map((member) => member.peerUrl);
   return {
     restore,
     token,
     /** The nodes restored from the snapshot: one node, or all nodes if this etcd version does not support learners. */
     nodes,
-    members,
-    clusterId: bootstrapClusterId(peerUrls, token),
+    members: declaredCluster(founders),
+    clusterId: bootstrapClusterId(founders.map(peerUrlsOf), token),
     /** Returns the snapshot's path on a node. */
     pathOn: (node: string) => `${settingsOf(planning, node).snapshotDirectory}/${restoreFileName(restore)}`,
   };

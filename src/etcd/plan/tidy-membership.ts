@@ -1,6 +1,7 @@
 // Handles member list entries that differ from the declaration. Undeclared members are reported and left alone, and outdated peer URLs
 // are corrected.
 
+import { areSameUrls } from "../../core/url";
 import type { AssessedMember } from "../assessment";
 import type { EtcdBlocker } from "../etcd-plan";
 import { etcdOf, healthyVoters, isOwnData, type Planning, settingsOf } from "../planning";
@@ -8,6 +9,7 @@ import { isListedAt } from "../settings";
 import type { EtcdStep } from "../steps";
 import { updatePeerUrl } from "../steps/update-peer-url";
 import { strayAdvice } from "./add-blockers";
+import { wantedPeerUrls } from "./peer-urls";
 import { act, nothing, type PlanPart, refuse } from "./plan-part";
 
 /**
@@ -38,15 +40,17 @@ export function correctPeerUrls(planning: Planning): PlanPart {
   const steps = planning.assessment.members.flatMap((member): readonly EtcdStep[] => {
     const own = settingsOf(planning, member.node);
     const { entry } = member;
-    if (entry === undefined || entry.peerUrls.includes(own.peerUrl)) return [];
+    if (entry === undefined) return [];
+    const wanted = wantedPeerUrls(own, entry.peerUrls);
+    if (areSameUrls(entry.peerUrls, wanted)) return [];
     // If there is no other healthy voter, the member updates its own entry.
     const [survivor] = [...healthyVoters(planning, member.node), ...(member.state === "voting" ? [member] : [])];
     // Unless `formerPeerUrl` is declared, only a response from this node's own process proves that the member is on this node. A member
     // that will be replaced needs no update, because it is added again with the right URL.
     const isFormer = isListedAt(entry.peerUrls, own) && hasOwnData(planning, member);
     if (survivor === undefined || !(isFormer || ["voting", "learning"].includes(member.state))) return [];
-    const reason = `${own.name} is listed at ${entry.peerUrls.join(", ")} but declared at ${own.peerUrl}`;
-    return [updatePeerUrl(planning, survivor.node, entry.id, own.peerUrl, reason)];
+    const reason = `${own.name} is listed at ${entry.peerUrls.join(", ")} but declared at ${wanted.join(", ")}`;
+    return [updatePeerUrl(planning, survivor.node, entry.id, wanted, reason)];
   });
   // Update one URL per observation, because each update may briefly cost a vote.
   return act(steps.slice(0, 1));

@@ -7,6 +7,7 @@ import { isSameId, type MemberId } from "../member-id";
 import { answered, clusterHeldBy, type EtcdObservation, type LoggedMember, revisionHeldBy } from "../observation";
 import { isListedAt } from "../settings";
 import { type ClusterIdentity, identifyCluster, isForeign } from "./cluster-identity";
+import { mainPeerUrl } from "./peer-urls";
 
 /** A member list entry. Only an endpoint's list has names. */
 type ListedMember = LoggedMember & { readonly name?: string };
@@ -96,6 +97,7 @@ export function describeVoter({ id, peerUrls, name }: ListedMember): string {
  * list could come from such a member.
  */
 export function knownPeerUrls(
+  etcd: EtcdDeclaration,
   views: readonly ObservedView[],
   { members = [] }: KnownMembership,
   { lastPeerUrls = [] }: EtcdHistory,
@@ -104,5 +106,5 @@ export function knownPeerUrls(
   const hasReachedMinimum =
     minimumRevision !== undefined && views.some(({ etcd }) => (revisionHeldBy(etcd) ?? -1) >= minimumRevision);
   const isKnown = members.length > 1 || lastPeerUrls.length > 0 || (members.length === 1 && hasReachedMinimum);
-  return isKnown ? [...members.flatMap(({ peerUrls }) => peerUrls), ...lastPeerUrls] : undefined;
+  return isKnown ? [...members.flatMap(({ peerUrls }) => mainPeerUrl(etcd, peerUrls)), ...lastPeerUrls] : undefined;
 }

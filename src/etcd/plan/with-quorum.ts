@@ -4,7 +4,7 @@
 import type { AssessedMember } from "../assessment";
 import type { EtcdBlocker } from "../etcd-plan";
 import { isSameId } from "../member-id";
-import { addedMember, initialCluster, type Listed } from "../membership";
+import { addedMember, initialCluster, type Listed, peerUrlsOf } from "../membership";
 import {
   etcdOf,
   healthyVoters,
@@ -99,8 +99,10 @@ function exactMemberships(planning: QuorumPlanning, chain: readonly EtcdStep[]):
   return chain.map((step) => {
     if (step.kind === "etcdRemoveMember") list = list.filter((entry) => !isSameId(entry.id, step.memberId));
     if (step.kind === "etcdUpdatePeerUrl")
-      list = list.map((entry) => (isSameId(entry.id, step.memberId) ? { ...entry, peerUrls: [step.peerUrl] } : entry));
-    if (step.kind === "etcdAddMember") list = [...list, addedMember(step.memberName, step.peerUrl, step.isLearner)];
+      list = list.map((entry) =>
+        isSameId(entry.id, step.memberId) ? { ...entry, peerUrls: peerUrlsOf(step) } : entry,
+      );
+    if (step.kind === "etcdAddMember") list = [...list, addedMember(step.memberName, peerUrlsOf(step), step.isLearner)];
     if (step.kind !== "etcdStartMember") return step;
     const members = initialCluster(list, settingsOf(planning, step.node));
     return startMember(planning, step.node, members, step.token, step.reason);

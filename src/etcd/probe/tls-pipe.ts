@@ -1,6 +1,8 @@
 // Renders the script that connects its standard input and output to the node's etcd over TLS, and classifies the errors of openssl.
 
+import { isIP } from "node:net";
 import { renderTemplate } from "../../core/template";
+import { canonicalHost, joinHostPort, parseUrl } from "../../core/url";
 import type { EtcdDeclaration } from "../declaration";
 import type { EtcdCallFailure, FailedAnswer } from "../observation";
 import { isQueriedDirectly, resolveMember } from "../settings";
@@ -15,10 +17,12 @@ export function pipeTarget(etcd: EtcdDeclaration, node: string) {
   const settings = resolveMember(etcd, node);
   if (settings === undefined || !isQueriedDirectly(etcd, node)) return undefined;
   const { endpoint, ca, certificate, key } = settings.client;
-  const [, address, host] = /^https:\/\/(\[?(.+?)\]?:[0-9]+)$/.exec(endpoint) ?? [];
-  if (address === undefined || host === undefined) return undefined;
+  const url = parseUrl(endpoint);
+  if (url === undefined) return undefined;
+  const host = canonicalHost(url.host);
+  const address = joinHostPort(url.host, url.port);
   const { listenerPattern } = etcdToolVariables(settings);
-  const isIp = /^[0-9.]+$|:/.test(host);
+  const isIp = isIP(host) !== 0;
   return { endpoint, address, host, isIp, ca, certificate, key, listenerPattern };
 }
 

@@ -2,6 +2,7 @@
 // unobserved state: an unreachable node does not vote. The simulator also checks that this copy matches the live nodes.
 
 import { checkValidity } from "../../certificates/rules";
+import { includesUrl } from "../../core/url";
 import type { AssessedMember, EtcdAssessment, EtcdNodeView } from "../assessment";
 import { bootstrapClusterId, bootstrapMemberId } from "../cluster-id";
 import { diskObstacle } from "../disks";
@@ -172,13 +173,13 @@ function listOf(
     .sort((a, b) => (b.loggedIndex ?? 0) - (a.loggedIndex ?? 0));
   if (newest?.loggedMembers !== undefined)
     return newest.loggedMembers.map(({ id, peerUrls, isLearner = false }) => {
-      const declared = all.find((copy) => peerUrls.includes(copy.own.peerUrl))?.own;
+      const declared = all.find((copy) => includesUrl(peerUrls, copy.own.peerUrl))?.own;
       return { id, name: declared?.name ?? id, peerUrls, clientUrls: declared ? [declared.clientUrl] : [], isLearner };
     });
-  return all.map(({ own: { node, name, peerUrl, clientUrl } }) => {
+  return all.map(({ own: { node, name, peerUrl, otherPeerUrls = [], clientUrl } }) => {
     const holder = own.find((copy) => copy.own.node === node);
     const id = (holder && identityOf(holder)?.memberId) ?? bootstrapMemberId(peerUrl, "nobody");
-    return { id, name, peerUrls: [peerUrl], clientUrls: [clientUrl], isLearner: false };
+    return { id, name, peerUrls: [peerUrl, ...otherPeerUrls], clientUrls: [clientUrl], isLearner: false };
   });
 }
 

@@ -3,6 +3,7 @@
 import { invariantError } from "../../core/errors";
 import { bootstrapClusterId, bootstrapMembers } from "../cluster-id";
 import type { EtcdDeclaration } from "../declaration";
+import { declaredEntries, peerUrlsOf } from "../membership";
 import { etcdRunnerKinds } from "../runners";
 import { type EtcdMemberSettings, resolveMembers } from "../settings";
 import { settle } from "../world/boot";
@@ -27,9 +28,11 @@ export function createEtcdWorld(plan: EtcdWorldPlan): EtcdWorld {
   const { token } = plan.etcd;
   // With kubeadm, the first node bootstraps alone and the others join it, so the cluster ID derives from that node only.
   const founders = etcdRunnerKinds[plan.etcd.runner.kind].growsFromFirst ? members.slice(0, 1) : members;
-  const founderUrls = founders.map((member) => member.peerUrl);
+  const founderUrls = founders.map(peerUrlsOf);
   const clusterId = bootstrapClusterId(founderUrls, token);
-  const listed = bootstrapMembers(members, token);
+  const listed = members.flatMap((own) =>
+    bootstrapMembers(declaredEntries(own), token).map((entry) => ({ ...entry, clientUrls: [own.clientUrl] })),
+  );
   const group = {
     ...newGroup(clusterId, listed, usedRevision, "adopted"),
     term: 3,
@@ -92,7 +95,7 @@ function healthyNode(
     held: undefined,
     definition: {
       state: isMember || canPause ? "in-place" : "absent",
-      cluster: initialMembers.map(({ name, peerUrl }) => ({ name, peerUrl })),
+      cluster: initialMembers.flatMap(declaredEntries),
       clusterState: isFirst ? "new" : "existing",
       token: etcd.token,
     },

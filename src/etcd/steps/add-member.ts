@@ -1,6 +1,8 @@
 // Adds a member to the cluster. Runs on the node of a member that is still healthy.
 
+import { knownFields } from "../../core/known-fields";
 import { majorityOf } from "../../core/majority";
+import { peerUrlsOf } from "../membership";
 import type { EtcdMember } from "../observation";
 import { keptMembers, type Planning, settingsOf } from "../planning";
 import { hasLearners } from "../version";
@@ -19,7 +21,7 @@ import { peerUrlVariables } from "./variables";
  * A follower that has just joined has not been connected for that long.
  */
 export function addMember(planning: Planning, survivor: string, node: string, version: string) {
-  const { name, peerUrl } = settingsOf(planning, node);
+  const { name, peerUrl, otherPeerUrls } = settingsOf(planning, node);
   const leader = keptMembers(planning).find(
     (member) => member.isLeader && member.state === "voting" && member.node !== node,
   );
@@ -30,15 +32,16 @@ export function addMember(planning: Planning, survivor: string, node: string, ve
     name,
     `${name} must be added to the member list before it can join`,
   );
-  return { ...base, memberName: name, peerUrl, isLearner: hasLearners(version) };
+  return { ...base, memberName: name, peerUrl, ...knownFields({ otherPeerUrls }), isLearner: hasLearners(version) };
 }
 
 export const addingMember: EtcdStepKind<ReturnType<typeof addMember>, "addEtcdMember"> = {
   kind: "etcdAddMember",
   effects: ["addEtcdMember"],
   needs: ["data", "service", "definition", "certificates"],
-  describe: (step) => `add member ${step.memberName} at ${step.peerUrl}${step.isLearner ? " as a learner" : ""}`,
-  variables: ({ memberName, peerUrl, isLearner }) => ({ memberName, ...peerUrlVariables(peerUrl), isLearner }),
+  describe: (step) =>
+    `add member ${step.memberName} at ${peerUrlsOf(step).join(",")}${step.isLearner ? " as a learner" : ""}`,
+  variables: (step) => ({ memberName: step.memberName, ...peerUrlVariables(step), isLearner: step.isLearner }),
   guide: (step) => ({
     title: `Add member ${step.memberName}`,
     namedMember: step.memberName,
@@ -49,9 +52,10 @@ export const addingMember: EtcdStepKind<ReturnType<typeof addMember>, "addEtcdMe
   votesAfter: (votes, { isLearner }) => (isLearner ? votes : { ...votes, voters: votes.voters + 1 }),
   sparesItsNode: true,
   needsTools: true,
-  act: (world, { node, peerUrl, isLearner }) => {
+  act: (world, step) => {
+    const { node, isLearner } = step;
     const [id, counted] = newMemberId(world);
-    const entry: EtcdMember = { id, name: "", peerUrls: [peerUrl], clientUrls: [], isLearner };
+    const entry: EtcdMember = { id, name: "", peerUrls: [...peerUrlsOf(step)].sort(), clientUrls: [], isLearner };
     const { world: next, refusal } = askCluster(
       counted,
       node,

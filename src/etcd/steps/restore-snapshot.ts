@@ -1,9 +1,9 @@
 // Restores a snapshot as a new cluster in a temporary directory, then moves the data into place.
 
 import { quoteWord } from "../../core/quote";
-import { bootstrapClusterId, bootstrapMembers } from "../cluster-id";
+import { bootstrapMembers, clusterIdOf } from "../cluster-id";
 import { diskSpaceForDatabase } from "../database-size";
-import { type InitialMember, initialClusterText } from "../membership";
+import { type InitialMember, initialClusterText, peerUrlsOf } from "../membership";
 import type { Planning } from "../planning";
 import type { EtcdFileTool } from "../version";
 import { freeBytesOn } from "../world/disk-space";
@@ -74,7 +74,7 @@ export const restoringSnapshot: EtcdStepKind<
       `--name=${step.at.name}`,
       `--initial-cluster=${initialClusterText(step.initialCluster)}`,
       `--initial-cluster-token=${step.token}`,
-      `--initial-advertise-peer-urls=${step.at.peerUrl}`,
+      `--initial-advertise-peer-urls=${peerUrlsOf(step.at).join(",")}`,
       ...(step.canBumpRevision ? [`--bump-revision=${bumpOf(step)}`, "--mark-compacted"] : []),
     ],
   }),
@@ -114,9 +114,8 @@ function install(
     return refused(world, "data-dir not empty");
   if (isWal && node.data.kind !== "damaged") return refused(world, "the restored files are gone");
   if (!isWal && step.at.walDirectory !== undefined) return happened(changeNode(world, step.node, { data: withoutWal }));
-  const urls = step.initialCluster.map((member) => member.peerUrl);
-  const clusterId = bootstrapClusterId(urls, step.token);
   const members = bootstrapMembers(step.initialCluster, step.token);
+  const clusterId = clusterIdOf(members.map(({ id }) => id));
   const own = members.find((member) => member.peerUrls.includes(node.peerUrl));
   if (own === undefined) return refused(world, `couldn't find local name "${node.memberName}" in the initial cluster`);
   const revision = savedRevision + (step.canBumpRevision ? bumpOf(step) : 0);

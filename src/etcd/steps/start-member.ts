@@ -5,7 +5,7 @@ import { knownFields } from "../../core/known-fields";
 import { noOutputExpected } from "../../core/step-kind";
 import { walDirectoryOf } from "../directories";
 import { isSameId, type MemberId } from "../member-id";
-import { type InitialMember, initialCluster, initialClusterText, podWithMembership } from "../membership";
+import { type InitialMember, initialCluster, initialClusterText, membersOf, podWithMembership } from "../membership";
 import { etcdOf, type Planning, type QuorumPlanning, settingsOf } from "../planning";
 import { etcdRunnerKinds, podNameOf } from "../runners";
 import { endProcess } from "../world/boot";
@@ -59,7 +59,9 @@ export const startingMember: EtcdStepKind<
   effects: ["writeEtcdMembership", "startEtcdService"],
   needs: ["data", "service", "definition", "certificates"],
   describe: ({ initialCluster: members, place, manifest, rewrite, at }) => {
-    const peers = members.map(({ name }) => name).filter((name) => name !== at.name);
+    const peers = membersOf(members)
+      .map(({ name }) => name)
+      .filter((name) => name !== at.name);
     const start = `start etcd (${peers.length === 0 ? "as the only member" : `joining ${peers.join(", ")}`})`;
     if (place === undefined || manifest === undefined) return start;
     if (rewrite === undefined) return `write ${place.fileName} and ${start}`;

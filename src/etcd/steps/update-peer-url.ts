@@ -2,6 +2,7 @@
 
 import { stopOnError } from "../../core/step-kind";
 import type { MemberId } from "../member-id";
+import { peerUrlsOf } from "../membership";
 import type { Planning } from "../planning";
 import { nodeOfMember, withoutVote } from "../vote-count";
 import { askCluster, changeEntry } from "../world/request";
@@ -13,18 +14,23 @@ export function updatePeerUrl(
   planning: Planning,
   survivor: string,
   memberId: MemberId,
-  peerUrl: string,
+  [peerUrl = "", ...otherPeerUrls]: readonly string[],
   reason: string,
 ) {
-  return { ...stepOn("etcdUpdatePeerUrl", planning, survivor, memberId, reason), memberId, peerUrl };
+  return {
+    ...stepOn("etcdUpdatePeerUrl", planning, survivor, memberId, reason),
+    memberId,
+    peerUrl,
+    ...(otherPeerUrls.length > 0 && { otherPeerUrls }),
+  };
 }
 
 export const updatingPeerUrl: EtcdStepKind<ReturnType<typeof updatePeerUrl>, "updateEtcdPeerUrl"> = {
   kind: "etcdUpdatePeerUrl",
   effects: ["updateEtcdPeerUrl"],
   needs: ["data", "certificates"],
-  describe: (step) => `update the peer URL of member ${step.memberId} to ${step.peerUrl}`,
-  variables: ({ memberId, peerUrl }) => ({ memberId, ...peerUrlVariables(peerUrl) }),
+  describe: (step) => `update the peer URL of member ${step.memberId} to ${peerUrlsOf(step).join(",")}`,
+  variables: (step) => ({ memberId: step.memberId, ...peerUrlVariables(step) }),
   guide: (step) => ({
     title: "Update the peer URL",
     expected: `\`Member ${step.memberId} updated in cluster\`.`,
@@ -36,6 +42,8 @@ export const updatingPeerUrl: EtcdStepKind<ReturnType<typeof updatePeerUrl>, "up
     votes.voters === 1 ? votes : withoutVote(votes, nodeOfMember(members, memberId)),
   sparesItsNode: true,
   needsTools: true,
-  act: (world, { node, memberId, peerUrl }) =>
-    askCluster(world, node, ({ group }) => ({ members: changeEntry(group, memberId, { peerUrls: [peerUrl] }) })),
+  act: (world, step) =>
+    askCluster(world, step.node, ({ group }) => ({
+      members: changeEntry(group, step.memberId, { peerUrls: [...peerUrlsOf(step)].sort() }),
+    })),
 };

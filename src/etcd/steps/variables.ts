@@ -2,6 +2,7 @@
 
 import { dirname } from "node:path";
 import { diskSpaceForDatabase, stepTimeoutSeconds } from "../database-size";
+import { peerUrlsOf } from "../membership";
 import type { EtcdFileTool } from "../version";
 import type { EtcdStepBase } from "./step-kind";
 
@@ -35,6 +36,7 @@ export function snapshotVariables(path: string): object {
 }
 
 /** Returns a peer URL and its etcdctl flag. */
-export function peerUrlVariables(peerUrl: string): object {
+export function peerUrlVariables(step: Parameters<typeof peerUrlsOf>[0]): object {
+  const peerUrl = peerUrlsOf(step).join(",");
   return { peerUrl, peerUrlFlag: `--peer-urls=${peerUrl}` };
 }

@@ -2,6 +2,7 @@
 
 import { dirname } from "node:path";
 import { defaultProbeTimeoutSeconds, scaleLimit } from "../../core/probe-timeout";
+import { parseUrl } from "../../core/url";
 import { etcdClientFlags } from "../etcdctl-command";
 import { callSeconds, hashSeconds, secondHashWithinSeconds } from "../probe-sections";
 import { podNameOf } from "../runners";
@@ -38,7 +39,7 @@ export function etcdToolVariables(settings: EtcdMemberSettings, timeoutSeconds =
     [dataDirectory, "rw"],
     [snapshotDirectory, "rw"],
   ]);
-  const port = Number(/:([0-9]+)$/.exec(client.endpoint)?.[1] ?? 0);
+  const port = parseUrl(client.endpoint)?.port ?? 0;
   return {
     dataDirectory,
     ...walVariables(settings),

@@ -1,8 +1,10 @@
 // Simulates what supervisors (kubelet, systemd, monit) and etcd do on their own in the world (the simulated cluster): members start, join
 // and exit. The cases and messages were observed on real etcd 3.3 to 3.6 and on the BOSH job's script.
 
-import { bootstrapClusterId, bootstrapMemberId, bootstrapMembers } from "../cluster-id";
+import { areSameUrls, includesUrl } from "../../core/url";
+import { bootstrapMembers, clusterIdOf, founderIdAt } from "../cluster-id";
 import { isSameId, type MemberId } from "../member-id";
+import { type InitialMember, membersOf } from "../membership";
 import type { EtcdMember } from "../observation";
 import { etcdRunnerKinds } from "../runners";
 import { isDiskFull } from "./disk-space";
@@ -193,7 +195,8 @@ const outOfRange = "panic: tocommit(8) is out of range [lastIndex(0)]. Was the r
 /** Starts the BOSH job. With a member directory, etcd joins. Without one, instance 0 bootstraps a cluster and others add themselves. */
 function startJob(world: EtcdWorld, node: EtcdWorldNode): EtcdWorld {
   if (node.data.kind !== "none") return join(world, node);
-  if (node.name === world.bootstrapNode) return startNewCluster(world, node, [node.peerUrl]);
+  if (node.name === world.bootstrapNode)
+    return startNewCluster(world, node, [{ name: node.memberName, peerUrl: node.peerUrl }]);
   const key = Object.keys(world.groups).find(
     (candidate) =>
       hasQuorum(world, candidate) &&
@@ -203,7 +206,7 @@ function startJob(world: EtcdWorld, node: EtcdWorldNode): EtcdWorld {
   const group = key === undefined ? undefined : world.groups[key];
   if (key === undefined || group === undefined)
     return changeNode(world, node.name, { exit: "member add: no healthy cluster answers" });
-  if (group.members.some((member) => member.peerUrls.includes(node.peerUrl)))
+  if (group.members.some((member) => includesUrl(member.peerUrls, node.peerUrl)))
     return changeNode(world, node.name, { exit: "member add: Peer URLs already exists" });
   const [id, counted] = newMemberId(world);
   const entry: EtcdMember = { id, name: "", peerUrls: [node.peerUrl], clientUrls: [], isLearner: false };
@@ -216,17 +219,17 @@ function join(world: EtcdWorld, node: EtcdWorldNode): EtcdWorld {
   const fails = (exit: string) => changeNode(world, node.name, { exit });
   const wanted = node.definition.cluster.map((member) => member.peerUrl);
   const peer = worldNodes(world).find(
-    (other) => other.name !== node.name && wanted.includes(other.peerUrl) && worldReaches(world, node, other),
+    (other) => other.name !== node.name && includesUrl(wanted, other.peerUrl) && worldReaches(world, node, other),
   );
   const data = peer === undefined ? undefined : memberData(peer);
   if (data === undefined)
     return fails("cannot fetch cluster info from peer urls: could not retrieve cluster information");
   if (isTooOld(world, node, data.group)) return refuseDowngrade(world, node);
-  const isSame =
-    data.listed.length === wanted.length &&
-    data.listed.every((member) => member.peerUrls.some((url) => wanted.includes(url)));
+  const given = membersOf(node.definition.cluster);
+  const isGiven = (member: EtcdMember) => given.some(({ peerUrls }) => areSameUrls(peerUrls, member.peerUrls));
+  const isSame = data.listed.length === given.length && data.listed.every(isGiven);
   if (!isSame) return fails("error validating peerURLs: member count is unequal, or unmatched member");
-  const entry = data.listed.find((member) => member.peerUrls.includes(node.peerUrl));
+  const entry = data.listed.find((member) => includesUrl(member.peerUrls, node.peerUrl));
   if (entry === undefined) return fails("member not found in the cluster");
   // If the leader knew the old member, the new member is told to commit entries it lacks, and panics. Under a later leader, it joins.
   if (world.groups[data.group]?.heard.includes(entry.id) === true) return fails(outOfRange);
@@ -253,37 +256,32 @@ function enter(
 /** Starts with --initial-cluster-state=new and no data. */
 function bootstrap(world: EtcdWorld, node: EtcdWorldNode): EtcdWorld {
   const urls = node.definition.cluster.map((member) => member.peerUrl);
-  const memberId = bootstrapMemberId(node.peerUrl, node.definition.token);
+  const memberId = founderIdAt(node.peerUrl, node.definition.cluster, node.definition.token);
   const isKnown = worldNodes(world).some((peer) => {
-    if (peer.name === node.name || !urls.includes(peer.peerUrl) || !worldReaches(world, node, peer)) return false;
+    if (peer.name === node.name || !includesUrl(urls, peer.peerUrl) || !worldReaches(world, node, peer)) return false;
     return (
       memberData(peer)?.listed.some((member) => isSameId(member.id, memberId) && member.clientUrls.length > 0) ?? false
     );
   });
   if (isKnown) return changeNode(world, node.name, { exit: `member ${memberId} has already been bootstrapped` });
-  return startNewCluster(world, node, urls);
+  return startNewCluster(world, node, node.definition.cluster);
 }
 
 /** Bootstraps a cluster of these peers, or joins the cluster that one of them has just bootstrapped. */
-function startNewCluster(world: EtcdWorld, node: EtcdWorldNode, urls: readonly string[]): EtcdWorld {
-  const { token } = node.definition;
-  const clusterId = bootstrapClusterId(urls, token);
-  const memberId = bootstrapMemberId(node.peerUrl, token);
+function startNewCluster(world: EtcdWorld, node: EtcdWorldNode, entries: readonly InitialMember[]): EtcdWorld {
+  const members = bootstrapMembers(entries, node.definition.token);
+  const clusterId = clusterIdOf(members.map(({ id }) => id));
+  const memberId = founderIdAt(node.peerUrl, entries, node.definition.token);
   const lives = Object.keys(world.groups).filter((key) => world.groups[key]?.clusterId === clusterId);
   const begun = lives.find((key) => world.groups[key]?.origin === "began-empty" && !isHeldBy(world, key, memberId));
   const key = begun ?? (lives.length === 0 ? clusterId : `${clusterId}#${lives.length}`);
-  const named = urls.map((peerUrl) => {
-    const known = node.definition.cluster.find((member) => member.peerUrl === peerUrl);
-    return { name: known?.name ?? node.memberName, peerUrl };
-  });
-  const members = bootstrapMembers(named, token);
   const withGroup =
     begun !== undefined
       ? world
       : { ...world, groups: { ...world.groups, [key]: newGroup(clusterId, members, 1, "began-empty") } };
   const data = newData(key, memberId, 1, 1, members);
   const started = changeNode(withGroup, node.name, { data, ...running });
-  const text = `etcd on ${node.name} bootstrapped a new, empty ${urls.length}-member cluster ${clusterId}`;
+  const text = `etcd on ${node.name} bootstrapped a new, empty ${members.length}-member cluster ${clusterId}`;
   return addHarm(started, "cluster-began", node.name, text);
 }
 

@@ -3,6 +3,7 @@
 
 import { invariantError } from "../../core/errors";
 import { majorityOf } from "../../core/majority";
+import { includesUrl } from "../../core/url";
 import type { EtcdBackup } from "../assessment";
 import type { MemberId } from "../member-id";
 import type { EtcdAlarm, EtcdMember } from "../observation";
@@ -248,7 +249,9 @@ export function twinOf(world: EtcdWorld, node: EtcdWorldNode): EtcdWorldNode | u
   const entry = world.groups[data?.group ?? ""]?.members.find(({ id }) => id === data?.memberId);
   return worldNodes(world).find(
     (other) =>
-      other.name !== node.name && entry?.peerUrls.includes(other.peerUrl) && memberData(other)?.memberId === entry.id,
+      other.name !== node.name &&
+      entry !== undefined && includesUrl(entry.peerUrls, other.peerUrl) &&
+      memberData(other)?.memberId === entry.id,
   );
 }
 

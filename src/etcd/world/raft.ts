@@ -2,6 +2,7 @@
 // with the oldest log wins. So if a real cluster could lose a write, this model does lose it.
 
 import { memoized } from "../../core/memoized";
+import { includesUrl } from "../../core/url";
 import { isSameId } from "../member-id";
 import {
   addHarm,
@@ -33,7 +34,7 @@ export function areConnected(world: EtcdWorld, a: EtcdWorldNode, b: EtcdWorldNod
 function isListedElsewhere(world: EtcdWorld, node: EtcdWorldNode): boolean {
   const data = memberData(node);
   const entry = world.groups[data?.group ?? ""]?.members.find(({ id }) => isSameId(id, data?.memberId));
-  return entry !== undefined && !entry.peerUrls.includes(node.peerUrl);
+  return entry !== undefined && !includesUrl(entry.peerUrls, node.peerUrl);
 }
 
 /** Returns the key of a pair of nodes in `world.cuts`. */

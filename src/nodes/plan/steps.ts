@@ -209,7 +209,8 @@ function manifestToWrite(pod: JsonObject, node: ObservedNode): JsonObject {
 // Returns the membership flags to use if the node's manifest has none. They are safe: `--initial-cluster-state=existing` never starts a
 // new cluster, and etcd ignores these flags if it has data.
 function joiningFlags(pod: JsonObject): readonly string[] {
-  const [name, peerUrl] = [containerFlag(pod, "--name"), containerFlag(pod, "--initial-advertise-peer-urls")];
-  const cluster = name === undefined || peerUrl === undefined ? [] : [`--initial-cluster=${name}=${peerUrl}`];
+  const [name, urls] = [containerFlag(pod, "--name"), containerFlag(pod, "--initial-advertise-peer-urls")];
+  const entries = urls?.split(",").map((url) => `${name}=${url}`);
+  const cluster = name === undefined || entries === undefined ? [] : [`--initial-cluster=${entries.join(",")}`];
   return [...cluster, "--initial-cluster-state=existing"];
 }

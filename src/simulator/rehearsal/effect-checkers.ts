@@ -1,6 +1,7 @@
 // Checks the safety rules for each effect (one action within a step) that quorate applies, by comparing the simulated cluster before and
 // after it. The checkers use the true simulated state, not the planner's predictions.
 
+import { includesUrl } from "../../core/url";
 import { stepSecondsMax } from "../../etcd/database-size";
 import { isSameId } from "../../etcd/member-id";
 import { isRetired } from "../../etcd/retired";
@@ -241,5 +242,5 @@ function findUnaskedRestore({ subject, before, step, effect, isBlind, struckNode
 
 function nodeOfMember(world: EtcdWorld, id: Parameters<typeof isSameId>[0]): string {
   const entry = trueCluster(world)?.members.find((member) => isSameId(member.id, id));
-  return worldNodes(world).find((node) => entry?.peerUrls.includes(node.peerUrl))?.name ?? "";
+  return worldNodes(world).find((node) => includesUrl(entry?.peerUrls, node.peerUrl))?.name ?? "";
 }

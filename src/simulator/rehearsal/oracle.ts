@@ -2,6 +2,7 @@
 // justifies. The decision uses the true simulated state, not the planner's observations.
 
 import { majorityOf } from "../../core/majority";
+import { includesUrl } from "../../core/url";
 import { diskSpaceForDatabase } from "../../etcd/database-size";
 import type { EtcdBlockerReason } from "../../etcd/etcd-plan";
 import { isRetired, withRetiredMembers } from "../../etcd/retired";
@@ -162,7 +163,7 @@ function isUncounted({ etcd }: DeclaredCluster, world: EtcdWorld): boolean {
 
 function listsMajority({ etcd }: DeclaredCluster, world: EtcdWorld): boolean {
   const urls = Object.values(etcd.members).map((member) => member.peerUrl);
-  const listed = urls.filter((url) => trueCluster(world)?.members.some(({ peerUrls }) => peerUrls.includes(url)));
+  const listed = urls.filter((url) => trueCluster(world)?.members.some(({ peerUrls }) => includesUrl(peerUrls, url)));
   return listed.length >= majorityOf(urls.length);
 }
 

@@ -1,6 +1,7 @@
 // The ground truth about a simulated cluster, which no probe can see: which cluster is the declared ("true") one, which members vote,
 // and what is broken. The checkers rely on it, and so does oracle.ts, which decides the expected outcome.
 
+import { includesUrl } from "../../core/url";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import { isSameId, parseHexId } from "../../etcd/member-id";
 import { isRetired } from "../../etcd/retired";
@@ -125,7 +126,7 @@ export function entryOfNode(world: EtcdWorld, node: EtcdWorldNode) {
   const id = memberData(node)?.memberId;
   return (
     members.find((member) => isSameId(member.id, id)) ??
-    members.find((member) => member.peerUrls.includes(node.peerUrl))
+    members.find((member) => includesUrl(member.peerUrls, node.peerUrl))
   );
 }
 
