@@ -9,6 +9,7 @@ import { isSameId, parseHexId } from "../member-id";
 import type { EtcdData } from "../observation";
 import { parseDisks } from "./disks";
 import { readJsonLine, snapshotStatus } from "./json-reader";
+import { peerUrlsInChanges } from "./logged-members";
 import { type ToolOutput, whyUnknown } from "./tool-output";
 import { parseWalHead } from "./wal-identity";
 
@@ -106,9 +107,7 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
       damage: offline === undefined && damage !== "" ? damage : undefined,
       clusterVersion: /^3\.[0-9]+\.0$/.exec(valuesOf(records, "cluster-version")[0]?.[0] ?? "")?.[0],
       images: valuesOf(records, "images").map(([names]) => linesOf(names))[0],
-      logPeerUrls: textsAt("wal-peers")[0]
-        ?.split(",")
-        .filter((url) => url !== ""),
+      logPeerUrls: textsAt("wal-changes").map(peerUrlsInChanges)[0],
       obstacle,
     }),
   };

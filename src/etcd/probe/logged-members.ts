@@ -3,8 +3,9 @@
 // Source: etcd server/etcdserver/api/membership/cluster.go, ValidateConfigurationChange; raftpb Entry and ConfChange; walpb Record.
 
 import { z } from "zod";
+import { isJsonObject, parsedJson, textAt } from "../../core/json";
 import { readFields } from "../../core/protobuf";
-import { type MemberId, memberIdOf, parseDecimalId, parseHexId } from "../member-id";
+import { type MemberId, memberIdOf, parseHexId } from "../member-id";
 import type { EtcdObservation, LoggedMember } from "../observation";
 import type { ToolOutput } from "./tool-output";
 
@@ -12,6 +13,7 @@ import type { ToolOutput } from "./tool-output";
 const changeTypes = ["add", "remove", "update", "add-learner"] as const;
 
 const contextSchema = z.object({ peerURLs: z.array(z.string()).nullish(), isPromote: z.boolean().optional() });
+const attributesSchema = z.object({ peerURLs: z.array(z.string()), isLearner: z.boolean().optional() });
 
 interface ConfigurationChange {
   /** The raft index of its entry. */
@@ -23,7 +25,7 @@ interface ConfigurationChange {
 }
 
 /**
- * Parses three kinds of line: `logged-index <hex>` and `logged hex|decimal <id> <url>,... [learner]` from the snapshot, and
+ * Parses three kinds of line: `logged-index <hex>` and `logged-member <JSON fields of a store node>` from the snapshot, and
  * `logged-change <hex>` with one WAL record. Returns no fields if the files list no members or could not be read completely.
  */
 export function parseLoggedMembers(
@@ -36,9 +38,13 @@ export function parseLoggedMembers(
   for (const line of output.stdout.split("\n")) {
     const [, index] = /^logged-index ([0-9a-f]{1,16})$/.exec(line) ?? [];
     if (index !== undefined) loggedIndex = toIndex(BigInt(`0x${index}`)) ?? 0;
-    const member = readMember(line);
-    if (member !== undefined) members.set(member.id, member);
-    const change = readChange(line);
+    const [, fields] = /^logged-member (.*)$/.exec(line) ?? [];
+    if (fields !== undefined) {
+      const member = readMember(fields);
+      if (member === undefined) return {};
+      members.set(member.id, member);
+    }
+    const change = readChange(/^logged-change (.*)$/.exec(line)?.[1] ?? "");
     // A later entry with the same index has overwritten the earlier one.
     if (change !== undefined) changes.set(change.index, change);
   }
@@ -51,16 +57,22 @@ export function parseLoggedMembers(
   return { loggedMembers: [...members.values()], ...(loggedIndex > 0 ? { loggedIndex } : {}) };
 }
 
-function readMember(line: string): LoggedMember | undefined {
-  const [, base, digits = "", urls, learner] = /^logged (hex|decimal) ([0-9a-f]+) (\S+)( learner)?$/.exec(line) ?? [];
-  const id = base === "hex" ? parseHexId(digits) : parseDecimalId(digits);
-  if (id === undefined || urls === undefined) return undefined;
-  return { id, peerUrls: urls.split(","), ...(learner === undefined ? {} : { isLearner: true }) };
+/** Returns every peer URL in these WAL records. Each line is one record in hex. */
+export function peerUrlsInChanges(lines: string): string[] {
+  return [...new Set(lines.split("\n").flatMap((hex) => readChange(hex)?.peerUrls ?? []))].sort();
 }
 
-function readChange(line: string): ConfigurationChange | undefined {
-  const [, hex] = /^logged-change ((?:[0-9a-f]{2})+)$/.exec(line) ?? [];
-  if (hex === undefined) return undefined;
+function readMember(fields: string): LoggedMember | undefined {
+  const node = parsedJson(`{${fields}}`);
+  if (!isJsonObject(node)) return undefined;
+  const id = parseHexId(textAt(node, "Path")?.split("/")[3] ?? "");
+  const attributes = attributesSchema.safeParse(parsedJson(textAt(node, "Value") ?? "")).data;
+  if (id === undefined || attributes === undefined) return undefined;
+  return { id, peerUrls: attributes.peerURLs, ...(attributes.isLearner === true && { isLearner: true }) };
+}
+
+function readChange(hex: string): ConfigurationChange | undefined {
+  if (!/^(?:[0-9a-f]{2})+$/.test(hex)) return undefined;
   const entry = fieldsOf(readFields(Buffer.from(hex, "hex"))?.get(3));
   const change = fieldsOf(entry?.get(4));
   const index = toIndex(entry?.get(3));

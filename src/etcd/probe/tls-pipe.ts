@@ -37,6 +37,10 @@ const opensslErrors: readonly (readonly [EtcdCallFailure, RegExp])[] = [
   ["certificate", /(?<=^verify error:num=(?:2|7|9|10|18|19|20|21|62|64):).*/m],
   ["not-asked", /^verify error:.*/m],
   ["certificate", /alert (bad certificate|certificate (expired|required|revoked|unknown)|unknown ca)/],
+  // After a failed lookup, the error number is the resolver's. 1.0.2 has no IPv6, and tries to look up the parts of an address.
+  ["not-asked", /^get(host|serv)byname failure|BIO_lookup/m],
+  // 1.0.2 tries only the first IPv4 address of a name, and etcd may be listening on another of its addresses.
+  ["not-asked", /^@\w+ listening\nconnect: /m],
   ["refused", /^connect:errno=111$/m],
   // ENETUNREACH, EHOSTUNREACH, EPIPE and ECONNRESET. A handshake that the server closes has no error number.
   ["no-connection", /^connect:errno=(101|113)$|^(read|write):errno=(0|32|104)$|unexpected eof while reading/m],

@@ -45,8 +45,8 @@ export function withCondition(
 function voterQuery(voters: EtcdVotersCondition, url: string, timeoutSeconds?: number) {
   const { at, learnerUrls, revision, clusterId, memberIds } = voters;
   // etcdctl prints IDs in decimal.
-  const field = (name: string, id: string | undefined) => (id === undefined ? "" : `"${name}":${BigInt(`0x${id}`)},`);
-  const ids = field("cluster_id", clusterId) + field("member_id", memberIds?.[url]);
+  const decimal = (id: string | undefined) => (id === undefined ? "" : String(BigInt(`0x${id}`)));
+  const ids = { cluster: decimal(clusterId), member: decimal(memberIds?.[url]) };
   const isLearner = learnerUrls.includes(url);
   const words = [
     ...etcdctlCommand(at.client, url, timeoutSeconds),
@@ -54,7 +54,7 @@ function voterQuery(voters: EtcdVotersCondition, url: string, timeoutSeconds?: n
     "quorate-probe",
     "--keys-only",
     "-w",
-    "json",
+    "fields",
   ];
   return { url, ids, words: isLearner ? [...words, "--consistency=s"] : words, revision: isLearner ? 0 : revision };
 }

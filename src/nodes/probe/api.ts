@@ -1,8 +1,8 @@
 // Parses the output of the API checks (templates/nodes/probe/api.hbs).
 
-import { isJsonObject, parsedJson, textAt } from "../../core/json";
+import { isJsonObject, type JsonObject, objectAt, objectsAt, parsedJson, stringsAt, textAt } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
-import { decodeText, recordsOf, valuesOf } from "../../core/probe-output";
+import { decodeText, type ProbeRecord, recordsOf, valuesOf } from "../../core/probe-output";
 import { type ApiChecks, type ApiResponse, type ApiResults, recentErrorSeconds, retrySecondsMax } from "../api-checks";
 
 const skipReasons: Readonly<Record<string, string>> = {
@@ -32,7 +32,7 @@ export function parseApiChecks(stdout: string): ApiChecks | undefined {
   const timeSeconds = Number(valuesOf(records, "time")[0]?.[0]);
   return {
     timeSeconds,
-    responses: valuesOf(records, "response").map(parseResponse),
+    responses: valuesOf(records, "response").map((values) => parseResponse(values, records)),
     errors: valuesOf(records, "log")
       .flatMap(([pod = "", log]) => parseErrors(pod, decodeText(log)))
       .filter(
@@ -42,7 +42,7 @@ export function parseApiChecks(stdout: string): ApiChecks | undefined {
   };
 }
 
-function parseResponse(values: readonly string[]): ApiResponse {
+function parseResponse(values: readonly string[], records: readonly ProbeRecord[]): ApiResponse {
   const [check, exitCode = "", status, connectSeconds, changedAt, sentAt, kubeconfig, server, body] = values;
   const text = decodeText(body);
   // A connection that times out is a network fault. A response that times out only shows that the server is slow.
@@ -59,21 +59,45 @@ function parseResponse(values: readonly string[]): ApiResponse {
   if (outcome !== "answered") return { ...request, message: text.replace(/^curl: \(\d+\) /, "") };
   const answered = { ...request, status: Number(status) };
   if (answered.status >= 300) return { ...answered, message: errorMessage(text) };
-  return { ...answered, ...knownFields({ lease: parseLease(text), ready: parseReady(text), ...parseLists(text) }) };
+  const pieces = valuesOf(records, "body").filter(([name]) => name === check);
+  const object = parsedJson(decodeText(pieces.map(([, piece]) => piece).join("")));
+  if (!isJsonObject(object)) return answered;
+  return {
+    ...answered,
+    ...knownFields({ lease: parseLease(object), ...parseNode(object), unavailable: parseUnavailable(object) }),
+  };
 }
 
-function parseLists(text: string): Pick<ApiResponse, "pressures" | "taints" | "unavailable"> {
-  const matches = (pattern: RegExp) => {
-    const all = [...text.matchAll(pattern)];
-    return all.length === 0 ? undefined : all;
-  };
-  return knownFields({
-    pressures: matches(/^"type":"(\w+Pressure)"/gm)?.map(([, type = ""]) => type),
-    taints: matches(/^"key":"([^"]+)"/gm)?.map(([, key = ""]) => key),
-    unavailable: matches(/^"cells":\["([^"]*)","([^"]*)","False ?\(?(\w*)/gm)?.map(
-      ([, name = "", service = "", reason = ""]) => ({ name, service, reason }),
+function parseNode(node: JsonObject) {
+  const conditions = objectsAt(node, "status", "conditions").map((condition) => ({
+    type: textAt(condition, "type") ?? "",
+    status: textAt(condition, "status") ?? "Unknown",
+    message: textAt(condition, "message") ?? "",
+  }));
+  const ready = conditions.find(({ type }) => type === "Ready");
+  const pressures = conditions.filter(({ type, status }) => type.endsWith("Pressure") && status === "True");
+  const taints = objectsAt(node, "spec", "taints").map((taint) => textAt(taint, "key") ?? "");
+  return {
+    ready: ready && { status: ready.status, message: ready.message },
+    pressures: unlessEmpty(pressures.map(({ type }) => type)),
+    taints: unlessEmpty(
+      taints.filter((key) => /^node\.[a-z.]*kubernetes\.io\/(unschedulable|uninitialized)$/.test(key)),
     ),
+  };
+}
+
+/** Returns the unavailable services in a Table of APIServices. */
+function parseUnavailable(table: JsonObject): ApiResponse["unavailable"] {
+  const services = objectsAt(table, "rows").flatMap((row) => {
+    const [name = "", service = "", available = ""] = stringsAt(row, "cells") ?? [];
+    const reason = /^False ?\(?(\w*)/.exec(available)?.[1];
+    return reason === undefined ? [] : [{ name, service, reason }];
   });
+  return unlessEmpty(services);
+}
+
+function unlessEmpty<T>(items: T[]): T[] | undefined {
+  return items.length === 0 ? undefined : items;
 }
 
 /** Returns the message of a Status object, which may be truncated, or else the text on one line. */
@@ -83,19 +107,14 @@ function errorMessage(text: string): string {
   return message.trim().replace(/\s*\n\s*/g, "; ");
 }
 
-function parseLease(text: string): ApiResponse["lease"] {
-  const renewedAtMs = Date.parse(/"renewTime":"([^"]*)"/.exec(text)?.[1] ?? "");
-  const holder = /"holderIdentity":"([^"]*)"/.exec(text)?.[1] ?? "";
-  const durationSeconds = Number(/"leaseDurationSeconds":(\d+)/.exec(text)?.[1] ?? 0);
+function parseLease(lease: JsonObject): ApiResponse["lease"] {
+  const spec = objectAt(lease, "spec");
+  const renewedAtMs = Date.parse(textAt(spec, "renewTime") ?? "");
+  const holder = textAt(spec, "holderIdentity") ?? "";
+  const durationSeconds = typeof spec.leaseDurationSeconds === "number" ? spec.leaseDurationSeconds : 0;
   return Number.isNaN(renewedAtMs)
     ? undefined
     : { holder, renewedAtSeconds: Math.floor(renewedAtMs / 1000), durationSeconds };
-}
-
-function parseReady(text: string): ApiResponse["ready"] {
-  const condition = parsedJson(/^\{"type":"Ready".*/m.exec(text)?.[0] ?? "");
-  if (!isJsonObject(condition)) return undefined;
-  return { status: textAt(condition, "status") ?? "Unknown", message: textAt(condition, "message") ?? "" };
 }
 
 /** Parses lines in the CRI log format: time, stream, F or P, text. */

@@ -31,7 +31,7 @@ const tool = `#!/bin/sh
 case "$*" in
 *"snapshot restore"*) mkdir -p data/member/wal ;;
 *"snapshot status"*) ! grep -q damaged snapshots/*.db.part && echo '{"revision":7}' ;;
-*"endpoint status"*) echo '{"dbSize":100}' ;;
+*"endpoint status"*) echo '"DBSize" : 100' ;;
 *defrag*) echo defragmented ;;
 summary) echo "Process 'etcd'  running" ;;
 esac`;

@@ -27,6 +27,11 @@ function identityOf(head: string) {
   return identity;
 }
 
+/** Returns a command that prints numbers as `etcdctl -w fields` does. */
+function printFields(fields: Readonly<Record<string, number>>): string {
+  return `printf '"%s" : %s\\n' ${Object.entries(fields).flat().join(" ")}`;
+}
+
 describe("the condition of a step", () => {
   let root: string;
   const data = () => join(root, "etcd");
@@ -97,17 +102,17 @@ describe("the condition of a step", () => {
     const members = { "cp-0": { name: "cp-0", peerUrl: "http://cp-0:2380", clientUrl: "http://cp-0:2379" } };
     const declared = { runner: { kind: "systemd" }, members, client: { command: [tool] } };
     const leaderless = resolveMember(etcdDeclarationSchema.parse(declared), "cp-0") ?? expect.fail("no member");
-    const answer = (status: string) => {
-      writeFileSync(tool, `#!/bin/sh\necho '[{"Endpoint":"http://127.0.0.1:2379","Status":{${status}}}]'\n`);
+    const answer = (Leader: number) => {
+      writeFileSync(tool, `#!/bin/sh\n${printFields({ DBSize: 20480, Leader, RaftTerm: 4 })}\n`);
       chmodSync(tool, 0o755);
     };
-    answer('"version":"3.4.23","leader":881,"raftTerm":4');
+    answer(881);
     expectChanged({ leaderless });
     rmSync(tool);
     expectChanged({ leaderless });
     writeFileSync(tool, "#!/bin/sh\necho 'Error: context deadline exceeded' >&2; exit 1\n", { mode: 0o755 });
     expectChanged({ leaderless }, "timed out");
-    answer('"version":"3.4.23","raftTerm":4,"errors":["etcdserver: no leader"]');
+    answer(0);
     expectDone({ leaderless });
   });
 
@@ -115,7 +120,7 @@ describe("the condition of a step", () => {
     const tool = join(root, "etcdctl");
     // cp-4 was bootstrapped again and has another cluster ID. cp-5 has the same cluster ID but no data.
     const header = (clusterId: number, revision: number) =>
-      `echo '{"header":{"cluster_id":${clusterId},"member_id":7,"revision":${revision},"raft_term":2}}'`;
+      printFields({ ClusterID: clusterId, MemberID: 7, Revision: revision, RaftTerm: 2 });
     writeFileSync(
       tool,
       `#!/bin/sh
@@ -158,7 +163,7 @@ case "$*" in
 
   it("does not count a voter whose address is answered by another member, as behind a load balancer [guard: etcd-voter-is-silent-or-foreign]", () => {
     const tool = join(root, "etcdctl");
-    const respondAs = (memberId: number) => `echo '{"header":{"cluster_id":99,"member_id":${memberId},"revision":5}}'`;
+    const respondAs = (memberId: number) => printFields({ ClusterID: 99, MemberID: memberId, Revision: 5 });
     const routeSecondTo = (memberId: number) =>
       writeFileSync(tool, `#!/bin/sh\ncase "$*" in *cp-2*) ${respondAs(memberId)} ;; *) ${respondAs(300)} ;; esac\n`, {
         mode: 0o755,

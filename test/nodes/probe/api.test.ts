@@ -18,7 +18,8 @@ const secret = "the-content-of-a-secret";
 const ready = '{"type":"Ready","status":"False","reason":"KubeletNotReady","message":"[a \\"quoted\\" {reason}]"}';
 
 const nodeObject =
-  '{"spec":{"taints":[{"key":"node-role.kubernetes.io/control-plane"},{"key":"node.kubernetes.io/unschedulable"}]},' +
+  `{"metadata":{"annotations":{"long":"${"x".repeat(20_000)}"}},` +
+  '"spec":{"taints":[{"key":"node-role.kubernetes.io/control-plane"},{"key":"node.kubernetes.io/unschedulable"}]},' +
   `"status":{"conditions":[{"type":"PIDPressure","status":"False"},{"type":"DiskPressure","status":"True"},${ready}]}}`;
 const apiServices = JSON.stringify({
   rows: [
