@@ -22,6 +22,7 @@ import type { CapturedDeployment } from "./capture-deployment";
 import { etcdLoginNotes, refuseDeniedEtcd, withEtcdUser } from "./capture-etcd-login";
 import { type CapturedFiles, declaredMasters, writeCaptured } from "./captured-files";
 import { type CommandContext, commandName, renderResult, requireConsent, runCommand } from "./context";
+import { checkDiscoveredRecovery, recoveryFields, recoveryLines } from "./discovered-recovery";
 import { hasNodeOptions, type NodeOptions, nodesOf, observeUndeclaredNodes, withNodes } from "./node-option";
 import { absolutePathNotes, portableAccess } from "./project/portable-access";
 
@@ -118,6 +119,7 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
       return [node, `Broken at capture time (${causes.join("; ")}). Derived from the healthy nodes: review it.`];
     }),
   );
+  const recovery = options.etcd && seen.etcd.kind === "seen" ? checkDiscoveredRecovery(seen) : undefined;
   return () => {
     const settings = { ...settingsOf(options, seen, captured), ...deployment?.settings };
     const written = writeCaptured(options, settings, captured, marks, deployment);
@@ -126,6 +128,7 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
         Object.values(seen.controlPlane.nodes).map(({ access }) => access),
         options.cwd,
       ),
+      ...(recovery === undefined ? [] : recoveryLines(recovery)),
       describeEtcd(options, seen),
       ...(options.etcd && seen.etcd.kind === "seen" ? etcdLoginNotes(options.stack) : []),
       ...seen.events.map(({ where, cause }) => findingSentence({ where, cause })),
@@ -134,7 +137,7 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
           `${node} is broken, so its declaration was derived from the healthy nodes; review it before you run up`,
       ),
     ];
-    return { written, text: describe(written, options, notes) };
+    return { written: { ...written, ...recoveryFields(recovery) }, text: describe(written, options, notes) };
   };
 }
 

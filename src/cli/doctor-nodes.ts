@@ -19,8 +19,9 @@ import { stackEngine } from "../stack/choose-engine";
 import type { RecordedStack } from "../stack/stack-engine";
 import { type CommandContext, type LocationOptions, locate } from "./context";
 import type { NamedDeployment } from "./doctor-deployment";
+import type { CurrentDeclaration } from "./doctor-outdated";
 import { controlPlaneOfNodes, declareNodes, hasNodeOptions, type NodeOptions, nodesOf } from "./node-option";
-import { recordedControlPlane } from "./recorded-control-plane";
+import { type RecordedControlPlane, recordedControlPlane } from "./recorded-control-plane";
 
 export interface DoctorNodeOptions extends NodeOptions, LocationOptions {
   readonly local?: boolean;
@@ -32,8 +33,9 @@ const apiTimeoutSeconds = 10;
 
 export interface NodesToExamine {
   readonly nodes: ControlPlaneWithRoles;
-  /** True if the nodes' stack declares etcd. */
-  readonly isDeclared: boolean;
+  /** The stack's control planes that declare etcd. */
+  readonly declared: readonly RecordedControlPlane[];
+  readonly compare?: CurrentDeclaration["compare"];
   /** True if the nodes come from a stack. */
   readonly isOfStack: boolean;
   /** The backup directories and policies that the stack declares. */
@@ -59,12 +61,16 @@ export async function nodesToExamine(
     throw inputError("the nodes are specified in more than one way", {
       hint: "use only one of --node, --inventory, --deployment, --stack, --kubeconfig and --local",
     });
-  const undeclared = (nodes: ControlPlaneWithRoles) => ({ nodes, isDeclared: false, isOfStack: false, backups: [] });
+  const undeclared = (nodes: ControlPlaneWithRoles) => ({ nodes, declared: [], isOfStack: false, backups: [] });
   if (local === true) return undeclared(declareNodes({ [hostname().toLowerCase()]: { kind: "local" } }, service));
   if (kubeconfig !== undefined)
     return undeclared(controlPlaneOfNodes(listControlPlaneNodes(resolve(context.cwd, kubeconfig)), service, sshConfig));
-  if (stack !== undefined || (!hasNodeOptions(options) && hasStack(context, options)))
-    return nodesOfStack(await stackEngine(location).state(), service);
+  if (stack !== undefined || (!hasNodeOptions(options) && hasStack(context, options))) {
+    const state = await stackEngine(location).state();
+    const { readDeclaration } = require("./doctor-outdated") as typeof import("./doctor-outdated");
+    const { controlPlanes, compare } = await readDeclaration(location, state.checkpoint.resources.length > 0);
+    return { ...nodesOfStack(state, service, controlPlanes), compare };
+  }
   const nodes = await nodesOf(options, { isMasterless: options.masters === undefined });
   if (options.deployment === undefined) return undeclared(nodes);
   return { ...undeclared(nodes), deployment: { deployment: options.deployment, director: {} } };
@@ -81,17 +87,24 @@ function hasStack(context: CommandContext, options: LocationOptions): boolean {
 }
 
 export function controlPlanesOf(stack: RecordedStack): readonly ControlPlaneDeclaration[] {
+  return recordedResources(stack).map(({ controlPlane }) => controlPlane);
+}
+
+function recordedResources(stack: RecordedStack): readonly RecordedControlPlane[] {
   return stack.checkpoint.resources.flatMap(({ urn, type }) => {
     const resource = `${type.replace(/^quorate:index:/, "")} ${parseUrn(urn).name}`;
-    return recordedControlPlane(stack, resource)?.controlPlane ?? [];
+    return recordedControlPlane(stack, resource) ?? [];
   });
 }
 
-/** Returns the nodes recorded in a stack's state. @throws RecoveryError "input" if there are none. */
-export function nodesOfStack(stack: RecordedStack, services: readonly string[]): NodesToExamine {
-  const controlPlanes = controlPlanesOf(stack);
+/** Returns the nodes of a stack's resources, by default as its state records them. @throws RecoveryError "input" if there are none. */
+export function nodesOfStack(
+  stack: RecordedStack,
+  services: readonly string[],
+  resources = recordedResources(stack),
+): NodesToExamine {
+  const controlPlanes = resources.map(({ controlPlane }) => controlPlane);
   const accesses = controlPlanes.flatMap(({ nodes }) => Object.entries(mapValues(nodes, ({ access }) => access)));
-  const isDeclared = controlPlanes.some(({ etcd }) => etcd !== undefined);
   const backups = controlPlanes.map(({ backups, backupPolicy }) => ({ backups, backupPolicy }));
   const floors = stack.checkpoint.resources
     .map(({ outputs }) => recordedEtcdState(renderWireValue(outputs, { keepSecrets: false }) as JsonObject))
@@ -101,18 +114,46 @@ export function nodesOfStack(stack: RecordedStack, services: readonly string[]):
   const timeouts = controlPlanes.flatMap(({ probeTimeoutSeconds }) => probeTimeoutSeconds ?? []);
   const timeoutSeconds = timeouts.length === 0 ? undefined : Math.max(...timeouts);
   const roles = Object.fromEntries(controlPlanes.flatMap((declared) => Object.entries(rolesOf(declared))));
-  if (accesses.length > 0)
+  if (accesses.length > 0) {
+    const given = overrideProbeTimeout(declareNodes(Object.fromEntries(accesses), services), timeoutSeconds);
     return {
-      nodes: { ...overrideProbeTimeout(declareNodes(Object.fromEntries(accesses), services), timeoutSeconds), roles },
-      isDeclared,
+      nodes: { ...withDeclaredSettings(given, controlPlanes), roles },
+      declared: resources
+        .filter(({ controlPlane }) => controlPlane.etcd !== undefined)
+        .map((resource) => ({ ...resource, controlPlane: addServices(resource.controlPlane, given) })),
       isOfStack: true,
       backups,
       history,
       deployment: deploymentOf(controlPlanes),
     };
-  throw inputError(`the state of stack ${stack.name} has no nodes`, {
-    hint: "run `quorate up` once to record the declared nodes; until then, specify them with --node",
+  }
+  throw inputError(`no nodes found in stack ${stack.name}`, {
+    hint: "run `quorate preview` to check its declaration, or specify the nodes with --node",
   });
+}
+
+/** Adds the services that `other` has for the same nodes. */
+function addServices(controlPlane: ControlPlaneDeclaration, other: ControlPlaneDeclaration): ControlPlaneDeclaration {
+  const nodes = mapValues(controlPlane.nodes, (node, name) => ({
+    ...node,
+    services: { ...other.nodes[name]?.services, ...node.services },
+  }));
+  return { ...controlPlane, nodes };
+}
+
+/** Gives discovery the directories of a control plane that declares no etcd, and the services that all such nodes declare. */
+function withDeclaredSettings(
+  given: ControlPlaneDeclaration,
+  controlPlanes: readonly ControlPlaneDeclaration[],
+): ControlPlaneDeclaration {
+  const withoutEtcd = controlPlanes.filter(({ etcd }) => etcd === undefined);
+  const { manifestDirectory, archiveDirectory } = withoutEtcd[0] ?? controlPlanes[0] ?? given;
+  const [first = {}, ...others] = withoutEtcd.flatMap(({ nodes }) =>
+    Object.values(nodes).map(({ services }) => services),
+  );
+  const shared = Object.fromEntries(Object.entries(first).filter(([name]) => others.every((own) => name in own)));
+  const nodes = mapValues(given.nodes, (node) => ({ ...node, services: { ...node.services, ...shared } }));
+  return { ...given, nodes, manifestDirectory, archiveDirectory };
 }
 
 /** Returns the BOSH deployment through which the masters are reached, if there is exactly one. */

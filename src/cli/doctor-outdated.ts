@@ -1,4 +1,4 @@
-// Compares what `quorate doctor` has observed with the stack's current declaration.
+// Reads the stack's current declaration for `quorate doctor`, and compares its manifests with the nodes'.
 
 import { findLiveChanges } from "../control-plane/plan/changes/outdated";
 import { isRecoveryError } from "../core/errors";
@@ -7,29 +7,41 @@ import { imageSetting, type LiveChange } from "../nodes/live-change";
 import type { NodeObservation } from "../nodes/observation";
 import { outdatedField } from "../reports/outdated";
 import type { EngineLocation } from "../stack/choose-engine";
-import { declaredControlPlanes } from "./declared-control-planes";
+import { type DeclaredControlPlane, declaredControlPlanes } from "./declared-control-planes";
 import type { Comparison } from "./doctor-result";
 
-/** Returns a note for each outdated setting in the declaration. An outdated setting is not a fault and does not affect the exit code. */
-export async function compareWithDeclaration(
-  observations: readonly NodeObservation[],
-  location: EngineLocation,
-): Promise<Comparison> {
+export interface CurrentDeclaration {
+  /** Undefined if the program failed. */
+  readonly controlPlanes?: readonly DeclaredControlPlane[];
+  compare(observations: readonly NodeObservation[]): Comparison;
+}
+
+/** @throws RecoveryError if the program fails and there is no state to use instead. */
+export async function readDeclaration(location: EngineLocation, hasState: boolean): Promise<CurrentDeclaration> {
   try {
-    const found = (await declaredControlPlanes(location)).flatMap(({ controlPlane, history, mask }) =>
-      findLiveChanges(controlPlane, observations, history().lastApplied).map((change) => ({
-        change,
-        note: noteOf(change, mask),
-      })),
-    );
-    return { ...outdatedField(found.map(({ change }) => change)), notes: found.map((entry) => entry.note) };
+    const controlPlanes = await declaredControlPlanes(location);
+    return { controlPlanes, compare: (observations) => compareManifests(controlPlanes, observations) };
   } catch (error) {
     // A broken program must not keep doctor from reporting on the nodes.
-    if (!isRecoveryError(error) || error.code === "invariant") throw error;
+    if (!hasState || !isRecoveryError(error) || error.code === "invariant") throw error;
     const details = { evidence: error.message, nextStep: "run `quorate preview` to see the error" };
-    const cause = "could not compare the declaration with the nodes";
-    return { notes: [note("declaration-not-compared", "stack", cause, details)] };
+    const cause = "could not compare the declaration with the nodes; using the settings of the last `up`";
+    return { compare: () => ({ notes: [note("declaration-not-compared", "stack", cause, details)] }) };
   }
+}
+
+/** Returns a note for each outdated setting in the declaration. An outdated setting is not a fault and does not affect the exit code. */
+function compareManifests(
+  controlPlanes: readonly DeclaredControlPlane[],
+  observations: readonly NodeObservation[],
+): Comparison {
+  const found = controlPlanes.flatMap(({ controlPlane, history, mask }) =>
+    findLiveChanges(controlPlane, observations, history().lastApplied).map((change) => ({
+      change,
+      note: noteOf(change, mask),
+    })),
+  );
+  return { ...outdatedField(found.map(({ change }) => change)), notes: found.map((entry) => entry.note) };
 }
 
 function noteOf({ node, pod, setting, live, declared }: LiveChange, mask: (text: string) => string): Finding {

@@ -3,8 +3,9 @@
 import { randomBytes } from "node:crypto";
 import { findRisks } from "../causes/preflight";
 import type { ObserveOptions } from "../control-plane/node-access";
+import type { RecoveryCheck } from "../control-plane/plan/recoverability";
 import type { Finding } from "../core/finding";
-import type { NodeObservation } from "../nodes/observation";
+import type { ExaminedCluster } from "./doctor-clusters";
 
 /** The salt is discarded after the run, so the digests in a bundle cannot be used to test a guessed key. */
 export function preflightSections(): ObserveOptions {
@@ -12,13 +13,21 @@ export function preflightSections(): ObserveOptions {
 }
 
 /** Returns the risks. A file or component that is already broken is left to its cause, because it is no longer only a risk. */
-export function newRisks(
-  observations: readonly NodeObservation[],
-  causes: readonly Finding[],
-  manifestDirectory: string,
-): readonly Finding[] {
+export function newRisks({ observations, causes, manifestDirectory }: ExaminedCluster): readonly Finding[] {
   const isBroken = ({ where, about, code }: Finding): boolean =>
     (code === "file-gone" || code === "image-gone") &&
     causes.some((cause) => cause.severity === "fault" && cause.where === where && cause.about === about);
   return findRisks(observations, manifestDirectory).filter((risk) => !isBroken(risk));
+}
+
+/** Returns undefined if there are no nodes, as in a Cloud Foundry. */
+export function checkRecoveryOf(clusters: readonly ExaminedCluster[]): RecoveryCheck | undefined {
+  // A stack may also declare pods on nodes outside its control plane, such as load balancers.
+  const withEtcd = clusters.filter(({ hasEtcd }) => hasEtcd);
+  const checks = (withEtcd.length > 0 ? withEtcd : clusters).map((cluster) => cluster.checkRecovery());
+  if (checks.length === 0) return undefined;
+  return {
+    obstacles: checks.flatMap(({ obstacles }) => obstacles),
+    unchecked: checks.flatMap(({ unchecked }) => unchecked),
+  };
 }

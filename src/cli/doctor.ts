@@ -5,11 +5,9 @@ import { resolve } from "node:path";
 import type { Command } from "commander";
 import { stringify } from "yaml";
 import { type ControlPlaneDeclaration, overrideProbeTimeout } from "../control-plane/declaration";
-import { diagnoseNodes } from "../control-plane/plan/diagnose";
-import type { DiscoveredEtcd } from "../control-plane/plan/discover-etcd";
-import { isBare } from "../control-plane/plan/findings";
+import { recoveryStatus, withoutRepeatedNotes } from "../control-plane/plan/recoverability";
 import { inputError } from "../core/errors";
-import { type Finding, note, shellDeniedCode } from "../core/finding";
+import type { Finding } from "../core/finding";
 import { knownFields } from "../core/known-fields";
 import { printable } from "../core/printable";
 import { toTypeScript } from "../core/settings-text";
@@ -21,12 +19,13 @@ import type { RunResult } from "../reports/run-result";
 import { renderResultBody, renderVerdict } from "../reports/text/result-text";
 import { exitCodes } from "../reports/text/verdict";
 import { type CommandContext, locate, renderResult, runCommand, screenOf, withLocation } from "./context";
+import { examineClusters } from "./doctor-clusters";
 import type { NamedDeployment } from "./doctor-deployment";
 import { type DoctorNodeOptions, type NodesToExamine, nodesToExamine } from "./doctor-nodes";
-import { type Comparison, type DeploymentDiagnosis, doctorResult, isFault } from "./doctor-result";
+import { type DeploymentDiagnosis, doctorResult } from "./doctor-result";
 import { checkWritable } from "./file-errors";
 import { adviceFor, hasHandWrittenProgram } from "./hand-written";
-import { observeUndeclaredNodes, withNodes } from "./node-option";
+import { withNodes } from "./node-option";
 import { type ProbeTimeoutOptions, probeTimeoutOption } from "./probe-timeout-option";
 import { writeControls } from "./screen";
 import { WaitingIndicator } from "./waiting-indicator";
@@ -50,7 +49,10 @@ export function register(program: Command, context: CommandContext): void {
       "get the control-plane nodes from the cluster; requires kubectl and a working API server",
     )
     .option("--local", "examine this machine, which must be a control-plane node")
-    .option("--preflight", "also check whether the cluster would survive a reboot or the next upgrade")
+    .option(
+      "--preflight",
+      "also check whether the cluster would survive a reboot or the next upgrade, and could be recovered",
+    )
     .option("--report <file>", "also write an HTML report to this file")
     .option("--bundle <file>", "write a support bundle (.tar.gz) with all observations, without keys or passwords")
     .option("--anonymous", "with --bundle: anonymize names and addresses")
@@ -71,8 +73,6 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
     if (file !== undefined) checkWritable(resolve(context.cwd, file));
   const location = locate(context, options);
   const examined = await nodesToExamine(context, options, location);
-  const compare = (seen: readonly NodeObservation[]) =>
-    (require("./doctor-outdated") as typeof import("./doctor-outdated")).compareWithDeclaration(seen, location);
   const {
     result: found,
     observations,
@@ -80,7 +80,6 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
   } = await diagnose(
     { ...examined, nodes: overrideProbeTimeout(examined.nodes, options.probeTimeout) },
     new WaitingIndicator(context.stderr),
-    examined.isOfStack ? compare : undefined,
     options.preflight === true ? (require("./doctor-preflight") as typeof import("./doctor-preflight")) : undefined,
   );
   const result = examined.isOfStack ? { ...found, findings: adviceFor(location, found.findings) } : found;
@@ -104,45 +103,40 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
 
 /** Observes and diagnoses the nodes. `declarable` is the config that a stack would need to repair their etcd. */
 export async function diagnose(
-  { nodes, isDeclared, isOfStack, backups, history, deployment }: NodesToExamine,
+  examined: NodesToExamine,
   sign?: WaitingIndicator,
-  compare?: (observations: readonly NodeObservation[]) => Promise<Comparison>,
   preflight?: typeof import("./doctor-preflight"),
 ) {
+  const { nodes, backups, deployment, compare } = examined;
   const startedAt = Date.now();
   const backupObservers = backups.map((declared) => startObservingBackups(declared, process.env));
   const wish = { withClues: true, ...preflight?.preflightSections() };
-  const { controlPlane, observations, etcd, events } = await observeUndeclaredNodes(nodes, wish, sign);
-  // A check that timed out or was denied must not be reported as the cause of other faults on its node.
-  const isUnobserved = ({ code }: Finding) => code === "observation-timeout" || code === shellDeniedCode;
-  const { symptoms, findings: explained } = diagnoseNodes(controlPlane, observations, {
-    etcdNextStep: etcdNextStep(isDeclared, isOfStack),
-    history,
-    counts: (symptom) => !isUnobserved(symptom),
-  });
-  const causes = [...explained, ...symptoms.filter(isUnobserved)];
+  const clusters = await examineClusters(examined, wish, sign);
+  const observations = clusters.flatMap((cluster) => cluster.observations);
+  const causes = clusters.flatMap((cluster) => cluster.causes);
+  const recovery = preflight?.checkRecoveryOf(clusters);
+  const { obstacles = [], unchecked = [] } = recovery ?? {};
   const seen = await checkDeployment(deployment, nodes, observations, causes);
   const stored = await Promise.all(backupObservers.map((observe) => observe(observations, Date.now())));
   const found = [
-    ...causes,
-    ...events,
-    ...(preflight?.newRisks(observations, causes, controlPlane.manifestDirectory) ?? []),
+    ...withoutRepeatedNotes([...causes, ...clusters.flatMap(({ remarks }) => remarks)], obstacles),
+    ...obstacles,
+    ...clusters.flatMap((cluster) => preflight?.newRisks(cluster) ?? []),
+    ...unchecked,
     ...(seen?.findings ?? []),
     ...stored.flatMap(({ notes }) => notes),
-    ...(areAllBare(observations) ? [] : etcdNotAssessed(etcd)),
   ];
   const findings = withUnsupportedNodes(found, observations);
   const isSupported = findUnsupportedNodes(observations).length === 0;
-  const declarable =
-    isSupported && !isDeclared && needsEtcdRepair(symptoms, explained) && etcd.kind === "seen"
-      ? { "quorate:etcd": etcd.etcd }
-      : undefined;
+  const [etcd] = clusters.flatMap((cluster) => cluster.declarable ?? []);
+  const declarable = isSupported && etcd !== undefined ? { "quorate:etcd": etcd } : undefined;
+  const details = knownFields({ declarable, recoverability: recovery && recoveryStatus(recovery) });
   const seconds = (Date.now() - startedAt) / 1000;
   const result = {
-    ...doctorResult(observations, findings, seen, controlPlane.manifestDirectory, await compare?.(observations)),
+    ...doctorResult(observations, findings, seen, nodes.manifestDirectory, compare?.(observations)),
     seconds,
     ...knownFields({ backup: oldestBackup(stored) }),
-    ...(declarable && { details: { declarable } }),
+    ...(Object.keys(details).length > 0 && { details }),
   };
   return { result, observations, declarable };
 }
@@ -186,22 +180,6 @@ async function checkDeployment(
   return diagnoseBoshDeployment(deployment, nodes, new Set(ailing));
 }
 
-function etcdNextStep(isDeclared: boolean, isOfStack: boolean): string | undefined {
-  if (isDeclared) return "run `quorate preview` to see the repair plan";
-  return isOfStack ? "this stack does not declare etcd; run `quorate preview` to see the setting to add" : undefined;
-}
-
-/** Checks whether an etcd member has a fault that is not caused by a file (such as a certificate) or by another component. */
-function needsEtcdRepair(symptoms: readonly Finding[], findings: readonly Finding[]): boolean {
-  const hasMemberFault = symptoms.some(
-    ({ kind, severity }) => severity === "fault" && kind.startsWith("etcd-") && kind !== "etcd-certificate-expired",
-  );
-  return (
-    hasMemberFault &&
-    findings.some((finding) => isFault(finding) && finding.about === "etcd" && finding.path === undefined)
-  );
-}
-
 /** Returns the lines that show the user which etcd config to add. A stack can only repair members that it declares. */
 function howToDeclare(
   declarable: { readonly "quorate:etcd": object } | undefined,
@@ -216,15 +194,4 @@ function howToDeclare(
     printable(lines).replace(/^/gm, "  ").trimEnd(),
     "",
   ];
-}
-
-/** Checks whether none of the nodes has any control-plane component. In that case, `doctor` does not report that etcd is missing. */
-function areAllBare(observations: readonly NodeObservation[]): boolean {
-  return observations.every((observation) => observation.kind === "observed" && isBare(observation));
-}
-
-function etcdNotAssessed(etcd: DiscoveredEtcd): readonly Finding[] {
-  if (etcd.kind !== "unclear") return [];
-  const { reason, nextStep } = etcd;
-  return [note("etcd-not-assessed", "etcd", "could not assess the members", { evidence: reason, nextStep })];
 }

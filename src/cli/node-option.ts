@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import * as path from "node:path";
 import type { Command } from "commander";
 import type { InstancePlacement } from "../bosh/deployment";
+import { withRetiredNodes } from "../control-plane/change-members";
 import { type DiscoveredControlPlane, discoverControlPlane } from "../control-plane/converge/discover";
 import { observeAll } from "../control-plane/converge/round";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../control-plane/declaration";
@@ -63,19 +64,23 @@ export async function observeUndeclaredNodes(
 ): Promise<DiscoveredControlPlane> {
   if (Object.keys(declared.nodes).length === 0)
     return { controlPlane: declared, observations: [], etcd: { kind: "none" }, events: [] };
+  return discoverControlPlane(declared, nodeObserver(sign), wish);
+}
+
+/** Returns a function that observes the nodes of a declaration. It does not try an unreachable node twice. */
+export function nodeObserver(sign?: WaitingIndicator) {
   const provider = require("../provider/open-nodes") as typeof import("../provider/open-nodes");
   const log = async (_severity: string, note: string) => void process.stderr.write(`${note}\n`);
   let seen: DiscoveredControlPlane["observations"] = [];
-  const observeNodes = (controlPlane: ControlPlaneDeclaration, asked?: ObserveOptions) =>
+  return (controlPlane: ControlPlaneDeclaration, asked?: ObserveOptions) =>
     provider.withNodes(provider.openNodes, controlPlane, { log }, async ({ nodes }) => {
       const observe = (node: string) => {
         const observation = nodes.observe(node, asked);
         return sign?.during(node, observation) ?? observation;
       };
-      seen = await observeAll(controlPlane, { ...nodes, observe }, asked, seen);
+      seen = await observeAll(withRetiredNodes(controlPlane), { ...nodes, observe }, asked, seen);
       return seen;
     });
-  return discoverControlPlane(declared, observeNodes, wish);
 }
 
 /** Checks whether the options specify any nodes. */

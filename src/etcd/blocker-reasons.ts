@@ -30,7 +30,8 @@ export const etcdReasons = {
   },
   "etcd-tool-failure": {
     meaning: "etcd on this node could not be queried, or a repair needs `etcdctl` on it, so no changes are made.",
-    cause: "`etcdctl` is not installed on the node, or its version is incompatible.",
+    cause:
+      "`etcdctl` is missing, too old, or writable by a user other than root. A repair also needs `flock` and `find`.",
     act: "Install an `etcdctl` that matches the server version on the node, or set its path in `client.command` under `quorate:etcd`.",
   },
   "etcd-timeout": {
@@ -149,8 +150,9 @@ export const etcdReasons = {
     act: "Make the node reachable. If it is permanently lost, run `quorate retire NODE`.",
   },
   "etcd-restore-tool": {
-    meaning: "The node has no tool that can restore a snapshot.",
-    cause: "`etcdutl` (`etcdctl` before etcd 3.5) is not installed, or the etcd version is unknown.",
+    meaning: "The node has no tool that can verify or restore a snapshot.",
+    cause:
+      "`etcdutl` (`etcdctl` before etcd 3.5) is missing, writable by a user other than root, or more than one minor version from the server; or the etcd version is unknown.",
     act: "Install the tool that matches the server version on the node, or set `version` under `quorate:etcd`.",
   },
   "etcd-restore-source": {
@@ -191,6 +193,12 @@ export const etcdReasons = {
     cause:
       "A disk that the repair writes to is full, read-only or not mounted, the data or the WAL is not in the declared directory, or etcd is started in a way that Quorate cannot change.",
     act: "Follow the next step in the message. Then run `quorate preview` again.",
+  },
+  "etcd-settings-differ": {
+    meaning:
+      "etcd on this node has other settings than the declaration says. A repair or a backup relies on the declaration.",
+    cause: "The unit, manifest or job was changed after the capture, or the declaration has a mistake.",
+    act: "Correct the declaration or the node. `quorate doctor --preflight` shows whether the difference would block a recovery.",
   },
   "etcd-peer-url-strange": {
     meaning: "No member is started, because the member list contains an invalid peer URL.",

@@ -198,6 +198,10 @@ const toolsSchema = z.object({
   etcdctl: z.string().optional().describe("The version. Absent if the tool is not installed."),
   etcdutl: z.string().optional(),
   server: z.string().optional().describe("Version of the etcd binary."),
+  untrusted: z
+    .array(z.object({ path: z.string(), reason: z.string() }))
+    .optional()
+    .describe("The tools that were not run, because a user other than root could modify them."),
 });
 
 /** What a probe observed of the etcd on its own node. */

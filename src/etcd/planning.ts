@@ -9,7 +9,7 @@ import type { etcdReasons } from "./blocker-reasons";
 import type { EtcdDeclaration } from "./declaration";
 import type { EtcdWriter } from "./declared-fields";
 import { isSameId } from "./member-id";
-import { answered, type EtcdObservation, isStartable } from "./observation";
+import { answered, type EtcdObservation, type EtcdObstacle, isStartable } from "./observation";
 import { isRetired, withRetiredMembers } from "./retired";
 import { type EtcdRunner, etcdRunnerKinds } from "./runners";
 import type { EtcdRunnerKind } from "./runners/runner-kind";
@@ -48,6 +48,8 @@ export interface EtcdPlanInput {
   /** Absent if no node is retired (marked for removal in `etcd.retired`). */
   readonly retirement?: Retirement | undefined;
   readonly separateWriters?: readonly SeparateWriters[];
+  /** Node -> why no step's script can run on it. */
+  readonly hostObstacles?: Readonly<Record<string, readonly EtcdObstacle[]>>;
 }
 
 /** The API servers that may be running on a node without an etcd member. */

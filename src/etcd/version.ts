@@ -1,6 +1,6 @@
 // Feature checks for versions of etcd and its tools.
 
-import { compareVersions, parseVersion, type Version } from "../core/version";
+import { compareVersions, minorsAhead, parseVersion, type Version } from "../core/version";
 import type { EtcdTools } from "./observation";
 
 /** The tool for database files: etcdutl since 3.5, etcdctl before. */
@@ -29,6 +29,12 @@ export function canBumpRevision(tool: EtcdFileTool, tools: EtcdTools): boolean {
   const version = read(tools[tool] ?? "");
   if (compareVersions(version, [3, 5, 0]) < 0) return compareVersions(version, [3, 4, 27]) >= 0;
   return compareVersions(version, [3, 5, 10]) >= 0;
+}
+
+/** Returns the distance between two minor versions, or 0 if either version is invalid. */
+export function minorsApart(left: string, right: string): number {
+  const [first, second] = [parseVersion(left), parseVersion(right)];
+  return first === undefined || second === undefined ? 0 : Math.abs(minorsAhead(first, second));
 }
 
 /** Checks whether `version` is at least `wanted`. False for an invalid version. */

@@ -60,6 +60,8 @@ const hostSchema = z.object({
     })
     .optional()
     .describe("Absent if the declared address has not changed, or if the check could not run."),
+  missingPrograms: z.array(z.string()).optional().describe("The programs that steps need and the node lacks."),
+  unsafeLockDirectory: z.string().optional().describe("The directory of the node's lock, if it is not private."),
   lock: z
     .object({ holder: z.string(), host: z.string(), since: z.string(), step: z.string() })
     .optional()

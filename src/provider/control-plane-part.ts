@@ -39,6 +39,7 @@ import { startObservingBackups } from "./newest-backup";
 import { declarationKey, ObservationCache } from "./observation-cache";
 import { type OpenNodes, withNodes } from "./open-nodes";
 import { type PlanSecrets, planSecrets, shownSecrets } from "./plan-secrets";
+import { LoggedObstacles, noteObstacles } from "./recovery-notes";
 import { Rehearsal } from "./rehearsal";
 import {
   isNew,
@@ -82,6 +83,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
     const declared = controlPlaneSchema.parse(declaredOnly(controlPlane));
     return overrideProbeTimeout(withRestore(declared, restore), probeTimeoutSeconds);
   };
+  const loggedObstacles = new LoggedObstacles();
   const cache = new ObservationCache();
   /** The declarations whose etcd had no quorum when it was last observed. */
   const withoutQuorum = new Set<string>();
@@ -121,7 +123,9 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         const fullPlan = await planWithApiChecks(observed, (seen) => planner.plan(seen), checkApi);
         if (isWithoutQuorum(fullPlan)) withoutQuorum.add(declarationKey(controlPlane));
         const floor = { ...recorded, ...planner.adoptCas(fullPlan) };
-        const noted = noteLostPods(fullPlan, controlPlane, context.recorded, observations);
+        const podNames = podNamesOf(controlPlane, context.recorded);
+        const checked = noteObstacles(fullPlan, planner, podNames, controlPlane, context);
+        const noted = noteLostPods(checked, controlPlane, context.recorded, observations);
         const plan = isToBeShown ? noted : withoutChangeRefusals(noted);
         const { notes, ...backup } = await observeBackups(observations, clock.nowMs());
         record?.add({ ...seenEntry(controlPlane, observations, plan), ...backup });
@@ -130,7 +134,6 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
           context.isHandWritten ? adviceForProgram(cause) : cause,
         );
         record?.add(planEntry(plan, planSecrets(part.podPath, context.isSecret), record.order, causes));
-        const podNames = podNamesOf(controlPlane, context.recorded);
         return { controlPlane, podNames, observations, floor, input, plan, causes, record };
       });
     },
@@ -152,6 +155,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
       const notes = plan.notes.filter(
         ({ kind, where, path }) => kind !== "manifest-undeclared" || !isDeclared(where, path),
       );
+      loggedObstacles.add(notes);
       await logNotes(notes, context);
     },
 
@@ -170,7 +174,8 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         record.add(planEntry(plan, secrets, record.order, causes));
         return;
       }
-      const findings = [...causes, ...findingsOf(secrets.mask(isNew(context) ? plan : { ...plan, notes: [] }))];
+      const notes = isNew(context) ? plan.notes : loggedObstacles.missingFromLog(plan.notes);
+      const findings = [...causes, ...findingsOf(secrets.mask({ ...plan, notes }))];
       const lines = [...renderFindings(findings), ...renderPlanned(plannedSteps(plan))];
       if (lines.length > 0) await context.log("info", lines.join("\n"));
       for (const blocker of plan.blockers) {

@@ -19,10 +19,10 @@ describe("quorate doctor on a stack", function () {
 
   const doctor = (...words: readonly string[]) => site.project.run("doctor", ...words);
 
-  it("explains how to specify nodes when the stack has recorded none", async () => {
+  it("checks the declared nodes before the first up", async () => {
     const { exitCode, output } = await doctor("--stack", "prod");
-    expect(exitCode, output).to.equal(1);
-    expectLines(output, "stack prod", "--node");
+    expect(exitCode, output).to.equal(0);
+    expectLines(output, "3 nodes");
   });
 
   it("checks the nodes of the named or selected stack", async () => {

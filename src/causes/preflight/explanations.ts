@@ -112,6 +112,17 @@ export const preflightExplanations = {
     act: "Delete objects of the resources that the finding names, and defragment the members one at a time. Alternatively, raise `--quota-backend-bytes`.",
     avoid: "Do not defragment several members at once. A member does not respond while it is defragmented.",
   },
+  "recovery-obstacle": {
+    meaning: "etcd is healthy, but Quorate would refuse to replace a member or to restore the cluster.",
+    cause:
+      "A node lacks a tool or disk space, has an unsuitable certificate, or starts etcd in a way that differs from the declaration. The finding quotes the refusal and its code.",
+    act: "Follow the next step while the cluster is healthy. Then run `quorate doctor --preflight` again.",
+  },
+  "archive-tool-missing": {
+    meaning: "The node's certificates and settings cannot be backed up, or put back from a backup.",
+    cause: "`tar` or `gzip` is not installed, as on some minimal images.",
+    act: "Install both. Until then, `quorate restore --files none` restores only etcd's data.",
+  },
   "preflight-not-checked": {
     meaning:
       "A check could not run, so `doctor --preflight` gives no all-clear. If it finds no problem, it exits with 5.",

@@ -23,7 +23,8 @@ import type { EtcdRestore } from "../../etcd/declaration";
 import { revisionHeldBy } from "../../etcd/observation";
 import { heldClusters } from "../../etcd/plan/cluster-identity";
 import { viewOf } from "../../etcd/plan/views";
-import { observedNode } from "../../nodes/observation";
+import { archiveObstacle } from "../../nodes/host-obstacles";
+import { type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
 import { groupChanges } from "../../objects/diff-summary";
 import { renderRestoreCost } from "../../objects/text/diff-text";
 import { openNodes } from "../../provider/open-nodes";
@@ -45,7 +46,7 @@ import { nameRestore } from "./pending";
 import { putFiles } from "./put-files";
 import { declined, keepReplacedData, restoreEtcd, rollBackHint } from "./restore-etcd";
 import type { ObservedSession, RestoreSession } from "./session";
-import { openSource, type RestoreData, requestedPoint, retryAdvice } from "./source";
+import { openSource, type RestoreData, requestedPoint, retryAdvice, type SnapshotData } from "./source";
 
 /** Returns the exit code. */
 export async function restore(given: CommandContext, options: RestoreOptions): Promise<number> {
@@ -116,6 +117,7 @@ export async function restoreFrom(opened: RestoreSession, source: RestoreData): 
 
   const reachable = observations.filter(({ kind, node }) => kind === "observed" && node in site.controlPlane.nodes);
   const names = reachable.map(({ node }) => node);
+  if (source.kind === "snapshot" && options.files !== "none") requireArchiveTools(source, reachable);
   const files = source.kind === "snapshot" ? await compareFiles(session, source, names) : noFiles;
   let cost: RestoreCost = { notes: ["The data is already restored; the remaining steps finish the restore."] };
   if (!isUnderWay && source.kind === "survivor") cost = await costOfSurvivor(session, source.node);
@@ -216,6 +218,17 @@ function refused({ context, options }: RestoreSession, found: readonly Blocker[]
   const problems = blockers.map((blocker) => blocker.message);
   const result = resultOfError("restore", blockedError(message, problems, { hint }), exitCodeOfBlockers(blockers));
   return runResult({ ...result, blockers });
+}
+
+function requireArchiveTools({ backup }: SnapshotData, observations: readonly NodeObservation[]): void {
+  const problems = (backup?.record.files ?? []).flatMap(({ role, node = "" }) => {
+    const obstacle = archiveObstacle(valueIn(observedNode(observations, node)?.host));
+    return role === "files" && obstacle !== undefined ? [`${node}: ${obstacle.detail}`] : [];
+  });
+  if (problems.length === 0) return;
+  throw blockedError("cannot compare the backup's files with the nodes' (archive-tool-missing)", problems, {
+    hint: "install the missing programs, or pass --files none to restore only etcd's data",
+  });
 }
 
 /** Refuses to discard a serving cluster of which there is no copy on this machine. */

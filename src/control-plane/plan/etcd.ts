@@ -17,7 +17,8 @@ import { viewOf } from "../../etcd/plan/views";
 import type { EtcdPlanInput } from "../../etcd/planning";
 import { podNameOf } from "../../etcd/runners";
 import { describeManifestDrift, isManifestDrift, type NodeDrift } from "../../nodes/drift";
-import { type NodeObservation, observedNode } from "../../nodes/observation";
+import { stepObstacles } from "../../nodes/host-obstacles";
+import { type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
 import { summarizeChanges } from "../../nodes/plan/pod-diff";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
@@ -116,6 +117,11 @@ export function etcdInputOf(
     }),
     retirement: retirementOf(controlPlane, observations),
     separateWriters: findSeparateWriters(controlPlane.nodes, etcd, observations),
+    hostObstacles: Object.fromEntries(
+      observations
+        .filter((observation) => observation.kind === "observed")
+        .map(({ node, host }) => [node, stepObstacles(valueIn(host))]),
+    ),
     history,
     repairSeveral: controlPlane.repairSeveral,
     probeTimeoutSeconds: controlPlane.probeTimeoutSeconds,

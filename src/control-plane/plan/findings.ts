@@ -35,8 +35,8 @@ export function findFaults(
   etcdNextStep = declareFirst,
   history?: EtcdHistory,
 ): readonly Finding[] {
-  const nodes = mapValues(controlPlane.nodes, (node, name) => ({ ...node, staticPods: podsOn(name, observations) }));
-  const declared = { ...controlPlane, nodes };
+  const declared = withLivePods(controlPlane, observations);
+  const { nodes } = declared;
   const timed = reportTimeouts(planControlPlane(declared, observations, history), declared, observations);
   const plan = reportDeniedShells(timed, observations);
   const observed = observations.filter((observation) => observation.kind === "observed");
@@ -74,6 +74,15 @@ export function findFaults(
     ...findings.filter(({ where }) => !bare.has(where)),
   ];
   return reported.sort((a, b) => (a.where < b.where ? -1 : a.where > b.where ? 1 : 0));
+}
+
+/** Declares the manifests that are on the nodes. */
+export function withLivePods(
+  controlPlane: ControlPlaneWithRoles,
+  observations: readonly NodeObservation[],
+): ControlPlaneWithRoles {
+  const nodes = mapValues(controlPlane.nodes, (node, name) => ({ ...node, staticPods: podsOn(name, observations) }));
+  return { ...controlPlane, nodes };
 }
 
 function blockerFinding(blocker: Blocker): Finding {
@@ -146,6 +155,7 @@ function nextStepFor(drift: Drift, { nodes }: ControlPlaneDeclaration, etcdNextS
       return "renew the certificate; `quorate up` renews it if certificates are declared";
     case "etcd-member":
     case "etcd-stray-member":
+    case "etcd-peer-url":
     case "etcd-alarm":
       return etcdNextStep;
     default:

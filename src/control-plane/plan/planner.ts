@@ -9,6 +9,7 @@ import { adoptableRevision } from "../../etcd/plan/adopt";
 import { recordOf, voterUrlsOf } from "../../etcd/plan/cluster-identity";
 import { checkRestore, planEtcd } from "../../etcd/plan/plan";
 import { viewOf } from "../../etcd/plan/views";
+import type { EtcdPlanInput } from "../../etcd/planning";
 import type { NodeObservation } from "../../nodes/observation";
 import type { Blocker, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
@@ -24,6 +25,7 @@ import type { DeclaredPart } from "./holds/facts";
 import { ignoredRestoreBlockers, reportIgnored } from "./leave-alone";
 import { withNextActions } from "./next-actions";
 import { narrowReports } from "./partial-plans";
+import { checkRecovery, type RecoveryCheck, recoveryNotChecked } from "./recoverability";
 import { recordCas } from "./replaced-cas";
 import { withoutRetired } from "./retirement";
 import { reportTimeouts } from "./timeouts";
@@ -67,6 +69,7 @@ export interface PlannerOptions extends Pick<PlannerInput, "controlPlane" | "onl
 export class Planner {
   private known: RecordedState;
   private lastObservations: readonly NodeObservation[] = [];
+  private lastEtcdInput: EtcdPlanInput | undefined;
   private readonly agreed: AgreedPlan;
 
   constructor(private readonly options: PlannerOptions) {
@@ -97,6 +100,12 @@ export class Planner {
     const plan = withNextActions(reportIgnored(allowed, controlPlane), controlPlane);
     if (this.options.isHandWritten !== true) return plan;
     return { ...plan, blockers: plan.blockers.map(adviceForProgram), notes: plan.notes.map(adviceForProgram) };
+  }
+
+  /** Plans the outages of the cluster, with the same input and limits as the last plan. */
+  checkRecovery({ etcd }: Plan): RecoveryCheck {
+    if (etcd === undefined || this.lastEtcdInput === undefined) return recoveryNotChecked("etcd is not declared");
+    return checkRecovery(this.lastEtcdInput, etcd.assessment, this.lastObservations);
   }
 
   /** Returns what to record in the stack's state after the run's last plan. */
@@ -164,7 +173,10 @@ export class Planner {
       if (parts?.planner !== undefined) return parts.planner(controlPlane, observations, history);
       const makeEtcdPlan = parts?.planEtcd ?? planEtcd;
       return guardChanges(controlPlane, observations, history.lastApplied, (allowed, limits) =>
-        planControlPlane(allowed, observations, history, (input) => makeEtcdPlan({ ...input, ...limits })),
+        planControlPlane(allowed, observations, history, (input) => {
+          this.lastEtcdInput = { ...input, ...limits };
+          return makeEtcdPlan(this.lastEtcdInput);
+        }),
       );
     };
     return cache === undefined ? make() : cache(this.known, observations, make);
@@ -182,8 +194,18 @@ export function forecastRestoreBlockers(
 }
 
 /** Returns the first plan of a run. */
-export function planOnce({ observations, history, ...scope }: PlannerInput): Plan {
+export function planOnce(input: PlannerInput): Plan {
+  return plannerOf(input).plan(input.observations);
+}
+
+/** Returns what would block the replacement of a member or a restore. */
+export function checkRecoveryOnce(input: PlannerInput): RecoveryCheck {
+  const planner = plannerOf(input);
+  return planner.checkRecovery(planner.plan(input.observations));
+}
+
+function plannerOf({ observations: _observations, history, ...scope }: PlannerInput): Planner {
   const { backups, variants, directory, ...recorded } = history;
   const listSnapshots = (): StoredSnapshots => ({ backups, variants, ...knownFields({ directory }) });
-  return new Planner({ ...scope, recorded, listSnapshots }).plan(observations);
+  return new Planner({ ...scope, recorded, listSnapshots });
 }

@@ -1,6 +1,7 @@
 // Builds the etcd plan from one observation of every node, without side effects. Only the first step runs; then all nodes are observed
 // again and the plan is rebuilt.
 
+import type { EtcdRestore } from "../declaration";
 import type { EtcdBlocker, EtcdPlan } from "../etcd-plan";
 import { mayRun } from "../observation";
 import { type EtcdPlanInput, etcdOf, type Planning, planningOf } from "../planning";
@@ -18,7 +19,7 @@ import { expiredCertificateBlocker } from "./preflight";
 import { restoreQuorum } from "./restore-quorum";
 import { withRetiredVoters } from "./retired-voters";
 import { asChain } from "./step-condition";
-import { requireEtcdctl } from "./tools";
+import { requireRestoreTools, requireTools } from "./tools";
 import { afterUpgradeSnapshot } from "./upgrade";
 import { planWithQuorum } from "./with-quorum";
 import { type MembersPlan, planWithoutQuorum } from "./without-quorum";
@@ -33,12 +34,18 @@ function assess(given: EtcdPlanInput): Planning {
   return planningOf(input, assessment);
 }
 
-/** Returns the blockers of the declared restore, even if the cluster's state keeps `planEtcd` from planning it yet. */
-export function checkRestore(given: EtcdPlanInput): readonly EtcdBlocker[] {
+/** Plans each of these restores, even if the cluster's state keeps `planEtcd` from planning one yet. */
+export function planRestores(given: EtcdPlanInput, restores: readonly EtcdRestore[]): readonly PlanPart[] {
   const planning = assess(given);
-  const { restore } = planning.input.etcd;
-  if (restore === undefined) return [];
-  return requireAccess(planning, requireEtcdctl(planning, restoreQuorum(planning, restore))).blockers;
+  return restores.map((restore) =>
+    requireAccess(planning, requireRestoreTools(planning, restoreQuorum(planning, restore))),
+  );
+}
+
+/** Returns the blockers of the declared restore. */
+export function checkRestore(given: EtcdPlanInput): readonly EtcdBlocker[] {
+  const { restore } = given.etcd;
+  return restore === undefined ? [] : planRestores(given, [restore]).flatMap(({ blockers }) => blockers);
 }
 
 /** Returns etcd's steps and blockers, and the members that must not be started in the meantime. */
@@ -47,7 +54,7 @@ export function planEtcd(given: EtcdPlanInput): EtcdPlan {
   const { input, assessment } = planning;
   const { clusterState, quorum } = assessment;
   const planned = planMembers(planning);
-  const runnable = requireAccess(planning, requireEtcdctl(planning, withFailedStarts(planning, planned)));
+  const runnable = requireAccess(planning, requireTools(planning, withFailedStarts(planning, planned)));
   const part = withTimeoutBlockers(planning, runnable);
   // A timeout in the middle of a restore must not let the API servers start.
   const mayBeRestoring = quorum === undefined && clusterState.kind === "timed-out" && input.etcd.restore !== undefined;

@@ -12,6 +12,7 @@ import { saveSnapshot } from "../steps/save-snapshot";
 import { snapshotSource } from "./disk-space";
 import { act, nothing, type PlanPart, refuse } from "./plan-part";
 import { restoreGoal } from "./restore-goal";
+import { snapshotToolBlocker } from "./tools";
 import { copyVariants } from "./variants";
 
 /** Returns the file name for a snapshot taken before a destructive step. It includes the cluster id, which a snapshot does not store. */
@@ -94,7 +95,11 @@ function save(
   target: string | undefined,
   reason = "a verified snapshot must be stored on a healthy node before any destructive step",
 ): PlanPart {
-  const source = snapshotSource(planning, healthyVoters(planning, target));
+  const voters = healthyVoters(planning, target);
+  const toolless = voters.flatMap(({ node }) => snapshotToolBlocker(planning, node) ?? []);
+  const equipped = voters.filter(({ node }) => !toolless.some(({ where }) => where === node));
+  if (equipped.length === 0 && toolless.length > 0) return refuse(...toolless);
+  const source = snapshotSource(planning, equipped);
   if (source.kind === "blocked") return refuse(source.blocker);
   return act([saveSnapshot(planning, source.node, snapshotFileName(planning.quorum), reason)]);
 }

@@ -1,12 +1,10 @@
 // Collects all blockers for restoring a lost cluster, so that they are reported together.
 
-import { quoteWord } from "../../core/quote";
 import { observedViews } from "../assessment";
 import type { EtcdBlocker } from "../etcd-plan";
 import { isSameId } from "../member-id";
 import { answered } from "../observation";
-import { databaseBytes, etcdOf, isBlank, type Planning, settingsOf, versionOn } from "../planning";
-import { fileToolFor } from "../version";
+import { databaseBytes, etcdOf, isBlank, type Planning, settingsOf } from "../planning";
 import { replacedClusters } from "./cluster-identity";
 import { databaseSpaceBlocker, snapshotSpaceBlocker } from "./disk-space";
 import { memberBlockers } from "./member-blockers";
@@ -15,6 +13,7 @@ import { preflightBlocker } from "./preflight";
 import { type Advice, adviseBringBack, advisedBlocker, adviseRecovery } from "./recovery-advice";
 import { isRestoredData, type RestoreGoal, snapshotOn } from "./restore-goal";
 import { sourceBlockers } from "./restore-source-blockers";
+import { restoreToolBlocker } from "./tools";
 import { findMembership, isNewMachine } from "./voters";
 
 /** Returns every blocker for the restore. */
@@ -26,7 +25,7 @@ export function restoreBlockers(planning: Planning, goal: RestoreGoal): readonly
   const found = [
     ...all.map((node) => nodeBlocker(planning, node)),
     ...all.map((node) => preflightBlocker(planning, node)),
-    ...goal.nodes.map((node) => toolBlocker(planning, node)),
+    ...goal.nodes.map((node) => restoreToolBlocker(planning, node)),
     ...unusableNodeBlockers(planning, holders),
     ...[...holders].map((node) => snapshotBlocker(planning, node)),
     ...all.map((node) => spaceBlocker(planning, goal, node)),
@@ -126,28 +125,6 @@ function ownerBlocker(planning: Planning, node: string): EtcdBlocker | undefined
   if (obstacle === undefined) return undefined;
   const message = `cannot restore the data on ${node}: ${obstacle}`;
   return blocker("etcd-node-unready", node, message, "set etcd.owner to the user:group that etcd runs as");
-}
-
-function toolBlocker(planning: Planning, node: string): EtcdBlocker | undefined {
-  const etcd = etcdOf(planning, node);
-  const version = versionOn(planning, node);
-  if (etcd === undefined || (version !== "" && fileToolFor(version, etcd.tools) !== undefined)) return undefined;
-  const image = settingsOf(planning, node).restoreImage;
-  const install =
-    "install etcdutl of the server's version on the node (see client.fileCommand), or declare etcd.version";
-  const what = version === "" ? "the etcd version is unknown" : `etcd ${version} requires etcdutl, which was not found`;
-  return advisedBlocker(
-    "etcd-restore-tool",
-    node,
-    `cannot restore a snapshot on ${node}: ${what}`,
-    adviseRetry(
-      image === undefined
-        ? install
-        : `start containerd on ${node} and run \`crictl pull ${quoteWord(image)}\` there; or ${install}`,
-      node,
-      "tools",
-    ),
-  );
 }
 
 /**

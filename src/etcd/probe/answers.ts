@@ -22,7 +22,11 @@ function firstEndpoint<T extends z.ZodRawShape>(shape: T) {
 /** Parses the versions of the tools and the server binary: three outputs separated by "---". */
 export function parseToolVersions(output: ToolOutput | undefined): EtcdTools {
   const versionAfter = (label: string) => new RegExp(`^${label}: (\\S+)`, "m").exec(output?.stdout ?? "")?.[1];
+  // templates/core/parts/programs.hbs prints this refusal.
+  const refusals = (output?.stderr ?? "").matchAll(/^refusing to run (.+?) as \S+: ([^;\n]+)/gm);
+  const untrusted = [...refusals].map(([, path = "", reason = ""]) => ({ path, reason }));
   return knownFields({
+    untrusted: untrusted.length === 0 ? undefined : untrusted,
     etcdctl: versionAfter("etcdctl version"),
     etcdutl: versionAfter("etcdutl version"),
     server: versionAfter("etcd Version"),

@@ -29,6 +29,7 @@ export function parseHost(stdout: string): HostObservation {
     hasAddress: own === "yes",
     isFormerAnswering: former !== "no",
   }));
+  const missingPrograms = valuesOf(records, "missing-program").map(([name = ""]) => name);
   return {
     hostName,
     kubeletNodeName:
@@ -45,6 +46,8 @@ export function parseHost(stdout: string): HostObservation {
       kubeletVersion,
       rejectsApiReferences: parseReferenceRule(records),
       bootId: bootId || undefined,
+      missingPrograms: missingPrograms.length === 0 ? undefined : missingPrograms,
+      unsafeLockDirectory: textOf("unsafe-locks") || undefined,
       lock: parseLock(textOf("lock")),
     }),
   };

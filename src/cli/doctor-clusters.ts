@@ -1,0 +1,160 @@
+// Observes and diagnoses the clusters for `quorate doctor`. A declared etcd is observed with its declaration, as in `up`. Any other is
+// discovered first.
+
+import type { ControlPlaneDeclaration } from "../control-plane/declaration";
+import type { ObserveOptions } from "../control-plane/node-access";
+import { diagnoseNodes } from "../control-plane/plan/diagnose";
+import type { DiscoveredEtcd } from "../control-plane/plan/discover-etcd";
+import { type ControlPlaneWithRoles, rolesOf } from "../control-plane/plan/discover-roles";
+import { eventsUnit, reportEventsCluster } from "../control-plane/plan/events-cluster";
+import { isBare } from "../control-plane/plan/findings";
+import { checkRecoveryOnce } from "../control-plane/plan/planner";
+import { type RecoveryCheck, recoveryNotChecked } from "../control-plane/plan/recoverability";
+import { withoutRetired } from "../control-plane/plan/retirement";
+import { type Finding, note, shellDeniedCode } from "../core/finding";
+import { mapValues } from "../core/json";
+import { knownFields } from "../core/known-fields";
+import type { EtcdHistory } from "../etcd/assessment";
+import { findDisagreements } from "../etcd/disagreements";
+import { resolveMembers } from "../etcd/settings";
+import { type NodeObservation, observedNode, valueIn } from "../nodes/observation";
+import { checkDiscoveredRecovery } from "./discovered-recovery";
+import type { NodesToExamine } from "./doctor-nodes";
+import { isFault } from "./doctor-result";
+import { nodeObserver, observeUndeclaredNodes } from "./node-option";
+import type { RecordedControlPlane } from "./recorded-control-plane";
+import type { WaitingIndicator } from "./waiting-indicator";
+
+export interface ExaminedCluster {
+  readonly observations: readonly NodeObservation[];
+  readonly manifestDirectory: string;
+  readonly hasEtcd: boolean;
+  readonly causes: readonly Finding[];
+  /** The findings that are neither causes nor symptoms. */
+  readonly remarks: readonly Finding[];
+  /** The etcd settings that a stack would need to repair the cluster. */
+  readonly declarable?: object | undefined;
+  checkRecovery(): RecoveryCheck;
+}
+
+export function examineClusters(
+  examined: NodesToExamine,
+  wish: ObserveOptions,
+  sign?: WaitingIndicator,
+): Promise<readonly ExaminedCluster[]> {
+  const { nodes: all, declared } = examined;
+  const isDeclared = (name: string) => declared.some(({ controlPlane }) => Object.hasOwn(controlPlane.nodes, name));
+  const others = Object.entries(all.nodes).filter(([name]) => !isDeclared(name));
+  const undeclared = { ...examined, nodes: { ...all, nodes: Object.fromEntries(others) } };
+  return Promise.all([
+    ...declared.map((recorded) => examineDeclared(recorded, all.probeTimeoutSeconds, wish, sign)),
+    ...(others.length === 0 ? [] : [examineUndeclared(undeclared, wish, sign)]),
+  ]);
+}
+
+async function examineDeclared(
+  { controlPlane, history: readHistory, mask }: RecordedControlPlane,
+  probeTimeoutSeconds: number | undefined,
+  wish: ObserveOptions,
+  sign?: WaitingIndicator,
+): Promise<ExaminedCluster> {
+  // doctor judges the manifests and certificates on the nodes by their own rules, and a declared restore is not a fault.
+  const { certificates: _certificates, etcd, ...rest } = controlPlane;
+  const declared = { ...rest, probeTimeoutSeconds, etcd: etcd && { ...etcd, restore: undefined } };
+  const nodes = mapValues(declared.nodes, (node) => ({
+    ...node,
+    staticPods: {},
+    services: { [eventsUnit]: { manager: "systemd", state: "running" } as const, ...node.services },
+  }));
+  const observed = await nodeObserver(sign)({ ...declared, nodes }, wish);
+  const observations = withoutRetired(declared, observed);
+  const history = readHistory();
+  const nextStep = "run `quorate preview` to see the repair plan";
+  const { causes } = findCauses({ ...declared, roles: rolesOf(declared) }, observed, nextStep, history);
+  const isRetired = ({ where }: Finding) => Object.hasOwn(etcd?.retired ?? {}, where);
+  const masked = (finding: Finding): Finding => {
+    const { cause, evidence, nextStep } = finding;
+    const texts = knownFields({ evidence: evidence && mask(evidence), nextStep: nextStep && mask(nextStep) });
+    return { ...finding, cause: mask(cause), ...texts };
+  };
+  return {
+    observations,
+    manifestDirectory: declared.manifestDirectory,
+    hasEtcd: true,
+    causes: causes.filter((finding) => !isRetired(finding)),
+    remarks: [...reportEventsCluster(observations), ...disagreementNotes(declared, observations).map(masked)],
+    checkRecovery: () => {
+      const check = checkRecoveryOnce({ controlPlane: declared, observations: observed, history });
+      return { ...check, obstacles: check.obstacles.map(masked) };
+    },
+  };
+}
+
+function disagreementNotes(
+  { etcd }: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+): readonly Finding[] {
+  const code = "etcd-settings-differ";
+  return (etcd === undefined ? [] : resolveMembers(etcd)).flatMap((member) => {
+    const observed = valueIn(observedNode(observations, member.node)?.etcd);
+    return (observed === undefined ? [] : findDisagreements(member, observed)).map(({ field, detail, nextStep }) =>
+      note(code, member.node, detail, { about: "etcd", code, variant: field, nextStep }),
+    );
+  });
+}
+
+async function examineUndeclared(
+  { nodes, isOfStack, history }: NodesToExamine,
+  wish: ObserveOptions,
+  sign?: WaitingIndicator,
+): Promise<ExaminedCluster> {
+  const discovered = await observeUndeclaredNodes(nodes, wish, sign);
+  const { controlPlane, observations, etcd, events } = discovered;
+  const undeclared = "this stack does not declare etcd; run `quorate preview` to see the setting to add";
+  const { symptoms, causes } = findCauses(controlPlane, observations, isOfStack ? undeclared : undefined, history);
+  return {
+    observations,
+    manifestDirectory: controlPlane.manifestDirectory,
+    hasEtcd: etcd.kind !== "none",
+    causes,
+    remarks: [...events, ...(areAllBare(observations) ? [] : etcdNotAssessed(etcd))],
+    declarable: needsEtcdRepair(symptoms, causes) && etcd.kind === "seen" ? etcd.etcd : undefined,
+    checkRecovery: () =>
+      isOfStack && etcd.kind !== "none" ? recoveryNotChecked(undeclared) : checkDiscoveredRecovery(discovered),
+  };
+}
+
+function findCauses(
+  controlPlane: ControlPlaneWithRoles,
+  observations: readonly NodeObservation[],
+  etcdNextStep: string | undefined,
+  history: EtcdHistory | undefined,
+) {
+  // A check that timed out or was denied must not be reported as the cause of other faults on its node.
+  const isUnobserved = ({ code }: Finding) => code === "observation-timeout" || code === shellDeniedCode;
+  const counts = (symptom: Finding) => !isUnobserved(symptom);
+  const { symptoms, findings } = diagnoseNodes(controlPlane, observations, { etcdNextStep, history, counts });
+  return { symptoms, causes: [...findings, ...symptoms.filter(isUnobserved)] };
+}
+
+/** Checks whether an etcd member has a fault that is not caused by a file (such as a certificate) or by another component. */
+function needsEtcdRepair(symptoms: readonly Finding[], findings: readonly Finding[]): boolean {
+  const hasMemberFault = symptoms.some(
+    ({ kind, severity }) => severity === "fault" && kind.startsWith("etcd-") && kind !== "etcd-certificate-expired",
+  );
+  return (
+    hasMemberFault &&
+    findings.some((finding) => isFault(finding) && finding.about === "etcd" && finding.path === undefined)
+  );
+}
+
+/** Checks whether none of the nodes has any control-plane component. In that case, `doctor` does not report that etcd is missing. */
+function areAllBare(observations: readonly NodeObservation[]): boolean {
+  return observations.every((observation) => observation.kind === "observed" && isBare(observation));
+}
+
+function etcdNotAssessed(etcd: DiscoveredEtcd): readonly Finding[] {
+  if (etcd.kind !== "unclear") return [];
+  const { reason, nextStep } = etcd;
+  return [note("etcd-not-assessed", "etcd", "could not assess the members", { evidence: reason, nextStep })];
+}
