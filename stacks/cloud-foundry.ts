@@ -1,7 +1,7 @@
 // Declares a Cloud Foundry on BOSH: the resurrector, the availability rules, the deployment and the acceptance checks.
 
 import { z } from "zod";
-import { foundationRules } from "../src/bosh/foundation";
+import { foundationRules, foundationSchema } from "../src/bosh/foundation";
 import { BoshDeployment, Foundation } from "../src/resources";
 import {
   checksConfig,
@@ -20,7 +20,8 @@ import { configError, parseStackConfig, withoutUndefined } from "./stack-config"
 const text = z.string().min(1, "must not be empty");
 
 const foundationConfig = z.strictObject({
-  zones: z.array(text).describe("Names of the availability zones."),
+  discover: foundationSchema.shape.discover,
+  zones: z.array(text).optional().describe("Names of the availability zones. Required unless `discover` is set."),
   hasExternalLoadBalancer: z
     .boolean()
     .optional()
@@ -72,7 +73,9 @@ export const cloudFoundryConfig = z.strictObject({
   deployment: text.describe("Name of the Cloud Foundry deployment, as shown by `bosh deployments`."),
   foundation: foundationConfig
     .optional()
-    .describe("The foundation to check against the availability rules. Default: not checked."),
+    .describe(
+      "The foundation to check against the availability rules. `init` writes it. Default: only `doctor` checks the rules.",
+    ),
   resurrection: resurrectionConfig.default({}),
   // MySQL is a Galera cluster.
   quorumGroups: quorumGroupsConfig.default(["mysql"]),

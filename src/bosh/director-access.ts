@@ -3,6 +3,8 @@
 
 import type { Section } from "../nodes/observation";
 import type { BoshInstance, DirectorInfo, InstancePlacement, InstanceRef } from "./deployment";
+import type { LoadBalancers } from "./load-balancers";
+import type { ManifestSummary } from "./manifest-summary";
 import type { MaxInFlight } from "./max-in-flight";
 import type { BoshProblem, ProblemResolution } from "./problem";
 import type { DirectorLock, DirectorTask, TaskEvent, TaskOutcome, TaskState } from "./task";
@@ -65,6 +67,10 @@ export interface DirectorAccess {
   /** Lists a deployment's latest deploys, errands and single-instance actions, newest first. */
   observeHistory(deployment: string): Promise<readonly DirectorTask[]>;
   observeMaxInFlight(deployment: string): Promise<MaxInFlight>;
+  /** Summarizes the manifest of the last successful deploy. Returns "unknown" after any failure. */
+  observeManifest(deployment: string): Promise<Section<ManifestSummary>>;
+  /** Reads the load balancers in the cloud configs that the client may see. Returns "unknown" after any failure. */
+  observeLoadBalancers(): Promise<Section<LoadBalancers>>;
   followTask(taskId: number, onProgress?: TaskProgress): Promise<TaskOutcome>;
   /** Scans a deployment's VMs and disks and returns the problems found. Needs the deployment lock but does not wait for it. */
   scanProblems(deployment: string, onProgress?: TaskProgress): Promise<ScanOutcome>;

@@ -1,6 +1,7 @@
 // The declaration and observation used to check a Cloud Foundry foundation's availability. The rules are in plan/foundation.ts.
 
 import { z } from "zod";
+import type { Component } from "./foundation-components";
 
 export const foundationRules = [
   "external-load-balancer",
@@ -11,6 +12,8 @@ export const foundationRules = [
   "cell-capacity",
   "cell-scale-up",
   "resurrector",
+  "singletons",
+  "quorum-spread",
 ] as const;
 
 export type FoundationRule = (typeof foundationRules)[number];
@@ -48,18 +51,35 @@ const cellsSchema = z
   .meta({ id: "CellCapacity", description: "Total and allocated memory of the Diego cells." });
 export type CellCapacity = Readonly<z.infer<typeof cellsSchema>>;
 
+const defaults = {
+  hasExternalLoadBalancer: false,
+  blobstore: { kind: "internal" },
+  hasExternalDatabase: false,
+} as const;
+
 export const foundationSchema = z.strictObject({
   deployment: name.describe("The cf deployment on the director."),
-  zones: z.array(name).min(1, "must list at least one zone").readonly().describe("Names of the availability zones."),
-  hasExternalLoadBalancer: z
+  discover: z
     .boolean()
-    .default(false)
-    .describe("Whether a redundant external load balancer is in front of the routers."),
-  blobstore: blobstoreSchema.default({ kind: "internal" }).describe("Which blobstore is used."),
-  hasExternalDatabase: z
-    .boolean()
-    .default(false)
-    .describe("Whether an external database is used. If so, MySQL needs no instances."),
+    .optional()
+    .describe(
+      "Read omitted settings from the director instead of using their defaults. A rule whose setting stays unknown is reported as not checked. Default: false.",
+    ),
+  zones: z
+    .array(name)
+    .min(1, "must list at least one zone")
+    .readonly()
+    .optional()
+    .describe("Names of the availability zones. Required unless `discover` is set."),
+  hasExternalLoadBalancer: z.boolean().optional().meta({
+    description: "Whether a redundant external load balancer is in front of the routers.",
+    default: defaults.hasExternalLoadBalancer,
+  }),
+  blobstore: blobstoreSchema.optional().meta({ description: "Which blobstore is used.", default: defaults.blobstore }),
+  hasExternalDatabase: z.boolean().optional().meta({
+    description: "Whether an external database is used. If so, MySQL needs no instances.",
+    default: defaults.hasExternalDatabase,
+  }),
   release: z
     .string()
     .regex(/^\d+\.\d+/, "must be a release such as 2.4")
@@ -76,7 +96,41 @@ export const foundationSchema = z.strictObject({
 });
 export type FoundationDeclaration = Readonly<z.infer<typeof foundationSchema>>;
 
+/** Fills in the defaults, unless omitted settings come from the director. */
+export function withFoundationDefaults<T extends FoundationDeclaration>(declared: T): T {
+  return declared.discover === true ? declared : { ...defaults, ...declared };
+}
+
+/** The settings that the director shows. A missing one is unknown. */
+export type DiscoveredSettings = Pick<
+  FoundationDeclaration,
+  "zones" | "hasExternalLoadBalancer" | "blobstore" | "hasExternalDatabase" | "release"
+>;
+
+export interface FoundationGroup {
+  readonly name: string;
+  /** The number of instances, including stopped ones. */
+  readonly size: number;
+  readonly components: readonly Component[];
+  /** The evidence for `components`. */
+  readonly knownBy: "jobs" | "processes" | "name" | "nothing";
+}
+
+/** A deployment as the director's records describe it. */
+export interface FoundationLayout {
+  /** The groups that have instances, without errands. Sorted. */
+  readonly groups: readonly FoundationGroup[];
+  readonly settings: DiscoveredSettings;
+  readonly isCfDeployment: boolean;
+  /** Why the manifest could not be read. */
+  readonly unreadManifest: string | undefined;
+  /** Why the cloud configs could not be read. */
+  readonly unreadCloudConfig: string | undefined;
+}
+
 export interface FoundationObservation {
+  /** Absent when a declaration is checked without the director. */
+  readonly layout?: FoundationLayout;
   readonly instances: readonly { readonly group: string; readonly zone: string | undefined }[];
   /** Undefined if the director does not report it to this client. */
   readonly isResurrectionOn: boolean | undefined;

@@ -2,7 +2,8 @@
 // Source: cloudfoundry/bosh director lib/bosh/director/problem_resolver.rb, numerical_value_calculator.rb.
 
 import { z } from "zod";
-import { parseYamlText } from "../core/yaml-text";
+import { valueIn } from "../nodes/observation";
+import { parseDirectorYaml } from "./director-yaml";
 
 /** Instance group -> a count, or a percentage such as "25%". A group without an entry gets 1. */
 export type MaxInFlight = Readonly<Record<string, string>>;
@@ -15,12 +16,7 @@ const manifestSchema = z.object({
 
 /** Reads the limits from a deployment manifest. An invalid manifest yields no limits and no error: the limits only affect an estimate. */
 export function parseMaxInFlight(manifest: string): MaxInFlight {
-  let parsed: unknown;
-  try {
-    parsed = parseYamlText(manifest);
-  } catch {
-    return {};
-  }
+  const parsed = valueIn(parseDirectorYaml(manifest));
   const { update, instance_groups: groups = [] } = manifestSchema.safeParse(parsed).data ?? {};
   return Object.fromEntries(
     groups.map((group) => [group.name, String(group.update?.max_in_flight ?? update?.max_in_flight ?? 1)]),

@@ -20,19 +20,18 @@ import { isShellDenied, type ObservedNode, observedNode } from "../nodes/observa
 import { isControlPlaneRole } from "../nodes/role";
 import type { CapturedDeployment } from "./capture-deployment";
 import { etcdLoginNotes, refuseDeniedEtcd, withEtcdUser } from "./capture-etcd-login";
+import type { FoundationCaptureOptions } from "./capture-foundation";
 import { type CapturedFiles, declaredMasters, writeCaptured } from "./captured-files";
 import { type CommandContext, commandName, renderResult, requireConsent, runCommand } from "./context";
 import { checkDiscoveredRecovery, recoveryFields, recoveryLines } from "./discovered-recovery";
+import { refuseFoundationOptions, withFoundationOptions } from "./foundation-options";
 import { hasNodeOptions, type NodeOptions, nodesOf, observeUndeclaredNodes, withNodes } from "./node-option";
 import { absolutePathNotes, portableAccess } from "./project/portable-access";
 
 /** The nodes to capture, and where to write the declaration. */
-export interface CaptureOptions extends NodeOptions {
-  readonly stack: string;
-  readonly cwd: string;
+export interface CaptureOptions extends NodeOptions, FoundationCaptureOptions {
   /** If false, etcd is not declared. */
   readonly etcd: boolean;
-  readonly force?: boolean;
   readonly json?: boolean;
 }
 
@@ -53,7 +52,7 @@ export function register(program: Command, context: CommandContext): void {
     .command("capture")
     .description("write the declaration of a healthy control plane: stacks/Pulumi.<stack>.yaml and its manifests")
     .option("-s, --stack <name>", "name of the stack to write; with --update, defaults to the current stack");
-  withNodes(command)
+  withFoundationOptions(withNodes(command))
     .option("-C, --cwd <dir>", "project directory", ".")
     .option("--no-etcd", "do not declare etcd; its members will not be monitored or repaired")
     .option("--force", "overwrite an earlier capture; other stack settings are kept")
@@ -89,6 +88,7 @@ function update(context: CommandContext, options: CommandOptions): Promise<numbe
     throw inputError("--update reads the nodes and settings from the stack", {
       hint: "combine it only with --stack, --cwd, --preview-only, --yes and --json",
     });
+  refuseFoundationOptions(options);
   if (options.previewOnly !== true) requireConsent(context, options, "capture --update");
   const { captureUpdate } = require("./capture-update/run") as typeof import("./capture-update/run");
   return captureUpdate(context, options);
@@ -100,6 +100,7 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
     throw inputError(`invalid stack name ${JSON.stringify(options.stack)}: use only letters, digits, '.', '_' and '-'`);
   }
   const deployment = await deploymentOf(options);
+  if (deployment === undefined) refuseFoundationOptions(options);
   if (deployment?.isCloudFoundry === true) return () => writeDeployment(options, deployment, []);
   const seen = await observeUndeclaredNodes(await nodesOf(options, { knownNames: declaredMasters(options) }));
   refuseUnsupportedNodes(seen);
@@ -153,10 +154,10 @@ function refuseUnsupportedNodes({ observations }: DiscoveredControlPlane): void 
 
 /** Reads the deployment given by --deployment, unless --node or --inventory is also set. */
 async function deploymentOf(options: CaptureOptions): Promise<CapturedDeployment | undefined> {
-  const { deployment, masters, node, inventory } = options;
+  const { deployment, node, inventory } = options;
   if (deployment === undefined || node.length > 0 || inventory !== undefined) return undefined;
   const { captureDeployment } = require("./capture-deployment") as typeof import("./capture-deployment");
-  return captureDeployment(deployment, masters);
+  return captureDeployment(deployment, options);
 }
 
 /**

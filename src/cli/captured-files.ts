@@ -6,7 +6,7 @@ import * as path from "node:path";
 import { type Document, isMap, isScalar } from "yaml";
 import type { Captured } from "../control-plane/plan/capture";
 import { inputError } from "../core/errors";
-import { isJsonObject, objectAt, textAt } from "../core/json";
+import { isJsonObject, type JsonObject, objectAt, textAt } from "../core/json";
 import { knownFields } from "../core/known-fields";
 import { renderUserDocument } from "../core/user-yaml";
 import { checkedAliases } from "../core/yaml-text";
@@ -39,6 +39,9 @@ const capturedKeys = ["topology", "manifests", "nodes", "services", "processes",
 );
 
 const resurrectionKey = "quorate:resurrection";
+
+/** A capture merges this setting with its earlier value before the files are written. */
+export const foundationKey = "quorate:foundation";
 
 /**
  * Writes the files. `marks` maps a node to the comment to write above it. `director` is set for a BOSH deployment.
@@ -77,7 +80,7 @@ export function writeCaptured(
   for (const key of capturedKeys) if (isCaptured) document.deleteIn(["config", key]);
   for (const [key, value] of Object.entries(settings)) {
     // A setting outside `capturedKeys` is only a default: keep any existing value. Skip undefined, which would be written as null.
-    if (value === undefined || (!capturedKeys.includes(key) && key in before)) continue;
+    if (value === undefined || (!capturedKeys.includes(key) && key !== foundationKey && key in before)) continue;
     // Keep etcd settings that cannot be observed, such as a restore or a snapshot directory.
     const isMerged = key === "quorate:etcd" && isJsonObject(etcd) && isJsonObject(value);
     setConfigValue(document, key, isMerged ? { ...etcd, ...value } : value);
@@ -112,13 +115,18 @@ function declareResurrection(document: Document, declared: unknown, isOn: boolea
  * A new capture must keep these names, because restore settings and the stack's state refer to them.
  */
 export function declaredMasters(place: CaptureTarget): ReadonlyMap<string, string> {
-  const nodes = objectAt(readConfigDocument(stackFileOf(place)).toJS(checkedAliases), "config", "quorate:nodes");
+  const nodes = objectAt(declaredConfig(place), "quorate:nodes");
   const names = new Map<string, string>();
   for (const [name, node] of Object.entries(nodes)) {
     const id = textAt(node, "instance");
     if (id !== undefined) names.set(id, name);
   }
   return names;
+}
+
+/** Returns the settings in the stack config file, which need not exist. */
+export function declaredConfig(place: CaptureTarget): JsonObject {
+  return objectAt(readConfigDocument(stackFileOf(place)).toJS(checkedAliases), "config");
 }
 
 function stackFileOf({ cwd, stack }: CaptureTarget): string {

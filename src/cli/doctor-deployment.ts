@@ -1,9 +1,10 @@
 // Checks a BOSH deployment through its director and agents, for `quorate doctor`. The masters are examined like any other node.
 
 import type { BoshObservation, BoshPlan } from "../bosh/bosh-plan";
-import { observeBosh } from "../bosh/converge/observe";
+import { observeBosh, observeFoundation } from "../bosh/converge/observe";
 import { instanceName } from "../bosh/deployment";
 import type { DirectorInput } from "../bosh/director-declaration";
+import type { DiscoveredSettings } from "../bosh/foundation";
 import { planBoshDeployment } from "../bosh/plan/deployment";
 import { directorStateFindings } from "../bosh/plan/director-state";
 import { isRecoveryError } from "../core/errors";
@@ -16,12 +17,17 @@ import { openBoshFrom } from "../provider/open-bosh";
 import { openDirector } from "../provider/open-director";
 import { partsOf } from "../reports/text/machines";
 import { exitCodes } from "../reports/text/verdict";
+import { type DeclaredFoundation, diagnoseFoundation } from "./doctor-foundation";
 import type { DeploymentDiagnosis } from "./doctor-result";
 
 /** A deployment, and how its director is reached. */
 export interface NamedDeployment {
   readonly deployment: string;
   readonly director: DirectorInput;
+  /** What a stack declares about the deployment. */
+  readonly declared?: DeclaredFoundation;
+  /** The foundation settings from the command line. */
+  readonly answers?: DiscoveredSettings;
 }
 
 /**
@@ -30,7 +36,7 @@ export interface NamedDeployment {
  * A failed read is reported in the result and is not thrown.
  */
 export async function diagnoseBoshDeployment(
-  { deployment, director }: NamedDeployment,
+  { deployment, director, declared, answers = {} }: NamedDeployment,
   nodes: Readonly<Record<string, NodeDeclaration>>,
   ailing: ReadonlySet<string>,
 ): Promise<DeploymentDiagnosis> {
@@ -59,7 +65,11 @@ export async function diagnoseBoshDeployment(
     const locks = await reach.director.observeLocks();
     const notes = directorStateFindings(deployment, observation, locks);
     const isPartlyRead = locks.kind === "unknown" || (observation.unread ?? []).length > 0;
-    return { ...judged, findings: [...judged.findings, ...notes], isPartlyRead };
+    judged = { ...judged, findings: [...judged.findings, ...notes], isPartlyRead };
+    // A deployment with masters is not a Cloud Foundry.
+    if (nodeNames.size > 0) return judged;
+    const foundation = await observeFoundation(reach.director, deployment, observation);
+    return diagnoseFoundation(judged, foundation, declared, answers);
   } catch (error) {
     if (!isRecoveryError(error) || error.code === "invariant") throw error;
     const failure: Finding = {

@@ -20,10 +20,11 @@ import type { RecordedStack } from "../stack/stack-engine";
 import { type CommandContext, type LocationOptions, locate } from "./context";
 import type { NamedDeployment } from "./doctor-deployment";
 import type { CurrentDeclaration } from "./doctor-outdated";
-import { controlPlaneOfNodes, declareNodes, hasNodeOptions, type NodeOptions, nodesOf } from "./node-option";
+import { type FoundationOptions, foundationAnswers } from "./foundation-options";
+import { controlPlaneOfNodes, declareNodes, hasNodeOptions, type NodeOptions, nodesOf, noNodes } from "./node-option";
 import { type RecordedControlPlane, recordedControlPlane } from "./recorded-control-plane";
 
-export interface DoctorNodeOptions extends NodeOptions, LocationOptions {
+export interface DoctorNodeOptions extends NodeOptions, LocationOptions, FoundationOptions {
   readonly local?: boolean;
   readonly kubeconfig?: string;
 }
@@ -65,15 +66,22 @@ export async function nodesToExamine(
   if (local === true) return undeclared(declareNodes({ [hostname().toLowerCase()]: { kind: "local" } }, service));
   if (kubeconfig !== undefined)
     return undeclared(controlPlaneOfNodes(listControlPlaneNodes(resolve(context.cwd, kubeconfig)), service, sshConfig));
+  const answers = foundationAnswers(options);
   if (stack !== undefined || (!hasNodeOptions(options) && hasStack(context, options))) {
     const state = await stackEngine(location).state();
     const { readDeclaration } = require("./doctor-outdated") as typeof import("./doctor-outdated");
     const { controlPlanes, compare } = await readDeclaration(location, state.checkpoint.resources.length > 0);
+    if ((controlPlanes ?? recordedResources(state)).length === 0) {
+      const { declaredDeployment } = require("./declared-deployment") as typeof import("./declared-deployment");
+      const deployment = await declaredDeployment(location, state);
+      if (deployment !== undefined)
+        return { ...undeclared(noNodes()), isOfStack: true, deployment: { ...deployment, answers } };
+    }
     return { ...nodesOfStack(state, service, controlPlanes), compare };
   }
   const nodes = await nodesOf(options, { isMasterless: options.masters === undefined });
   if (options.deployment === undefined) return undeclared(nodes);
-  return { ...undeclared(nodes), deployment: { deployment: options.deployment, director: {} } };
+  return { ...undeclared(nodes), deployment: { deployment: options.deployment, director: {}, answers } };
 }
 
 /** Checks whether a stack is selected in this directory. Always false outside a project. */

@@ -24,6 +24,8 @@ export interface DeploymentDiagnosis {
   readonly unobserved?: { readonly what: string; readonly exitCode: number };
   /** True if the director's problem records, locks or resurrection switch could not be read. */
   readonly isPartlyRead?: boolean;
+  /** For a Cloud Foundry: the clause of the verdict about its availability rules. */
+  readonly availability?: string;
 }
 
 /** The result of comparing the nodes with the stack's current declaration. */
@@ -72,6 +74,7 @@ export function doctorResult(
     ...(unobserved.length === 0 ? [] : [`not observed: ${unobserved.join(" and ")}`]),
     ...(unchecked === 0 ? [] : [`${countText(unchecked, "preflight check")} could not run`]),
     ...skippedClauses({ skipped }),
+    ...(seen?.availability === undefined ? [] : [seen.availability]),
     ...(seen?.isPartlyRead === true ? ["some director data could not be read (see the notes)"] : []),
     ...(outdated === undefined ? [] : [outdatedVerdict]),
   ];

@@ -24,6 +24,7 @@ import type { NamedDeployment } from "./doctor-deployment";
 import { type DoctorNodeOptions, type NodesToExamine, nodesToExamine } from "./doctor-nodes";
 import { type DeploymentDiagnosis, doctorResult } from "./doctor-result";
 import { checkWritable } from "./file-errors";
+import { refuseFoundationOptions, withFoundationOptions } from "./foundation-options";
 import { adviceFor, hasHandWrittenProgram } from "./hand-written";
 import { withNodes } from "./node-option";
 import { type ProbeTimeoutOptions, probeTimeoutOption } from "./probe-timeout-option";
@@ -43,7 +44,7 @@ export function register(program: Command, context: CommandContext): void {
   const command = program
     .command("doctor")
     .description("diagnose problems on live nodes and suggest a safe next step; read-only, needs no stack");
-  withLocation(withNodes(command))
+  withFoundationOptions(withLocation(withNodes(command)))
     .option(
       "--kubeconfig <file>",
       "get the control-plane nodes from the cluster; requires kubectl and a working API server",
@@ -73,6 +74,7 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
     if (file !== undefined) checkWritable(resolve(context.cwd, file));
   const location = locate(context, options);
   const examined = await nodesToExamine(context, options, location);
+  if (Object.keys(examined.nodes.nodes).length > 0) refuseFoundationOptions(options);
   const {
     result: found,
     observations,

@@ -8,6 +8,7 @@ import { stringify } from "yaml";
 import { inputError } from "../core/errors";
 import { type CaptureOptions, prepareCapture } from "./capture";
 import { ask, type CommandContext, hasTerminal, runCommand } from "./context";
+import { withFoundationOptions } from "./foundation-options";
 import { withNodes } from "./node-option";
 import { type Link, linkPackages } from "./project/links";
 import {
@@ -31,12 +32,12 @@ export function register(program: Command, context: CommandContext): void {
   const command = program
     .command("init [dir]")
     .description("create a project for an existing control plane and capture its declaration");
-  withNodes(command)
+  withFoundationOptions(withNodes(command))
     .option("-s, --stack <name>", "name of the stack to write", "prod")
     .option("--no-etcd", "do not declare etcd; its members will not be monitored or repaired")
     .addHelpText(
       "after",
-      "\nPrompts for the nodes if you specify none. Nothing is changed on the nodes." +
+      "\nPrompts for the nodes if you specify none, and for the facts about a Cloud Foundry that its director does not show.\nNothing is changed on the nodes." +
         "\n\nExamples:\n  quorate init site -n cp-0=root@10.0.0.10 -n cp-1=root@10.0.0.11 -n cp-2=root@10.0.0.12" +
         "\n  quorate init site --inventory inventory/prod/hosts.ini\n  quorate init site --deployment service-instance_0f1e2d3c",
     )
@@ -52,7 +53,12 @@ async function init(context: CommandContext, folder: string, options: InitOption
   const isNamed = options.node.length > 0 || options.inventory !== undefined || options.deployment !== undefined;
   const node = isNamed || !hasTerminal(context) ? options.node : await askNodes(context);
   // Observe the nodes first, so that nothing is written if they do not respond.
-  const write = await prepareCapture({ ...options, node, cwd: folder });
+  const write = await prepareCapture({
+    ...options,
+    node,
+    cwd: folder,
+    terminal: hasTerminal(context) ? context : undefined,
+  });
   const { files, links, warnings } = writeProject(folder);
   const lines = [
     ...files.map((file) => `wrote ${file}`),

@@ -150,8 +150,7 @@ async function nodesOfDeployment(
       },
     );
   }
-  // The schema requires at least one node, so declare a placeholder and then remove it.
-  if (found.length === 0) return { ...declareNodes({ none: { kind: "local" } }, []), nodes: {} };
+  if (found.length === 0) return noNodes();
   const prefix = masters.toLowerCase().replace(/[^a-z0-9-]/g, "-");
   const names = nameMasters(prefix, found, knownNames);
   const nodes = [...names].map(([id, name]) => {
@@ -214,6 +213,12 @@ export function declareNodes(
   );
   if (parsed.success) return parsed.data;
   throw inputError("invalid nodes", { problems: parsed.error.issues.map(renderIssue) });
+}
+
+/** Returns the declaration for a deployment that has no masters. */
+export function noNodes(): ControlPlaneDeclaration {
+  // The schema requires at least one node, so declare a placeholder and then remove it.
+  return { ...declareNodes({ none: { kind: "local" } }, []), nodes: {} };
 }
 
 function parseNode(

@@ -19,6 +19,7 @@ export const limits = {
   yamlTokens: { name: "YAML length", max: 50_000, unit: "tokens" },
   manifestTokens: { name: "manifest length", max: 4000, unit: "tokens" },
   fleetTokens: { name: "fleet length", max: 250_000, unit: "tokens" },
+  boshTokens: { name: "BOSH manifest length", max: 250_000, unit: "tokens" },
   inventoryTokens: { name: "inventory length", max: 2_000_000, unit: "tokens" },
   nesting: { name: "nesting", max: 200, unit: "levels" },
   stateNesting: { name: "state nesting", max: 500, unit: "levels" },

@@ -5,8 +5,9 @@
 import { z } from "zod";
 import { observeFoundation } from "../bosh/converge/observe";
 import { directorField } from "../bosh/director-declaration";
-import { type FoundationObservation, foundationSchema } from "../bosh/foundation";
+import { type FoundationObservation, foundationSchema, withFoundationDefaults } from "../bosh/foundation";
 import { checkFoundation, foundationLevel } from "../bosh/plan/foundation";
+import { renderRuleFinding, renderWithLevel } from "../bosh/text/foundation-text";
 import { blockedError } from "../core/errors";
 import type { Finding } from "../core/finding";
 import type { JsonObject } from "../core/json";
@@ -24,8 +25,11 @@ export const foundationInputsSchema = z
       .default({})
       .meta({ previewOnly: true }),
   })
-  .superRefine(({ zones }, context) => {
-    const duplicate = zones.find((zone, index) => zones.indexOf(zone) !== index);
+  .overwrite(withFoundationDefaults)
+  .superRefine(({ zones, discover }, context) => {
+    if (zones === undefined && discover !== true)
+      context.addIssue({ code: "custom", path: ["zones"], message: "is required unless `discover` is true" });
+    const duplicate = zones?.find((zone, index) => zones.indexOf(zone) !== index);
     if (duplicate !== undefined)
       context.addIssue({
         code: "custom",
@@ -54,7 +58,7 @@ export function foundationResource(openDirector: OpenDirector): ResourceType {
     name: "Foundation",
     schema: foundationInputsSchema,
     refusals: (inputs) =>
-      mandatoryOf(checkFoundation(declaredSchema.parse(inputs), nothingObserved)).map(renderFinding),
+      mandatoryOf(checkFoundation(declaredSchema.parse(inputs), nothingObserved)).map(renderRuleFinding),
     observe: observe,
     logNotes,
     async logPlan(seen, context) {
@@ -77,7 +81,7 @@ function mandatoryOf(findings: readonly Finding[]): readonly Finding[] {
 
 /** @throws RecoveryError `blocked` with every violated mandatory rule. */
 function refuseViolations({ declared: { deployment }, findings }: Observed): void {
-  const broken = mandatoryOf(findings).map(renderFinding);
+  const broken = mandatoryOf(findings).map(renderRuleFinding);
   if (broken.length === 0) return;
   const rules = new Set(mandatoryOf(findings).map(({ about }) => about)).size;
   const count = rules === 1 ? "a mandatory rule" : `${rules} mandatory rules`;
@@ -89,12 +93,8 @@ function refuseViolations({ declared: { deployment }, findings }: Observed): voi
 async function logNotes({ findings }: Observed, context: ResourceContext): Promise<void> {
   for (const finding of findings) {
     if (finding.severity === "fault") continue;
-    await context.log(foundationLevel(finding) === "notice" ? "info" : "warning", renderFinding(finding));
+    await context.log(foundationLevel(finding) === "notice" ? "info" : "warning", renderRuleFinding(finding));
   }
-}
-
-function renderFinding({ about, cause, nextStep }: Finding): string {
-  return `${about}: ${cause}; ${nextStep}`;
 }
 
 function violationsOf(findings: readonly Finding[]): JsonObject {
@@ -106,5 +106,5 @@ function violationsOf(findings: readonly Finding[]): JsonObject {
 }
 
 function outputsOf(inputs: JsonObject, { findings }: Observed): JsonObject {
-  return { ...inputs, findings: findings.map((finding) => `${foundationLevel(finding)}: ${renderFinding(finding)}`) };
+  return { ...inputs, findings: findings.map(renderWithLevel) };
 }

@@ -17,6 +17,7 @@ describe("quorate doctor with an incomplete view of a deployment", function () {
 
   const doctor = (deployment = cfDeploymentName, ...more: readonly string[]) =>
     operator.result("doctor", "--deployment", deployment, ...more);
+  const isAboutHealth = ({ kind = "" }) => !/^(rule-|foundation-layout)/.test(kind);
   const failing = (pattern: RegExp, status: number, body = "") => ({
     faultFor: (_method: string, url: string) =>
       pattern.test(url) ? ({ kind: "status", status, body, isProcessed: false } as const) : undefined,
@@ -31,7 +32,7 @@ describe("quorate doctor with an incomplete view of a deployment", function () {
   it("counts the instances of a healthy Cloud Foundry", async () => {
     await operator.connect(director);
     const { verdict, exitCode, findings } = await doctor();
-    expect([exitCode, findings]).to.deep.equal([0, []]);
+    expect([exitCode, findings.filter(isAboutHealth)]).to.deep.equal([0, []]);
     expectLines(verdict, "43 instances");
   });
 
@@ -40,7 +41,7 @@ describe("quorate doctor with an incomplete view of a deployment", function () {
     const { verdict, exitCode, findings } = await doctor();
     expectLines(verdict, "43 instances");
     expect(exitCode).to.equal(0);
-    expect(findings.map(({ kind }) => kind)).to.deep.equal(["director-partly-read"]);
+    expect(findings.filter(isAboutHealth).map(({ kind }) => kind)).to.deep.equal(["director-partly-read"]);
     expectWording(findings[0]?.cause);
   });
 

@@ -59,6 +59,12 @@ describe("a stack that init writes for a BOSH deployment", function () {
         "quorate:topology": "cloud-foundry",
         "quorate:deployment": cfDeploymentName,
         "quorate:quorumGroups": ["mysql"],
+        "quorate:foundation": {
+          discover: true,
+          zones: ["az1", "az2", "az3"],
+          blobstore: { kind: "internal" },
+          hasExternalDatabase: false,
+        },
         "quorate:resurrection": { enabled: false },
       });
       await createStack();

@@ -136,10 +136,18 @@ export const simulatedPages: Readonly<Record<string, readonly TypedRow<Simulated
     {
       types: "quorate init foundation -s cf --deployment",
       before: (site) => site.serveDirector("zone-outage-without-singletons"),
+      answers: [
+        { to: /in front of the routers\? .*skip\): /, press: "no\n" },
+        { to: /restore plan .*skip\): /, press: "\n" },
+        { to: /release is this.*skip\): /, press: "2.4\n" },
+      ],
       shows: /resurrection: on for the whole director; declared with this value/,
     },
     { types: "cd foundation" },
     { types: "quorate stack init cf" },
+    // The zone's VMs are still down.
+    { types: "quorate doctor -s cf", exitCode: 2, shows: /singletons: zone az1/ },
+    { types: "quorate doctor --deployment", exitCode: 2, shows: /external-load-balancer: no external/ },
     { types: "quorate config set -s cf quorate:massRecovery" },
     { types: "quorate preview -s cf" },
     { types: "quorate up -s cf", shows: /All 43 instances are in sync; repaired 16 instances\./ },

@@ -131,6 +131,18 @@ describe("the Foundation resource", () => {
     expect(practice.provider.logged.at(-1)?.severity).to.equal(error);
   });
 
+  it("fills in defaults and requires zones, unless omitted settings come from the director", async () => {
+    const check = (more: JsonObject) => practice.provider.check(type, { deployment: "cf", ...more });
+    const defaults = { hasExternalLoadBalancer: false, blobstore: { kind: "internal" }, hasExternalDatabase: false };
+    expect((await check({ zones: ["az1"] })).inputs)
+      .to.deep.include(defaults)
+      .and.not.to.have.property("discover");
+    const discovered = await check({ discover: true, mandatory: ["blobstore", "zone-count"] });
+    expect(discovered.failures).to.deep.equal([]);
+    expect(discovered.inputs).not.to.have.any.keys(Object.keys(defaults));
+    expect((await check({})).failures[0]?.reason).to.match(/^zones: /);
+  });
+
   it("rejects invalid inputs with their paths", async () => {
     const found = await reasons({
       zones: ["az1", "az1"],

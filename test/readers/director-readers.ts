@@ -6,7 +6,10 @@ import { readRefusal } from "../../src/bosh/client/director-failures";
 import { readDirectorSettings } from "../../src/bosh/director/director-settings";
 import { parseMonitReport } from "../../src/bosh/director/monit-report";
 import * as responses from "../../src/bosh/director-responses";
+import { findLoadBalancers } from "../../src/bosh/load-balancers";
+import { summarizeManifest } from "../../src/bosh/manifest-summary";
 import { parsePauseHolder, parseRules, renderPause } from "../../src/bosh/resurrection";
+import { cfManifestOf } from "../../src/bosh/simulated/manifests";
 import { TaskEventReader } from "../../src/bosh/task";
 import { ownerOf } from "../../src/wire/private-listener";
 import { isCut, readRecordings } from "../conformance/bosh/recorded";
@@ -106,6 +109,10 @@ export const directorReaders: readonly Reader[] = [
     parsePauseHolder(text);
     parseRules("default", text);
   }),
+  textReader("BOSH manifest", [cfManifestOf("cf", [["api", 2]])], summarizeManifest),
+  textReader("cloud config", ["vm_extensions:\n- { name: web, cloud_properties: { elbs: [a] } }\n"], (text) =>
+    findLoadBalancers([text]),
+  ),
   textReader("bosh CLI config", [JSON.stringify({ environments: [environment] })], (text) =>
     readDirectorSettings({ environment: "prod" }, { variables: {}, homeDirectory: "/home/op", readFile: () => text }),
   ),

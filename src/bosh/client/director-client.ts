@@ -3,7 +3,8 @@
 
 import type { Clock } from "../../core/clock";
 import { countText } from "../../core/count";
-import { inputError } from "../../core/errors";
+import { inputError, isRecoveryError } from "../../core/errors";
+import { type Section, seen, unknown, valueIn } from "../../nodes/observation";
 import { type InstanceRef, instanceName, parseInstanceName } from "../deployment";
 import type { DirectorAccess, InstanceChange, TaskProgress } from "../director-access";
 import {
@@ -16,6 +17,8 @@ import {
   parseResurrection,
   parseShellOutcome,
 } from "../director-responses";
+import { findLoadBalancers } from "../load-balancers";
+import { summarizeManifest } from "../manifest-summary";
 import { parseMaxInFlight } from "../max-in-flight";
 import { type DirectorCommand, DirectorSession } from "./director-session";
 import type { HttpTransport } from "./http";
@@ -63,6 +66,8 @@ export function directorClient(
   });
   const observeConfigs = async () =>
     parseConfigs(await session.readText("/configs?latest=true&type=resurrection", "read the resurrection configs"));
+  const readManifest = <T>(deployment: string, parse: (manifest: string) => Section<T>) =>
+    readConfidential(session, deploymentPath(deployment), (text) => parse(parseManifest(text)));
   return {
     observeDirector: () => session.readInfo(true),
     observePlacements: async (deployment) => {
@@ -85,10 +90,13 @@ export function directorClient(
       return tasks.filter(({ state }) => states.includes(state));
     },
     observeHistory: (deployment) => session.listTasks({ verbose: "1", deployment, limit: "500" }),
-    observeMaxInFlight: async (deployment) => {
-      const text = await session.readText(deploymentPath(deployment), `read the manifest of ${deployment}`);
-      return parseMaxInFlight(parseManifest(text));
-    },
+    observeMaxInFlight: async (deployment) =>
+      valueIn(await readManifest(deployment, (manifest) => seen(parseMaxInFlight(manifest)))) ?? {},
+    observeManifest: (deployment) => readManifest(deployment, summarizeManifest),
+    observeLoadBalancers: () =>
+      readConfidential(session, "/configs?latest=true&type=cloud", (text) =>
+        findLoadBalancers(parseConfigs(text).map(({ content }) => content)),
+      ),
     followTask: (taskId, onProgress) => followTask(taskId, timeoutsMs.foreign, onProgress),
     scanProblems: async (deployment, onProgress) => {
       const scan = json("POST", `${deploymentPath(deployment)}/scans`, `scan ${deployment} for problems`);
@@ -157,6 +165,21 @@ export function directorClient(
     removeShellUsers: async (deployment, instance, userPattern) =>
       run(shellRequest(deployment, instance, "cleanup", { user_regex: userPattern }), timeoutsMs.short),
   };
+}
+
+/** Reads a document that can contain credentials, and that no repair needs. An error is not passed on, because it can quote the response. */
+async function readConfidential<T>(
+  session: DirectorSession,
+  path: string,
+  parse: (text: string) => Section<T>,
+): Promise<Section<T>> {
+  try {
+    const read = await session.readOptional({ path, purpose: `read ${path}` }, parse);
+    return read.kind === "unknown" ? read : read.value;
+  } catch (error) {
+    if (!isRecoveryError(error) || error.code === "invariant") throw error;
+    return unknown("the request failed (--verbose shows its status)");
+  }
 }
 
 function json(method: "POST" | "PUT", path: string, purpose: string, body?: object): DirectorCommand {

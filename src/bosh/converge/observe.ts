@@ -9,8 +9,9 @@ import { instanceNeedsRepair } from "../condition";
 import { type BoshInstance, instanceName } from "../deployment";
 import type { BoshClients, DirectorAccess, GroupQuorum, IsHolderAlive, MonitObservation } from "../director-access";
 import { resolvesInParallel } from "../director-version";
-import type { FoundationObservation } from "../foundation";
+import type { FoundationLayout, FoundationObservation } from "../foundation";
 import { diagnoseInstances } from "../plan/diagnosis";
+import { discoverFoundation } from "../plan/discover-foundation";
 import { isGroupResurrected } from "../plan/resurrection";
 import { type ResurrectionState, readConfig } from "../resurrection";
 import type { DirectorTask } from "../task";
@@ -136,15 +137,25 @@ export async function observeResurrection(
   };
 }
 
-/** Observes a foundation without starting a task or querying agents. Ignores errands and other instances that expect no VM. */
-export async function observeFoundation(director: DirectorAccess, deployment: string): Promise<FoundationObservation> {
-  const placements = await director.observePlacements(deployment);
-  const { isOn, configs } = await observeResurrection(director);
+/**
+ * Observes a foundation without starting a task or querying agents. Instances that expect no VM are not counted.
+ * `known` has what the caller has already read. Its processes identify the groups whose jobs are unknown.
+ */
+export async function observeFoundation(
+  director: DirectorAccess,
+  deployment: string,
+  known: Partial<Pick<BoshObservation, "placements" | "resurrection" | "instances">> = {},
+): Promise<FoundationObservation & { readonly layout: FoundationLayout }> {
+  const placements = known.placements ?? (await director.observePlacements(deployment));
+  const { isOn, configs } = known.resurrection ?? (await observeResurrection(director));
+  const manifest = await director.observeManifest(deployment);
+  const loadBalancers = await director.observeLoadBalancers();
   const instances = placements
     .filter(({ expectsVm }) => expectsVm)
     .map(({ instance, zone }) => ({ group: instance.group, zone }));
   const groups = [...new Set(instances.map(({ group }) => group))].sort();
   return {
+    layout: discoverFoundation({ placements, manifest, loadBalancers, listed: known.instances ?? [] }),
     instances,
     isResurrectionOn: isOn,
     groupsNotResurrected: groups.filter((group) => !isGroupResurrected(configs, deployment, group)),

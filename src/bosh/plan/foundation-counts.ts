@@ -1,11 +1,10 @@
 // The vendor's recommended instance counts for high availability, by release.
 // Source: pivotal-cf/docs-pcf-install _pcf_scale_table (branches 2.0 to 2.6), pivotal-cf/docs-partials core/2-7 to 2-12.
 
+import type { Component } from "../foundation-components";
+
 export interface InstanceCountRule {
-  /** The vendor's name for the job. */
-  readonly job: string;
-  /** The instance group's names in PAS and in cf-deployment. */
-  readonly groups: readonly string[];
+  readonly job: Component;
   /** Minimum count for high availability. */
   readonly recommended: number;
   /** An additional constraint on the count. */
@@ -16,59 +15,69 @@ export interface InstanceCountRule {
   readonly isDatabase?: boolean;
 }
 
-const cell = { job: "Diego Cell", groups: ["diego_cell", "diego-cell"], recommended: 3 };
-const brain = { job: "Diego Brain", groups: ["diego_brain", "scheduler"], recommended: 2, perZone: 1 };
-const bbs = { job: "Diego BBS", groups: ["diego_database", "diego-api"], recommended: 2, perZone: 1 };
-const mysql = {
+const cell: InstanceCountRule = { job: "Diego Cell", recommended: 3 };
+const brain: InstanceCountRule = { job: "Diego Brain", recommended: 2, perZone: 1 };
+const bbs: InstanceCountRule = { job: "Diego BBS", recommended: 2, perZone: 1 };
+const mysql: InstanceCountRule = {
   job: "MySQL Server",
-  groups: ["mysql", "database"],
   recommended: 3,
-  condition: "exactly" as const,
+  condition: "exactly",
   isDatabase: true,
 };
-const proxy = { job: "MySQL Proxy", groups: ["mysql_proxy"], recommended: 2, isDatabase: true };
+const proxy: InstanceCountRule = { job: "MySQL Proxy", recommended: 2, isDatabase: true };
 const common: readonly InstanceCountRule[] = [
   mysql,
   proxy,
-  { job: "NATS Server", groups: ["nats"], recommended: 2 },
-  { job: "Cloud Controller", groups: ["cloud_controller", "api"], recommended: 2 },
-  { job: "Clock Global", groups: ["clock_global"], recommended: 2 },
-  { job: "UAA", groups: ["uaa"], recommended: 2 },
+  { job: "NATS Server", recommended: 2 },
+  { job: "Cloud Controller", recommended: 2 },
+  { job: "Clock Global", recommended: 2 },
+  { job: "UAA", recommended: 2 },
 ];
 const pas24: readonly InstanceCountRule[] = [
   cell,
   brain,
   bbs,
   ...common,
-  { job: "Router", groups: ["router"], recommended: 2 },
-  { job: "Doppler Server", groups: ["doppler"], recommended: 2, perZone: 2 },
+  { job: "Router", recommended: 2 },
+  { job: "Doppler Server", recommended: 2, perZone: 2 },
   {
     job: "Loggregator Traffic Controller",
-    groups: ["loggregator_trafficcontroller", "log-api"],
     recommended: 2,
     perZone: 2,
   },
-  { job: "Syslog Scheduler", groups: ["syslog_scheduler"], recommended: 2, perZone: 1 },
+  { job: "Syslog Scheduler", recommended: 2, perZone: 1 },
 ];
-const consul: InstanceCountRule = { job: "Consul", groups: ["consul_server"], recommended: 3, condition: "odd" };
+const consul: InstanceCountRule = { job: "Consul", recommended: 3, condition: "odd" };
 // Zero HAProxy instances is fine too: another load balancer is then in front of the routers.
-const haProxy: InstanceCountRule = { job: "HAProxy", groups: ["ha_proxy"], recommended: 2 };
+const haProxy: InstanceCountRule = { job: "HAProxy", recommended: 2 };
 const pas20: readonly InstanceCountRule[] = [
   cell,
   { ...brain, recommended: 3 },
   { ...bbs, recommended: 3 },
   ...common,
-  { job: "Router", groups: ["router"], recommended: 3 },
-  { job: "Doppler Server", groups: ["doppler"], recommended: 3 },
-  { job: "Loggregator Traffic Controller", groups: ["loggregator_trafficcontroller"], recommended: 3 },
-  { job: "Syslog Adapter", groups: ["syslog_adapter"], recommended: 3 },
-  { job: "File Storage", groups: ["nfs_server"], recommended: 1, condition: "singleton" },
-  { job: "Cloud Controller Worker", groups: ["cloud_controller_worker"], recommended: 2 },
-  { job: "CredHub", groups: ["credhub"], recommended: 2 },
+  { job: "Router", recommended: 3 },
+  { job: "Doppler Server", recommended: 3 },
+  { job: "Loggregator Traffic Controller", recommended: 3 },
+  { job: "Syslog Adapter", recommended: 3 },
+  { job: "File Storage", recommended: 1, condition: "singleton" },
+  { job: "Cloud Controller Worker", recommended: 2 },
+  { job: "CredHub", recommended: 2 },
   consul,
   haProxy,
 ];
-const credhub: InstanceCountRule = { job: "CredHub", groups: ["credhub"], recommended: 3, perZone: 1 };
+const credhub: InstanceCountRule = { job: "CredHub", recommended: 3, perZone: 1 };
+
+/** The counts for cf-deployment. Source: cloudfoundry/docs-cloudfoundry-concepts high-availability. */
+export const cfDeploymentCounts: readonly InstanceCountRule[] = [
+  { job: "Diego Cell", recommended: 2 },
+  { job: "Diego Brain", recommended: 2 },
+  { job: "Diego BBS", recommended: 2 },
+  ...common,
+  { job: "Cloud Controller Worker", recommended: 2 },
+  { job: "Router", recommended: 2 },
+  { job: "Doppler Server", recommended: 2 },
+  { job: "Loggregator Traffic Controller", recommended: 2 },
+];
 
 // Each table applies from the given release onward. Oldest first.
 const tables: readonly { readonly from: readonly [number, number]; readonly rules: readonly InstanceCountRule[] }[] = [

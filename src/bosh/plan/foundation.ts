@@ -5,50 +5,56 @@
 import { unreachable } from "../../core/errors";
 import { type Finding, fault, note } from "../../core/finding";
 import type { CellCapacity, FoundationDeclaration, FoundationObservation, FoundationRule } from "../foundation";
-import { type InstanceCountRule, instanceCountRules } from "./foundation-counts";
+import { checkInstances } from "./foundation-instances";
+import { placementOf, type RuleResult, unchecked } from "./foundation-rule";
+import { effectiveSettings, findDisagreements } from "./foundation-settings";
 
-/** The result of checking one rule, before the declaration's `mandatory` list is applied. */
-interface RuleResult {
-  readonly rule: FoundationRule;
-  readonly message: string;
-  readonly advice: string;
-  readonly isNotice?: boolean;
-  /** The rule could not be checked: it has neither passed nor failed. */
-  readonly isUnchecked?: boolean;
-}
+const unreadSwitch = unchecked(
+  "resurrector",
+  "the director does not report whether the resurrector is on",
+  "use a client with the bosh.admin scope and director version 270.8 or newer",
+);
 
-const unreadSwitch: RuleResult = {
-  rule: "resurrector",
-  message: "not checked, because the director does not report whether the resurrector is on",
-  advice: "use a client with the bosh.admin scope and director version 270.8 or newer",
-  isUnchecked: true,
+const unknownCells: RuleResult = {
+  ...unchecked(
+    "cell-capacity",
+    "the director does not know how much memory the apps have reserved",
+    "declare `cells` with the figures from `cfdot cell-states`",
+  ),
+  alsoAffects: ["cell-scale-up"],
 };
 
 /** Returns all findings, ordered by level (mandatory first) and then by rule. */
 export function checkFoundation(
-  declaration: FoundationDeclaration,
+  declared: FoundationDeclaration,
   observation: FoundationObservation,
 ): readonly Finding[] {
+  const { layout } = observation;
+  const declaration = effectiveSettings(declared, layout);
   const found: readonly RuleResult[] = [
     ...checkLoadBalancer(declaration, observation),
     ...checkBlobstore(declaration),
     ...checkZones(declaration),
-    ...checkCounts(declaration, observation),
+    ...checkInstances(declaration, observation),
     ...(declaration.cells === undefined ? [] : checkCells(declaration.cells)),
+    ...(declaration.cells === undefined && layout !== undefined ? [unknownCells] : []),
     ...checkResurrector(declaration, observation),
     ...(observation.isResurrectionOn === undefined ? [unreadSwitch] : []),
   ];
+  const disagreements = layout === undefined ? [] : findDisagreements(declaration, layout);
   const rank = { mandatory: 0, warning: 1, notice: 2 } as const;
-  return found
-    .map((result) => toFinding(result, declaration))
-    .sort((a, b) => rank[foundationLevel(a)] - rank[foundationLevel(b)]);
+  return [...disagreements, ...found.map((result) => toFinding(result, declaration))].sort(
+    (a, b) => rank[foundationLevel(a)] - rank[foundationLevel(b)],
+  );
 }
 
 /** Converts a rule's result to a finding. The finding's `about` field contains the name of the rule. */
 function toFinding(result: RuleResult, { deployment, mandatory }: FoundationDeclaration): Finding {
-  const { rule, message, advice } = result;
+  const { rule, alsoAffects = [], advice } = result;
+  const message =
+    alsoAffects.length === 0 ? result.message : `${result.message} (also affects ${alsoAffects.join(", ")})`;
   const details = { about: rule, nextStep: advice };
-  const isMandatory = mandatory.includes(rule);
+  const isMandatory = [rule, ...alsoAffects].some((affected) => mandatory.includes(affected));
   if (result.isUnchecked === true)
     return note(isMandatory ? "mandatory-rule-unchecked" : "rule-unchecked", deployment, message, details);
   if (result.isNotice === true) return note("rule-notice", deployment, message, details);
@@ -59,7 +65,7 @@ function toFinding(result: RuleResult, { deployment, mandatory }: FoundationDecl
 /** Returns the level shown for a foundation's finding: "mandatory" fails the check, "warning" does not, "notice" needs no action. */
 export function foundationLevel({ severity, kind }: Finding): "mandatory" | "warning" | "notice" {
   if (severity === "fault") return "mandatory";
-  return kind === "rule-broken" || kind === "mandatory-rule-unchecked" ? "warning" : "notice";
+  return ["rule-broken", "mandatory-rule-unchecked", "foundation-differs"].includes(kind) ? "warning" : "notice";
 }
 
 function checkLoadBalancer(
@@ -67,7 +73,21 @@ function checkLoadBalancer(
   observation: FoundationObservation,
 ): readonly RuleResult[] {
   if (declaration.hasExternalLoadBalancer) return [];
-  const zones = zonesOf(observation, ["ha_proxy"]);
+  if (declaration.hasExternalLoadBalancer === undefined) {
+    const unread = observation.layout?.unreadCloudConfig;
+    const reason =
+      unread === undefined
+        ? "the director does not show whether a load balancer is in front of the routers"
+        : `the cloud config could not be read: ${unread}`;
+    return [
+      unchecked(
+        "external-load-balancer",
+        reason,
+        "declare `hasExternalLoadBalancer`, or pass --load-balancer to doctor",
+      ),
+    ];
+  }
+  const { zones } = placementOf(observation, "HAProxy");
   const where =
     zones.length === 1
       ? `, and the only HAProxy is in zone ${zones[0]}: if that zone fails, all apps are unreachable`
@@ -78,6 +98,10 @@ function checkLoadBalancer(
 }
 
 function checkBlobstore({ blobstore }: FoundationDeclaration): readonly RuleResult[] {
+  if (blobstore === undefined) {
+    const reason = "the director does not show which blobstore is used";
+    return [unchecked("blobstore", reason, "declare `blobstore`, or pass --blobstore to doctor")];
+  }
   switch (blobstore.kind) {
     case "external":
       return [];
@@ -98,6 +122,8 @@ function checkBlobstore({ blobstore }: FoundationDeclaration): readonly RuleResu
 }
 
 function checkZones({ zones }: FoundationDeclaration): readonly RuleResult[] {
+  if (zones === undefined)
+    return [unchecked("zone-count", "no instance has an availability zone", "set `azs` for every instance group")];
   if (zones.length >= 3 && zones.length % 2 === 1) return [];
   const why =
     zones.length < 3
@@ -105,68 +131,6 @@ function checkZones({ zones }: FoundationDeclaration): readonly RuleResult[] {
       : `availability zones: an even number tolerates no more zone failures than ${zones.length - 1} zones would`;
   const advice = "use three zones, or a larger odd number";
   return [{ rule: "zone-count", message: `${zones.length} ${why}`, advice }];
-}
-
-function checkCounts(declaration: FoundationDeclaration, observation: FoundationObservation): readonly RuleResult[] {
-  const rules = instanceCountRules(declaration.release);
-  if (rules === undefined) {
-    const message = `no recommended instance counts are known for release ${declaration.release ?? ""}`;
-    return [{ rule: "instance-counts", message, advice: "declare release 2.0 or later, such as 2.4", isNotice: true }];
-  }
-  return rules.flatMap((rule) => checkCount(declaration, observation, rule));
-}
-
-function checkCount(
-  declaration: FoundationDeclaration,
-  observation: FoundationObservation,
-  rule: InstanceCountRule,
-): readonly RuleResult[] {
-  const zones = zonesOf(observation, rule.groups);
-  const count = zones.length;
-  // If a group has no instances, its job is unused or runs on another group's VMs, so its count cannot be checked.
-  if (count === 0) return [];
-  const group = rule.groups[0] ?? rule.job;
-  const complaint = countComplaint(rule, count, declaration);
-  const { perZone = 0 } = rule;
-  const short = declaration.zones.filter((zone) => zones.filter((used) => used === zone).length < perZone);
-  const isInOneZone = count > 1 && declaration.zones.length > 1 && new Set(zones).size === 1;
-  let spread: string | undefined;
-  const where = `${short.length === 1 ? "zone" : "zones"} ${short.join(", ")}`;
-  if (short.length > 0)
-    spread = perZone === 1 ? `no instance in ${where}` : `fewer than ${perZone} instances in ${where}`;
-  else if (isInOneZone) spread = `all ${count} instances are in zone ${zones[0]}`;
-  const findings: RuleResult[] = [];
-  if (complaint !== undefined)
-    findings.push({
-      rule: "instance-counts",
-      message: `${rule.job}: ${complaint}`,
-      advice: `change the instance count of ${group}`,
-    });
-  if (spread !== undefined)
-    findings.push({
-      rule: "zone-spread",
-      message: `${rule.job}: ${spread}`,
-      advice: `spread ${group} across all zones`,
-    });
-  return findings;
-}
-
-function countComplaint(
-  rule: InstanceCountRule,
-  count: number,
-  declaration: FoundationDeclaration,
-): string | undefined {
-  const instances = count === 1 ? "1 instance" : `${count} instances`;
-  if (rule.isDatabase === true && declaration.hasExternalDatabase) {
-    return `${instances}, but none are needed because an external database is declared`;
-  }
-  if (rule.condition === "singleton") return count === 1 ? undefined : `${instances}, but it cannot be scaled beyond 1`;
-  if (rule.condition === "exactly" && count !== rule.recommended) {
-    return `${instances}, but exactly ${rule.recommended} are needed for quorum`;
-  }
-  if (count < rule.recommended) return `${instances}, but at least ${rule.recommended} are recommended`;
-  if (rule.condition === "odd" && count % 2 === 0) return `${instances}, but an odd number is needed`;
-  return undefined;
 }
 
 function checkCells({ cells, largestInstanceMb }: CellCapacity): readonly RuleResult[] {
@@ -227,8 +191,4 @@ function checkResurrector(
   const groups = observation.groupsNotResurrected.join(", ");
   const message = `resurrection configs disable the resurrector for ${groups} in '${declaration.deployment}'`;
   return [{ rule: "resurrector", message, advice: "check `bosh configs --type=resurrection`" }];
-}
-
-function zonesOf({ instances }: FoundationObservation, groups: readonly string[]): readonly string[] {
-  return instances.filter(({ group }) => groups.includes(group)).map(({ zone }) => zone ?? "unknown");
 }

@@ -1,4 +1,5 @@
 // Sample deployments for practice: the PKS clusters from two recovery exercises, and the three-zone Cloud Foundry from a zone outage test.
+import { cfManifestOf, manifestOf } from "./manifests";
 import { newVm, type SimulatedDeployment, type SimulatedInstance } from "./world";
 
 export interface GroupLayout {
@@ -43,17 +44,6 @@ function layOutGroup(layout: GroupLayout): readonly SimulatedInstance[] {
         ? []
         : [{ cid: diskCid, sizeMb: 51_200, existsInIaas: true, isActive: true, isMounted: vm !== undefined }],
   }));
-}
-
-/** Returns a manifest that updates one instance at a time. */
-export function manifestOf(name: string, groupSizes: readonly (readonly [string, number])[]): string {
-  return [
-    `name: ${name}`,
-    "update: {canaries: 1, max_in_flight: 1, canary_watch_time: 1000-2000, update_watch_time: 1000-2000}",
-    "instance_groups:",
-    ...groupSizes.flatMap(([group, size]) => [`- name: ${group}`, `  instances: ${size}`]),
-    "",
-  ].join("\n");
 }
 
 export const pksDeploymentName = "service-instance_56c19cfc-d5d7-4e11-aee2-78c81f4e7ad4";
@@ -275,7 +265,7 @@ export function cfDeployment(
       name: deployment,
       releases: [{ name: "capi", version: "1.71.4" }],
       stemcells: [{ name: "bosh-vsphere-esxi-ubuntu-xenial-go_agent", version: "170.14" }],
-      manifest: manifestOf(
+      manifest: cfManifestOf(
         deployment,
         layouts.map(({ group, instances }) => [group, instances.length]),
       ),

@@ -3,7 +3,8 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { HttpRequest } from "../../../src/bosh/client/http";
-import { buildDeployment, manifestOf } from "../../../src/bosh/simulated/scenarios";
+import { manifestOf } from "../../../src/bosh/simulated/manifests";
+import { buildDeployment } from "../../../src/bosh/simulated/scenarios";
 import type { SimulatedDirector } from "../../../src/bosh/simulated/simulated-director";
 import type { SimulatedDeployment } from "../../../src/bosh/simulated/world";
 import { practiceDirector, startMs } from "../../bosh/simulated/practice-director";

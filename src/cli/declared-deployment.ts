@@ -1,0 +1,72 @@
+// Finds the BOSH deployment of a stack that has no nodes, such as a Cloud Foundry, for `quorate doctor`.
+
+import { resolve } from "node:path";
+import { z } from "zod";
+import { type DirectorInput, directorField } from "../bosh/director-declaration";
+import { foundationSchema } from "../bosh/foundation";
+import { inputError, isRecoveryError } from "../core/errors";
+import { type Finding, note } from "../core/finding";
+import { objectAt, textAt } from "../core/json";
+import type { ResourceState } from "../engine/resource-state";
+import { maskSecrets, unwrapProperties } from "../provider/property-value";
+import { maskSecretProperties } from "../provider/verbose-secrets";
+import { type EngineLocation, stackEngine } from "../stack/choose-engine";
+import type { RecordedStack } from "../stack/stack-engine";
+import type { NamedDeployment } from "./doctor-deployment";
+import { wireInputsOf } from "./recorded-control-plane";
+
+/** Returns undefined if the stack declares no deployment. @throws RecoveryError "input" if it is not clear which one to check. */
+export async function declaredDeployment(
+  location: EngineLocation,
+  stack: RecordedStack,
+): Promise<NamedDeployment | undefined> {
+  const { resources, notes } = await readResources(location, stack);
+  for (const resource of resources) maskSecretProperties(wireInputsOf(resource));
+  const inputsOf = (name: string) =>
+    resources
+      .filter(({ type }) => type === `quorate:index:${name}`)
+      .map((state) => unwrapProperties(wireInputsOf(state)));
+  const foundations = inputsOf("Foundation");
+  const deployments = inputsOf("BoshDeployment");
+  const all = [...foundations, ...deployments];
+  const deployment = textAt(all[0]?.value, "deployment");
+  if (deployment === undefined) return undefined;
+  const hint = "run `quorate preview`, or name one deployment with --deployment";
+  if (foundations.length > 1 || deployments.length > 1 || all.some(({ value }) => value.deployment !== deployment))
+    throw inputError(`stack ${stack.name} declares several BOSH deployments`, { hint });
+  if (all.some(({ unknownPaths }) => unknownPaths.length > 0))
+    throw inputError(`the deployment of stack ${stack.name} depends on values that are not known yet`, { hint });
+  const [foundation] = foundations;
+  return {
+    deployment,
+    director: resolveCaPath(directorField.parse(all[0]?.value.director), stack.project.programDirectory),
+    declared: {
+      foundation: foundation && z.object(foundationSchema.shape).parse(foundation.value),
+      quorumGroups: deployments[0] && Object.keys(objectAt(deployments[0].value, "quorumGroups")),
+      notes,
+      mask: (text) => (foundation === undefined ? text : maskSecrets(text, foundation)),
+    },
+  };
+}
+
+/** Runs the program. If it fails, returns the resources of the last update, so that doctor can still report on the instances. */
+async function readResources(
+  location: EngineLocation,
+  { checkpoint }: RecordedStack,
+): Promise<{ readonly resources: readonly ResourceState[]; readonly notes: readonly Finding[] }> {
+  try {
+    return { resources: (await stackEngine(location).declaration()).resources, notes: [] };
+  } catch (error) {
+    if (!isRecoveryError(error) || error.code === "invariant") throw error;
+    const details = { evidence: error.message, nextStep: "run `quorate preview` to see the error" };
+    const cause = "could not read the declaration, so the settings of the last `up` were used";
+    return { resources: checkpoint.resources, notes: [note("declaration-not-compared", "stack", cause, details)] };
+  }
+}
+
+/** Resolves a relative path against the program's directory, as the plugin does. */
+function resolveCaPath(director: DirectorInput, directory: string): DirectorInput {
+  const { caCert } = director;
+  if (caCert === undefined || caCert.includes("BEGIN") || caCert.startsWith("~/")) return director;
+  return { ...director, caCert: resolve(directory, caCert) };
+}
