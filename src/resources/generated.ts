@@ -527,6 +527,7 @@ export interface BoshResurrectionOutputs {
 export class Foundation extends resourceClass<FoundationArgs, FoundationOutputs>("Foundation", [
   "director",
   "deployment",
+  "discover",
   "zones",
   "hasExternalLoadBalancer",
   "blobstore",
@@ -543,8 +544,10 @@ export interface FoundationArgs {
   readonly director?: pulumi.Input<DirectorArgs>;
   /** The cf deployment on the director. */
   readonly deployment: pulumi.Input<string>;
-  /** Names of the availability zones. */
-  readonly zones: pulumi.Input<readonly pulumi.Input<string>[]>;
+  /** Read omitted settings from the director instead of using their defaults. A rule whose setting stays unknown is reported as not checked. Default: false. */
+  readonly discover?: pulumi.Input<boolean>;
+  /** Names of the availability zones. Required unless `discover` is set. */
+  readonly zones?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** Whether a redundant external load balancer is in front of the routers. Default: false. */
   readonly hasExternalLoadBalancer?: pulumi.Input<boolean>;
   /** Which blobstore is used. Default: {"kind":"internal"}. */
@@ -556,7 +559,7 @@ export interface FoundationArgs {
   /** Memory allocation of the Diego cells. Default: capacity is not checked. */
   readonly cells?: pulumi.Input<CellCapacityArgs>;
   /** Rules that fail `preview` and `up` when violated. All other findings are warnings. */
-  readonly mandatory?: pulumi.Input<readonly pulumi.Input<"external-load-balancer" | "blobstore" | "zone-count" | "instance-counts" | "zone-spread" | "cell-capacity" | "cell-scale-up" | "resurrector">[]>;
+  readonly mandatory?: pulumi.Input<readonly pulumi.Input<"external-load-balancer" | "blobstore" | "zone-count" | "instance-counts" | "zone-spread" | "cell-capacity" | "cell-scale-up" | "resurrector" | "singletons" | "quorum-spread">[]>;
 }
 
 /** The outputs of a Foundation: its inputs and its observed state. */
@@ -565,8 +568,10 @@ export interface FoundationOutputs {
   readonly director: pulumi.Output<pulumi.Unwrap<DirectorArgs>>;
   /** The cf deployment on the director. */
   readonly deployment: pulumi.Output<string>;
-  /** Names of the availability zones. */
-  readonly zones: pulumi.Output<readonly string[]>;
+  /** Read omitted settings from the director instead of using their defaults. A rule whose setting stays unknown is reported as not checked. Default: false. */
+  readonly discover: pulumi.Output<boolean | undefined>;
+  /** Names of the availability zones. Required unless `discover` is set. */
+  readonly zones: pulumi.Output<readonly string[] | undefined>;
   /** Whether a redundant external load balancer is in front of the routers. Default: false. */
   readonly hasExternalLoadBalancer: pulumi.Output<boolean>;
   /** Which blobstore is used. Default: {"kind":"internal"}. */
@@ -578,7 +583,7 @@ export interface FoundationOutputs {
   /** Memory allocation of the Diego cells. Default: capacity is not checked. */
   readonly cells: pulumi.Output<pulumi.Unwrap<CellCapacityArgs> | undefined>;
   /** Rules that fail `preview` and `up` when violated. All other findings are warnings. */
-  readonly mandatory: pulumi.Output<readonly ("external-load-balancer" | "blobstore" | "zone-count" | "instance-counts" | "zone-spread" | "cell-capacity" | "cell-scale-up" | "resurrector")[]>;
+  readonly mandatory: pulumi.Output<readonly ("external-load-balancer" | "blobstore" | "zone-count" | "instance-counts" | "zone-spread" | "cell-capacity" | "cell-scale-up" | "resurrector" | "singletons" | "quorum-spread")[]>;
   /** The violated rules, one message each, mandatory rules first. */
   readonly findings: pulumi.Output<readonly string[]>;
 }
@@ -752,6 +757,8 @@ export interface EtcdArgs {
   readonly retired?: pulumi.Input<Readonly<Record<string, pulumi.Input<EtcdRetiredMemberArgs>>>>;
   /** etcd's data directory on the nodes. Default: depends on `runner`. */
   readonly dataDirectory?: pulumi.Input<string>;
+  /** etcd's `--wal-dir`, as a path on the nodes. Default: <dataDirectory>/member/wal. */
+  readonly walDirectory?: pulumi.Input<string>;
   /** The directory for archived data. If it is not on the same disk as the data directory, <dataDirectory>/.quorate-archive is used. */
   readonly archiveDirectory?: pulumi.Input<string>;
   /** The directory for snapshots on the nodes. Default: <dataDirectory>-snapshots. */
@@ -817,10 +824,16 @@ export interface EtcdMemberArgs {
   readonly name: pulumi.Input<string>;
   /** The member's peer URL, such as https://host:2380. */
   readonly peerUrl: pulumi.Input<string>;
+  /** The member's other peer URLs, such as its second address on a dual-stack network. Default: not managed, and a member that has other peer URLs is not replaced or restored. */
+  readonly otherPeerUrls?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** The member's peer URL before its machine changed address. Never set automatically, because the member may still be running at the old address. Default: none. */
   readonly formerPeerUrl?: pulumi.Input<string>;
   /** The member's client URL, such as https://host:2379. Queries from the node itself also use it. */
   readonly clientUrl: pulumi.Input<string>;
+  /** Overrides the cluster's `dataDirectory` on this node. */
+  readonly dataDirectory?: pulumi.Input<string>;
+  /** Overrides the cluster's `walDirectory` on this node. */
+  readonly walDirectory?: pulumi.Input<string>;
   /** Overrides the cluster's `client` settings on this node. */
   readonly client?: pulumi.Input<EtcdClientArgs>;
   /** This node's certificate files. Overrides the cluster's `certificates`. */
@@ -839,6 +852,10 @@ export interface EtcdClientArgs {
   readonly certificate?: pulumi.Input<string>;
   /** The client key, as a path on the node. */
   readonly key?: pulumi.Input<string>;
+  /** The etcd user that `password` belongs to. It needs the root role. Not for a single member. Default: root. */
+  readonly user?: pulumi.Input<string>;
+  /** The password, if etcd has authentication enabled. Not for a single member. In a stack config file, set `quorate:etcdPassword` instead. Default: etcd takes the user from the common name of `certificate`. */
+  readonly password?: pulumi.Input<string>;
 }
 
 /** A certificate file on a node. */
@@ -855,10 +872,16 @@ export interface EtcdRetiredMemberArgs {
   readonly name: pulumi.Input<string>;
   /** Its peer URL. A member at another URL is not removed. */
   readonly peerUrl: pulumi.Input<string>;
+  /** Its other peer URLs. */
+  readonly otherPeerUrls?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** Its previous peer URL, if a change of address was not finished. */
   readonly formerPeerUrl?: pulumi.Input<string>;
   /** Its client URL. Required with `access`. */
   readonly clientUrl?: pulumi.Input<string>;
+  /** Overrides the cluster's `dataDirectory` on this node. */
+  readonly dataDirectory?: pulumi.Input<string>;
+  /** Overrides the cluster's `walDirectory` on this node. */
+  readonly walDirectory?: pulumi.Input<string>;
   /** Overrides the cluster's `client` settings on this node. */
   readonly client?: pulumi.Input<EtcdClientArgs>;
   /** This node's certificate files. Overrides the cluster's `certificates`. */
