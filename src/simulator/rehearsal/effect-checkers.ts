@@ -44,25 +44,28 @@ export interface CheckedEffect {
   readonly struckNode: string | undefined;
 }
 
-/** Effects that permanently change the member list, a member's data or a member's definition. */
-const irreversible: ReadonlySet<EtcdEffectKind> = new Set([
+/** Effects that move a member's files. */
+const archiving: readonly EtcdEffectKind[] = ["archiveEtcdWal", "archiveEtcdData"];
+const restoring: readonly EtcdEffectKind[] = ["restoreEtcdSnapshot", "installEtcdData", "installEtcdWal"];
+/** Requests that change the member list. */
+const requests: readonly EtcdEffectKind[] = [
   "removeEtcdMember",
-  "archiveEtcdData",
   "addEtcdMember",
   "promoteEtcdMember",
   "updateEtcdPeerUrl",
-  "restoreEtcdSnapshot",
-  "installEtcdData",
-]);
-const destructive: ReadonlySet<EtcdEffectKind> = new Set(["removeEtcdMember", "archiveEtcdData"]);
+];
+const irreversible: ReadonlySet<EtcdEffectKind> = new Set([...archiving, ...restoring, ...requests]);
+const destructive: ReadonlySet<EtcdEffectKind> = new Set(["removeEtcdMember", ...archiving]);
 
 /** The checkers by name. Each returns a description of the violation, or undefined if the effect follows its rule. */
 export const effectCheckers: Readonly<Record<string, (act: CheckedEffect) => string | undefined>> = {
   // Never act on the answers of a foreign cluster, or while no member can be queried.
-  "decided-by-votes": ({ subject, before, step, effect }) => {
+  "decided-by-votes": ({ subject, before, step, effect, index }) => {
     if (!irreversible.has(effect)) return undefined;
+    // The move of the log is the decision. The database must follow it, even if the quorum is lost in between.
+    if (effect === "archiveEtcdData" && index > 0) return undefined;
     const served = memberData(worldNode(before, step.node));
-    const isRequest = !["archiveEtcdData", "restoreEtcdSnapshot", "installEtcdData"].includes(effect);
+    const isRequest = requests.includes(effect);
     if (isRequest && served !== undefined && served.group !== trueGroup(before) && isQuorate(before))
       return `${step.kind} was sent to ${step.node}, which is not in the cluster that has quorum`;
     const isCountable = worldNodes(before).some(
@@ -153,7 +156,7 @@ function findDisorder(act: CheckedEffect): string | undefined {
   const group = trueCluster(before);
   const node = worldNode(before, step.node);
   const entry = entryOfNode(before, node);
-  if (effect === "archiveEtcdData" && isQuorate(before)) {
+  if (archiving.includes(effect) && isQuorate(before)) {
     const data = memberData(node);
     const isOwn = data !== undefined && data.group === trueGroup(before) && isSameId(data.memberId, entry?.id);
     if (isOwn) return `the data of ${step.node} was moved while it was still in the member list`;
@@ -198,7 +201,7 @@ function findUnpreserved({ before, step, effect, subject, isBlind }: CheckedEffe
   if (!destructive.has(effect) || isBlind) return undefined;
   const key = trueGroup(before);
   const target = step.kind === "etcdRemoveMember" ? nodeOfMember(before, step.memberId) : step.node;
-  if (effect === "archiveEtcdData" && worldNode(before, step.node).data.kind !== "present") return undefined;
+  if (archiving.includes(effect) && worldNode(before, step.node).data.kind !== "present") return undefined;
   const isKept = worldNodes(before).some(
     (node) =>
       node.name !== target &&

@@ -52,9 +52,14 @@ export function declareEtcd(project: Project, etcd: object): void {
 
 /** Declares a client command, so that the members are queried with it and not over etcd's API. */
 export function declareEtcdctl(project: Project, command: string): void {
+  extendEtcd(project, { client: { command: [command] } });
+}
+
+/** Sets fields of `quorate:etcd` in the existing stack config file. */
+export function extendEtcd(project: Project, fields: object): void {
   const file = path.join(project.folder, "stacks", `Pulumi.${project.stack}.yaml`);
   const etcd: object = parse(fs.readFileSync(file, "utf8")).config["quorate:etcd"];
-  declareEtcd(project, { ...etcd, client: { command: [command] } });
+  declareEtcd(project, { ...etcd, ...fields });
 }
 
 /** Sets keys in the existing stack config file. */

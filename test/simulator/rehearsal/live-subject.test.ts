@@ -77,6 +77,21 @@ describe("the copy of observed nodes", function () {
           expect(texts).to.deep.equal([]);
         });
 
+  it("passes every case of a member whose separate log was deleted under its process", async () => {
+    const wiped = observeScenario(scenarioWith("systemd", 3, { kind: "etcd-data-wiped" }));
+    const etcd = { ...wiped.controlPlane.etcd, walDirectory: "/wal/etcd" };
+    const observations = wiped.observations.map((node) => {
+      if (node.kind !== "observed" || node.node !== "cp-0" || node.etcd?.kind !== "seen") return node;
+      const data = { ...node.etcd.value.data, state: "incomplete" as const };
+      return { ...node, etcd: seen({ ...node.etcd.value, data }) };
+    });
+    const controlPlane = controlPlaneSchema.parse({ ...wiped.controlPlane, etcd });
+    const live = await rehearseLive({ ...wiped, controlPlane, observations });
+    const { kind, words, effects } = summariseLive("wal", "wal", live);
+    expect(kind, words.join("\n")).to.equal("proved");
+    expect(effects).to.include.members(["archiveEtcdWal on cp-0", "archiveEtcdData on cp-0"]);
+  });
+
   it("is rejected when the planner assesses it differently from the real nodes", async () => {
     const { controlPlane, observations, history } = observeScenario(scenarioWith("systemd", 3, { kind: "disk-lost" }));
     // The simulator cannot model a member that responds but denies access.
