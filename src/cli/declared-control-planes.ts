@@ -30,6 +30,11 @@ export async function declaredControlPlanes(
   location: EngineLocation,
   purpose: Purpose = "compare",
 ): Promise<readonly DeclaredControlPlane[]> {
+  return (await readDeclared(location, purpose)).controlPlanes;
+}
+
+/** Returns the declared control planes, and all declared resources. @throws RecoveryError if the program fails. */
+export async function readDeclared(location: EngineLocation, purpose: Purpose) {
   const stack = findStack(location);
   const { resources, obstacle } = await stackEngine(location, stack).declaration();
   // guard: restore-without-engine
@@ -46,7 +51,7 @@ export async function declaredControlPlanes(
     const resource = `${type} ${parseUrn(state.urn).name}`;
     found.push({ ...knownControlPlane(resource, state, stack.project, purpose), resource, urn: state.urn });
   }
-  return found.sort((a, b) => (a.resource < b.resource ? -1 : 1));
+  return { resources, controlPlanes: found.sort((a, b) => (a.resource < b.resource ? -1 : 1)) };
 }
 
 function knownControlPlane(

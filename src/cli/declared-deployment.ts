@@ -4,23 +4,24 @@ import { resolve } from "node:path";
 import { z } from "zod";
 import { type DirectorInput, directorField } from "../bosh/director-declaration";
 import { foundationSchema } from "../bosh/foundation";
-import { inputError, isRecoveryError } from "../core/errors";
-import { type Finding, note } from "../core/finding";
+import { inputError } from "../core/errors";
 import { objectAt, textAt } from "../core/json";
 import type { ResourceState } from "../engine/resource-state";
 import { maskSecrets, unwrapProperties } from "../provider/property-value";
 import { maskSecretProperties } from "../provider/verbose-secrets";
-import { type EngineLocation, stackEngine } from "../stack/choose-engine";
 import type { RecordedStack } from "../stack/stack-engine";
 import type { NamedDeployment } from "./doctor-deployment";
 import { wireInputsOf } from "./recorded-control-plane";
 
-/** Returns undefined if the stack declares no deployment. @throws RecoveryError "input" if it is not clear which one to check. */
-export async function declaredDeployment(
-  location: EngineLocation,
+/**
+ * Returns undefined if the stack has no deployment. Uses the state if the program failed, and `declared` is therefore undefined.
+ * @throws RecoveryError "input" if it is not clear which deployment to check.
+ */
+export function declaredDeployment(
   stack: RecordedStack,
-): Promise<NamedDeployment | undefined> {
-  const { resources, notes } = await readResources(location, stack);
+  declared: readonly ResourceState[] | undefined,
+): NamedDeployment | undefined {
+  const resources = declared ?? stack.checkpoint.resources;
   for (const resource of resources) maskSecretProperties(wireInputsOf(resource));
   const inputsOf = (name: string) =>
     resources
@@ -43,25 +44,10 @@ export async function declaredDeployment(
     declared: {
       foundation: foundation && z.object(foundationSchema.shape).parse(foundation.value),
       quorumGroups: deployments[0] && Object.keys(objectAt(deployments[0].value, "quorumGroups")),
-      notes,
+      isFromState: declared === undefined,
       mask: (text) => (foundation === undefined ? text : maskSecrets(text, foundation)),
     },
   };
-}
-
-/** Runs the program. If it fails, returns the resources of the last update, so that doctor can still report on the instances. */
-async function readResources(
-  location: EngineLocation,
-  { checkpoint }: RecordedStack,
-): Promise<{ readonly resources: readonly ResourceState[]; readonly notes: readonly Finding[] }> {
-  try {
-    return { resources: (await stackEngine(location).declaration()).resources, notes: [] };
-  } catch (error) {
-    if (!isRecoveryError(error) || error.code === "invariant") throw error;
-    const details = { evidence: error.message, nextStep: "run `quorate preview` to see the error" };
-    const cause = "could not read the declaration, so the settings of the last `up` were used";
-    return { resources: checkpoint.resources, notes: [note("declaration-not-compared", "stack", cause, details)] };
-  }
 }
 
 /** Resolves a relative path against the program's directory, as the plugin does. */

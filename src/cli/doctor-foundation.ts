@@ -20,8 +20,8 @@ export interface DeclaredFoundation {
   readonly foundation: FoundationDeclaration | undefined;
   /** Undefined if the stack does not repair the deployment. */
   readonly quorumGroups: readonly string[] | undefined;
-  /** Why the current declaration could not be read. Empty if it was read. */
-  readonly notes: readonly Finding[];
+  /** True if the program failed, and these are the settings of the last `up`. */
+  readonly isFromState: boolean;
   /** Masks the declaration's secrets in a string. */
   mask(text: string): string;
 }
@@ -35,7 +35,7 @@ export function diagnoseFoundation(
 ): DeploymentDiagnosis {
   const { deployment } = diagnosis;
   const { layout } = observation;
-  const findings = [...diagnosis.findings, ...(declared?.notes ?? [])];
+  const findings = [...diagnosis.findings];
   if (declared?.foundation === undefined && !isFoundation(layout)) {
     if (Object.keys(answers).length > 0) findings.push(note("options-ignored", deployment, notAFoundation));
     return { ...diagnosis, findings };
@@ -52,9 +52,12 @@ export function diagnoseFoundation(
     if (result.about === "resurrector" && !declaration.mandatory.includes("resurrector")) continue;
     findings.push({ ...result, cause: `${result.about}: ${declared?.mask(result.cause) ?? result.cause}` });
   }
-  const isUnread = (declared?.notes.length ?? 0) > 0;
+  const isUnread = declared?.isFromState === true;
   const isIncomplete = isUnread || results.some(({ kind }) => kind === "mandatory-rule-unchecked");
-  const unobserved = { what: isUnread ? "the declared rules" : "the data for a mandatory rule", exitCode: exitCodes.timedOut };
+  const unobserved = {
+    what: isUnread ? "the declared rules" : "the data for a mandatory rule",
+    exitCode: exitCodes.timedOut,
+  };
   return { ...(isIncomplete && { unobserved }), ...diagnosis, findings, availability: summarize(results) };
 }
 

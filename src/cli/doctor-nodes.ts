@@ -70,12 +70,15 @@ export async function nodesToExamine(
   if (stack !== undefined || (!hasNodeOptions(options) && hasStack(context, options))) {
     const state = await stackEngine(location).state();
     const { readDeclaration } = require("./doctor-outdated") as typeof import("./doctor-outdated");
-    const { controlPlanes, compare } = await readDeclaration(location, state.checkpoint.resources.length > 0);
+    const { controlPlanes, resources, compare } = await readDeclaration(
+      location,
+      state.checkpoint.resources.length > 0,
+    );
     if ((controlPlanes ?? recordedResources(state)).length === 0) {
       const { declaredDeployment } = require("./declared-deployment") as typeof import("./declared-deployment");
-      const deployment = await declaredDeployment(location, state);
+      const deployment = declaredDeployment(state, resources);
       if (deployment !== undefined)
-        return { ...undeclared(noNodes()), isOfStack: true, deployment: { ...deployment, answers } };
+        return { ...undeclared(noNodes()), isOfStack: true, compare, deployment: { ...deployment, answers } };
     }
     return { ...nodesOfStack(state, service, controlPlanes), compare };
   }

@@ -3,24 +3,26 @@
 import { findLiveChanges } from "../control-plane/plan/changes/outdated";
 import { isRecoveryError } from "../core/errors";
 import { type Finding, note } from "../core/finding";
+import type { ResourceState } from "../engine/resource-state";
 import { imageSetting, type LiveChange } from "../nodes/live-change";
 import type { NodeObservation } from "../nodes/observation";
 import { outdatedField } from "../reports/outdated";
 import type { EngineLocation } from "../stack/choose-engine";
-import { type DeclaredControlPlane, declaredControlPlanes } from "./declared-control-planes";
+import { type DeclaredControlPlane, readDeclared } from "./declared-control-planes";
 import type { Comparison } from "./doctor-result";
 
 export interface CurrentDeclaration {
   /** Undefined if the program failed. */
   readonly controlPlanes?: readonly DeclaredControlPlane[];
+  readonly resources?: readonly ResourceState[];
   compare(observations: readonly NodeObservation[]): Comparison;
 }
 
 /** @throws RecoveryError if the program fails and there is no state to use instead. */
 export async function readDeclaration(location: EngineLocation, hasState: boolean): Promise<CurrentDeclaration> {
   try {
-    const controlPlanes = await declaredControlPlanes(location);
-    return { controlPlanes, compare: (observations) => compareManifests(controlPlanes, observations) };
+    const { controlPlanes, resources } = await readDeclared(location, "compare");
+    return { controlPlanes, resources, compare: (observations) => compareManifests(controlPlanes, observations) };
   } catch (error) {
     // A broken program must not keep doctor from reporting on the nodes.
     if (!hasState || !isRecoveryError(error) || error.code === "invariant") throw error;
