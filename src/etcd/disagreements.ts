@@ -1,21 +1,120 @@
 // Compares etcd's effective settings on a node with the declaration.
 
-import type { EffectiveSettings } from "./effective-settings";
+import { includesUrl, mayServe } from "../core/url";
+import { directoryMismatch } from "./directories";
+import type { EffectiveSettings, ObservedSettings } from "./effective-settings";
 import type { EtcdObservation, EtcdObstacle } from "./observation";
-import type { EtcdMemberSettings } from "./settings";
+import { type EtcdMemberSettings, peerUrlsOf } from "./settings";
 
 export interface Disagreement extends EtcdObstacle {
   /** The field of the declaration. */
-  readonly field: "name" | "dataDirectory";
+  readonly field: "name" | "dataDirectory" | "walDirectory" | "peerUrl" | "clientUrl" | "certificates";
 }
 
 /** Lists where the running etcd, or the etcd that would start next, differs from the declaration. Unknown settings are not listed. */
 export function findDisagreements(
   member: EtcdMemberSettings,
-  { settings }: Pick<EtcdObservation, "settings">,
+  { settings = {} }: Pick<EtcdObservation, "settings">,
 ): readonly Disagreement[] {
-  const own: EffectiveSettings | undefined = settings?.running ?? settings?.configured;
-  if (own?.dataDirectory === undefined || own.dataDirectory === member.dataDirectory) return [];
-  const detail = `etcd stores its data in ${own.dataDirectory}, but the declared data directory is ${member.dataDirectory}`;
-  return [{ field: "dataDirectory", detail, nextStep: `set etcd.dataDirectory: ${own.dataDirectory}` }];
+  const { running, configured } = settings;
+  const { runner } = member;
+  const source = runner.kind === "systemd" ? runner.unit : `etcd's ${runner.kind === "monit" ? "job" : "manifest"}`;
+  return comparisons.flatMap(({ field, flag, compare }) => {
+    const check = (own: EffectiveSettings | undefined, subject: string) => {
+      const isKnown = own !== undefined && (flag === "data-dir" ? own.dataDirectory !== undefined : !own.unresolved?.includes(flag));
+      return { isKnown, obstacle: isKnown ? compare(own, member, subject) : undefined };
+    };
+    const now = check(running, "the running process");
+    const next = check(configured, source);
+    if (next.obstacle !== undefined && now.isKnown && now.obstacle === undefined) {
+      const detail = `at its next start, ${next.obstacle.detail}`;
+      return { field, detail, nextStep: `correct ${flag} in ${source} before etcd restarts; if the value is intended, ${next.obstacle.nextStep}` };
+    }
+    if (now.obstacle !== undefined && next.isKnown && next.obstacle === undefined) {
+      const nextStep = `${source} has changed since etcd started: finish that change and restart etcd, or revert it and ${now.obstacle.nextStep}`;
+      return { field, detail: now.obstacle.detail, nextStep };
+    }
+    const obstacle = next.obstacle ?? now.obstacle;
+    return obstacle === undefined ? [] : { field, ...obstacle };
+  });
+}
+
+/** Returns an obstacle if etcd uses, or would start with, other directories than the declared ones. */
+export function directoryObstacle(member: EtcdMemberSettings, settings: ObservedSettings | undefined): EtcdObstacle | undefined {
+  return settings && findDisagreements(member, { settings }).find(({ field }) => field.endsWith("Directory"));
+}
+
+interface Comparison {
+  readonly field: Disagreement["field"];
+  readonly flag: string;
+  compare(own: EffectiveSettings, member: EtcdMemberSettings, subject: string): EtcdObstacle | undefined;
+}
+
+const comparisons: readonly Comparison[] = [
+  {
+    field: "name",
+    flag: "name",
+    compare: ({ name }, member, subject) => {
+      if (name === undefined || name === member.name) return undefined;
+      return {
+        detail: `${subject} names the member ${name}, but the declared name is ${member.name}`,
+        nextStep: `set etcd.members.${member.node}.name: ${name}`,
+      };
+    },
+  },
+  {
+    field: "dataDirectory",
+    flag: "data-dir",
+    compare: ({ dataDirectory }, member, subject) =>
+      directoryMismatch(subject, { dataDirectory, walDirectory: member.walDirectory }, member),
+  },
+  {
+    field: "walDirectory",
+    flag: "wal-dir",
+    compare: ({ walDirectory }, member, subject) => directoryMismatch(subject, { dataDirectory: undefined, walDirectory }, member),
+  },
+  {
+    field: "peerUrl",
+    flag: "initial-advertise-peer-urls",
+    compare: ({ peerUrls }, member, subject) => {
+      const declared = peerUrlsOf(member);
+      const isSame = declared.every((url) => includesUrl(peerUrls, url)) && peerUrls.every((url) => includesUrl(declared, url));
+      if (isSame) return undefined;
+      return {
+        detail: `${subject} advertises ${peerUrls.join(", ")} to peers, but the declaration has ${declared.join(", ")}`,
+        nextStep: `make initial-advertise-peer-urls, and peerUrl and otherPeerUrls of etcd.members.${member.node}, match \`etcdctl member list\``,
+      };
+    },
+  },
+  {
+    field: "clientUrl",
+    flag: "listen-client-urls",
+    compare: ({ clientUrls, listenClientUrls }, { node, clientUrl }, subject) => {
+      if (includesUrl(clientUrls, clientUrl) || listenClientUrls.some((url) => mayServe(url, clientUrl))) return undefined;
+      return {
+        detail: `${subject} serves clients at ${listenClientUrls.join(", ")}, but the declared client URL is ${clientUrl}`,
+        nextStep: `set etcd.members.${node}.clientUrl: ${clientUrls[0] ?? listenClientUrls[0]}`,
+      };
+    },
+  },
+  certificateComparison("server", "cert-file", ({ serverTls }) => serverTls.certificate),
+  certificateComparison("peer", "peer-cert-file", ({ peerTls }) => peerTls.certificate),
+  certificateComparison("peer-ca", "peer-trusted-ca-file", ({ peerTls }) => peerTls.ca),
+];
+
+/** A role without a declared file is not compared. Neither is `ca`: the CA of the servers need not be the one that etcd trusts. */
+function certificateComparison(role: string, flag: string, pathOf: (own: EffectiveSettings) => string | undefined): Comparison {
+  return {
+    field: "certificates",
+    flag,
+    compare: (own, { node, certificates }, subject) => {
+      const used = pathOf(own);
+      const declared = certificates.filter((file) => file.role === role).map(({ path }) => path);
+      if (used === undefined || declared.length === 0 || declared.includes(used)) return undefined;
+      return {
+        detail: `${subject} uses the ${role} certificate ${used}, but the declaration has ${declared.join(", ")}`,
+        nextStep: `list ${used} with the role ${role} in etcd.members.${node}.certificates`,
+      };
+    },
+  };
 }

@@ -41,8 +41,12 @@ export const observedSettingsSchema = z.object({
     .describe("The settings that the unit, manifest or job would start etcd with."),
 });
 
+export const inlineMembershipSchema = z
+  .object({ path: z.string(), addsState: z.boolean().describe("True if the file lacks --initial-cluster-state.") })
+  .describe("The unit, script or other file in which the initial cluster is replaced. Absent: the declared environment file.");
+
 export type EffectiveSettings = Readonly<z.infer<typeof effectiveSettingsSchema>>;
-type ObservedSettings = Readonly<z.infer<typeof observedSettingsSchema>>;
+export type ObservedSettings = Readonly<z.infer<typeof observedSettingsSchema>>;
 
 /** Returns the settings of the running etcd, or else those of its next start. Undefined if neither could be read. */
 export function effectiveSettingsOf(

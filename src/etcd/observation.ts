@@ -2,7 +2,7 @@
 // and the service. These are raw facts; src/etcd/plan derives the cluster state from them.
 
 import { z } from "zod";
-import { observedSettingsSchema } from "./effective-settings";
+import { inlineMembershipSchema, observedSettingsSchema } from "./effective-settings";
 import { type MemberId, parseHexId } from "./member-id";
 import { etcdProbeSections } from "./probe-sections";
 import { storageFields } from "./storage-observation";
@@ -159,12 +159,12 @@ const definitionSchema = z.object({
     .string()
     .optional()
     .describe("etcd's configuration file. If set, etcd ignores flags and environment variables."),
-  disks: storageFields.disks,
+  inlineMembership: inlineMembershipSchema.optional(),
   obstacle: obstacleSchema,
 });
 
 const certificateSchema = z.object({
-  role: z.enum(["ca", "server", "peer", "client"]),
+  role: z.enum(["ca", "peer-ca", "server", "peer", "client"]),
   path: z.string(),
   state: z.enum(["readable", "missing", "unreadable"]),
   notBeforeSeconds: seconds.optional(),

@@ -3,12 +3,14 @@
 
 import { type JsonObject, objectsAt } from "../../core/json";
 import type { EtcdDeclaration } from "../../etcd/declaration";
-import { dataDirectoryMismatch, dataDirectoryOf, joinObstacle } from "../../etcd/declared-pod";
+import { includesUrl } from "../../core/url";
+import { podDirectoryMismatch } from "../../etcd/declared-pod";
 import { walDirectoryOf } from "../../etcd/directories";
+import { podSettings } from "../../etcd/pod-launch";
 import { resolveMember } from "../../etcd/settings";
 import type { EtcdStep } from "../../etcd/steps";
 import { etcdCommand } from "../../nodes/etcd-pod";
-import { containersIn, flagOf, hostPathOf, podName } from "../../nodes/pod";
+import { containersIn } from "../../nodes/pod";
 import type { Blocker, Plan } from "../control-plane-plan";
 
 /** Returns why an earlier manifest would not start the declared member on its existing data, or undefined if it would. */
@@ -16,15 +18,14 @@ export function describeMemberMismatch(pod: JsonObject, etcd: EtcdDeclaration, n
   const member = resolveMember(etcd, node);
   if (member === undefined) return `${node} is no longer a declared etcd member`;
   const args = etcdCommand(pod);
-  if (args.length === 0 || joinObstacle(pod, podName(pod)) !== undefined)
-    return "it must run etcd directly, be configured only by flags, and keep any --wal-dir inside a hostPath volume";
-  const isOnHost = hostPathOf(pod, flagOf(args, "data-dir")?.replace(/\/+$/, "") ?? "") !== undefined;
-  if (!isOnHost || dataDirectoryOf(pod) !== member.dataDirectory)
+  const { effective, configuration } = podSettings(pod);
+  if (args.length === 0 || configuration !== undefined) return "it must run etcd directly, without a configuration file";
+  if (effective.dataDirectory !== member.dataDirectory)
     return `it does not use ${member.dataDirectory}, so etcd would start without its data`;
-  if (dataDirectoryMismatch(pod, member) !== undefined)
-    return `it does not use ${walDirectoryOf(member)}, so etcd would start without its write-ahead log`;
-  if (flagOf(args, "name") !== member.name) return `its --name is not ${member.name}`;
-  if (flagOf(args, "initial-advertise-peer-urls")?.split(",").includes(member.peerUrl) !== true)
+  if (effective.unresolved?.includes("wal-dir") || podDirectoryMismatch(pod, member) !== undefined)
+    return `its --wal-dir is not ${walDirectoryOf(member)}, so etcd would start without its write-ahead log`;
+  if (effective.name !== member.name) return `its --name is not ${member.name}`;
+  if (!includesUrl(effective.peerUrls, member.peerUrl))
     return `it does not advertise the peer URL ${member.peerUrl}`;
   // The etcd planner overwrites the usual membership flags, but not the following flags and variables, so check for them here.
   const variables = containersIn(pod)
@@ -32,7 +33,7 @@ export function describeMemberMismatch(pod: JsonObject, etcd: EtcdDeclaration, n
     .map(({ name }) => String(name));
   const forking =
     args.find((arg) => /^(--?discovery|-initial-cluster|-force-new-cluster)/.test(arg))?.split("=", 1)[0] ??
-    variables.find((name) => /^ETCD_(INITIAL_CLUSTER|FORCE_NEW_CLUSTER|DISCOVERY|CONFIG_FILE|WAL_DIR)/.test(name));
+    variables.find((name) => /^ETCD_(INITIAL_CLUSTER|FORCE_NEW_CLUSTER|DISCOVERY)/.test(name));
   return forking === undefined ? undefined : `it sets ${forking}, which could make the member start a new cluster`;
 }
 

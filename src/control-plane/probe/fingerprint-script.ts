@@ -22,7 +22,7 @@ export function fingerprintScripts(
     podManifests: member?.podManifests ?? [],
     members: [member ?? []].flat().map((own) => ({
       ...own,
-      definitionFiles: [own.pausedManifest, own.peersFile].filter((path) => path !== ""),
+      definitionFiles: [own.pausedManifest, own.peersFile, own.jobScript].filter((path) => path !== ""),
     })),
     // If the kubelet is slow, the containers section asks it again with a longer timeout.
     requestSeconds: scaleLimit(1, timeoutSeconds),

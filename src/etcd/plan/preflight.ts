@@ -3,8 +3,8 @@
 
 import type { JsonObject } from "../../core/json";
 import { isMemberUrl } from "../declared-fields";
-import { dataDirectoryMismatch, joinObstacle } from "../declared-pod";
-import { diskObstacle } from "../disks";
+import { joinObstacle, podDirectoryMismatch } from "../declared-pod";
+import { directoryObstacle } from "../disagreements";
 import type { EtcdBlocker } from "../etcd-plan";
 import type { EtcdObstacle } from "../observation";
 import { etcdOf, type Planning, settingsOf } from "../planning";
@@ -30,8 +30,7 @@ export function preflightBlocker(planning: Planning, node: string): EtcdBlocker 
 /** Returns a blocker if a member cannot start on its existing data. etcd then ignores membership flags, so fewer checks are needed. */
 export function startBlocker(planning: Planning, node: string): EtcdBlocker | undefined {
   const definition = etcdOf(planning, node)?.definition;
-  const [, pod] = declaredPod(planning, node);
-  const elsewhere = pod && dataDirectoryMismatch(pod, settingsOf(planning, node));
+  const elsewhere = otherDirectory(planning, node);
   const isForced = definition?.isForcingNewCluster === true && definition.obstacle !== undefined;
   return (
     heldStart(planning, node) ??
@@ -41,6 +40,15 @@ export function startBlocker(planning: Planning, node: string): EtcdBlocker | un
     (elsewhere && unready(node, elsewhere)) ??
     (isForced && definition.obstacle !== undefined ? unready(node, definition.obstacle) : undefined)
   );
+}
+
+/** Returns an obstacle if a start would use other directories than the observed ones. The declared Pod replaces the node's manifest. */
+// guard: start-in-other-directory
+function otherDirectory(planning: Planning, node: string): EtcdObstacle | undefined {
+  const member = settingsOf(planning, node);
+  const [name, pod] = declaredPod(planning, node);
+  if (name === "") return directoryObstacle(member, etcdOf(planning, node)?.settings);
+  return pod && podDirectoryMismatch(pod, member);
 }
 
 /** Returns a blocker if the member's certificates have expired, because it could not reconnect after a restart. */

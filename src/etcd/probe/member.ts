@@ -14,6 +14,7 @@ import { parseMemberData } from "./data";
 import { parseLoggedMembers } from "./logged-members";
 import { runnerReaderOf } from "./runners";
 import type { MemberProbe, NodeWithoutEtcd } from "./runners/runner-reader";
+import { readMemberSettings } from "./runners/settings";
 import { parseSnapshots } from "./snapshots";
 import { type ToolOutput, whyUnknown } from "./tool-output";
 import { readWriters } from "./writers";
@@ -48,11 +49,14 @@ export function parseEtcdMember(
   const definitionOutput = stdoutOnSuccess(sections.definition);
   const records = definitionOutput === undefined ? undefined : recordsOf(definitionOutput);
   const probe: MemberProbe = { settings, node, service, hasProcess: hasProcess(service), definition: records };
-  const definition = runnerReaderOf(settings.runner).readDefinition(probe);
+  const reader = runnerReaderOf(settings.runner);
+  const definition = reader.readDefinition(probe);
+  const effective = readMemberSettings(probe, reader.readLaunch(probe));
   return {
     ...parseMemberSections(sections, cache),
-    service: readService(probe, definition, sections.service),
+    service: { ...readService(probe, definition, sections.service), ...knownFields({ quotaBytes: effective.running?.quotaBytes }) },
     definition,
+    settings: effective,
     writers: readWriters(etcd, node, service),
     ...(unseen.length === 0 ? {} : { unseen }),
     ...(timedOut.length === 0 ? {} : { timedOut }),
@@ -110,7 +114,6 @@ function readService(probe: MemberProbe, definition: EtcdDefinition, output: Too
     return { state: "unknown", isPaused: false, hasProcess: false, detail: whyUnknown(output) };
   const reader = runnerReaderOf(probe.settings.runner);
   const { state, isPaused, isDisabled, detail, restarts, isRestarting } = reader.readService(probe, definition);
-  const [[quota = "0"] = []] = valuesOf(recordsOf(probe.service), "quota");
   const [[age = ""] = []] = valuesOf(recordsOf(probe.service), "age");
   return {
     state,
@@ -123,7 +126,6 @@ function readService(probe: MemberProbe, definition: EtcdDefinition, output: Too
       restarts,
       isRestarting,
       processAgeSeconds: /^[0-9]{1,12}$/.test(age) ? Number(age) : undefined,
-      quotaBytes: /^[0-9]{1,15}$/.test(quota) && Number(quota) > 0 ? Number(quota) : undefined,
     }),
   };
 }

@@ -1,5 +1,6 @@
 // PKS/TKGI and cfcr-etcd-release: etcd is a BOSH job under monit.
 
+import { posix } from "node:path";
 import { z } from "zod";
 import { quoteSourced } from "../../core/quote";
 import { absolutePath, name } from "../declared-fields";
@@ -16,6 +17,11 @@ export const monitSchema = z
       .describe('The shell file whose etcd_peers="..." line sets the initial cluster of a joining member.'),
   })
   .meta({ id: "EtcdByMonit", description: "etcd as a monit process, as on PKS." });
+
+/** Returns the job's script that starts etcd. */
+export function jobScriptOf({ peersFile }: { readonly peersFile: string }): string {
+  return `${posix.dirname(peersFile)}/etcd`;
+}
 
 const configuration = "/var/vcap/jobs/etcd/config";
 

@@ -40,6 +40,7 @@ export interface EtcdManifestLocation {
 /** Where to write the initial cluster. "nowhere": it cannot be written, so the member must start from its existing data. */
 export type EtcdMembershipLocation =
   | { readonly kind: "configuration-file"; readonly path: string }
+  | { readonly kind: "inline"; readonly path: string; readonly addsState: boolean }
   | { readonly kind: "nowhere" };
 
 /** The initial cluster settings of a member. */

@@ -4,6 +4,7 @@ import { dirname } from "node:path";
 import { z } from "zod";
 import { quoteEnvironment, quoteYaml } from "../../core/quote";
 import { absolutePath } from "../declared-fields";
+import { variableOf } from "../launch";
 import { initialClusterText } from "../membership";
 import type { EtcdRunnerKind } from "./runner-kind";
 
@@ -63,8 +64,9 @@ export const systemd: EtcdRunnerKind<z.infer<typeof systemdSchema>> = {
   stoppedState: "stopped",
   isMember: ({ unit }, service) => bare(service) === bare(unit),
   isStartedBy: () => false,
-  membershipPlace: ({ configurationFile, obstacle }) => {
+  membershipPlace: ({ configurationFile, inlineMembership, obstacle }) => {
     if (obstacle !== undefined) return { kind: "nowhere" };
+    if (inlineMembership !== undefined) return { kind: "inline", ...inlineMembership };
     return configurationFile === undefined ? undefined : { kind: "configuration-file", path: configurationFile };
   },
   renewal:
@@ -79,7 +81,7 @@ export const systemd: EtcdRunnerKind<z.infer<typeof systemdSchema>> = {
   }),
   flag: "isSystemd",
   variables: ({ unit: declared, environmentFile }) => {
-    const unit = declared.includes(".") ? declared : `${declared}.service`;
+    const unit = fullUnitName(declared);
     const { directory: pauseDirectory, path: pauseFile } = pauseFileOf(unit);
     const disableFile = disableFileOf(unit);
     return { unit, pauseDirectory, pauseFile, disableDirectory: dirname(disableFile), disableFile, environmentFile };
@@ -90,27 +92,43 @@ export const systemd: EtcdRunnerKind<z.infer<typeof systemdSchema>> = {
       ["initial-cluster-state", "existing"],
       ["initial-cluster-token", token],
     ] as const;
-    const variable = (flag: string) => `ETCD_${flag.toUpperCase().replaceAll("-", "_")}`;
     return {
       isFile: place?.kind === "configuration-file",
       isEnvironment: place === undefined,
+      inlinePlaces: place?.kind === "inline" ? [{ path: place.path, edits: inlineEdits(membership, place.addsState) }] : [],
       isNowhere: place?.kind === "nowhere",
       configurationFile: place?.kind === "configuration-file" ? place.path : "",
       settings: membership.map(([flag, value]) => quoteYaml(flag, value)).join("\n"),
-      environment: membership.map(([flag, value]) => quoteEnvironment(variable(flag), value)).join("\n"),
+      environment: membership.map(([flag, value]) => quoteEnvironment(variableOf(flag), value)).join("\n"),
     };
   },
 };
 
+/** Returns sed commands that replace the value of each flag or variable, and keep its quotes and the rest of the file. */
+function inlineEdits(membership: readonly (readonly [string, string])[], addsState: boolean): readonly string[] {
+  const edits = membership.map(([flag, value]) => {
+    // A value that needs no quoting in an environment file has no special character for sed either.
+    const plain = quoteEnvironment(flag, value).slice(flag.length + 1);
+    const setting = `(^|[[:space:]"'=])(--?${flag}(=|[[:blank:]]+)|${variableOf(flag)}=)["']?`;
+    return `s#(${setting})[^[:space:]"']+#\\1${plain}#g`;
+  });
+  const state = "s#(^|[[:space:]])(--?initial-cluster[=[:blank:]])#\\1--initial-cluster-state=existing \\2#";
+  return ["/^[[:space:]]*[#;]/b", ...edits, ...(addsState ? [`/-initial-cluster-state/!${state}`] : [])];
+}
+
 /** Returns the drop-in that keeps a unit from starting until the next reboot. */
 export function pauseFileOf(unit: string): { readonly directory: string; readonly path: string } {
-  const directory = `/run/systemd/system/${unit.includes(".") ? unit : `${unit}.service`}.d`;
+  const directory = `/run/systemd/system/${fullUnitName(unit)}.d`;
   return { directory, path: `${directory}/50-quorate-paused.conf` };
 }
 
 /** Returns the drop-in that keeps a retired member's unit from starting. It survives a reboot. */
 export function disableFileOf(unit: string): string {
-  return `/etc/systemd/system/${unit.includes(".") ? unit : `${unit}.service`}.d/50-quorate-retired.conf`;
+  return `/etc/systemd/system/${fullUnitName(unit)}.d/50-quorate-retired.conf`;
+}
+
+export function fullUnitName(unit: string): string {
+  return unit.includes(".") ? unit : `${unit}.service`;
 }
 
 function bare(service: string): string {

@@ -6,7 +6,8 @@ import { parseUrl } from "../../core/url";
 import { etcdClientFlags } from "../etcdctl-command";
 import { callSeconds, hashSeconds, secondHashWithinSeconds } from "../probe-sections";
 import { podNameOf } from "../runners";
-import { disableFileOf, pauseFileOf } from "../runners/systemd";
+import { jobScriptOf } from "../runners/monit";
+import { disableFileOf, fullUnitName, pauseFileOf } from "../runners/systemd";
 import type { EtcdMemberSettings } from "../settings";
 import { storageVariables, walVariables } from "./storage-variables";
 
@@ -71,7 +72,8 @@ export function etcdToolVariables(settings: EtcdMemberSettings, timeoutSeconds =
 
 /** Returns the variables for how etcd runs (its runner). Exactly one of `unit`, `monit` and `pod` is non-empty. */
 export function etcdRunnerVariables({ runner }: EtcdMemberSettings) {
-  const others = { unit: "", environmentFile: "", monit: "", process: "", peersFile: "", pod: "" };
+  const jobScript = runner.kind === "monit" ? jobScriptOf(runner) : "";
+  const others = { unit: "", environmentFile: "", monit: "", process: "", peersFile: "", pod: "", jobScript };
   if (runner.kind !== "systemd") return { ...others, ...runner, pauseFile: "", disableFile: "" };
-  return { ...others, ...runner, pauseFile: pauseFileOf(runner.unit).path, disableFile: disableFileOf(runner.unit) };
+  return { ...others, ...runner, unitFileName: fullUnitName(runner.unit), pauseFile: pauseFileOf(runner.unit).path, disableFile: disableFileOf(runner.unit) };
 }

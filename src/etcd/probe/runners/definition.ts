@@ -5,13 +5,13 @@ import { oneLine } from "../../../core/printable";
 import type { EtcdDefinition } from "../../observation";
 
 /** Returns an etcd setting by its flag name (without leading dashes), or undefined if it is not set. */
-export type ReadSetting = (flag: string) => string | undefined;
+type ReadSetting = (flag: string) => string | undefined;
 
 /** Builds a definition with this state and these settings. Each string is reduced to one line. */
 export function definitionOf(
   state: EtcdDefinition["state"],
   read: ReadSetting = () => undefined,
-  { obstacle, configurationFile }: Pick<EtcdDefinition, "obstacle" | "configurationFile"> = {},
+  { obstacle, ...place }: Pick<EtcdDefinition, "obstacle" | "configurationFile" | "inlineMembership"> = {},
 ): EtcdDefinition {
   const textOf = (flag: string) => oneLine(read(flag) ?? "") || undefined;
   return {
@@ -22,7 +22,7 @@ export function definitionOf(
       initialCluster: textOf("initial-cluster")?.split(",").flatMap(readMember),
       initialClusterState: (["new", "existing"] as const).find((known) => known === textOf("initial-cluster-state")),
       token: textOf("initial-cluster-token"),
-      configurationFile,
+      ...place,
       obstacle: obstacle && { detail: oneLine(obstacle.detail), nextStep: oneLine(obstacle.nextStep) },
     }),
   };

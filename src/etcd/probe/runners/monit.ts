@@ -1,12 +1,22 @@
 // Reads the probe output for an etcd that monit runs in a BOSH job. The job's start script reads the initial cluster from a separate file.
 
 import { decodeText, valuesOf } from "../../../core/probe-output";
+import type { EtcdLaunch } from "../../launch";
+import { jobScriptOf } from "../../runners/monit";
+import { followCommand } from "../../wrapper-script";
+import { type Texts, textsOf } from "./unit-text";
 import { definitionOf } from "./definition";
 import { readManaged } from "./managed-service";
 import type { RunnerOf, RunnerReader } from "./runner-reader";
 
+/** Returns how the job's script starts etcd. bpm mounts the job's directories at their own paths. */
+export function jobLaunch(script: string, texts: Texts): EtcdLaunch | undefined {
+  return followCommand(["sh", script], { environment: new Map(), workingDirectory: undefined }, texts);
+}
+
 export function monitReader(runner: RunnerOf<"monit">): RunnerReader {
   return {
+    readLaunch: ({ definition = [] }) => jobLaunch(jobScriptOf(runner), textsOf(definition)),
     readDefinition: ({ definition }) => {
       if (definition === undefined) return definitionOf("unknown");
       const [peers] = valuesOf(definition, "peers");

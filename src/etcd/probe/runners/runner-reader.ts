@@ -2,6 +2,7 @@
 
 import type { ProbeRecord } from "../../../core/probe-output";
 import type { ObservedNode } from "../../../nodes/observation";
+import type { EtcdLaunch } from "../../launch";
 import type { EtcdDefinition, EtcdService } from "../../observation";
 import type { EtcdMemberSettings } from "../../settings";
 
@@ -34,6 +35,8 @@ export type ServiceState = Pick<
 
 /** Reads probe output for one kind of runner. */
 export interface RunnerReader {
+  /** Returns how the unit, manifest or job would start etcd. Undefined if it is missing or unreadable. */
+  readLaunch(probe: MemberProbe): EtcdLaunch | undefined;
   /** Returns the member's definition: the settings that etcd starts with, including its initial cluster. */
   readDefinition(probe: MemberProbe): EtcdDefinition;
   /** Returns the state of the service, process or static pod that runs the member. */

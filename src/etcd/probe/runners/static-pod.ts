@@ -9,9 +9,9 @@ import { versionedImage } from "../../../nodes/image";
 import { parseManifest } from "../../../nodes/manifest-reader";
 import { containersOf, intendedPod, type ManifestContent, type ManifestFile } from "../../../nodes/observation";
 import { isFromOlderManifest } from "../../../nodes/plan/pod-health";
-import { commandLineOf, flagOf, podName } from "../../../nodes/pod";
-import { walDirectoryOfPod } from "../../declared-pod";
-import { directoryMismatch } from "../../directories";
+import { podName } from "../../../nodes/pod";
+import { findDisagreements } from "../../disagreements";
+import { podLaunch, podSettings } from "../../pod-launch";
 import type { EtcdDefinition } from "../../observation";
 import type { EtcdMemberSettings } from "../../settings";
 import { definitionOf } from "./definition";
@@ -22,21 +22,26 @@ const crashLoopSecondsMax = 600;
 
 export function staticPodReader({ pod }: RunnerOf<"static-pod">): RunnerReader {
   return {
+    readLaunch: (probe) => {
+      const { content } = findManifest(pod, probe);
+      const intended = content && intendedPod(content);
+      return intended && podLaunch(intended);
+    },
     readDefinition: (probe) => readDefinition(pod, probe),
     readService: (probe, definition) => readService(pod, probe, definition),
   };
 }
 
-function readDefinition(pod: string, { node, definition, settings }: MemberProbe): EtcdDefinition {
-  if (node.manifests.kind === "unknown") return definitionOf("unknown");
+function findManifest(pod: string, { node, definition }: MemberProbe): { readonly state: EtcdDefinition["state"]; readonly content?: ManifestContent } {
+  if (node.manifests.kind === "unknown") return { state: "unknown" };
   const first = manifestInPlace(pod, node.manifests.value);
-  if (first !== undefined) return fromManifest("in-place", first.content, pod, settings);
+  if (first !== undefined) return { state: "in-place", content: first.content };
   // A paused manifest was moved out of the manifest directory, so only the probe's `definition` section reports it. Without that section,
   // Quorate cannot know whether the manifest is paused or absent.
-  if (definition === undefined) return definitionOf("unknown");
+  if (definition === undefined) return { state: "unknown" };
   const [pausedManifest] = valuesOf(definition, "paused");
-  if (pausedManifest === undefined) return definitionOf("absent");
-  return fromManifest("paused", parseManifest(decodeBytes(pausedManifest[0])), pod, settings);
+  if (pausedManifest === undefined) return { state: "absent" };
+  return { state: "paused", content: parseManifest(decodeBytes(pausedManifest[0])) };
 }
 
 function manifestInPlace(pod: string, manifests: readonly ManifestFile[]): ManifestFile | undefined {
@@ -58,22 +63,16 @@ function rank(file: ManifestFile, pod: string): number {
   return file.fileName === manifestFileName(pod) ? 0 : 1;
 }
 
-function fromManifest(
-  state: "in-place" | "paused",
-  content: ManifestContent,
-  name: string,
-  settings: EtcdMemberSettings,
-): EtcdDefinition {
-  const pod = intendedPod(content);
+function readDefinition(name: string, probe: MemberProbe): EtcdDefinition {
+  const { state, content } = findManifest(name, probe);
+  const pod = content && intendedPod(content);
   const container = pod && etcdContainer(pod, name);
   if (pod === undefined || container === undefined) return definitionOf(state);
-  const args = commandLineOf(container);
-  const read = (flag: string) => flagOf(args, flag);
-  const walDirectory = walDirectoryOfPod(pod);
-  const obstacle =
-    walDirectory === undefined
-      ? undefined
-      : directoryMismatch("its manifest", { dataDirectory: undefined, walDirectory }, settings);
+  const { read, effective } = podSettings(pod);
+  // The declared Pod corrects every other setting. But with an undeclared WAL directory, intact data would look incomplete.
+  const obstacle = findDisagreements(probe.settings, { settings: { configured: effective } }).find(
+    ({ field }) => field === "walDirectory" && effective.walDirectory !== undefined,
+  );
   const pausedImage = state === "paused" ? versionedImage(container.image)?.image : undefined;
   return { ...definitionOf(state, read, obstacle && { obstacle }), ...knownFields({ pausedImage }) };
 }

@@ -1,56 +1,60 @@
 // Reads probe output for etcd as a systemd unit, as installed by kubespray or a distribution package.
 
-import { knownFields } from "../../../core/known-fields";
 import { recordsOf, valuesOf } from "../../../core/probe-output";
-import { directoryMismatch } from "../../directories";
-import type { EtcdDefinition, EtcdObstacle } from "../../observation";
-import type { EtcdMemberSettings } from "../../settings";
-import { definitionOf, type ReadSetting } from "./definition";
+import { unknownWalObstacle } from "../../declared-pod";
+import { findDisagreements } from "../../disagreements";
+import { readLaunch } from "../../launch";
+import type { EtcdDefinition } from "../../observation";
+import { definitionOf } from "./definition";
 import { readManaged } from "./managed-service";
 import type { MemberProbe, RunnerOf, RunnerReader, ServiceState } from "./runner-reader";
-import { membershipFromEnvironment, membershipFromFile } from "./unit-membership";
-import { readUnitText, settingOf } from "./unit-text";
+import { findMembershipPlace } from "./unit-membership";
+import { readUnitText, textsOf, type UnitText, unitLaunch } from "./unit-text";
 
-export function systemdReader({ unit, environmentFile }: RunnerOf<"systemd">): RunnerReader {
+export function systemdReader(runner: RunnerOf<"systemd">): RunnerReader {
   return {
-    readDefinition: (probe) => readDefinition(unit, environmentFile, probe),
-    readService: (probe) => readService(unit, probe),
+    readLaunch: (probe) => {
+      const text = unitTextOf(probe);
+      if (text?.property("LoadState") !== "loaded") return undefined;
+      // Without its file, the unit has etcd's defaults. The fault is the missing file, and not each of those values.
+      const isFileLost = text.environmentFiles.includes(runner.environmentFile) && !text.texts.has(runner.environmentFile);
+      return { ...unitLaunch(text), ...(isFileLost && { isPartial: true }) };
+    },
+    readDefinition: (probe) => readDefinition(runner, probe),
+    readService: (probe) => readService(runner.unit, probe),
   };
 }
 
-function readDefinition(unit: string, environmentFile: string, { settings, definition }: MemberProbe): EtcdDefinition {
-  const text = definition === undefined ? undefined : readUnitText(unit, environmentFile, definition);
+function unitTextOf({ definition = [] }: MemberProbe): UnitText | undefined {
+  return readUnitText(valuesOf(definition, "unit")[0] ?? [], textsOf(definition));
+}
+
+function readDefinition(runner: RunnerOf<"systemd">, probe: MemberProbe): EtcdDefinition {
+  const { unit } = runner;
+  const text = unitTextOf(probe);
   if (text === undefined) {
     const detail = `could not read the etcd settings of ${unit}`;
     const nextStep = `check that \`systemctl show ${unit}\` works`;
     return definitionOf("unknown", undefined, { obstacle: { detail, nextStep } });
   }
-  if (text.loadState !== "loaded") {
-    const detail = `systemd cannot start ${unit}: its load state is ${text.loadState}`;
+  const loadState = text.property("LoadState");
+  if (loadState !== "loaded") {
+    const detail = `systemd cannot start ${unit}: its load state is ${loadState}`;
     const nextStep = `fix the unit (see \`systemctl status ${unit}\`), or set etcd.runner.unit to the correct unit`;
-    const state = text.loadState === "not-found" ? "absent" : "in-place";
+    const state = loadState === "not-found" ? "absent" : "in-place";
     return definitionOf(state, undefined, { obstacle: { detail, nextStep } });
   }
-  const configurationFile = settingOf(text, "config-file");
-  const source =
-    configurationFile === undefined
-      ? membershipFromEnvironment(text, environmentFile)
-      : membershipFromFile(text, configurationFile);
-  const { read } = source;
-  const obstacle = source.obstacle ?? memberMismatch(settings, unit, read);
-  return definitionOf("in-place", read, knownFields({ obstacle, configurationFile }));
-}
-
-/** Returns an obstacle if the unit's member name or data directory differs from the declaration. */
-function memberMismatch(settings: EtcdMemberSettings, unit: string, read: ReadSetting): EtcdObstacle | undefined {
-  const [name, directory] = [read("name"), read("data-dir")?.replace(/(?<=^\/|[^/])\/+$/, "")];
-  if (name !== undefined && !name.includes("$") && name !== settings.name)
-    return {
-      detail: `${unit} starts a member named ${name}, but the declared name is ${settings.name}`,
-      nextStep: `declare the member's name as ${name}, or correct the name in the unit`,
-    };
-  const dataDirectory = directory?.includes("$") ? undefined : directory;
-  return directoryMismatch(unit, { dataDirectory, walDirectory: read("wal-dir") }, settings);
+  const launch = unitLaunch(text);
+  const own = readLaunch(launch);
+  const place = findMembershipPlace(runner, text, launch, own);
+  const mismatch = findDisagreements(probe.settings, { settings: { configured: own.effective } }).find(
+    ({ field }) => field === "name" || field.endsWith("Directory"),
+  );
+  const obstacle = place.obstacle ?? mismatch ?? unknownWalObstacle(unit, own, probe.settings);
+  const definition = definitionOf("in-place", own.read, { ...place, obstacle });
+  // Detect force-new-cluster even in a file that cannot be parsed, because such a member must not be started.
+  const isForcing = /^[^#\n]*force-new-cluster["']?[ \t]*:[ \t]*["']?(1|t|true|yes|on)\b/im.test(own.configuration?.text ?? "");
+  return isForcing ? { ...definition, isForcingNewCluster: true } : definition;
 }
 
 function readService(unit: string, { service }: MemberProbe): ServiceState {

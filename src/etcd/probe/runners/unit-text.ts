@@ -1,77 +1,157 @@
-// Parses a systemd unit from the probe output: the unit's command and the files that the unit reads. Flags override the environment,
-// and a later environment file overrides an earlier one. Source: systemd.exec(5), EnvironmentFile=.
+// Parses the output of `systemctl show` and the unit's files, and describes how the unit starts etcd. An environment file overrides
+// Environment=, and a later file overrides an earlier one. Source: systemd.exec(5) and systemd.service(5).
 
 import { decodeText, type ProbeRecord, valuesOf } from "../../../core/probe-output";
-import { flagOf } from "../../../nodes/pod";
+import { quotePattern } from "../../../core/quote";
+import { expandWord, splitCommands } from "../../../core/shell-words";
+import { isEtcdBinary, isRuntimeClient, parseBind, throughMounts } from "../../container-launch";
+import { computed, type EtcdLaunch, type Variable } from "../../launch";
+import { followCommand } from "../../wrapper-script";
 
-/** A unit's command and environment, and the files that it reads. */
+export type Texts = ReadonlyMap<string, string>;
+
+/** A unit's properties, and the files that it reads. */
 export type UnitText = Readonly<NonNullable<ReturnType<typeof readUnitText>>>;
 
-/** Parses a unit from the definition section of the probe output. Returns undefined if systemctl failed. */
-export function readUnitText(unit: string, environmentFile: string, records: readonly ProbeRecord[]) {
-  const [[exitCode, shown] = []] = valuesOf(records, "unit");
-  const text = exitCode === "0" ? decodeText(shown) : "";
-  const loadState = /^LoadState=(\S+)$/m.exec(text)?.[1];
-  if (loadState === undefined) return undefined;
-  const files = valuesOf(records, "file").map(([path, content]) => [decodeText(path), decodeText(content)] as const);
-  const texts = new Map(files);
-  const commands = [...text.matchAll(/^ExecStart=\{ path=(.*?) ; argv\[\]=(.*) ; ignore_errors=/gm)];
-  const scripts = commands.map(([, program = ""]) => withoutComments(texts.get(program) ?? ""));
-  const named = [...text.matchAll(/^EnvironmentFiles?=(.*) \(ignore_errors=[a-z]*\)$/gm)].map(([, path = ""]) => path);
-  // The unit may not list the environment file itself. Its wrapper script may pass the file to a container that runs etcd.
-  const isPassedOn = !named.includes(environmentFile) && scripts.some((script) => script.includes(environmentFile));
-  const environmentFiles = isPassedOn ? [...named, environmentFile] : named;
-  const variables = new Map<string, { value: string; from: string }>();
-  for (const [, line = ""] of text.matchAll(/^Environment=(.*)$/gm))
-    for (const [, quoted, plain] of line.matchAll(/"((?:[^"\\]|\\.)*)"|(\S+)/g)) set(quoted ?? plain ?? "", unit);
-  for (const file of environmentFiles)
-    for (const line of withoutComments(texts.get(file) ?? "").split("\n")) set(line, file);
-  // Flags may come from a variable, such as Debian's DAEMON_ARGS.
-  const line = commands.map(([, , argv = ""]) => argv).join("\n");
-  const used = [...variables].filter(([name]) => new RegExp(`\\$\\{?${name}\\b`).test([line, ...scripts].join("\n")));
-  const flags = used.map(([, { value }]) => value).filter((value) => value.startsWith("-"));
-  const command = [line, ...flags].flatMap(splitWords);
-  return {
-    unit,
-    loadState,
-    command,
-    /** The words of the command and of any wrapper script. In a script, --name may be the name of a container, not of the etcd member. */
-    words: [...command, ...scripts.flatMap(splitWords)],
-    /** Each variable's final value, and the source that set it. */
-    variables,
-    /** The environment files, in the order in which they are read. */
-    environmentFiles,
-    texts,
+/** Returns the files that a section printed, by path. */
+export function textsOf(records: readonly ProbeRecord[]): Texts {
+  return new Map(valuesOf(records, "file").map(([path, content]) => [decodeText(path), decodeText(content)]));
+}
+
+/** Parses the values of a `unit` record. Returns undefined if systemctl failed. */
+export function readUnitText([exitCode, shown]: readonly string[], texts: Texts) {
+  const lines = (exitCode === "0" ? decodeText(shown) : "").split("\n");
+  const all = (name: string) => lines.filter((line) => line.startsWith(`${name}=`)).map((line) => line.slice(name.length + 1));
+  const property = (name: string) => all(name).at(-1) ?? "";
+  if (property("LoadState") === "") return undefined;
+  const named = [...all("EnvironmentFile"), ...all("EnvironmentFiles")].map((line) => line.split(" (ignore_errors="));
+  const matching = (pattern = "") => {
+    const [start = "", end] = pattern.split("*");
+    if (end === undefined) return start === "" ? [] : [start];
+    const glob = new RegExp(`^${quotePattern(start)}[^/]*${quotePattern(end)}$`);
+    return [...texts.keys()].filter((path) => glob.test(path)).sort();
   };
+  const required = named.filter(([, optional]) => optional === "no)").flatMap(([path]) => matching(path));
+  return {
+    property,
+    texts,
+    /** The unit file and its drop-ins, in the order in which they apply. */
+    unitFiles: [property("FragmentPath"), ...property("DropInPaths").split(" ")].filter(
+      (path) => path.startsWith("/") && !path.includes("/50-quorate-"),
+    ),
+    /** In the order in which they are read. */
+    environmentFiles: named.flatMap(([path]) => matching(path)),
+    /** The unit cannot start without this file. */
+    missingFile: required.find((path) => !texts.has(path)),
+  };
+}
 
-  function set(assignment: string, from: string): void {
-    const match = /^\s*(?:export\s+)?([A-Za-z_][A-Za-z0-9_]*)\s*=(.*)$/.exec(assignment);
-    if (match?.[1] !== undefined) variables.set(match[1], { value: unquote((match[2] ?? "").trim()), from });
+/** `isRecognized` is false if the command could not be followed to etcd. */
+export function unitLaunch(unit: UnitText): EtcdLaunch & { readonly isRecognized: boolean } {
+  const { property, texts } = unit;
+  const environment = environmentOf(unit);
+  const directory = property("WorkingDirectory").replace(/^[!-]/, "") || "/";
+  const workingDirectory = directory.startsWith("/") ? directory : undefined;
+  const start = { environment, workingDirectory, isPartial: unit.missingFile !== undefined };
+  const words = commandOf(unit, environment);
+  const followed = followCommand(words, start, texts);
+  const launch = followed ?? opaqueLaunch(words, start, texts);
+  const binds = `${property("BindPaths")} ${property("BindReadOnlyPaths")}`.split(" ").filter((bind) => bind !== "");
+  const mounts = [`${property("RootDirectory") || "/"}:/`, ...binds].map((bind) => parseBind(bind.replace(/^-/, "")));
+  return {
+    ...launch,
+    isRecognized: followed !== undefined,
+    files: [...new Set([...unit.unitFiles, ...unit.environmentFiles, ...launch.files])].filter((path) => texts.has(path)),
+    onHost: (path) => {
+      const inUnit = launch.onHost(path);
+      return inUnit && throughMounts(mounts, inUnit);
+    },
+  };
+}
+
+/** Assumes that an unknown program passes its flags and environment on. Any etcd setting that its script mentions is unknown. */
+function opaqueLaunch(
+  [program = "", ...args]: readonly string[],
+  start: Pick<EtcdLaunch, "environment" | "workingDirectory">,
+  texts: Texts,
+): EtcdLaunch {
+  const files = [program, ...args].filter((word) => texts.get(word)?.startsWith("#!"));
+  const inline = args.filter((arg) => /\s/.test(arg));
+  const script = [...inline, ...files.map((file) => withoutComments(texts.get(file) ?? ""))].join("\n");
+  const flags = [...script.matchAll(/[\s"'(]--?([a-z][a-z-]+)/g)].map(([, flag]) =>
+    flag === "force-new-cluster" ? `--${flag}` : `--${flag}=${computed}`,
+  );
+  // A container gets only the files that are passed to it.
+  const isContained = [program, ...script.split(/\s+/)].some((word) => isRuntimeClient(word.replace(/-compose$/, "")));
+  const passed = [...texts].filter(([path, text]) => script.includes(path) && !text.startsWith("#!"));
+  const assigned = [...script.matchAll(/\b(ETCD_\w+)=/g)].map(([, name = ""]) => [name, { value: computed }] as const);
+  const environment = new Map<string, Variable>([
+    ...(isContained ? [] : start.environment),
+    ...passed.flatMap(([path, text]) => parseEnvironmentFile(path, text)),
+    ...assigned,
+  ]);
+  return {
+    args: [...(isContained ? [] : args), ...flags],
+    environment,
+    workingDirectory: undefined,
+    isPartial: true,
+    files: [...files, ...passed.map(([path]) => path)],
+    onHost: (path) => (isContained ? undefined : path),
+    textOf: (path) => (isContained ? undefined : texts.get(path)),
+  };
+}
+
+function environmentOf({ property, texts, unitFiles, environmentFiles }: UnitText): EtcdLaunch["environment"] {
+  const variables = new Map<string, Variable>();
+  const sources = unitFiles.map((path) => ({ path, text: withoutComments(texts.get(path) ?? "") }));
+  for (const [word] of property("Environment").matchAll(/"(?:[^"\\]|\\.)*"?|\S+/g)) {
+    const [name = "", ...value] = unquote(word.replaceAll("\\x20", " ")).split("=");
+    variables.set(name, { value: value.join("="), from: sources.findLast(({ text }) => text.includes(`${name}=`))?.path });
   }
+  for (const file of environmentFiles)
+    for (const [name, variable] of parseEnvironmentFile(file, texts.get(file) ?? "")) variables.set(name, variable);
+  for (const name of property("UnsetEnvironment").split(" ")) variables.delete(name);
+  return variables;
 }
 
-function withoutComments(text: string): string {
-  return text.replace(/^[^\S\n]*[#;].*$/gm, "");
-}
-
-function splitWords(text: string): readonly string[] {
-  return text
-    .split(/\s+/)
-    .map((word) => word.replace(/^[\\"']+|(?<![\\"'])[\\"']+$/g, "").replace(/=[\\"']+/, "="))
-    .filter((word) => word !== "");
+/** systemd expands no variables in the file, and ignores a line that starts with `export`. */
+function parseEnvironmentFile(from: string, text: string): readonly (readonly [string, Variable])[] {
+  const assignments = withoutComments(text)
+    .replaceAll("\\\n", "")
+    .matchAll(/^[ \t]*([A-Za-z_]\w*)[ \t]*=[ \t]*("(?:[^"\\]|\\.)*"|'[^']*'|.*)/gm);
+  return [...assignments].map(([, name = "", value = ""]) => [name, { value: unquote(value.trim()), from }]);
 }
 
 function unquote(value: string): string {
-  return /^(["'])(.*)\1$/.exec(value)?.[2] ?? value;
+  const [, quote, inner = value] = /^(["'])(.*)\1$/s.exec(value) ?? [];
+  return quote === "'" ? inner : inner.replace(/\\(["\\$` ])/g, "$1");
 }
 
-/** Returns the value that etcd uses for a setting when it has no configuration file. */
-export function settingOf(text: UnitText, flag: string): string | undefined {
-  const value = flagOf(flag === "name" || flag === "data-dir" ? text.command : text.words, flag);
-  const variable = /^\$\{?([A-Z0-9_]+)\}?$/i.exec(value ?? "")?.[1] ?? (value === undefined ? variableOf(flag) : "");
-  return variable === "" ? value : text.variables.get(variable)?.value;
+/** Returns the words of ExecStart, with its variables replaced. `systemctl show` prints them without their quotes. */
+function commandOf({ property }: UnitText, environment: EtcdLaunch["environment"]): readonly string[] {
+  const [head = "", tail = ""] = property("ExecStart").split(" ; argv[]=");
+  const program = head.replace("{ path=", "");
+  const [, ...args] = (tail.split(" ; ignore_errors=")[0] ?? "").split(" ");
+  const valueOfName = (name: string) => environment.get(name)?.value ?? (name.endsWith("_DIRECTORY") ? computed : "");
+  const substitute = (word: string) =>
+    word.replace(/\$\$|\$\{(\w+)\}/g, (_, name?: string) => (name === undefined ? "$" : valueOfName(name)));
+  const inline = args.findIndex((arg, index) => /^-[a-z]{0,5}c$/.test(arg) && /sh$/.test(args[index - 1] ?? program));
+  const script = inline < 0 ? [] : [substitute(args.splice(inline + 1).join(" ").replaceAll('\\"', '"'))];
+  const words: string[] = [];
+  for (const arg of args.slice(0, 500)) {
+    // etcd takes only flags, so a plain word after a path is the rest of that path.
+    const isContinued = isEtcdBinary(program) && /^[^-$]/.test(arg) && /(^|=)\//.test(words.at(-1) ?? "");
+    if (/^\$\w+$/.test(arg)) words.push(...splitValue(valueOfName(arg.slice(1))));
+    else words.push(isContinued ? `${words.pop()} ${substitute(arg)}` : substitute(arg));
+  }
+  return [program, ...words, ...script];
 }
 
-export function variableOf(flag: string): string {
-  return `ETCD_${flag.toUpperCase().replaceAll("-", "_")}`;
+function splitValue(value: string): readonly string[] {
+  const expansion = { variable: () => computed, unknown: computed };
+  return splitCommands(value).flatMap(({ words }) => words.flatMap((word) => expandWord(word, expansion)));
+}
+
+export function withoutComments(text: string): string {
+  return text.replace(/^[ \t]*[#;].*$/gm, "");
 }

@@ -1,0 +1,24 @@
+// Reads a declared member's effective settings from its process and its definition.
+
+import { knownFields } from "../../../core/known-fields";
+import { recordsOf } from "../../../core/probe-output";
+import type { EffectiveSettings, ObservedSettings } from "../../effective-settings";
+import { type EtcdLaunch, readLaunch } from "../../launch";
+import { processLaunch, readProcesses } from "./process";
+import type { MemberProbe } from "./runner-reader";
+
+export function readMemberSettings(probe: MemberProbe, launch: EtcdLaunch | undefined): ObservedSettings {
+  return knownFields({ running: runningSettings(probe, launch), configured: launch && readLaunch(launch).effective });
+}
+
+function runningSettings({ service, settings }: MemberProbe, configured: EtcdLaunch | undefined): EffectiveSettings | undefined {
+  const [process] = readProcesses(recordsOf(service));
+  if (process === undefined) return undefined;
+  const launch = processLaunch(process, configured);
+  const { dataDirectory: named, ...rest } = readLaunch(launch).effective;
+  // The open database outweighs the settings: a configuration file, link or volume may have changed since the process started.
+  if (process.otherDatabase === undefined) return { ...rest, dataDirectory: settings.dataDirectory };
+  const [opened = ""] = process.otherDatabase.split("/member/snap/db");
+  const dataDirectory = named === undefined || named === settings.dataDirectory ? launch.onHost(opened) : named;
+  return { ...rest, ...knownFields({ dataDirectory }) };
+}
