@@ -16,6 +16,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
     "certificates/observation",
     "certificates/pem",
     "certificates/renewal",
+    "etcd/installation",
     "etcd/observation",
     "bosh/deployment",
     "bosh/director-declaration",

@@ -76,7 +76,7 @@ export function openObserver(
     const parse = (printed: ProbeSections) =>
       withAnswers(parseSections(controlPlane, node, printed, parsed), first.answers);
     let observed = parse(first.sections);
-    let { reusedAtMs } = first;
+    let { reusedAtMs, sections: printed } = first;
     // These sections are needed only if the member does not work.
     const further = [
       ...(skipsLog(sections, observed) ? [] : lazyLog),
@@ -85,8 +85,25 @@ export function openObserver(
     if (further.length > 0) {
       const second = await read(further);
       if ("kind" in second) return second;
-      observed = parse(withLoggedMembers(new Map([...first.sections, ...second.sections])));
+      printed = withLoggedMembers(new Map([...printed, ...second.sections]));
+      observed = parse(printed);
       reusedAtMs = { ...reusedAtMs, ...second.reusedAtMs };
+    }
+    // etcd's settings lead to its files, and those to the certificate with which its metrics are read.
+    let known = scriptsFor(extra, timeoutSeconds);
+    for (
+      let found = valueIn(observed.etcdInstallation);
+      found !== undefined;
+      found = valueIn(observed.etcdInstallation)
+    ) {
+      const all = probeSections(controlPlane, node, extra, timeoutSeconds, isKubeletHurried, found);
+      const dependent = all.filter(({ text }) => !known.some((script) => script.text === text));
+      if (dependent.length === 0) break;
+      const answer = await read(dependent);
+      if ("kind" in answer) return answer;
+      known = [...known, ...dependent];
+      printed = new Map([...printed, ...answer.sections]);
+      observed = parse(printed);
     }
     const status = answered(valueIn(observed.etcd)?.status);
     const source = valueIn(observed.containers)?.source;

@@ -1,6 +1,7 @@
 // Wraps the observation of one node in a form that the cause checks can query.
 
 import type { JsonObject } from "../core/json";
+import { podSettings } from "../etcd/pod-launch";
 import type { NodeDiagnostics, UnitLine } from "../nodes/diagnostics";
 import { isEtcdPod } from "../nodes/etcd-pod";
 import {
@@ -247,7 +248,7 @@ function podFacts(
     errors,
     runtimeErrors,
     ownErrors: runtimeErrors.length > 0 ? [] : errors,
-    flag: (flag) => flagOf(words, flag),
+    flag: isEtcdPod(pod) ? podSettings(pod).read : (flag) => flagOf(words, flag),
     onHost: (path) => hostPathOf(pod, path),
   };
 }

@@ -43,6 +43,8 @@ export type SectionRequests = {
 export interface ExtraSections {
   /** Also collect diagnostics. This roughly doubles the probe time. */
   readonly withClues?: boolean;
+  /** Also search the node for etcd, its settings, its tools and its certificates. `withClues` includes this. */
+  readonly withInstallation?: boolean;
   /** With `withClues`: also collect what `doctor --preflight` needs. */
   readonly withPreflight?: boolean;
   /** With `withPreflight`: a random value for the digests of encryption keys. It is the same for all nodes, and must not be stored. */

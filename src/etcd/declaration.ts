@@ -7,6 +7,7 @@ import { clientSchema } from "./declared-client";
 import { absolutePath, certificateSchema, name, url, word, writerSchema } from "./declared-fields";
 import { isSameId, type MemberId, parseHexId } from "./member-id";
 import { etcdRunnerSchema } from "./runners";
+import { systemdSchema } from "./runners/systemd";
 import { checkUniqueMembers } from "./unique-members";
 
 const member = z
@@ -27,6 +28,7 @@ const member = z
     clientUrl: url.describe(
       "The member's client URL, such as https://host:2379. Queries from the node itself also use it.",
     ),
+    unit: systemdSchema.shape.unit.unwrap().optional().describe("Overrides `runner.unit` on this node."),
     dataDirectory: absolutePath.optional().describe("Overrides the cluster's `dataDirectory` on this node."),
     walDirectory: absolutePath.optional().describe("Overrides the cluster's `walDirectory` on this node."),
     client: clientSchema.optional().describe("Overrides the cluster's `client` settings on this node."),
@@ -48,6 +50,7 @@ const retiredMember = z
     otherPeerUrls: z.array(url).optional().describe("Its other peer URLs."),
     formerPeerUrl: url.optional().describe("Its previous peer URL, if a change of address was not finished."),
     clientUrl: url.optional().describe("Its client URL. Required with `access`."),
+    unit: member.shape.unit,
     dataDirectory: member.shape.dataDirectory,
     walDirectory: member.shape.walDirectory,
     client: member.shape.client,

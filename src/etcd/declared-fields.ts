@@ -38,9 +38,11 @@ export function isMemberName(text: string): boolean {
 export const certificateSchema = z
   .strictObject({
     role: z
-      .enum(["ca", "server", "peer", "client"])
+      .enum(["ca", "server", "peer", "client", "peer-ca"])
       .meta({ id: "EtcdCertificateRole" })
-      .describe("The certificate's purpose. The other certificates are verified against `ca`."),
+      .describe(
+        "The certificate's purpose. Certificates are verified against `ca`, and `peer` against `peer-ca` if there is one.",
+      ),
     path: absolutePath.describe("The file's path on the node."),
   })
   .meta({ id: "EtcdCertificate", description: "A certificate file on a node." });
@@ -61,3 +63,15 @@ export const writerSchema = z.discriminatedUnion("kind", [
 
 export type EtcdWriter = Readonly<z.infer<typeof writerSchema>>;
 export type EtcdCertificateFile = Readonly<z.infer<typeof certificateSchema>>;
+
+type Role = EtcdCertificateFile["role"];
+
+export function isCaRole(role: Role): boolean {
+  return role === "ca" || role === "peer-ca";
+}
+
+/** Returns the CA file that verifies the certificates of a role. */
+export function caFileFor<File extends { readonly role: Role }>(files: readonly File[], role: Role): File | undefined {
+  const ofPeers = role.startsWith("peer") ? files.find((file) => file.role === "peer-ca") : undefined;
+  return ofPeers ?? files.find((file) => file.role === "ca");
+}

@@ -1,9 +1,10 @@
 // Inspects a member's declared Pod: where it stores data on the host, and whether it can start a new member.
 
-import { isJsonList, type JsonObject } from "../core/json";
+import { isJsonList, type JsonObject, objectsAt, textAt } from "../core/json";
 import { etcdContainer, isEtcdProgram } from "../nodes/etcd-pod";
+import { hostPathOf } from "../nodes/pod";
 import { directoryMismatch, type EtcdDirectories } from "./directories";
-import { absoluteIn, type LaunchSettings } from "./launch";
+import { absoluteIn, computed, type LaunchSettings } from "./launch";
 import { podLaunch, podSettings } from "./pod-launch";
 import type { EtcdObstacle } from "./observation";
 
@@ -18,7 +19,7 @@ export function joinObstacle(pod: JsonObject, podName: string): EtcdObstacle | u
   const nextStep = "change the declared Pod to run etcd directly, with its settings as flags";
   if (program !== undefined && !isEtcdProgram(program))
     return { detail: `the declared Pod runs ${program}, which may not pass flags on to etcd`, nextStep };
-  const { configuration, given, effective } = podSettings(pod);
+  const { configuration, given } = podSettings(pod);
   if (configuration !== undefined)
     return { detail: "the declared Pod starts etcd with --config-file, so etcd ignores all other flags", nextStep };
   // etcd refuses to start if a setting is both a flag and a variable.
@@ -30,17 +31,14 @@ export function joinObstacle(pod: JsonObject, podName: string): EtcdObstacle | u
       detail: `the declared Pod sets ${discovery}, so etcd uses discovery instead of an initial cluster`,
       nextStep: `remove ${discovery} from the declared Pod`,
     };
-  if (!given.get("wal-dir") || effective.walDirectory !== undefined) return undefined;
-  return {
-    detail: "the declared Pod stores etcd's write-ahead log outside its hostPath volumes",
-    nextStep: "mount the parent directory of --wal-dir from the host",
-  };
+  return walVolumeObstacle(pod, container);
 }
 
 /** Returns an obstacle if the Pod's directories are not the declared ones. Such a Pod must not start any member, new or existing. */
-export function podDirectoryMismatch(pod: JsonObject, member: EtcdDirectories & { readonly node: string }): EtcdObstacle | undefined {
-  const { walDirectory, unresolved = [] } = podSettings(pod).effective;
-  const used = { dataDirectory: dataDirectoryOf(pod), walDirectory: unresolved.includes("wal-dir") ? member.walDirectory : walDirectory };
+export function dataDirectoryMismatch(pod: JsonObject, member: EtcdDirectories & { readonly node: string }): EtcdObstacle | undefined {
+  const { configuration } = podSettings(pod);
+  const walDirectory = configuration === undefined ? walDirectoryOfPod(pod) : member.walDirectory;
+  const used = { dataDirectory: dataDirectoryOf(pod), walDirectory };
   return directoryMismatch("the declared Pod", used, member);
 }
 
@@ -56,5 +54,32 @@ export function unknownWalObstacle(subject: string, { given, effective }: Launch
   return {
     detail: `${subject} sets wal-dir, but its path on the host could not be determined`,
     nextStep: "set etcd.walDirectory to that path",
+  };
+}
+
+/** Returns the host path of `--wal-dir`, or undefined if the Pod does not set it. */
+export function walDirectoryOfPod(pod: JsonObject): string | undefined {
+  const path = walPathOf(pod);
+  return path && (hostPathOf(pod, path) ?? path);
+}
+
+function walPathOf(pod: JsonObject): string | undefined {
+  return podSettings(pod).given.get("wal-dir")?.replaceAll(computed, "...").replace(/\/+$/, "") || undefined;
+}
+
+/** A new member renames a temporary directory to its WAL directory, so both must be inside one hostPath volume. */
+function walVolumeObstacle(pod: JsonObject, container: JsonObject): EtcdObstacle | undefined {
+  const path = walPathOf(pod);
+  if (path === undefined) return undefined;
+  const nextStep = `change the declared Pod to mount the parent directory of ${path} from the host`;
+  if (hostPathOf(pod, path) === undefined)
+    return { detail: `the WAL directory ${path} is not on a hostPath volume of the declared Pod`, nextStep };
+  const mountPaths = objectsAt(container, "volumeMounts").map((mount) =>
+    textAt(mount, "mountPath")?.replace(/\/+$/, ""),
+  );
+  if (!mountPaths.includes(path)) return undefined;
+  return {
+    detail: `the WAL directory ${path} is a mount point in the declared Pod, where etcd cannot create a new log`,
+    nextStep,
   };
 }

@@ -2,10 +2,16 @@
 
 import { type JsonObject, objectsAt, textAt } from "../core/json";
 import { memoized } from "../core/memoized";
-import { etcdContainer, isEtcdProgram } from "../nodes/etcd-pod";
+import { etcdContainer, isEtcdPod, isEtcdProgram } from "../nodes/etcd-pod";
 import { commandLineOf, hostPathOf, podName } from "../nodes/pod";
 import { computed, type EtcdLaunch, type LaunchSettings, readLaunch, type Variable } from "./launch";
 import { followCommand } from "./wrapper-script";
+
+/** Returns the Pod of the control plane's etcd. A node may have a second etcd, such as one for Events. */
+export function mainEtcdPod(pods: readonly JsonObject[]): JsonObject | undefined {
+  const all = pods.filter(isEtcdPod);
+  return all.findLast((pod) => podName(pod) === "etcd") ?? all.findLast((pod) => !podName(pod).includes("events"));
+}
 
 export function podLaunch(pod: JsonObject): EtcdLaunch {
   const container = etcdContainer(pod, podName(pod)) ?? {};

@@ -47,7 +47,8 @@ export function resolveMember(etcd: EtcdDeclaration, node: string) {
     otherPeerUrls: member.otherPeerUrls,
     formerPeerUrl: member.formerPeerUrl,
     clientUrl: member.clientUrl,
-    runner: etcd.runner,
+    runner:
+      etcd.runner.kind === "systemd" && member.unit !== undefined ? { ...etcd.runner, unit: member.unit } : etcd.runner,
     dataDirectory,
     /** Undefined if the write-ahead log is in its default place. */
     walDirectory: separateWalOf({ dataDirectory, walDirectory: member.walDirectory ?? etcd.walDirectory }),
@@ -57,9 +58,9 @@ export function resolveMember(etcd: EtcdDeclaration, node: string) {
     owner: etcd.owner ?? defaults.owner,
     client: {
       /** The command that runs etcdctl. */
-      command: client.command ?? [defaults.command],
+      command: client.command ?? [client.etcdctl ?? defaults.command],
       /** The command that runs etcdutl, for versions that have it. */
-      fileCommand: client.fileCommand ?? ["etcdutl"],
+      fileCommand: client.fileCommand ?? [client.etcdutl ?? client.etcdctl?.replace(/[^/]*$/, "etcdutl") ?? "etcdutl"],
       /** Programs that are declared by absolute path. Their owner is not checked. Any other program must be writable only by root. */
       declaredPrograms: [client.command?.[0], client.fileCommand?.[0]].filter(
         (program): program is string => program?.startsWith("/") === true,

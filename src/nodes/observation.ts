@@ -4,6 +4,7 @@
 import { z } from "zod";
 import { certificatesSchema } from "../certificates/observation";
 import type { JsonObject } from "../core/json";
+import { etcdInstallationSchema } from "../etcd/installation";
 import { etcdObservationSchema } from "../etcd/observation";
 import { apiChecksSchema } from "./api-checks";
 import { diagnosticSchemas } from "./diagnostics";
@@ -184,6 +185,9 @@ export const observedNodeSchema = z.object({
   services: section(z.array(serviceSchema)).describe("The declared services, sorted by name."),
   etcdData: section(etcdDataSchema).optional().describe("Absent if etcd is neither declared nor observed on the node."),
   etcd: section(etcdObservationSchema).optional().describe("The node's etcd member. Absent if none is declared."),
+  etcdInstallation: section(etcdInstallationSchema)
+    .optional()
+    .describe("The etcd that a search of the node found. Absent if there is none, or if no search was requested."),
   residue: section(z.array(residueSchema)),
   certificates: section(certificatesSchema)
     .optional()
@@ -270,6 +274,11 @@ export function observedNode(observations: readonly NodeObservation[], name: str
 /** Returns the Pod in a manifest, even if the kubelet rejects the file. */
 export function intendedPod(content: ManifestContent): JsonObject | undefined {
   return content.kind === "pod" || content.kind === "not-a-pod" ? content.pod : undefined;
+}
+
+/** Returns the Pods in a node's manifests. */
+export function intendedPods({ manifests }: ObservedNode): readonly JsonObject[] {
+  return (valueIn(manifests) ?? []).map(({ content }) => intendedPod(content)).filter((pod) => pod !== undefined);
 }
 
 /** Returns a static pod's containers on this node, newest first. Undefined if the containers or the node name are unknown. */

@@ -5,6 +5,7 @@ import { type RecordedCas, sharesFingerprint } from "../../certificates/observat
 import { keyIdOf, readCertificates } from "../../certificates/pem";
 import type { Finding } from "../../core/finding";
 import { quoteWord } from "../../core/quote";
+import { isCaRole } from "../../etcd/declared-fields";
 import { type NodeObservation, valueIn } from "../../nodes/observation";
 import type { VerifiedBackup } from "./backup";
 import { compareCas } from "./ownership";
@@ -32,7 +33,7 @@ export function etcdCaFiles(observations: readonly NodeObservation[]) {
   return observations
     .filter((observation) => observation.kind === "observed")
     .flatMap(({ etcd }) => valueIn(etcd)?.certificates ?? [])
-    .flatMap(({ role, path, pem }) => (role === "ca" && pem !== undefined ? [[path, pem] as const] : []));
+    .flatMap(({ role, path, pem }) => (isCaRole(role) && pem !== undefined ? [[path, pem] as const] : []));
 }
 
 /** Returns the key IDs of the certificates at each path. Several nodes may have the same path. */

@@ -14,6 +14,7 @@ import { checkKey, checkNames, checkValidity, hostOfAltName, isTrusted } from ".
 import type { Blocker, BlockerReason } from "../../control-plane/control-plane-plan";
 import { planCertificates } from "../../control-plane/plan/certificates";
 import type { PlannerInput } from "../../control-plane/plan/planner";
+import { caFileFor, isCaRole } from "../../etcd/declared-fields";
 import { resolveMember } from "../../etcd/settings";
 import { type NodeObservation, observedNode, seen, valueIn } from "../../nodes/observation";
 import { containerFlag } from "../../nodes/pod";
@@ -80,11 +81,11 @@ function checkNode(
   };
 
   const member = controlPlane.etcd && resolveMember(controlPlane.etcd, node);
-  const caPath = member?.certificates.find(({ role }) => role === "ca")?.path;
   const ofEtcd = member?.certificates.flatMap(({ role, path }) => {
-    const urls = { server: [member.clientUrl], peer: [member.peerUrl], ca: [], client: [] }[role];
+    const urls = { server: [member.clientUrl], peer: [member.peerUrl], ca: [], "peer-ca": [], client: [] }[role];
     const hosts = urls.map((url) => new URL(url).hostname);
-    return blockers("etcd-certificates", path, role === "ca" ? caFault(path) : leafFault(path, hosts, caPath));
+    const caPath = caFileFor(member.certificates, role)?.path;
+    return blockers("etcd-certificates", path, isCaRole(role) ? caFault(path) : leafFault(path, hosts, caPath));
   });
   // etcd is restored without the API server's certificates, so these are refused only if they would replace the node's own.
   const isReplaced = (path: string) => replaced.some((other) => files.get(other) === files.get(path));

@@ -4,12 +4,16 @@
 import type { Finding } from "../../core/finding";
 import { isEqualJson, type JsonValue, mapValues } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
+import type { EtcdDeclaration } from "../../etcd/declaration";
+import { installationSection, installedFilesSection } from "../../etcd/installation";
 import { diagnosticNames, diagnosticSectionName } from "../../nodes/diagnostics";
 import { type NodeObservation, observedNode } from "../../nodes/observation";
 import { type NodeRoles, servicesOfRole } from "../../nodes/role";
 import type { ControlPlaneDeclaration } from "../declaration";
 import type { ObserveOptions } from "../node-access";
+import { type ClientSearch, nextClient } from "../plan/discover-client";
 import { type DiscoveredEtcd, discoverEtcd, guessEtcd, withEtcdDefaults } from "../plan/discover-etcd";
+import { apiServerUnitOf, findInstallations } from "../plan/discover-installations";
 import { type ControlPlaneWithRoles, discoverRoles } from "../plan/discover-roles";
 import { discoverServices, servicesToProbe } from "../plan/discover-services";
 import { reportEventsCluster } from "../plan/events-cluster";
@@ -36,23 +40,59 @@ export async function discoverControlPlane(
   wish?: ObserveOptions,
 ): Promise<DiscoveredControlPlane> {
   const [{ services = {} } = {}] = Object.values(nodes.nodes);
-  const first = await observe(withServices(nodes, servicesToProbe(services)), wish);
+  const first = await observe(withServices(nodes, servicesToProbe(services)), { ...wish, withInstallation: true });
   let observations = first;
   const isGiven = Object.keys(services).length > 0;
   const roles = discoverRoles(nodes, first);
-  const bare = { ...withServices(nodes, isGiven ? services : discoverServices(first, nodes.roles), roles), roles };
+  // A restore stops the API server's unit, and starts it again only if it is declared.
+  const writer = apiServerUnitOf(findInstallations(first));
+  const found = {
+    ...(isGiven ? services : discoverServices(first, nodes.roles)),
+    ...(writer !== undefined && { [writer]: { manager: "systemd", state: "running" } as const }),
+  };
+  const bare = { ...withServices(nodes, found, roles), roles };
   const events = reportEventsCluster(first);
   let asked = guessEtcd(bare, observations);
+  let client: ClientSearch = { index: 0 };
   for (let round = 1; ; round += 1) {
     const controlPlane = { ...bare, etcd: asked };
-    observations = await observe(controlPlane);
-    const etcd = discoverEtcd(controlPlane, observations);
+    const again = round === 1 && needsSecondSearch(asked, first) ? { withInstallation: true } : undefined;
+    observations = withInstallations(await observe(controlPlane, again), observations);
+    const tried = client.index;
+    client = nextClient(client, observations);
+    if (client.index !== tried) {
+      asked = guessEtcd(bare, observations, client.index);
+      continue;
+    }
+    const etcd = discoverEtcd(controlPlane, observations, client.index);
     if (etcd.kind !== "seen") return { controlPlane: bare, observations: withClues(observations, first), etcd, events };
     const next = withEtcdDefaults(etcd.etcd);
-    if (round === roundsMax || isEqualJson(next as unknown as JsonValue, asked as unknown as JsonValue))
+    if (
+      round >= roundsMax + (client.attempts ?? 0) ||
+      isEqualJson(next as unknown as JsonValue, asked as unknown as JsonValue)
+    )
       return { controlPlane: { ...bare, etcd: next }, observations: withClues(observations, first), etcd, events };
     asked = next;
   }
+}
+
+/** Checks for a node whose search failed, or that may have the unit which the other nodes have revealed. */
+function needsSecondSearch({ runner }: EtcdDeclaration, first: readonly NodeObservation[]): boolean {
+  const isObscure = runner.kind === "systemd" && !runner.unit.includes("etcd");
+  return isObscure || first.some((node) => node.kind === "observed" && node.etcdInstallation?.kind === "unknown");
+}
+
+/** Copies the result of the search for etcd from the previous round. */
+function withInstallations(
+  observations: readonly NodeObservation[],
+  previous: readonly NodeObservation[],
+): readonly NodeObservation[] {
+  return observations.map((observation) => {
+    if (observation.kind !== "observed") return observation;
+    const earlier = observedNode(previous, observation.node)?.etcdInstallation;
+    const etcdInstallation = earlier?.kind === "seen" ? earlier : (observation.etcdInstallation ?? earlier);
+    return { ...observation, ...knownFields({ etcdInstallation }) };
+  });
 }
 
 /** Copies the diagnostics from the first round. They are collected only once, because they double the probe time. */
@@ -64,7 +104,12 @@ function withClues(
     const { clues, api: firstApi, timedOut = [] } = observedNode(first, observation.node) ?? {};
     if (observation.kind !== "observed" || clues === undefined) return observation;
     const api = isLeaderless(observation) ? undefined : firstApi;
-    const copied = [...diagnosticNames.map(diagnosticSectionName), ...(api === undefined ? [] : ["api"])];
+    const copied = [
+      ...diagnosticNames.map(diagnosticSectionName),
+      installationSection,
+      installedFilesSection,
+      ...(api === undefined ? [] : ["api"]),
+    ];
     const lateSections = copied.filter((section) => timedOut.includes(section));
     const diagnosed = { ...observation, clues, ...knownFields({ api }) };
     if (lateSections.length === 0) return diagnosed;

@@ -4,7 +4,7 @@
 import { type JsonObject, objectsAt } from "../../core/json";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import { includesUrl } from "../../core/url";
-import { podDirectoryMismatch } from "../../etcd/declared-pod";
+import { dataDirectoryMismatch } from "../../etcd/declared-pod";
 import { walDirectoryOf } from "../../etcd/directories";
 import { podSettings } from "../../etcd/pod-launch";
 import { resolveMember } from "../../etcd/settings";
@@ -22,8 +22,8 @@ export function describeMemberMismatch(pod: JsonObject, etcd: EtcdDeclaration, n
   if (args.length === 0 || configuration !== undefined) return "it must run etcd directly, without a configuration file";
   if (effective.dataDirectory !== member.dataDirectory)
     return `it does not use ${member.dataDirectory}, so etcd would start without its data`;
-  if (effective.unresolved?.includes("wal-dir") || podDirectoryMismatch(pod, member) !== undefined)
-    return `its --wal-dir is not ${walDirectoryOf(member)}, so etcd would start without its write-ahead log`;
+  if (effective.unresolved?.includes("wal-dir") || dataDirectoryMismatch(pod, member) !== undefined)
+    return `it does not use ${walDirectoryOf(member)}, so etcd would start without its write-ahead log`;
   if (effective.name !== member.name) return `its --name is not ${member.name}`;
   if (!includesUrl(effective.peerUrls, member.peerUrl))
     return `it does not advertise the peer URL ${member.peerUrl}`;

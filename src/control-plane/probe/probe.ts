@@ -13,6 +13,7 @@ import {
   splitSections,
   successfulSection,
 } from "../../core/probe-output";
+import { installationSection, installedFilesSection } from "../../etcd/installation";
 import { parseEtcdData } from "../../etcd/probe/data";
 import { parseEtcdMember } from "../../etcd/probe/member";
 import { etcdSectionName } from "../../etcd/probe-sections";
@@ -36,12 +37,14 @@ import { parseInstalledSoftware, parseRegistration } from "../../nodes/probe/mac
 import { parseManifests } from "../../nodes/probe/manifests";
 import { parseServices } from "../../nodes/probe/services";
 import { type ControlPlaneDeclaration, canBeSetUp, observesCertificates } from "../declaration";
+import { readInstallation, withEtcdServer } from "./installation";
 
 const cluesShape = observedNodeSchema.shape.clues.unwrap().shape;
 
 /** Sections that become unknown as a whole if one of their commands times out, because they cannot report a partial result. */
 const allOrNothing = [
   "equipment",
+  installationSection,
   ...(["service", "definition"] as const).map(etcdSectionName),
   ...(["units", "kubelet", "servers"] as const).map(diagnosticSectionName),
 ];
@@ -114,7 +117,13 @@ export function parseSections(
     ? (Object.fromEntries(parts) as ObservedNode["clues"])
     : undefined;
   const etcd = readPart("etcd", shape.etcd, () => parseEtcdMember(controlPlane, withoutEtcd, sections, cache));
-  const observed = { ...withoutEtcd, ...knownFields({ etcd, clues }) };
+  const etcdInstallation = readPart(installationSection, shape.etcdInstallation, () =>
+    readInstallation(controlPlane, withoutEtcd, sections),
+  );
+  const observed = {
+    ...withoutEtcd,
+    ...knownFields({ etcd, etcdInstallation, clues: withEtcdServer(clues, valueIn(etcdInstallation)) }),
+  };
   const timedOut = unknownSections(observed).filter((name) => hasTimedOut(finishedSection(sections, name)));
   return timedOut.length === 0 ? observed : { ...observed, timedOut };
 }
@@ -128,6 +137,8 @@ function unknownSections(node: ObservedNode): string[] {
     containers,
     residue,
     equipment,
+    [installationSection]: node.etcdInstallation,
+    [installedFilesSection]: node.etcdInstallation,
     [etcdSectionName("data")]: node.etcdData,
     ...Object.fromEntries(diagnosticNames.map((name) => [diagnosticSectionName(name), clues?.[name]])),
     [diagnosticSectionName("certificates")]: node.certificates ?? clues?.certificates,

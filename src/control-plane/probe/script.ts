@@ -5,6 +5,7 @@ import { limits } from "../../core/limits";
 import { journalTimeoutMarker, timeoutMarker } from "../../core/probe-output";
 import { defaultProbeTimeoutSeconds, scaleLimit } from "../../core/probe-timeout";
 import { renderTemplate } from "../../core/template";
+import type { EtcdInstallation } from "../../etcd/installation";
 import { etcdDataDirectories, etcdSections, etcdWalDirectory } from "../../etcd/probe/script";
 import { stagedFilePrefix } from "../../nodes/declaration";
 import {
@@ -19,6 +20,7 @@ import { serviceQueries } from "../../nodes/probe/services";
 import { type ControlPlaneDeclaration, canBeSetUp, observesCertificates, probeTimeoutOf } from "../declaration";
 import { checkedMove } from "../plan/moved-machine";
 import type { ExtraSections } from "../sections";
+import { etcdDiagnosticVariables, installationSections } from "./installation";
 import { renderRequest, renderSessionStart, type SectionScript, SentTexts } from "./session-script";
 
 /** Larger manifests are not read. kubeadm's manifests are 2 to 5 KB. */
@@ -45,6 +47,7 @@ export function renderProbe(
 /**
  * Renders the sections of one declared node. `isLeaderless` shortens the request to the kubelet,
  * which must ask the API server to authorize it. Without an etcd leader, the API server hangs.
+ * `found` is the etcd that this observation has found so far. Some sections depend on it.
  */
 export function probeSections(
   controlPlane: ControlPlaneDeclaration,
@@ -52,6 +55,7 @@ export function probeSections(
   extra: ExtraSections,
   timeoutSeconds: number,
   isLeaderless = false,
+  found?: EtcdInstallation,
 ): readonly SectionScript[] {
   const declared = controlPlane.nodes[node];
   const pods = Object.values(declared?.staticPods ?? {});
@@ -74,6 +78,7 @@ export function probeSections(
     namespaces,
     containerFilter: containerFilter(namespaces),
     managers: serviceQueries(declared?.services ?? {}),
+    ...etcdDiagnosticVariables(found),
     dataDirectories: etcdDataDirectories(controlPlane, node).concat(etcdWalDirectory(controlPlane, node) ?? []),
   };
   const own = { ...deadlines, ...(canBeSetUp(controlPlane, node) ? machineDeadlines : {}) };
@@ -82,8 +87,16 @@ export function probeSections(
     deadlineSeconds,
     text: renderTemplate(`nodes/probe/${name}`, variables),
   }));
-  const asked = requestedDiagnostics(observesCertificates(controlPlane, node), extra);
-  const all = [...sections, ...etcdSections(controlPlane, node, timeoutSeconds), ...clueSections(variables, asked)];
+  const asked = requestedDiagnostics(observesCertificates(controlPlane, node), extra).filter(
+    (name) => name !== "metrics" || found?.files !== undefined,
+  );
+  const search = extra.withClues || extra.withInstallation ? installationSections(controlPlane, node, found) : [];
+  const all = [
+    ...sections,
+    ...etcdSections(controlPlane, node, timeoutSeconds),
+    ...search,
+    ...clueSections(variables, asked),
+  ];
   const scaling = renderTemplate("core/parts/timeout", {
     timeoutSeconds,
     defaultProbeTimeoutSeconds,

@@ -59,7 +59,7 @@ export function timeFaults(file: Validity & { readonly path: string }, timeSecon
 
 function faultsOf(file: EtcdCertificate, timeSeconds: number, member: EtcdMemberSettings): readonly CertificateFault[] {
   if (file.state !== "readable") return [{ kind: file.state }];
-  const urls = { server: [member.clientUrl], peer: [member.peerUrl], ca: [], client: [] }[file.role];
+  const urls = { server: [member.clientUrl], peer: [member.peerUrl], ca: [], "peer-ca": [], client: [] }[file.role];
   const hosts = urls.map((url) => hostOfUrl(url) ?? url);
   const faults: readonly (CertificateFault | undefined)[] = [
     checkValidity(file, timeSeconds),

@@ -5,6 +5,7 @@ import type { X509Certificate } from "node:crypto";
 import { readCertificates } from "../../certificates/pem";
 import { isTrusted } from "../../certificates/rules";
 import type { ObservedView } from "../assessment";
+import { caFileFor } from "../declared-fields";
 import type { EtcdCertificate, EtcdObservation } from "../observation";
 
 /** Returns one message for each CA mismatch between a member and its peers. */
@@ -46,7 +47,8 @@ function leavesOf(etcd: EtcdObservation) {
 }
 
 function casOf(etcd: EtcdObservation): readonly X509Certificate[] {
-  return etcd.certificates.filter(({ role }) => role === "ca").flatMap(certificatesIn);
+  const ofPeers = caFileFor(etcd.certificates, "peer")?.role;
+  return etcd.certificates.filter(({ role }) => role === ofPeers).flatMap(certificatesIn);
 }
 
 // An unreadable file is reported separately, through its `state`.

@@ -3,8 +3,9 @@
 
 import type { JsonObject } from "../../core/json";
 import { isMemberUrl } from "../declared-fields";
-import { joinObstacle, podDirectoryMismatch } from "../declared-pod";
+import { joinObstacle, dataDirectoryMismatch } from "../declared-pod";
 import { directoryObstacle } from "../disagreements";
+import { diskObstacle } from "../disks";
 import type { EtcdBlocker } from "../etcd-plan";
 import type { EtcdObstacle } from "../observation";
 import { etcdOf, type Planning, settingsOf } from "../planning";
@@ -48,7 +49,7 @@ function otherDirectory(planning: Planning, node: string): EtcdObstacle | undefi
   const member = settingsOf(planning, node);
   const [name, pod] = declaredPod(planning, node);
   if (name === "") return directoryObstacle(member, etcdOf(planning, node)?.settings);
-  return pod && podDirectoryMismatch(pod, member);
+  return pod && dataDirectoryMismatch(pod, member);
 }
 
 /** Returns a blocker if the member's certificates have expired, because it could not reconnect after a restart. */

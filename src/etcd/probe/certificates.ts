@@ -4,10 +4,11 @@ import type { X509Certificate } from "node:crypto";
 import { factsOf, isTruncated, pemOfBlocks, readCertificates } from "../../certificates/pem";
 import { hostOfAltName, isTrusted } from "../../certificates/rules";
 import { knownFields } from "../../core/known-fields";
+import { caFileFor, certificateSchema, isCaRole } from "../declared-fields";
 import type { EtcdCertificate } from "../observation";
 import type { ToolOutput } from "./tool-output";
 
-const roles = ["ca", "server", "peer", "client"] as const;
+const roles = certificateSchema.shape.role.options;
 
 interface CertificateFile extends Pick<EtcdCertificate, "role" | "path"> {
   readonly isMissing: boolean;
@@ -20,11 +21,11 @@ interface CertificateFile extends Pick<EtcdCertificate, "role" | "path"> {
 export function parseCertificates(output: ToolOutput | undefined): EtcdCertificate[] {
   if (output?.exitCode !== 0) return [];
   const files = output.stdout.split(/^(?=file )/m).flatMap((text) => parseFile(text) ?? []);
-  const ca = files.find(({ role }) => role === "ca");
-  const trusted = ca?.pem === undefined ? [] : ca.chain;
   return files.map((file): EtcdCertificate => {
     const { role, path, chain, pem } = file;
-    const certificate = role === "ca" ? caInUse(chain, files) : chain[0];
+    const ca = caFileFor(files, role);
+    const trusted = ca?.pem === undefined ? [] : ca.chain;
+    const certificate = isCaRole(role) ? caInUse(chain, files) : chain[0];
     if (certificate === undefined) return { role, path, state: file.isMissing ? "missing" : "unreadable", names: [] };
     const { names, notBeforeSeconds, notAfterSeconds } = factsOf(certificate);
     return {
@@ -34,7 +35,7 @@ export function parseCertificates(output: ToolOutput | undefined): EtcdCertifica
       names: names.map(hostOfAltName),
       altNames: names,
       // Report no validity dates for a truncated CA bundle, because the CA in use may be in the part that was cut off.
-      ...(pem === undefined && role === "ca" ? {} : { notBeforeSeconds, notAfterSeconds }),
+      ...(pem === undefined && isCaRole(role) ? {} : { notBeforeSeconds, notAfterSeconds }),
       ...knownFields({ isSignedByCa: trusted.length === 0 ? undefined : isTrusted(chain, trusted), pem }),
     };
   });
@@ -61,7 +62,7 @@ function parseFile(text: string): CertificateFile | undefined {
  */
 function caInUse(bundle: readonly X509Certificate[], files: readonly CertificateFile[]): X509Certificate | undefined {
   if (bundle.length < 2) return bundle[0];
-  const signers = bundle.filter((ca) => files.some(({ role, chain }) => role !== "ca" && isTrusted(chain, [ca])));
+  const signers = bundle.filter((ca) => files.some(({ role, chain }) => !isCaRole(role) && isTrusted(chain, [ca])));
   const candidates = signers.length > 0 ? signers : [...bundle];
   return candidates.sort((a, b) => factsOf(b).notAfterSeconds - factsOf(a).notAfterSeconds)[0];
 }

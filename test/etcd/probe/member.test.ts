@@ -43,7 +43,7 @@ describe("parseEtcdMember", () => {
   it("reads the state, process and quota of a monit process, and the membership in its wrapper script", () => {
     const summary =
       "The Monit daemon 5.2.5 uptime: 1m\n\nProcess 'etcd'  not monitored\nProcess 'kube-apiserver'  running\n";
-    const service = `${sectionLine("monit 0", summary)}pid 12\nquota 8589934592\n`;
+    const service = `${sectionLine("monit 0", summary)}pid 12\n${sectionLine("process 12 -", "etcd\0--quota-backend-bytes\x008589934592\0", "", "/\n/bin/etcd")}`;
     const member = observe("monit", {
       service,
       definition: `${sectionLine("peers", "a=https://a:2380\n")}member-directory\n`,

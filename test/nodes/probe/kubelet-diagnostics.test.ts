@@ -24,8 +24,10 @@ describe("the diagnostics of a kubelet that is not running", () => {
     writeFileSync(join(root, "systemctl"), `#!/bin/sh\n${systemctl}\n`, { mode: 0o755 });
     writeFileSync(join(root, "journalctl"), `#!/bin/sh\ncat ${root}/journal\n`, { mode: 0o755 });
     const env = { PATH: `${root}:/usr/bin:/bin`, LC_ALL: "C" };
-    return spawnSync("sh", ["-c", renderTemplate(`nodes/diagnostics/${section}`, {})], { env, encoding: "utf8" })
-      .stdout;
+    return spawnSync("sh", ["-c", renderTemplate(`nodes/diagnostics/${section}`, { etcdUnit: "etcd.service" })], {
+      env,
+      encoding: "utf8",
+    }).stdout;
   }
   const start = (words: string) => `ExecStart={ path=/nowhere/kubelet ; argv[]=/nowhere/kubelet${words} ; pid=0 }`;
   const environment = 'Environment="ARGS=--kubeconfig=/k.conf --manifest-url-header=a:secret" MORE=--config=/c.yaml';

@@ -1,5 +1,6 @@
 // The rules that hold back the steps of one node. To hold a step is to remove it from the current plan. apply.ts defines the rules' order.
 
+import { resolveMember } from "../../../etcd/settings";
 import { type EtcdRunner, etcdRunnerKinds, podNameOf } from "../../../etcd/runners";
 import { writersOf } from "../../../etcd/settings";
 import { isVoteNeeded } from "../../../etcd/vote-count";
@@ -57,9 +58,9 @@ export function holdSecondStart(steps: readonly NodeStep[]): Hold {
 
 /** Holds the steps for etcd's own manifest and service. Only the etcd planner's steps may write or start those. */
 // guard: hold-etcd-owned-steps
-export function holdEtcdOwnedSteps(steps: readonly NodeStep[], { guard }: NodeFacts): Hold {
+export function holdEtcdOwnedSteps(steps: readonly NodeStep[], { guard, observation }: NodeFacts): Hold {
   if (guard === undefined) return noHold;
-  const { runner } = guard.etcd;
+  const { runner } = resolveMember(guard.etcd, observation.node) ?? guard.etcd;
   const isOwnedByEtcd = (step: NodeStep) => {
     const reach = nodeStepKind(step).reach(step);
     if (reach.kind === "pod-written" && isEtcdPod(reach.pod)) return true;
@@ -81,7 +82,7 @@ export function holdUnsafeEnables(steps: readonly NodeStep[], { canBootEtcd, gua
   const isVoting = guard?.plan.assessment.members.find((member) => member.node === node)?.state === "voting";
   const isUnsafe = (service: string): boolean => {
     if (guard !== undefined) {
-      const { runner } = guard.etcd;
+      const { runner } = resolveMember(guard.etcd, node) ?? guard.etcd;
       const kind = etcdRunnerKinds[runner.kind];
       if (kind.isMember(runner, service) || kind.isStartedBy(service)) return !mayBoot || !isVoting;
     }

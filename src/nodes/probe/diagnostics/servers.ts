@@ -1,4 +1,4 @@
-// Parses the flags of servers that run as systemd units or monit jobs instead of static pods.
+// Parses the flags of servers that run as monit jobs instead of static pods.
 
 import { decodeText, recordsOf, valuesOf } from "../../../core/probe-output";
 import type { NodeDiagnostics } from "../../diagnostics";
@@ -7,15 +7,10 @@ export function parseServers(stdout: string): NonNullable<NodeDiagnostics["serve
   return valuesOf(recordsOf(stdout), "server").map(([name = "", path = "", settings]) => ({
     name,
     path,
-    flags: decodeText(settings).split("\n").map(flagIn),
+    flags: decodeText(settings).split("\n").map(unquote),
   }));
 }
 
-/** Converts a setting to a flag. Every etcd flag can also be an environment variable. Source: etcd pkg/flags/flag.go. */
-function flagIn(setting: string): string {
-  const at = setting.indexOf("=");
-  const name = setting
-    .slice(0, at)
-    .replace(/^ETCD_(.*)$/, (_, rest: string) => `--${rest.toLowerCase().replaceAll("_", "-")}`);
-  return `${name}=${setting.slice(at + 1).replace(/^(["'])(.*)\1$/, "$2")}`;
+function unquote(flag: string): string {
+  return flag.replace(/^([^=]*=)(["'])(.*)\2$/, "$1$3");
 }
