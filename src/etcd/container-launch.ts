@@ -39,7 +39,8 @@ export function parseBind(text: string): BindMount {
   return { source: isPath ? known(source) : undefined, target: posix.resolve("/", target ?? source) };
 }
 
-const switches = /^(-[ditPq]+|--(rm|detach|interactive|tty|privileged|init|read-only|replace|no-healthcheck|oom-kill-disable))$/;
+const switches =
+  /^(-[ditPq]+|--(rm|detach|interactive|tty|privileged|init|read-only|replace|no-healthcheck|oom-kill-disable))$/;
 
 /** `args` follow the client's name, and `from` is the file that has the command. Undefined if the command does not run etcd. */
 export function containerLaunch(
@@ -57,7 +58,8 @@ export function containerLaunch(
     if (takesNext) at += 1;
     options.push([name, takesNext ? (args[at] ?? "") : value.join("=")]);
   }
-  const values = (...names: readonly string[]) => options.filter(([name]) => names.includes(name)).map(([, value]) => value);
+  const values = (...names: readonly string[]) =>
+    options.filter(([name]) => names.includes(name)).map(([, value]) => value);
   const [image = "", ...rest] = args.slice(at);
   const [program = "-", ...after] = [...values("--entrypoint"), ...rest];
   const isNamed = isEtcdBinary(program);

@@ -5,8 +5,8 @@ import { etcdContainer, isEtcdProgram } from "../nodes/etcd-pod";
 import { hostPathOf } from "../nodes/pod";
 import { directoryMismatch, type EtcdDirectories } from "./directories";
 import { absoluteIn, computed, type LaunchSettings } from "./launch";
-import { podLaunch, podSettings } from "./pod-launch";
 import type { EtcdObstacle } from "./observation";
+import { podLaunch, podSettings } from "./pod-launch";
 
 /**
  * Returns why this Pod cannot start a new member, or undefined if it can. A new member learns from its flags which cluster to join. If
@@ -23,8 +23,11 @@ export function joinObstacle(pod: JsonObject, podName: string): EtcdObstacle | u
   if (configuration !== undefined)
     return { detail: "the declared Pod starts etcd with --config-file, so etcd ignores all other flags", nextStep };
   // etcd refuses to start if a setting is both a flag and a variable.
-  const variable = [...podLaunch(pod).environment.keys()].find((name) => /^ETCD_(INITIAL_CLUSTER|FORCE_NEW_CLUSTER)/.test(name));
-  if (variable !== undefined) return { detail: `the declared Pod sets ${variable}, which conflicts with a new member's flags`, nextStep };
+  const variable = [...podLaunch(pod).environment.keys()].find((name) =>
+    /^ETCD_(INITIAL_CLUSTER|FORCE_NEW_CLUSTER)/.test(name),
+  );
+  if (variable !== undefined)
+    return { detail: `the declared Pod sets ${variable}, which conflicts with a new member's flags`, nextStep };
   const discovery = [...given.keys()].find((flag) => /^discovery(-srv|-token)?$/.test(flag));
   if (discovery !== undefined)
     return {
@@ -35,7 +38,10 @@ export function joinObstacle(pod: JsonObject, podName: string): EtcdObstacle | u
 }
 
 /** Returns an obstacle if the Pod's directories are not the declared ones. Such a Pod must not start any member, new or existing. */
-export function dataDirectoryMismatch(pod: JsonObject, member: EtcdDirectories & { readonly node: string }): EtcdObstacle | undefined {
+export function dataDirectoryMismatch(
+  pod: JsonObject,
+  member: EtcdDirectories & { readonly node: string },
+): EtcdObstacle | undefined {
   const { configuration } = podSettings(pod);
   const walDirectory = configuration === undefined ? walDirectoryOfPod(pod) : member.walDirectory;
   const used = { dataDirectory: dataDirectoryOf(pod), walDirectory };
@@ -49,7 +55,11 @@ export function dataDirectoryOf(pod: JsonObject): string | undefined {
 }
 
 /** Returns an obstacle if etcd has a WAL directory that is neither readable from its settings nor declared. A repair would leave it behind. */
-export function unknownWalObstacle(subject: string, { given, effective }: LaunchSettings, member: EtcdDirectories): EtcdObstacle | undefined {
+export function unknownWalObstacle(
+  subject: string,
+  { given, effective }: LaunchSettings,
+  member: EtcdDirectories,
+): EtcdObstacle | undefined {
   if (!given.get("wal-dir") || (effective.walDirectory ?? member.walDirectory) !== undefined) return undefined;
   return {
     detail: `${subject} sets wal-dir, but its path on the host could not be determined`,

@@ -21,14 +21,19 @@ export function findDisagreements(
   const source = runner.kind === "systemd" ? runner.unit : `etcd's ${runner.kind === "monit" ? "job" : "manifest"}`;
   return comparisons.flatMap(({ field, flag, compare }) => {
     const check = (own: EffectiveSettings | undefined, subject: string) => {
-      const isKnown = own !== undefined && (flag === "data-dir" ? own.dataDirectory !== undefined : !own.unresolved?.includes(flag));
+      const isKnown =
+        own !== undefined && (flag === "data-dir" ? own.dataDirectory !== undefined : !own.unresolved?.includes(flag));
       return { isKnown, obstacle: isKnown ? compare(own, member, subject) : undefined };
     };
     const now = check(running, "the running process");
     const next = check(configured, source);
     if (next.obstacle !== undefined && now.isKnown && now.obstacle === undefined) {
       const detail = `at its next start, ${next.obstacle.detail}`;
-      return { field, detail, nextStep: `correct ${flag} in ${source} before etcd restarts; if the value is intended, ${next.obstacle.nextStep}` };
+      return {
+        field,
+        detail,
+        nextStep: `correct ${flag} in ${source} before etcd restarts; if the value is intended, ${next.obstacle.nextStep}`,
+      };
     }
     if (now.obstacle !== undefined && next.isKnown && next.obstacle === undefined) {
       const nextStep = `${source} has changed since etcd started: finish that change and restart etcd, or revert it and ${now.obstacle.nextStep}`;
@@ -40,7 +45,10 @@ export function findDisagreements(
 }
 
 /** Returns an obstacle if etcd uses, or would start with, other directories than the declared ones. */
-export function directoryObstacle(member: EtcdMemberSettings, settings: ObservedSettings | undefined): EtcdObstacle | undefined {
+export function directoryObstacle(
+  member: EtcdMemberSettings,
+  settings: ObservedSettings | undefined,
+): EtcdObstacle | undefined {
   return settings && findDisagreements(member, { settings }).find(({ field }) => field.endsWith("Directory"));
 }
 
@@ -57,8 +65,8 @@ const comparisons: readonly Comparison[] = [
     compare: ({ name }, member, subject) => {
       if (name === undefined || name === member.name) return undefined;
       return {
-        detail: `${subject} names the member ${name}, but the declared name is ${member.name}`,
-        nextStep: `set etcd.members.${member.node}.name: ${name}`,
+        detail: `${subject} starts a member named ${name}, but the declared name is ${member.name}`,
+        nextStep: `set etcd.members.${member.node}.name: ${name}, or correct the name in etcd's settings`,
       };
     },
   },
@@ -71,14 +79,16 @@ const comparisons: readonly Comparison[] = [
   {
     field: "walDirectory",
     flag: "wal-dir",
-    compare: ({ walDirectory }, member, subject) => directoryMismatch(subject, { dataDirectory: undefined, walDirectory }, member),
+    compare: ({ walDirectory }, member, subject) =>
+      directoryMismatch(subject, { dataDirectory: undefined, walDirectory }, member),
   },
   {
     field: "peerUrl",
     flag: "initial-advertise-peer-urls",
     compare: ({ peerUrls }, member, subject) => {
       const declared = peerUrlsOf(member);
-      const isSame = declared.every((url) => includesUrl(peerUrls, url)) && peerUrls.every((url) => includesUrl(declared, url));
+      const isSame =
+        declared.every((url) => includesUrl(peerUrls, url)) && peerUrls.every((url) => includesUrl(declared, url));
       if (isSame) return undefined;
       return {
         detail: `${subject} advertises ${peerUrls.join(", ")} to peers, but the declaration has ${declared.join(", ")}`,
@@ -90,7 +100,8 @@ const comparisons: readonly Comparison[] = [
     field: "clientUrl",
     flag: "listen-client-urls",
     compare: ({ clientUrls, listenClientUrls }, { node, clientUrl }, subject) => {
-      if (includesUrl(clientUrls, clientUrl) || listenClientUrls.some((url) => mayServe(url, clientUrl))) return undefined;
+      if (includesUrl(clientUrls, clientUrl) || listenClientUrls.some((url) => mayServe(url, clientUrl)))
+        return undefined;
       return {
         detail: `${subject} serves clients at ${listenClientUrls.join(", ")}, but the declared client URL is ${clientUrl}`,
         nextStep: `set etcd.members.${node}.clientUrl: ${clientUrls[0] ?? listenClientUrls[0]}`,
@@ -103,7 +114,11 @@ const comparisons: readonly Comparison[] = [
 ];
 
 /** A role without a declared file is not compared. Neither is `ca`: the CA of the servers need not be the one that etcd trusts. */
-function certificateComparison(role: string, flag: string, pathOf: (own: EffectiveSettings) => string | undefined): Comparison {
+function certificateComparison(
+  role: string,
+  flag: string,
+  pathOf: (own: EffectiveSettings) => string | undefined,
+): Comparison {
   return {
     field: "certificates",
     flag,

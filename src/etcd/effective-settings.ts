@@ -43,7 +43,9 @@ export const observedSettingsSchema = z.object({
 
 export const inlineMembershipSchema = z
   .object({ path: z.string(), addsState: z.boolean().describe("True if the file lacks --initial-cluster-state.") })
-  .describe("The unit, script or other file in which the initial cluster is replaced. Absent: the declared environment file.");
+  .describe(
+    "The unit, script or other file in which the initial cluster is replaced. Absent: the declared environment file.",
+  );
 
 export type EffectiveSettings = Readonly<z.infer<typeof effectiveSettingsSchema>>;
 export type ObservedSettings = Readonly<z.infer<typeof observedSettingsSchema>>;

@@ -38,7 +38,7 @@ export const etcdInstallationSchema = z.object({
   flags: z.array(z.string()).describe("The settings for names, URLs, paths and limits, written as flags."),
   settingsFile: z.string().optional().describe("The file in which an operator would change a setting."),
   pid: z.string().regex(/^\d+$/).optional(),
-  program: z.string().optional(),
+  program: z.string().optional().describe("The etcd binary, or the script that starts its container."),
   user: z.string().optional(),
   etcdctlClient: clientSchema.optional().describe("From the ETCDCTL_* variables in etcd's environment."),
   apiServerClient: clientSchema.optional(),

@@ -92,7 +92,10 @@ export function known(value: string | undefined): string | undefined {
 }
 
 /** Resolves a path against the working directory. Undefined if the result is unknown. */
-export function absoluteIn({ workingDirectory }: Pick<EtcdLaunch, "workingDirectory">, path: string): string | undefined {
+export function absoluteIn(
+  { workingDirectory }: Pick<EtcdLaunch, "workingDirectory">,
+  path: string,
+): string | undefined {
   const base = path.startsWith("/") ? "/" : workingDirectory;
   return base === undefined || path.includes(computed) ? undefined : posix.resolve("/", base, path);
 }

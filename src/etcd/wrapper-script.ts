@@ -16,7 +16,8 @@ interface Trail {
 }
 
 /** Programs that run the rest of their command line with the same environment. */
-const launchers = /^(exec|command|env|nice|ionice|chrt|taskset|numactl|nohup|setsid|stdbuf|chpst|gosu|su-exec|setpriv|runuser)$/;
+const launchers =
+  /^(exec|command|env|nice|ionice|chrt|taskset|numactl|nohup|setsid|stdbuf|chpst|gosu|su-exec|setpriv|runuser)$/;
 const shells = /^(sh|bash|dash|ash|ksh)$/;
 const assignment = /^([A-Za-z_]\w*)(\+?)=(.*)$/s;
 
@@ -24,7 +25,9 @@ const assignment = /^([A-Za-z_]\w*)(\+?)=(.*)$/s;
 export function followCommand(words: readonly string[], start: Start, texts: Trail["texts"]): EtcdLaunch | undefined {
   const trail: Trail = { texts, files: [], scriptsLeft: 12 };
   const [launch, other] = follow(words, start, trail, undefined);
-  return launch === undefined || other !== undefined ? undefined : { ...launch, files: [...trail.files, ...launch.files] };
+  return launch === undefined || other !== undefined
+    ? undefined
+    : { ...launch, files: [...trail.files, ...launch.files] };
 }
 
 function follow(words: readonly string[], start: Start, trail: Trail, from: string | undefined): readonly EtcdLaunch[] {
@@ -50,7 +53,9 @@ function follow(words: readonly string[], start: Start, trail: Trail, from: stri
   if (shells.test(nameOf(program))) {
     const [script = "", ...rest] = args.slice(args.findIndex((arg) => !arg.startsWith("-")));
     const isInline = /^-\w*c$/.test(args[args.indexOf(script) - 1] ?? "");
-    return isInline ? new Script(own, trail, rest.slice(1)).run(script, from) : new Script(own, trail, rest).runFile(script);
+    return isInline
+      ? new Script(own, trail, rest.slice(1)).run(script, from)
+      : new Script(own, trail, rest).runFile(script);
   }
   if (/^(gateway|grpc-proxy|--?version|--?help)$/.test(args[0] ?? "")) return [];
   const path = program.includes("/") ? absoluteIn(own, program) : undefined;
@@ -120,7 +125,12 @@ class Script {
     if (program === "eval" || program === "read" || (program === "set" && first === "--")) this.isPartial = true;
     if (program === "set" && (/^[-+][a-z]{0,9}a/.test(first) || words.includes("allexport")))
       this.exportsAll = first.startsWith("-");
-    if (program === "unset") this.assign(words.slice(1).map((name) => `${name}=`), isConditional, from);
+    if (program === "unset")
+      this.assign(
+        words.slice(1).map((name) => `${name}=`),
+        isConditional,
+        from,
+      );
     return follow(words, { environment, workingDirectory, isPartial }, this.trail, from);
   }
 

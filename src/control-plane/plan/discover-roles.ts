@@ -60,7 +60,8 @@ function hasEtcdManifest({ manifests }: ObservedNode): boolean {
   return (valueIn(manifests) ?? []).some(({ fileName }) => fileName.startsWith("etcd"));
 }
 
-function hasEtcdUnit({ services }: ObservedNode): boolean {
+export function hasEtcdUnit({ services, etcdInstallation }: ObservedNode): boolean {
+  if (valueIn(etcdInstallation)?.runner.kind === "systemd") return true;
   return (valueIn(services) ?? []).some(({ name, state }) => name === "etcd.service" && state !== "missing");
 }
 

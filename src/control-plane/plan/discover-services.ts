@@ -4,6 +4,7 @@ import type { ServiceDeclaration } from "../../nodes/declaration";
 import { type NodeObservation, type ServiceObservation, valueIn } from "../../nodes/observation";
 import { controlPlaneComponents } from "../../nodes/pod";
 import type { NodeRoles } from "../../nodes/role";
+import { hasEtcdUnit } from "./discover-roles";
 import { eventsUnit } from "./events-cluster";
 
 type Services = Readonly<Record<string, ServiceDeclaration>>;
@@ -39,7 +40,7 @@ export function discoverServices(observations: readonly NodeObservation[], known
       "monit",
     );
   const needsKubelet = states("kubelet").length > 0 || Object.values(knownRoles).includes("control-plane");
-  if (!needsKubelet && states("etcd.service").length > 0) return {};
+  if (!needsKubelet && observations.some((node) => node.kind === "observed" && hasEtcdUnit(node))) return {};
   const runs = (name: string) => states(name).some(({ state }) => state === "running");
   const isInstalled = (name: string) => states(name).length > 0;
   // Docker runs a containerd too, so the kubelet's own setting decides.

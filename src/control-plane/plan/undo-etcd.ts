@@ -2,8 +2,8 @@
 // and the current membership. Undo accepts that plan only if it just restarts the affected members with their existing data.
 
 import { type JsonObject, objectsAt } from "../../core/json";
-import type { EtcdDeclaration } from "../../etcd/declaration";
 import { includesUrl } from "../../core/url";
+import type { EtcdDeclaration } from "../../etcd/declaration";
 import { dataDirectoryMismatch } from "../../etcd/declared-pod";
 import { walDirectoryOf } from "../../etcd/directories";
 import { podSettings } from "../../etcd/pod-launch";
@@ -19,14 +19,14 @@ export function describeMemberMismatch(pod: JsonObject, etcd: EtcdDeclaration, n
   if (member === undefined) return `${node} is no longer a declared etcd member`;
   const args = etcdCommand(pod);
   const { effective, configuration } = podSettings(pod);
-  if (args.length === 0 || configuration !== undefined) return "it must run etcd directly, without a configuration file";
+  if (args.length === 0 || configuration !== undefined)
+    return "it must run etcd directly, without a configuration file";
   if (effective.dataDirectory !== member.dataDirectory)
     return `it does not use ${member.dataDirectory}, so etcd would start without its data`;
   if (effective.unresolved?.includes("wal-dir") || dataDirectoryMismatch(pod, member) !== undefined)
     return `it does not use ${walDirectoryOf(member)}, so etcd would start without its write-ahead log`;
   if (effective.name !== member.name) return `its --name is not ${member.name}`;
-  if (!includesUrl(effective.peerUrls, member.peerUrl))
-    return `it does not advertise the peer URL ${member.peerUrl}`;
+  if (!includesUrl(effective.peerUrls, member.peerUrl)) return `it does not advertise the peer URL ${member.peerUrl}`;
   // The etcd planner overwrites the usual membership flags, but not the following flags and variables, so check for them here.
   const variables = containersIn(pod)
     .flatMap((container) => objectsAt(container, "env"))

@@ -3,7 +3,7 @@
 
 import type { JsonObject } from "../../core/json";
 import { isMemberUrl } from "../declared-fields";
-import { joinObstacle, dataDirectoryMismatch } from "../declared-pod";
+import { dataDirectoryMismatch, joinObstacle } from "../declared-pod";
 import { directoryObstacle } from "../disagreements";
 import { diskObstacle } from "../disks";
 import type { EtcdBlocker } from "../etcd-plan";

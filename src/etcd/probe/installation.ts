@@ -19,7 +19,7 @@ const { peersFile } = monitSchema.parse({ kind: "monit" });
 /** The files of the BOSH job. */
 export const jobFiles = { peersFile, jobScript: jobScriptOf({ peersFile }) };
 
-interface Candidate extends Pick<EtcdInstallation, "runner" | "rivals" | "user" | "settingsFile"> {
+interface Candidate extends Pick<EtcdInstallation, "runner" | "rivals" | "user" | "settingsFile" | "program"> {
   readonly launch: EtcdLaunch | undefined;
   readonly process: EtcdProcess | undefined;
 }
@@ -49,7 +49,7 @@ export function parseInstallation(
       rivals,
       settingsFile: configured?.configuration?.path ?? found.settingsFile,
       pid: process?.pid,
-      program: launch?.program ?? live?.program,
+      program: launch?.program ?? live?.program ?? found.program,
       user: (name === "UNKNOWN" ? ids : name) || found.user,
       etcdctlClient: etcdctlClientOf(launch) ?? etcdctlClientOf(live),
       ...apiServer,
@@ -143,6 +143,7 @@ function describeUnit(text: UnitText, processes: readonly EtcdProcess[], declare
     process,
     settings: readLaunch(process === undefined ? launch : processLaunch(process, launch)).effective,
     isInUse: process !== undefined || text.property("UnitFileState") === "enabled",
+    program: launch.files.find((path) => text.texts.get(path)?.startsWith("#!")),
     user: text.property("User") || "root",
     settingsFile: environmentFile ?? launch.files.at(-1),
   };

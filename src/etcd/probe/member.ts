@@ -54,7 +54,10 @@ export function parseEtcdMember(
   const effective = readMemberSettings(probe, reader.readLaunch(probe));
   return {
     ...parseMemberSections(sections, cache),
-    service: { ...readService(probe, definition, sections.service), ...knownFields({ quotaBytes: effective.running?.quotaBytes }) },
+    service: {
+      ...readService(probe, definition, sections.service),
+      ...knownFields({ quotaBytes: effective.running?.quotaBytes }),
+    },
     definition,
     settings: effective,
     writers: readWriters(etcd, node, service),

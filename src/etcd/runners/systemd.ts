@@ -95,7 +95,8 @@ export const systemd: EtcdRunnerKind<z.infer<typeof systemdSchema>> = {
     return {
       isFile: place?.kind === "configuration-file",
       isEnvironment: place === undefined,
-      inlinePlaces: place?.kind === "inline" ? [{ path: place.path, edits: inlineEdits(membership, place.addsState) }] : [],
+      inlinePlaces:
+        place?.kind === "inline" ? [{ path: place.path, edits: inlineEdits(membership, place.addsState) }] : [],
       isNowhere: place?.kind === "nowhere",
       configurationFile: place?.kind === "configuration-file" ? place.path : "",
       settings: membership.map(([flag, value]) => quoteYaml(flag, value)).join("\n"),

@@ -75,5 +75,11 @@ export function etcdRunnerVariables({ runner }: EtcdMemberSettings) {
   const jobScript = runner.kind === "monit" ? jobScriptOf(runner) : "";
   const others = { unit: "", environmentFile: "", monit: "", process: "", peersFile: "", pod: "", jobScript };
   if (runner.kind !== "systemd") return { ...others, ...runner, pauseFile: "", disableFile: "" };
-  return { ...others, ...runner, unitFileName: fullUnitName(runner.unit), pauseFile: pauseFileOf(runner.unit).path, disableFile: disableFileOf(runner.unit) };
+  return {
+    ...others,
+    ...runner,
+    unitFileName: fullUnitName(runner.unit),
+    pauseFile: pauseFileOf(runner.unit).path,
+    disableFile: disableFileOf(runner.unit),
+  };
 }

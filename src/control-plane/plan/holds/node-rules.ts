@@ -1,8 +1,7 @@
 // The rules that hold back the steps of one node. To hold a step is to remove it from the current plan. apply.ts defines the rules' order.
 
-import { resolveMember } from "../../../etcd/settings";
 import { type EtcdRunner, etcdRunnerKinds, podNameOf } from "../../../etcd/runners";
-import { writersOf } from "../../../etcd/settings";
+import { resolveMember, writersOf } from "../../../etcd/settings";
 import { isVoteNeeded } from "../../../etcd/vote-count";
 import { isKubelet } from "../../../nodes/declaration";
 import { isEtcdPod } from "../../../nodes/etcd-pod";

@@ -16,7 +16,9 @@ export function readProcesses(records: readonly ProbeRecord[]) {
   const processes = valuesOf(records, "process").map(([pid = "", marks = "", command, variables, links]) => {
     const [program, ...args] = decodeText(command).split("\0").slice(0, -1);
     const [workingDirectory, binary] = decodeText(links).replaceAll(" (deleted)", "").split("\n");
-    const assignments = decodeText(variables).split("\0").map((line) => line.split("="));
+    const assignments = decodeText(variables)
+      .split("\0")
+      .map((line) => line.split("="));
     return {
       pid,
       isAlive: program !== undefined && binary !== undefined,

@@ -11,7 +11,10 @@ export function readMemberSettings(probe: MemberProbe, launch: EtcdLaunch | unde
   return knownFields({ running: runningSettings(probe, launch), configured: launch && readLaunch(launch).effective });
 }
 
-function runningSettings({ service, settings }: MemberProbe, configured: EtcdLaunch | undefined): EffectiveSettings | undefined {
+function runningSettings(
+  { service, settings }: MemberProbe,
+  configured: EtcdLaunch | undefined,
+): EffectiveSettings | undefined {
   const [process] = readProcesses(recordsOf(service));
   if (process === undefined) return undefined;
   const launch = processLaunch(process, configured);

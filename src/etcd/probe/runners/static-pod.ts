@@ -11,8 +11,8 @@ import { containersOf, intendedPod, type ManifestContent, type ManifestFile } fr
 import { isFromOlderManifest } from "../../../nodes/plan/pod-health";
 import { podName } from "../../../nodes/pod";
 import { findDisagreements } from "../../disagreements";
-import { podLaunch, podSettings } from "../../pod-launch";
 import type { EtcdDefinition } from "../../observation";
+import { podLaunch, podSettings } from "../../pod-launch";
 import type { EtcdMemberSettings } from "../../settings";
 import { definitionOf } from "./definition";
 import type { MemberProbe, RunnerOf, RunnerReader, ServiceState } from "./runner-reader";
@@ -32,7 +32,10 @@ export function staticPodReader({ pod }: RunnerOf<"static-pod">): RunnerReader {
   };
 }
 
-function findManifest(pod: string, { node, definition }: MemberProbe): { readonly state: EtcdDefinition["state"]; readonly content?: ManifestContent } {
+function findManifest(
+  pod: string,
+  { node, definition }: MemberProbe,
+): { readonly state: EtcdDefinition["state"]; readonly content?: ManifestContent } {
   if (node.manifests.kind === "unknown") return { state: "unknown" };
   const first = manifestInPlace(pod, node.manifests.value);
   if (first !== undefined) return { state: "in-place", content: first.content };

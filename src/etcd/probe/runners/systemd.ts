@@ -17,7 +17,8 @@ export function systemdReader(runner: RunnerOf<"systemd">): RunnerReader {
       const text = unitTextOf(probe);
       if (text?.property("LoadState") !== "loaded") return undefined;
       // Without its file, the unit has etcd's defaults. The fault is the missing file, and not each of those values.
-      const isFileLost = text.environmentFiles.includes(runner.environmentFile) && !text.texts.has(runner.environmentFile);
+      const isFileLost =
+        text.environmentFiles.includes(runner.environmentFile) && !text.texts.has(runner.environmentFile);
       return { ...unitLaunch(text), ...(isFileLost && { isPartial: true }) };
     },
     readDefinition: (probe) => readDefinition(runner, probe),
@@ -53,7 +54,9 @@ function readDefinition(runner: RunnerOf<"systemd">, probe: MemberProbe): EtcdDe
   const obstacle = place.obstacle ?? mismatch ?? unknownWalObstacle(unit, own, probe.settings);
   const definition = definitionOf("in-place", own.read, { ...place, obstacle });
   // Detect force-new-cluster even in a file that cannot be parsed, because such a member must not be started.
-  const isForcing = /^[^#\n]*force-new-cluster["']?[ \t]*:[ \t]*["']?(1|t|true|yes|on)\b/im.test(own.configuration?.text ?? "");
+  const isForcing = /^[^#\n]*force-new-cluster["']?[ \t]*:[ \t]*["']?(1|t|true|yes|on)\b/im.test(
+    own.configuration?.text ?? "",
+  );
   return isForcing ? { ...definition, isForcingNewCluster: true } : definition;
 }
 

@@ -33,7 +33,9 @@ export function findMembershipPlace(
   if (configuration !== undefined) {
     const { path } = configuration;
     const obstacle =
-      configurationObstacle(unit, path, configuration.text) ?? (discovery && usesDiscovery(path, discovery, path)) ?? missing;
+      configurationObstacle(unit, path, configuration.text) ??
+      (discovery && usesDiscovery(path, discovery, path)) ??
+      missing;
     return { configurationFile: path, obstacle };
   }
   if (missing !== undefined) return { obstacle: missing };
@@ -57,7 +59,10 @@ function environmentObstacle(
   const content = text.texts.get(environmentFile);
   const written = "written-by-quorate";
   const edited = [
-    (content ?? "").replace(/^[ \t]*(export[ \t]+)?ETCD_(INITIAL_CLUSTER(_STATE|_TOKEN)?|FORCE_NEW_CLUSTER)[ \t]*=.*/gm, ""),
+    (content ?? "").replace(
+      /^[ \t]*(export[ \t]+)?ETCD_(INITIAL_CLUSTER(_STATE|_TOKEN)?|FORCE_NEW_CLUSTER)[ \t]*=.*/gm,
+      "",
+    ),
     ...membershipFlags.map((flag) => `${variableOf(flag)}=${written}`),
   ].join("\n");
   const next = unitLaunch({ ...text, texts: new Map([...text.texts, [environmentFile, edited]]) });
@@ -106,8 +111,11 @@ function environmentObstacle(
 
 /** Checks for a script that computes its arguments, and mentions a membership flag that may be one of them. */
 function hidesMembershipFlag({ texts }: UnitText, { args, files, isPartial }: EtcdLaunch): boolean {
-  const mentions = (file: string) => /-(initial-cluster|force-new-cluster|config-file)/.test(withoutComments(texts.get(file) ?? ""));
-  return (isPartial === true || args.some((arg) => arg.includes(computed) && !arg.startsWith("-"))) && files.some(mentions);
+  const mentions = (file: string) =>
+    /-(initial-cluster|force-new-cluster|config-file)/.test(withoutComments(texts.get(file) ?? ""));
+  return (
+    (isPartial === true || args.some((arg) => arg.includes(computed) && !arg.startsWith("-"))) && files.some(mentions)
+  );
 }
 
 /** Returns the environment file to declare: the last one with cluster settings, or else the last one that the unit reads. */
@@ -120,9 +128,14 @@ export function environmentFileOf(text: UnitText, launch: EtcdLaunch): string | 
 }
 
 /** Finds the one file that has the membership as plain values, which the start step can replace where they stand. */
-function findInline(text: UnitText, launch: EtcdLaunch, { given, read }: LaunchSettings): MembershipPlace["inlineMembership"] {
+function findInline(
+  text: UnitText,
+  launch: EtcdLaunch,
+  { given, read }: LaunchSettings,
+): MembershipPlace["inlineMembership"] {
   const flags = parseFlags(launch.args);
-  if (read("initial-cluster") === undefined || mayForce(given) || launch.isPartial || flags.has(computed)) return undefined;
+  if (read("initial-cluster") === undefined || mayForce(given) || launch.isPartial || flags.has(computed))
+    return undefined;
   const contentOf = (path: string) => withoutComments(text.texts.get(path) ?? "");
   const command = text.unitFiles.findLast((path) => /^[ \t]*ExecStart[ \t]*=/m.test(contentOf(path)));
   const inEffect = launch.files.filter((path) => path === command || !text.unitFiles.includes(path));
@@ -143,7 +156,8 @@ function findInline(text: UnitText, launch: EtcdLaunch, { given, read }: LaunchS
     count(`(?<![^\\s"'=])(?:--?${flag}(?:=|[ \\t]+)|${variableOf(flag)}=)${plainValue}`);
   if (!membershipFlags.every(isPlain) || present.some((flag) => read(flag) === undefined)) return undefined;
   if (given.has("initial-cluster-state")) return { path, addsState: false };
-  const canAdd = count(String.raw`(?<!\S)--?initial-cluster[= \t]`) > 0 && !launch.environment.has("ETCD_INITIAL_CLUSTER_STATE");
+  const canAdd =
+    count(String.raw`(?<!\S)--?initial-cluster[= \t]`) > 0 && !launch.environment.has("ETCD_INITIAL_CLUSTER_STATE");
   return canAdd ? { path, addsState: true } : undefined;
 }
 

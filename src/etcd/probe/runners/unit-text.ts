@@ -21,7 +21,8 @@ export function textsOf(records: readonly ProbeRecord[]): Texts {
 /** Parses the values of a `unit` record. Returns undefined if systemctl failed. */
 export function readUnitText([exitCode, shown]: readonly string[], texts: Texts) {
   const lines = (exitCode === "0" ? decodeText(shown) : "").split("\n");
-  const all = (name: string) => lines.filter((line) => line.startsWith(`${name}=`)).map((line) => line.slice(name.length + 1));
+  const all = (name: string) =>
+    lines.filter((line) => line.startsWith(`${name}=`)).map((line) => line.slice(name.length + 1));
   const property = (name: string) => all(name).at(-1) ?? "";
   if (property("LoadState") === "") return undefined;
   const named = [...all("EnvironmentFile"), ...all("EnvironmentFiles")].map((line) => line.split(" (ignore_errors="));
@@ -61,7 +62,9 @@ export function unitLaunch(unit: UnitText): EtcdLaunch & { readonly isRecognized
   return {
     ...launch,
     isRecognized: followed !== undefined,
-    files: [...new Set([...unit.unitFiles, ...unit.environmentFiles, ...launch.files])].filter((path) => texts.has(path)),
+    files: [...new Set([...unit.unitFiles, ...unit.environmentFiles, ...launch.files])].filter((path) =>
+      texts.has(path),
+    ),
     onHost: (path) => {
       const inUnit = launch.onHost(path);
       return inUnit && throughMounts(mounts, inUnit);
@@ -106,7 +109,10 @@ function environmentOf({ property, texts, unitFiles, environmentFiles }: UnitTex
   const sources = unitFiles.map((path) => ({ path, text: withoutComments(texts.get(path) ?? "") }));
   for (const [word] of property("Environment").matchAll(/"(?:[^"\\]|\\.)*"?|\S+/g)) {
     const [name = "", ...value] = unquote(word.replaceAll("\\x20", " ")).split("=");
-    variables.set(name, { value: value.join("="), from: sources.findLast(({ text }) => text.includes(`${name}=`))?.path });
+    variables.set(name, {
+      value: value.join("="),
+      from: sources.findLast(({ text }) => text.includes(`${name}=`))?.path,
+    });
   }
   for (const file of environmentFiles)
     for (const [name, variable] of parseEnvironmentFile(file, texts.get(file) ?? "")) variables.set(name, variable);
@@ -136,7 +142,17 @@ function commandOf({ property }: UnitText, environment: EtcdLaunch["environment"
   const substitute = (word: string) =>
     word.replace(/\$\$|\$\{(\w+)\}/g, (_, name?: string) => (name === undefined ? "$" : valueOfName(name)));
   const inline = args.findIndex((arg, index) => /^-[a-z]{0,5}c$/.test(arg) && /sh$/.test(args[index - 1] ?? program));
-  const script = inline < 0 ? [] : [substitute(args.splice(inline + 1).join(" ").replaceAll('\\"', '"'))];
+  const script =
+    inline < 0
+      ? []
+      : [
+          substitute(
+            args
+              .splice(inline + 1)
+              .join(" ")
+              .replaceAll('\\"', '"'),
+          ),
+        ];
   const words: string[] = [];
   for (const arg of args.slice(0, 500)) {
     // etcd takes only flags, so a plain word after a path is the rest of that path.

@@ -73,7 +73,7 @@ describe("the definition of a systemd member", () => {
     },
     {
       name: "a configuration file set in the environment, which overrides other variables",
-      unit: { environment: `ETCD_CONFIG_FILE=${file} "ETCD_NAME=other"`, texts: { [file]: yaml } },
+      unit: { environment: `ETCD_CONFIG_FILE=${file} "ETCD_NAME=other"`, files: [], texts: { [file]: yaml } },
       configurationFile: file,
     },
   ] as readonly { name: string; unit: Unit; configurationFile?: string }[]) {
@@ -95,7 +95,7 @@ describe("the definition of a systemd member", () => {
       name: "an overriding flag from a variable",
       unit: {
         command: "/usr/bin/etcd $DAEMON_ARGS",
-        texts: { [environmentFile]: `${usual}DAEMON_ARGS="--initial-cluster-state=new --name=cp-0"\n` },
+        environment: '"DAEMON_ARGS=--initial-cluster-state=new --name=cp-0"',
       },
       values: ["--initial-cluster-state"],
     },
