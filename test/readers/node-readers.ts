@@ -77,7 +77,7 @@ export const nodeReaders: readonly Reader[] = [
   ...well.filter(({ name }) => !ofRunners.includes(name)).map(({ name }) => sectionReader(name, "static-pod")),
   sectionReader("services", "monit", [monit]),
   sectionReader("etcd-service", "static-pod", [
-    `kubelet running\npid 12\n${sectionLine("process 12 -", "etcd\0--name=a\0", "ETCD_WAL_DIR=w\0", "/\n/bin/etcd")}`,
+    `kubelet running\npid 12\n${sectionLine("process 12 -", "etcd\0--name=a\0", "ETCD_WAL_DIR=w", "/\n/bin/etcd")}`,
   ]),
   sectionReader("etcd-service", "systemd", ["paused\n"]),
   sectionReader("etcd-service", "monit", [`${monit}pid 12\n`]),

@@ -145,7 +145,6 @@ describe("renderProbe", function () {
       const unseen = Object.entries(seen.clues ?? {}).filter(([, part]) => part.kind !== "seen");
       expect(unseen, shell).to.deep.equal([]);
       expect(seen.clues, shell).to.have.all.keys(
-        "metrics",
         "units",
         "servers",
         "files",

@@ -17,7 +17,7 @@ export function readProcesses(records: readonly ProbeRecord[]) {
     const [program, ...args] = decodeText(command).split("\0").slice(0, -1);
     const [workingDirectory, binary] = decodeText(links).replaceAll(" (deleted)", "").split("\n");
     const assignments = decodeText(variables)
-      .split("\0")
+      .split("\n")
       .map((line) => line.split("="));
     return {
       pid,

@@ -13,7 +13,6 @@ import { podName } from "../../../nodes/pod";
 import { findDisagreements } from "../../disagreements";
 import type { EtcdDefinition } from "../../observation";
 import { podLaunch, podSettings } from "../../pod-launch";
-import type { EtcdMemberSettings } from "../../settings";
 import { definitionOf } from "./definition";
 import type { MemberProbe, RunnerOf, RunnerReader, ServiceState } from "./runner-reader";
 
