@@ -106,12 +106,7 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
   refuseUnsupportedNodes(seen);
   if (deployment !== undefined && seen.observations.every(isShellDenied)) return withoutMasters(options, deployment);
   refuseDeniedEtcd(seen.observations);
-  const missing = seen.etcd.kind === "none" ? findMissingEtcdHosts(seen.controlPlane, seen.observations) : undefined;
-  const unclear = seen.etcd.kind === "unclear" ? seen.etcd : missing && { ...missing, reason: missing.cause };
-  if (options.etcd && unclear !== undefined)
-    throw inputError(`cannot declare etcd: ${unclear.reason}`, {
-      hint: `${unclear.nextStep}; or use --no-etcd, which leaves etcd unprotected`,
-    });
+  if (options.etcd) refuseUnknownEtcd(seen);
   const { healthy, broken, faults } = partitionByHealth(seen);
   const captured = captureNodes(healthy, broken, seen.controlPlane.roles);
   const marks = Object.fromEntries(
@@ -140,6 +135,16 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
     ];
     return { written: { ...written, ...recoveryFields(recovery) }, text: describe(written, options, notes) };
   };
+}
+
+function refuseUnknownEtcd({ etcd, controlPlane, observations }: DiscoveredControlPlane): void {
+  const refusal = (reason: string, nextStep = "") =>
+    inputError(`cannot declare etcd: ${reason}`, {
+      hint: `${nextStep}; or use --no-etcd, which leaves etcd unprotected`,
+    });
+  const missing = etcd.kind === "seen" ? undefined : findMissingEtcdHosts(controlPlane, observations);
+  if (missing !== undefined) throw refusal(missing.cause, missing.nextStep);
+  if (etcd.kind === "unclear") throw refusal(etcd.reason, etcd.nextStep);
 }
 
 function refuseUnsupportedNodes({ observations }: DiscoveredControlPlane): void {
