@@ -239,7 +239,7 @@ describe("planEtcd with a lost quorum", () => {
     const input = inputOf(clusterOf("systemd", "3.5.21"), { declaration: snapshot });
     const { steps, blockers } = planEtcd({ ...input, views: change(views, "cp-2", wiped) });
     expect(steps).to.deep.equal([]);
-    const { message } = blockers.find(({ reason }) => reason === "etcd-restore-source") ?? {};
+    const { message } = blockers.find(({ reason }) => reason === "etcd-access-denied") ?? {};
     expect(message).to.contain("cp-0");
     expectWording(message);
   });

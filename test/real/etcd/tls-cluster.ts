@@ -1,5 +1,6 @@
 // Real etcd members on loopback that also serve clients over TLS, and the two ways in which an observation queries them.
 
+import { openEtcdConnection } from "../../../src/adapters/etcd-client/connection";
 import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -26,6 +27,8 @@ export interface ClientSettings {
   readonly host?: string;
   readonly ca?: string;
   readonly identity?: string;
+  /** The password of the user "ops". */
+  readonly password?: string;
   /** Declares etcdctl as the client command. */
   readonly usesEtcdctl?: boolean;
   /** Environment variables of the pipe's script. */
@@ -80,6 +83,7 @@ export class TlsCluster {
       ca = "ca",
       identity = "root",
       usesEtcdctl,
+      password,
       environment = {},
       timeoutSeconds = lowestTimeoutSeconds,
     }: ClientSettings = {},
@@ -90,6 +94,7 @@ export class TlsCluster {
       members: { [name]: { name, peerUrl, clientUrl: `https://${host}:${this.ports.get(name)}` } },
       dataDirectory,
       client: {
+        ...(password !== undefined && { user: "ops", password }),
         ca: this.file(`${ca}.crt`),
         certificate: this.file(`${identity}.crt`),
         key: this.file(`${identity}.key`),
@@ -128,7 +133,7 @@ export class TlsCluster {
         isDirect: result.answers !== undefined,
       };
     };
-    return { observe, member };
+    return { observe, member, connect: () => openEtcdConnection(etcd, name, shell, timeoutSeconds) };
   }
 
   async close(): Promise<void> {
