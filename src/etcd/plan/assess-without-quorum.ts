@@ -45,7 +45,7 @@ export function judgeLostQuorum(
   const [failedTools, refused] = [count("tool-failure", "misrouted"), count("certificates")];
   const denying = nodesHidingQuorum(own);
   if (denying.length > 0) {
-    const summary = `etcd's authentication denies the queries on ${denying.join(", ")}, so the quorum cannot be confirmed`;
+    const summary = `authentication denies the queries on ${denying.join(", ")}, so the quorum cannot be confirmed`;
     return { kind: "tool-failure", summary, evidence };
   }
   const isProven = observedViews(own).some(({ etcd: { read } }) => read.kind === "seen");

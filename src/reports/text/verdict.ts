@@ -132,7 +132,11 @@ function isAllClear(exitCode: number): boolean {
 /** Returns the nodes that were observed and differ from the declaration or do not work. */
 function faultyNodes({ nodes, blockers }: RunOutcome): readonly ResultPart[] {
   const absent = new Set(
-    blockers.filter((blocker) => isUnreachableBlocker(blocker) || isTimeout(blocker)).map(({ where }) => where),
+    blockers
+      .filter(
+        (blocker) => isUnreachableBlocker(blocker) || isTimeout(blocker) || blocker.reason === "etcd-access-denied",
+      )
+      .map(({ where }) => where),
   );
   return nodes.filter((node) => !isHealthy(node) && !isUnobserved(node) && !absent.has(node.name));
 }

@@ -72,7 +72,7 @@ for (const minor of ["3.4", "3.5"] as const) {
         snapshotFile: lab.file("snapshot.db"),
         nodes: new Map(),
         inventory: { objects: 0, totalKeys: 1 },
-        programs: findScratchPrograms(etcd(), process.env),
+        programs: await findScratchPrograms(etcd(), process.env.PATH ?? ""),
         fetchSeconds: 0,
         onProgress: () => undefined,
       });

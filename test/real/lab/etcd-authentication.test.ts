@@ -68,7 +68,11 @@ describe("etcd with authentication", function () {
       await run(wrong, 3, "preview"),
       await run(wrong, 3, "backup", "create"),
     ];
-    for (const output of outputs) expect(output).to.contain("authentication enabled").and.contain("QUORATE_ETCD_PASSWORD");
+    for (const output of outputs)
+      expect(output)
+        .to.contain("authentication enabled")
+        .and.contain("QUORATE_ETCD_PASSWORD")
+        .and.not.match(/repair|drifted/);
   });
 
   it("replaces a wiped member only as a user with the root role, although a follower gets the steps", async () => {
@@ -108,8 +112,10 @@ describe("etcd with authentication", function () {
   });
 
   it("replaces a member through a declared etcdctl, whose arguments never hold the password", async () => {
-    const wrapper = '#!/bin/sh\ncat /proc/[0-9]*/cmdline >>/run/arguments 2>/dev/null\nexec /usr/local/bin/etcdctl "$@"\n';
-    for (const member of lab.hosts) await member.run("cat >/usr/local/bin/ctl; chmod 755 /usr/local/bin/ctl", { input: wrapper });
+    const wrapper =
+      '#!/bin/sh\ncat /proc/[0-9]*/cmdline >>/run/arguments 2>/dev/null\nexec /usr/local/bin/etcdctl "$@"\n';
+    for (const member of lab.hosts)
+      await member.run("cat >/usr/local/bin/ctl; chmod 755 /usr/local/bin/ctl", { input: wrapper });
     declareEtcdctl(project, "/usr/local/bin/ctl");
     await asRoot("put state last");
     await wipe(2);
@@ -120,6 +126,9 @@ describe("etcd with authentication", function () {
   });
 
   it("leaves the password in no file of the project", () => {
-    expect(spawnSync("grep", ["-rl", marker, project.folder], { encoding: "utf8" })).to.include({ status: 1, stdout: "" });
+    expect(spawnSync("grep", ["-rl", marker, project.folder], { encoding: "utf8" })).to.include({
+      status: 1,
+      stdout: "",
+    });
   });
 });
