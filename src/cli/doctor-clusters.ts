@@ -139,8 +139,9 @@ function findCauses(
 
 /** Checks whether an etcd member has a fault that is not caused by a file (such as a certificate) or by another component. */
 function needsEtcdRepair(symptoms: readonly Finding[], findings: readonly Finding[]): boolean {
+  const needNoRepair = ["etcd-certificate-expired", "etcd-access-denied"];
   const hasMemberFault = symptoms.some(
-    ({ kind, severity }) => severity === "fault" && kind.startsWith("etcd-") && kind !== "etcd-certificate-expired",
+    ({ kind, severity }) => severity === "fault" && kind.startsWith("etcd-") && !needNoRepair.includes(kind),
   );
   return (
     hasMemberFault &&

@@ -5,10 +5,10 @@ import { requireSnapshotAccess } from "../../src/cli/restore/etcd-users";
 import { writeMessage } from "../../src/core/protobuf";
 import { writeWithoutAuthentication } from "../../src/etcd-data/users";
 import { writeSnapshot } from "../../src/etcd-data/write-snapshot";
-import { declare, fields, change, healthyViews, membership } from "../etcd/plan/builders";
+import { TestCa } from "../causes/certificates";
+import { change, declare, fields, healthyViews, membership } from "../etcd/plan/builders";
 import { keySpaceOf, keyValue, pair } from "../etcd-data/key-spaces";
 import { useScratchDirectory } from "../etcd-data/scratch-directory";
-import { TestCa } from "../causes/certificates";
 
 const password = "hunter2 é";
 /** From libxcrypt. */
@@ -28,7 +28,8 @@ describe("the users of a snapshot to restore", () => {
   }
 
   beforeEach(() => {
-    const user = (name: string, role: string, stored: string) => pair(name, writeMessage({ 1: name, 2: stored, 3: role }));
+    const user = (name: string, role: string, stored: string) =>
+      pair(name, writeMessage({ 1: name, 2: stored, 3: role }));
     const buckets = new Map([
       ["auth", [pair("authEnabled", "\x01")]],
       ["authUsers", [user("admin", "root", ""), user("app", "reader", hash), user("root", "root", hash)]],

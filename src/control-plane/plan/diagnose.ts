@@ -41,7 +41,7 @@ export function diagnoseNodes(
 export function needsDiagnosis({ drifts, problems, blockers }: Plan): boolean {
   // More diagnostics would not help here: the other nodes cannot show why a node is unreachable, and a slow node would time out again.
   const isExplainable = (reason: string): boolean =>
-    reason !== "node-unreachable" && reason !== shellDeniedCode && !isTimeoutCode(reason);
+    !["node-unreachable", "etcd-access-denied", shellDeniedCode].includes(reason) && !isTimeoutCode(reason);
   return drifts.length + problems.length > 0 || blockers.some(({ reason }) => isExplainable(reason));
 }
 

@@ -7,7 +7,19 @@ import { planEtcd } from "../../../src/etcd/plan/plan";
 import { explainStatus } from "../../../src/etcd/probe/api-calls";
 import { renderEtcdStep } from "../../../src/etcd/text/step-command";
 import { expectWording } from "../../wording";
-import { change, declare, fields, healthyViews, leaderless, memberOf, membership, nodeNames, planInput, silent, wiped } from "./builders";
+import {
+  change,
+  declare,
+  fields,
+  healthyViews,
+  leaderless,
+  memberOf,
+  membership,
+  nodeNames,
+  planInput,
+  silent,
+  wiped,
+} from "./builders";
 
 const names = nodeNames(3);
 const healthy = healthyViews(membership(names), names);

@@ -1,11 +1,11 @@
 // Real etcd members on loopback that also serve clients over TLS, and the two ways in which an observation queries them.
 
-import { openEtcdConnection } from "../../../src/adapters/etcd-client/connection";
 import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { startChannel } from "../../../src/adapters/channel";
 import { type MemberQueries, openMemberQueries } from "../../../src/adapters/etcd-client";
+import { openEtcdConnection } from "../../../src/adapters/etcd-client/connection";
 import type { NodeShell } from "../../../src/adapters/node-shell";
 import type { SectionScript } from "../../../src/control-plane/probe/session-script";
 import type { ProbeSection } from "../../../src/core/probe-output";
