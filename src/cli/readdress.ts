@@ -3,10 +3,10 @@
 import { isIP } from "node:net";
 import type { Command } from "commander";
 import { inputError } from "../core/errors";
-import { isJsonList, isJsonObject, type JsonValue, objectAt, parsedJson, textAt } from "../core/json";
+import { isJsonList, isJsonObject, type JsonValue, objectAt, parsedJson, stringsAt, textAt } from "../core/json";
 import type { PathPart } from "../core/property-path";
 import { quoteWord } from "../core/quote";
-import { addressPattern, hostOfUrl } from "../core/url";
+import { hostOfUrl, includesHost, isSameHost, replaceHost, withoutBrackets } from "../core/url";
 import { type CommandContext, type LocationOptions, runCommand, withLocation } from "./context";
 import { type DeclarationEdit, editDeclaration } from "./members/edit-declaration";
 import type { Settings } from "./members/program-settings";
@@ -49,7 +49,8 @@ export function register(program: Command, context: CommandContext): void {
 }
 
 function parseMove(text: string): Move {
-  const [, node = "", address = ""] = /^([^=]+)=(.+)$/.exec(text) ?? [];
+  const [, node = "", host = ""] = /^([^=]+)=(.+)$/.exec(text) ?? [];
+  const address = withoutBrackets(host);
   if (isIP(address) > 0) return { node, address };
   throw inputError(`invalid argument ${JSON.stringify(text)}: must be <node>=<IP address>`, {
     hint: "use a value such as cp-1=10.0.0.21",
@@ -72,39 +73,43 @@ function declareMove(config: Settings, { node, address }: Move): readonly Change
       hint: "use a name from quorate:nodes; if they come from an inventory or fleet.yaml, change the address there",
     });
   const peerUrl = textAt(member, "peerUrl");
-  const old = textAt(own, "values", "address") ?? hostOfUrl(peerUrl ?? "");
-  if (old === undefined || isIP(old) === 0)
+  const known = addressesOf(own, member);
+  const old = known.find((candidate) => isIP(candidate) === isIP(address)) ?? known[0];
+  if (old === undefined)
     throw inputError(`the stack does not declare the current IP address of ${node}`, {
-      hint: `set quorate:nodes.${node}.values.address and the URLs of its etcd member manually`,
+      hint: `if it has only DNS names, point them to the new address; otherwise set quorate:nodes.${node}.values.address and the URLs of its etcd member manually`,
     });
-  if (old === address) return [];
+  if (isSameHost(old, address)) return [];
   if (isIP(old) !== isIP(address))
     throw inputError(`${old} and ${address} are in different address families`, {
       hint: "edit the stack config file and the manifests manually, because URLs and flags must change too",
     });
   const [formerOwner] =
     Object.entries(objectAt(read("quorate:etcd", []), "members")).find(
-      ([name, other]) => name !== node && hostOfUrl(textAt(other, "formerPeerUrl") ?? "") === address,
+      ([name, other]) => name !== node && isSameHost(hostOfUrl(textAt(other, "formerPeerUrl") ?? ""), address),
     ) ?? [];
   if (formerOwner !== undefined)
     throw inputError(`${address} is declared as the former address of ${formerOwner}`, {
       hint: `after \`quorate up\` has finished that move, remove formerPeerUrl of ${formerOwner} from the stack config file`,
     });
-  const owner = addressesIn(read("quorate:nodes", []), read("quorate:etcd", ["members"])).get(address);
-  if (owner !== undefined && owner !== node)
+  const [owner] =
+    Object.entries(objectAt(read("quorate:nodes", []))).find(
+      ([name, other]) =>
+        name !== node && includesHost(addressesOf(other, read("quorate:etcd", ["members", name])), address),
+    ) ?? [];
+  if (owner !== undefined)
     throw inputError(`${address} is already the address of ${owner}`, {
       hint: "to swap the addresses of two nodes, move one node at a time and use a temporary third address",
     });
-  const pattern = addressPattern(old);
   const changes = places.flatMap(([key, path], index) =>
     stringsIn(index === 0 ? own : member).flatMap(([inner, from]) => {
-      const to = from.replace(pattern, address);
+      const to = replaceHost(from, old, address);
       if (to === from || inner[0] === "formerPeerUrl") return [];
       config.set(key, to, undefined, [...path, ...inner]);
       return [{ place: [key, ...path, ...inner].join("."), from, to }];
     }),
   );
-  if (peerUrl === undefined || peerUrl.search(pattern) < 0) return changes;
+  if (peerUrl === undefined || !isSameHost(hostOfUrl(peerUrl), old)) return changes;
   // Declare the old peer URL as formerPeerUrl, which is the operator's confirmation of the move. `up` never assumes a move by itself,
   // because a member that etcd lists at another address may still be running there.
   const former = ["members", node, "formerPeerUrl"];
@@ -113,13 +118,12 @@ function declareMove(config: Settings, { node, address }: Move): readonly Change
   return [...changes, { place: ["quorate:etcd", ...former].join("."), from, to: peerUrl }];
 }
 
-/** Returns a map from each declared address to its node. */
-function addressesIn(nodes: JsonValue | undefined, members: JsonValue | undefined): ReadonlyMap<string, string> {
-  const found = Object.entries(isJsonObject(nodes) ? nodes : {}).flatMap(([name, node]) => {
-    const url = textAt(members, name, "peerUrl") ?? "";
-    return [textAt(node, "values", "address"), hostOfUrl(url)].map((address) => [address ?? "", name] as const);
-  });
-  return new Map(found);
+/** Returns a node's declared IP addresses, the main one first. The ssh host counts only for a member that has only DNS names. */
+function addressesOf(node: JsonValue | undefined, member: JsonValue | undefined): readonly string[] {
+  const urls = [textAt(member, "peerUrl"), ...(stringsAt(member, "otherPeerUrls") ?? []), textAt(member, "clientUrl")];
+  const isAddress = (host: string | undefined): host is string => host !== undefined && isIP(host) !== 0;
+  const addresses = [textAt(node, "values", "address"), ...urls.map((url) => hostOfUrl(url ?? ""))].filter(isAddress);
+  return addresses.length > 0 || member === undefined ? addresses : [textAt(node, "access", "host")].filter(isAddress);
 }
 
 /** Returns every string in a JSON value, with its path. */
@@ -139,6 +143,9 @@ function describe(changes: readonly Change[], stack: string): DeclarationEdit {
       : [
           `make sure that no machine still responds at ${former.join(" or ")}: a second copy of a member would also vote`,
         ]),
+    ...(changes.some(({ place }) => place.includes(".otherPeerUrls."))
+      ? ["put the new addresses of `otherPeerUrls` into etcd's manifests or settings, and into its certificates"]
+      : []),
     "point DNS names and load balancers to the new addresses",
     "run `quorate trust` for each new address, and update the addresses in your backup stack",
     `run \`quorate preview --stack ${quoteWord(stack)}\``,

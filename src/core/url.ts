@@ -67,6 +67,10 @@ export function isSameHost(left: string | undefined, right: string | undefined):
   return left !== undefined && right !== undefined && canonicalHost(left) === canonicalHost(right);
 }
 
+export function includesHost(hosts: readonly (string | undefined)[] | undefined, host: string | undefined): boolean {
+  return hosts?.some((other) => isSameHost(other, host)) === true;
+}
+
 export function isLoopbackHost(host: string): boolean {
   return /^(localhost|::1|127(\.\d+){3})$/.test(canonicalHost(host));
 }
@@ -108,5 +112,15 @@ export function mayServe(listenUrl: string, url: string): boolean {
 
 /** Returns a pattern that matches only the complete address: 10.0.0.1 does not match inside 10.0.0.11. */
 export function addressPattern(address: string): RegExp {
+  if (isIPv6(address)) return new RegExp(`(?<![0-9A-Fa-f.:])${quotePattern(address)}(?![0-9A-Fa-f:]|\\.[0-9])`, "g");
   return new RegExp(`(?<![0-9A-Fa-f.:])${quotePattern(address)}(?![0-9A-Fa-f]|\\.[0-9])`, "g");
+}
+
+const ipv6Pattern = /(?<![\w.])[0-9a-f]{0,4}(?::[0-9a-f]{0,4}){2,8}(?:\.\d+){0,3}(?!\w)/gi;
+
+/** Replaces a complete host name or address in any text. An IPv6 address is found in any spelling. */
+export function replaceHost(text: string, from: string, to: string): string {
+  if (isIPv6(from)) return text.replace(ipv6Pattern, (found) => (isSameHost(found, from) ? to : found));
+  if (isIP(from) !== 0) return text.replace(addressPattern(from), () => to);
+  return text.replace(new RegExp(`(?<![\\w.-])${quotePattern(from)}(?![\\w-]|\\.\\w)`, "g"), () => to);
 }

@@ -1,7 +1,7 @@
 // Derives the parameters of a node's API checks from its manifests.
 
-import { isIPv6 } from "node:net";
 import type { JsonObject } from "../core/json";
+import { isWildcardHost, withBrackets } from "../core/url";
 import { type ApiCheckRequest, type LeaderElectedPod, leaderElectedPods } from "./api-checks";
 import { containersOf, type ObservedNode, valueIn } from "./observation";
 import { commandLineOf, containersIn, flagOf, hostPathOf, podName } from "./pod";
@@ -35,8 +35,7 @@ function clientOf(node: ObservedNode, name: LeaderElectedPod): ApiCheckRequest["
 }
 
 function localAddress(bound = "0.0.0.0"): string {
-  if (bound === "0.0.0.0" || bound === "::") return "127.0.0.1";
-  return isIPv6(bound) ? `[${bound}]` : bound;
+  return isWildcardHost(bound) ? "127.0.0.1" : withBrackets(bound);
 }
 
 function staticPod({ manifests }: ObservedNode, name: string): JsonObject | undefined {

@@ -72,6 +72,26 @@ describe("changing members by command", () => {
     expect(text()).to.equal(written);
   });
 
+  it("adds a node with several hosts only if each host of the copied member has an unused counterpart", async () => {
+    const urls = 'otherPeerUrls: ["https://[fd00::1]:12380"], clientUrl: https://first.lab:12379';
+    const declared = stack.replace("clientUrl: https://10.0.0.1:2379", urls);
+    fs.writeFileSync(file, declared);
+    fs.writeFileSync(manifest("cp-0"), "args: [10.0.0.1, 'fd00:0::1', first.lab]\n");
+    for (const hosts of ["", ",fd00::3", ",FD00::01,third.lab", ",fd00::3,third.lab,fd00::4"]) {
+      const { code, err } = await quorate("add-node", `cp-2=10.0.0.3${hosts}`);
+      expect([code, text()]).to.deep.equal([1, declared]);
+      expectWording(err);
+    }
+    expect(await quorate("add-node", "cp-2=10.0.0.3,third.lab,fd00::3")).to.include({ err: "", code: 0 });
+    expect(config("etcd").members["cp-2"]).to.deep.equal({
+      name: "cp-2",
+      peerUrl: "https://10.0.0.3:2380",
+      otherPeerUrls: ["https://[fd00::3]:12380"],
+      clientUrl: "https://third.lab:12379",
+    });
+    expect(fs.readFileSync(manifest("cp-2"), "utf8")).to.equal("args: [10.0.0.3, 'fd00::3', third.lab]\n");
+  });
+
   it("lists a node once if it is given twice", async () => {
     expect((await quorate("retire", "cp-1", "cp-1")).out).to.contain("`kubectl delete node cp-1`");
   });

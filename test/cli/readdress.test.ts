@@ -64,6 +64,18 @@ describe("quorate readdress", () => {
     expect(config["quorate:nodes"]["cp-0"]).to.deep.equal(parse(stack).config["quorate:nodes"]["cp-0"]);
   });
 
+  it("replaces the address of the same family on a dual-stack node, in any spelling", async () => {
+    const urls = 'otherPeerUrls: ["https://[FD00:0::A]:2380"], clientUrl: "https://[fd00::a]:2379"';
+    fs.writeFileSync(file, stack.replace("clientUrl: https://10.0.0.10:2379", urls));
+    expect(await readdress("cp-1=fd00::21")).to.include({ err: "", code: 0 });
+    expect(parse(fs.readFileSync(file, "utf8")).config["quorate:etcd"].members["cp-1"]).to.deep.equal({
+      name: "cp-1",
+      peerUrl: "https://10.0.0.10:2380",
+      otherPeerUrls: ["https://[fd00::21]:2380"],
+      clientUrl: "https://[fd00::21]:2379",
+    });
+  });
+
   it("has nothing to do a second time", async () => {
     await readdress("cp-1=10.0.0.21");
     const text = fs.readFileSync(file, "utf8");

@@ -1,5 +1,6 @@
 // Detects a kubeconfig that points neither to the control plane endpoint nor to the node's own API server.
 
+import { includesHost } from "../../core/url";
 import { apiComponent, apiResultsOf } from "../../nodes/api-failures";
 import type { Cause } from "../cause";
 import { isUnresolved } from "../host/name-unknown";
@@ -77,5 +78,5 @@ function hasNoListener({ clues, isWell }: NodeFacts, server: string): boolean {
   const { listeners, addresses = [] } = clues.network ?? {};
   if (listeners === undefined || !URL.canParse(server) || !isWell("kube-apiserver")) return false;
   const { hostname, port } = new URL(server);
-  return addresses.includes(hostname) && !listeners.some((listener) => listener.port === Number(port || 443));
+  return includesHost(addresses, hostname) && !listeners.some((listener) => listener.port === Number(port || 443));
 }

@@ -4,6 +4,7 @@ import type { X509Certificate } from "node:crypto";
 import { readCertificates } from "../../certificates/pem";
 import { isTrusted } from "../../certificates/rules";
 import { memoized } from "../../core/memoized";
+import { hostOfUrl, includesHost } from "../../core/url";
 import type { NodeFacts, ServerFacts } from "../node-facts";
 
 interface CaBundle {
@@ -95,7 +96,7 @@ export const certificateUses = memoized((node: NodeFacts): readonly CertificateU
     return { path, certificates: found, isTruncated };
   };
   const apiServer = node.server("kube-apiserver");
-  const apiHosts = kubeconfigs.flatMap(({ server }) => (URL.canParse(server) ? [new URL(server).hostname] : []));
+  const apiHosts = kubeconfigs.flatMap(({ server }) => hostOfUrl(server) ?? []);
   const [kubeconfig] = kubeconfigs.filter(({ authority }) => authority !== "");
   const hostsFor = (flag: string): readonly string[] => {
     if (flag === "tls-cert-file") return apiHosts;
@@ -146,9 +147,9 @@ export function isRejected({ certificate, intermediates, authority }: Certificat
 /** Returns the hosts that this node's API server uses to reach the local etcd member. */
 function etcdHosts(node: NodeFacts): readonly string[] {
   const urls = node.server("kube-apiserver")?.flag("etcd-servers")?.split(",") ?? [];
-  const hosts = urls.flatMap((url) => (URL.canParse(url) ? [new URL(url).hostname] : []));
+  const hosts = urls.flatMap((url) => hostOfUrl(url) ?? []);
   // If there are several hosts, only this node's addresses refer to the local member.
-  return hosts.length === 1 ? hosts : hosts.filter((host) => node.clues.network?.addresses.includes(host) === true);
+  return hosts.length === 1 ? hosts : hosts.filter((host) => includesHost(node.clues.network?.addresses, host));
 }
 
 /** Returns the component that uses a kubeconfig: a server or the kubelet. Undefined for an administrator's kubeconfig. */

@@ -1,6 +1,9 @@
 // Queries about a node's etcd member, shared by the etcd causes.
 
 import { jsonLogMessage } from "../../core/shorten-message";
+import { parseUrl } from "../../core/url";
+import { effectiveSettingsOf } from "../../etcd/effective-settings";
+import { membersOf } from "../../etcd/membership";
 import { answered, clusterHeldBy, type EtcdObservation } from "../../etcd/observation";
 import type { EtcdLogEvent } from "../../nodes/etcd-metrics";
 import { isEtcdPod } from "../../nodes/etcd-pod";
@@ -52,6 +55,27 @@ export function listedMembers(
   return answered(member?.members) ?? member?.loggedMembers;
 }
 
+const urlFlags = {
+  peerUrls: "initial-advertise-peer-urls",
+  listenPeerUrls: "listen-peer-urls",
+  listenClientUrls: "listen-client-urls",
+} as const;
+
+/** Returns one of etcd's URL settings, or undefined if it is unknown. */
+export function etcdUrlsOf(node: NodeFacts, setting: keyof typeof urlFlags): readonly string[] | undefined {
+  const member = memberOf(node);
+  return (member && effectiveSettingsOf(member)?.[setting]) ?? etcdServerOf(node)?.flag(urlFlags[setting])?.split(",");
+}
+
+/** Returns the ports on which etcd listens. Without a setting, these are etcd's own defaults. */
+export function etcdPortsOf(node: NodeFacts): { readonly client: readonly number[]; readonly peer: readonly number[] } {
+  const portsOf = (urls: readonly string[] | undefined) => urls?.flatMap((url) => parseUrl(url)?.port ?? []);
+  return {
+    client: portsOf(etcdUrlsOf(node, "listenClientUrls")) ?? [2379],
+    peer: portsOf(etcdUrlsOf(node, "listenPeerUrls")) ?? [2380],
+  };
+}
+
 /** Returns the events of one kind from etcd's recent log, newest first. */
 export function eventsOf<Kind extends EtcdLogEvent["kind"]>(
   node: NodeFacts,
@@ -63,8 +87,8 @@ export function eventsOf<Kind extends EtcdLogEvent["kind"]>(
 
 /** Checks for a cluster of one. The first kubeadm member's settings name only itself even after others have joined, so they come last. */
 export function isOnlyMember(node: NodeFacts, peers: readonly NodeFacts[]): boolean {
-  const listed = listedMembers(node) ?? memberOf(node)?.definition.initialCluster;
-  return listed?.length === 1 && peers.every((peer) => memberOf(peer) === undefined);
+  const listed = listedMembers(node) ?? membersOf(memberOf(node)?.definition.initialCluster ?? []);
+  return listed.length === 1 && peers.every((peer) => memberOf(peer) === undefined);
 }
 
 /** A log line that ends the process. A panic that Go indents happened while it handled an earlier one. */

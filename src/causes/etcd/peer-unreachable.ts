@@ -1,7 +1,7 @@
 // Detects running etcd members that cannot connect to each other, even while the cluster keeps its quorum.
 
 import { quoteWord } from "../../core/quote";
-import { hostOfUrl } from "../../core/url";
+import { hostOfUrl, includesHost, includesUrl, parseUrl } from "../../core/url";
 import type { Cause } from "../cause";
 import { authorityOther } from "../certificates/authority-other";
 import { certificateExpired } from "../certificates/expired";
@@ -9,7 +9,7 @@ import { keyOther } from "../certificates/key-other";
 import { portDropped } from "../host/port-dropped";
 import type { NodeFacts } from "../node-facts";
 import { etcdctlLine } from "./etcdctl";
-import { etcdServerOf, listedMembers, memberIdOf, memberOf, settingsFileOf } from "./member";
+import { etcdPortsOf, etcdUrlsOf, listedMembers, memberIdOf, memberOf, settingsFileOf } from "./member";
 import { assignLinks, type BrokenLink, brokenLinks, tlsError } from "./peer-links";
 
 export const etcdPeerUnreachable: Cause = {
@@ -19,7 +19,7 @@ export const etcdPeerUnreachable: Cause = {
       "Two running etcd members cannot connect to each other. The cluster may still have a quorum, but the next election or failure can cost it.",
     cause:
       "A firewall, security group or route blocks the peer port, a member is listed at an old address, or a peer certificate is rejected.",
-    act: "Allow the peer port (2380) between all members, in both directions. Check the peer URLs in `etcdctl member list`.",
+    act: "Allow the peer port (2380 by default) between all members, in both directions. Check the peer URLs in `etcdctl member list`.",
     avoid: "Do not replace the member: a new one would have the same problem.",
   },
   find: (node, peers) => {
@@ -60,29 +60,31 @@ function suspicionOf(node: NodeFacts, links: readonly BrokenLink[]): number {
 }
 
 function advise(node: NodeFacts, links: readonly BrokenLink[], others: string): string {
-  const server = etcdServerOf(node);
   const caller = links.find(({ to }) => to === node)?.from;
-  const listed = listedMembers(caller ?? node)?.find(({ id }) => id === memberIdOf(node))?.peerUrls[0];
-  const advertised = server?.flag("initial-advertise-peer-urls")?.split(",")[0];
+  const listedUrls = listedMembers(caller ?? node)?.find(({ id }) => id === memberIdOf(node))?.peerUrls ?? [];
+  const advertisedUrls = etcdUrlsOf(node, "peerUrls") ?? [];
+  const listed = listedUrls.join(",");
+  const advertised = advertisedUrls.join(",");
   const errors = links.map(({ error = "" }) => error);
-  if (caller !== undefined && listed !== undefined && advertised !== undefined && hasMoved(node, listed, advertised)) {
+  if (caller !== undefined && listed !== "" && hasMoved(node, listedUrls, advertisedUrls)) {
     const line = etcdctlLine(caller, [`member update ${memberIdOf(node)} --peer-urls=${quoteWord(advertised)}`]);
     const where = memberOf(caller)?.read.kind === "seen" ? `on ${caller.node}` : "once the cluster has a quorum";
     return `the cluster lists this member at ${listed}, but it is configured for ${advertised}; restore the old address, or update the member ${where}: \`${line}\``;
   }
   if (errors.some((error) => tlsError.test(error)))
-    return `give ${node.node} a peer certificate that names ${hostOfUrl(listed ?? "") ?? "its peer address"} and is signed by the CA that ${others} trust, and check the peer TLS settings in ${settingsFileOf(node)}`;
+    return `give ${node.node} a peer certificate that names ${listedUrls.map(hostOfUrl).join(", ") || "its peer address"} and is signed by the CA that ${others} trust, and check the peer TLS settings in ${settingsFileOf(node)}`;
   if (errors.some((error) => /lookup /.test(error)))
     return `make the host name in each peer URL resolve on ${node.node} and on ${others}; check DNS and /etc/hosts`;
-  const port = /:(\d+)\/?$/.exec(listed ?? "")?.[1] ?? "2380";
+  const ports = listed === "" ? etcdPortsOf(node).peer : listedUrls.flatMap((url) => parseUrl(url)?.port ?? []);
+  const port = [...new Set(ports)].join(" and ");
   const allow = `allow TCP port ${port} from ${node.node} to ${others}, and back: check \`iptables -S\`, \`nft list ruleset\`, security groups and routes`;
   return errors.some((error) => /connection refused/.test(error))
-    ? `check that listen-peer-urls in ${settingsFileOf(node)} includes ${listed ?? "the member's peer URL"}, and ${allow}`
+    ? `check that listen-peer-urls in ${settingsFileOf(node)} includes ${listed || "the member's peer URL"}, and ${allow}`
     : allow;
 }
 
 /** Checks whether the member's own settings name another of the node's addresses than the member list does. */
-function hasMoved(node: NodeFacts, listed: string, advertised: string): boolean {
+function hasMoved(node: NodeFacts, listed: readonly string[], advertised: readonly string[]): boolean {
   const addresses = node.clues.network?.addresses ?? [];
-  return listed !== advertised && addresses.includes(hostOfUrl(advertised) ?? "");
+  return advertised.some((url) => !includesUrl(listed, url) && includesHost(addresses, hostOfUrl(url)));
 }

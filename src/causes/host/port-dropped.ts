@@ -2,23 +2,26 @@
 
 import { apiComponent } from "../../nodes/api-failures";
 import type { Cause, CauseFinding } from "../cause";
+import { etcdPortsOf } from "../etcd/member";
 import type { NodeFacts } from "../node-facts";
 import { rejectionsOf } from "../requests/rejections";
 
-/** Source: kubernetes.io/docs/reference/networking/ports-and-protocols. */
-const ports: Readonly<Record<number, string>> = {
-  2379: "etcd",
-  2380: "etcd",
-  6443: "kube-apiserver",
-  10250: "kubelet",
-};
+/** Returns the component that needs each port. Source: kubernetes.io/docs/reference/networking/ports-and-protocols. */
+function portsOf(node: NodeFacts): Readonly<Record<number, string>> {
+  const { client, peer } = etcdPortsOf(node);
+  return {
+    ...Object.fromEntries([...client, ...peer].map((port) => [port, "etcd"])),
+    [Number(node.server("kube-apiserver")?.flag("secure-port")) || 6443]: "kube-apiserver",
+    10250: "kubelet",
+  };
+}
 
 export const portDropped: Cause = {
   code: "port-dropped",
   explanation: {
     meaning: "The node's firewall drops packets to a port that other nodes must reach.",
     cause: "A rule was added by hand, or a firewall service restarted without the rules for Kubernetes.",
-    act: "Allow the other nodes to reach ports 6443, 2379, 2380 and 10250.",
+    act: "Allow the other nodes to reach the API server, etcd and the kubelet. Their default ports are 6443, 2379, 2380 and 10250.",
     avoid: "Do not flush all rules: kube-proxy and the pod network depend on theirs.",
   },
   find: (node, peers) => {
@@ -28,7 +31,7 @@ export const portDropped: Cause = {
     if (closed !== undefined) return [closed];
     const unreached = unreachedPorts(node);
     const endpointPorts: Record<string, string> = Object.fromEntries(unreached.map((port) => [port, apiComponent]));
-    return Object.entries<string>({ ...endpointPorts, ...ports }).flatMap(([port, about]) => {
+    return Object.entries<string>({ ...endpointPorts, ...portsOf(node) }).flatMap(([port, about]) => {
       const names = new RegExp(`dports? [^-]*\\b${port}\\b`);
       const [first] = (node.clues.network?.rules ?? []).filter(
         (rule) => names.test(rule) && (unreached.includes(port) || !isSelectiveDrop(rule)),
@@ -61,6 +64,7 @@ function findClosedByDefault(node: NodeFacts, hasPeers: boolean): CauseFinding |
       const [low = 0, high = low] = range.split(":").map(Number);
       return !(port < low || port > high);
     });
+  const ports = portsOf(node);
   const closed = Object.keys(ports)
     .map(Number)
     .filter((port) => !isOpen(port));

@@ -1,6 +1,7 @@
 // Detects a server that is configured with an address that the node does not have, usually after an address change.
 
 import { isIP } from "node:net";
+import { hostOfUrl, includesHost, isWildcardHost, withoutBrackets } from "../../core/url";
 import type { Cause, CauseFinding } from "../cause";
 import { depthOf } from "../dependencies";
 import { firstMatch, listNames, matchServerErrors } from "../log-search";
@@ -34,7 +35,7 @@ export const addressMissing: Cause = {
     const found: readonly AddressUse[] = [
       ...errors.map(({ server, match, line }) => ({ server, address: match[1] ?? "", line })),
       ...node.servers.flatMap((server) => {
-        const [missing] = addressesOf(server).filter((address) => !own.includes(address));
+        const [missing] = addressesOf(server).filter((address) => !includesHost(own, address));
         return server.isWell || reported.has(server.name) || missing === undefined
           ? []
           : [{ server, address: missing }];
@@ -57,7 +58,7 @@ export const addressMissing: Cause = {
 function findNodeIp(node: NodeFacts, own: readonly string[]): readonly CauseFinding[] {
   const found = firstMatch(node.recentErrors("kubelet"), /node IP: [\\"]*([\da-f.:]+)[\\"]* not found in the host/);
   const address = found?.match[1];
-  if (address === undefined || own.includes(address)) return [];
+  if (address === undefined || includesHost(own, address)) return [];
   return [
     {
       about: "kubelet",
@@ -89,11 +90,6 @@ function describe({ clues }: NodeFacts, address: string, uses: readonly AddressU
 function addressesOf(server: ServerFacts): readonly string[] {
   const texts = addressFlags.flatMap((flag) => server.flag(flag)?.split(",") ?? []);
   return texts
-    .map((text) =>
-      text
-        .replace(/^https?:\/\//, "")
-        .replace(/:\d+\/?$/, "")
-        .replace(/^\[|\]$/g, ""),
-    )
-    .filter((address) => isIP(address) > 0 && !/^(0\.0\.0\.0|::)$/.test(address));
+    .map((text) => hostOfUrl(text) ?? withoutBrackets(text))
+    .filter((address) => isIP(address) > 0 && !isWildcardHost(address));
 }

@@ -1,7 +1,7 @@
 // Detects an API server that waits for a healthy etcd member, because its flags cannot lead to a connection.
 
 import { isIP } from "node:net";
-import { hostOfUrl } from "../../core/url";
+import { hostOfUrl, isSameHost } from "../../core/url";
 import type { Cause } from "../cause";
 import { listedMembers } from "../etcd/member";
 import type { NodeFacts } from "../node-facts";
@@ -52,5 +52,5 @@ export const etcdClientSettings: Cause = {
 function isForeign(node: NodeFacts, host: string): boolean {
   const members = listedMembers(node)?.flatMap(({ peerUrls }) => peerUrls.map((url) => hostOfUrl(url) ?? ""));
   if (members === undefined || node.clues.network === undefined || isIP(host) === 0) return false;
-  return !isOwnHost(node, host) && members.every((member) => isIP(member) > 0 && member !== host);
+  return !isOwnHost(node, host) && members.every((member) => isIP(member) > 0 && !isSameHost(member, host));
 }

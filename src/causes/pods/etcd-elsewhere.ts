@@ -1,9 +1,7 @@
 // Detects an API server that connects to etcd at an address where etcd is not listening.
 
+import { hostOfUrl, includesHost, isLoopbackHost, mayServe } from "../../core/url";
 import type { Cause } from "../cause";
-
-const loopback = ["127.0.0.1", "localhost", "[::1]"];
-const wildcards = ["0.0.0.0", "[::]"];
 
 export const etcdElsewhere: Cause = {
   code: "etcd-elsewhere",
@@ -18,25 +16,16 @@ export const etcdElsewhere: Cause = {
     const listens = node.server("etcd")?.flag("listen-client-urls")?.split(",");
     const endpoints = server?.flag("etcd-servers")?.split(",");
     if (server === undefined || server.isWell || listens === undefined || endpoints === undefined) return [];
-    const own = new Set([...loopback, ...(node.clues.network?.addresses ?? [])]);
+    const isLocal = (host = "") => isLoopbackHost(host) || includesHost(node.clues.network?.addresses, host);
     // A remote etcd member is checked on its own node.
-    const local = endpoints
-      .filter((url) => URL.canParse(url))
-      .map((url) => new URL(url))
-      .filter(({ hostname }) => own.has(hostname));
-    const hasListener = (url: URL) =>
-      listens.some((listenUrl) => {
-        if (!URL.canParse(listenUrl)) return false;
-        const { protocol, hostname, port } = new URL(listenUrl);
-        const isSame = hostname === url.hostname || (loopback.includes(hostname) && loopback.includes(url.hostname));
-        return protocol === url.protocol && port === url.port && (wildcards.includes(hostname) || isSame);
-      });
-    const [wrong] = local.filter((url) => !hasListener(url));
+    const wrong = endpoints.find(
+      (url) => isLocal(hostOfUrl(url)) && !listens.some((listener) => mayServe(listener, url)),
+    );
     if (wrong === undefined) return [];
     return [
       {
         about: server.name,
-        cause: `kube-apiserver connects to etcd at ${wrong.origin}, but etcd listens on ${listens.join(", ")}`,
+        cause: `kube-apiserver connects to etcd at ${wrong}, but etcd listens on ${listens.join(", ")}`,
         nextStep: `fix --etcd-servers in ${server.fileName}, or etcd's --listen-client-urls`,
       },
     ];

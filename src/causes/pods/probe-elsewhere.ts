@@ -1,6 +1,8 @@
 // Detects a health probe that targets the wrong endpoint, which makes the kubelet keep restarting a working container.
 
+import { isIP } from "node:net";
 import { integerAt, objectsAt, textAt } from "../../core/json";
+import { includesHost } from "../../core/url";
 import { containersIn, probeKinds } from "../../nodes/pod";
 import type { Cause } from "../cause";
 import type { PodFacts } from "../node-facts";
@@ -47,7 +49,7 @@ export const probeElsewhere: Cause = {
         const isInFlags = (address: string) =>
           ["advertise-address", "bind-address"].some((flag) => pod.flag(flag) === address);
         const own = node.clues.network?.addresses ?? [];
-        if (host !== undefined && own.length > 0 && /^[\d.]+$/.test(host) && !own.includes(host) && !isInFlags(host))
+        if (host !== undefined && own.length > 0 && isIP(host) !== 0 && !includesHost(own, host) && !isInFlags(host))
           return [`its ${kind} uses ${host}, which is not an address of this node`];
         return [];
       })[0];

@@ -1,6 +1,7 @@
 // Detects a control plane endpoint that does not lead to the API server, although the node's own API server answers.
 
 import { quoteWord } from "../../core/quote";
+import { includesHost } from "../../core/url";
 import { apiComponent } from "../../nodes/api-failures";
 import type { Cause } from "../cause";
 import type { NodeFacts } from "../node-facts";
@@ -72,6 +73,6 @@ function failedEndpoint(node: NodeFacts, hop: Hop) {
 /** Checks whether a host name or address refers to this node. */
 export function isOwnHost({ clues }: NodeFacts, host: string): boolean {
   const { addresses = [], names = [] } = clues.network ?? {};
-  const resolved = names.find(({ name }) => name === host)?.addresses ?? [host.replace(/^\[|\]$/g, "")];
-  return host === "localhost" || resolved.some((address) => addresses.includes(address));
+  const resolved = names.find(({ name }) => name === host)?.addresses ?? [host];
+  return host === "localhost" || resolved.some((address) => includesHost(addresses, address));
 }

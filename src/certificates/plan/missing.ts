@@ -2,7 +2,9 @@
 // certificate is modeled on a peer's, with this node's name and address. A certificate is never reported as missing if only people use
 // it, or if only one node has it.
 
+import { isIPv6 } from "node:net";
 import { quotePattern } from "../../core/quote";
+import { replaceHost } from "../../core/url";
 import type { CertificatesObservation, ObservedCertificate } from "../observation";
 import { lifetimeDays } from "../renewal";
 import { issuingCaOf, type PeerCertificates } from "./ca-comparison";
@@ -102,5 +104,6 @@ function remedyOf(wanted: Expected, { authorities, canSign }: CertificatesObserv
 
 /** Replaces complete names only: cp-1 does not match in cp-10, and 10.0.0.1 does not match in 10.0.0.11. */
 function replaceWord(text: string, from: string, to: string): string {
+  if (isIPv6(from)) return replaceHost(text, from, to);
   return text.replace(new RegExp(`(?<![A-Za-z0-9.-])${quotePattern(from)}(?![A-Za-z0-9-]|\\.[A-Za-z0-9])`, "g"), to);
 }

@@ -1,7 +1,7 @@
 // Decides which of a node's certificates need renewal, and which CA signs them. A renewal keeps the key, subject and names. Peers
 // therefore still recognize the certificate, and the certificate matches its key even while the files are being replaced.
 
-import { hostOfUrl } from "../../core/url";
+import { hostOfUrl, isSameHost, replaceHost } from "../../core/url";
 import type { CertificatesDeclaration } from "../declaration";
 import type { CertificateFault, NameFault } from "../fault";
 import {
@@ -135,8 +135,8 @@ function movedServer(
   { moves = [] }: WantedCertificates,
 ): string | undefined {
   const host = hostOfUrl(kubeconfig?.server ?? "");
-  const move = moves.find(({ from }) => from === host);
-  return move && kubeconfig?.server.replace(move.from, move.to);
+  const move = moves.find(({ from }) => isSameHost(from, host));
+  return move && kubeconfig && replaceHost(kubeconfig.server, move.from, move.to);
 }
 
 /** Detects a kubeconfig that was renewed by hand without restarting its process, so the renewal has had no effect yet. */

@@ -5,10 +5,11 @@ import { isIP } from "node:net";
 import * as path from "node:path";
 import { accessLike } from "../../control-plane/change-members";
 import { inputError } from "../../core/errors";
-import { objectAt, textAt } from "../../core/json";
+import { type JsonObject, mapStrings, objectAt, textAt } from "../../core/json";
 import { quoteWord } from "../../core/quote";
-import { hostOfUrl } from "../../core/url";
-import { adaptToNode, addMemberLike, type NewNode } from "../../etcd/change-members";
+import { hostOfUrl, replaceHost, withoutBrackets } from "../../core/url";
+import { adaptToNode, addMemberLike, type NewNode, pairHosts } from "../../etcd/change-members";
+import { isMemberName } from "../../etcd/declared-fields";
 import { etcdRunnerKinds } from "../../etcd/runners";
 import { accessSchema, objectName } from "../../nodes/declaration";
 import { readManifestText } from "../../nodes/declared-manifest";
@@ -34,13 +35,18 @@ export function addNodes(edit: StackEdit, args: readonly string[], options: AddO
     ...hosts
       .filter((host) => host !== undefined)
       .map((host) => `accept its host key: \`quorate trust ${quoteWord(host)}\``),
+    ...(isPod && added.some(({ otherHosts = [] }) => otherHosts.length > 0)
+      ? [`check that etcd's manifest and certificates for ${names} have each of the addresses`]
+      : []),
     `add ${names} to the API server load balancer and to your backup stack`,
   ];
 }
 
 function parseNode(text: string, like: string): NewNode {
-  const [, node = "", address = ""] = /^([^=]+)=(.+)$/.exec(text) ?? [];
-  if (objectName.safeParse(node).success && isIP(address) > 0) return { node, address, like };
+  const [, node = "", hosts = ""] = /^([^=]+)=(.+)$/.exec(text) ?? [];
+  const [address = "", ...otherHosts] = hosts.split(",").map(withoutBrackets);
+  const areHosts = otherHosts.every((host) => isIP(host) > 0 || isMemberName(host));
+  if (objectName.safeParse(node).success && isIP(address) > 0 && areHosts) return { node, address, like, otherHosts };
   throw inputError(`invalid argument ${JSON.stringify(text)}: must be <node>=<address>`, {
     hint: "use a lower-case host name and an IP address, for example cp-3=10.0.0.13",
   });
@@ -50,9 +56,11 @@ function parseNode(text: string, like: string): NewNode {
 function addOne(edit: StackEdit, added: NewNode): string | undefined {
   const { node, address, like } = added;
   const before = edit.etcd();
-  const { state: _state, ...member } = addMemberLike(before, added).members[node] ?? {};
-  if (edit.read("nodes", node) !== undefined) throw inputError(`${node} is already in quorate:nodes`);
   const peer = objectAt(edit.read("nodes", like));
+  const copied = before.members[like];
+  const likeAddress = textAt(peer, "values", "address") ?? hostOfUrl(copied?.peerUrl ?? "");
+  const { state: _state, ...member } = addMemberLike(before, added, likeAddress).members[node] ?? {};
+  if (edit.read("nodes", node) !== undefined) throw inputError(`${node} is already in quorate:nodes`);
   if (isBoshInstance(peer))
     throw inputError(`${like} is a BOSH instance, and only the director can create new instances`, {
       hint: "raise the instance count of its group and run `bosh deploy` (TKGI: change the plan and upgrade the cluster), then run `quorate capture --force`",
@@ -62,14 +70,20 @@ function addOne(edit: StackEdit, added: NewNode): string | undefined {
     throw inputError(`quorate:nodes.${like}.access is missing or invalid, so ${node} cannot copy it`, {
       hint: "if the nodes come from an inventory or fleet.yaml, edit that file instead",
     });
-  const likeAddress = textAt(peer, "values", "address") ?? hostOfUrl(before.members[like]?.peerUrl ?? "");
   const family = isIP(likeAddress ?? "");
   if (family > 0 && family !== isIP(address))
     throw inputError(`${address} is not in the same IP family as ${like}'s address ${likeAddress}`);
   const access = accessLike(peerAccess.data, added);
-  edit.add("nodes", [node], { ...adaptToNode(peer, added, likeAddress), access });
+  const pairs = copied === undefined ? [] : pairHosts(copied, added, likeAddress);
+  const adapt = (text: string) =>
+    adaptToNode(
+      pairs.reduce((result, { from, to }) => replaceHost(result, from, to), text),
+      added,
+      undefined,
+    );
+  edit.add("nodes", [node], { ...(mapStrings(peer, adapt) as JsonObject), access });
   edit.add("etcd", ["members", node], member);
-  copyManifests(edit, added, likeAddress);
+  copyManifests(edit, added, adapt);
   return access.kind === "ssh" ? access.host : undefined;
 }
 
@@ -77,13 +91,13 @@ function addOne(edit: StackEdit, added: NewNode): string | undefined {
  * Copies the manifests that are specific to the `--like` node. They are copied as text, to keep comments and placeholders. Never
  * overwrites a file.
  */
-function copyManifests(edit: StackEdit, added: NewNode, likeAddress: string | undefined): void {
+function copyManifests(edit: StackEdit, added: NewNode, adapt: (text: string) => string): void {
   const directory = path.resolve(edit.programDirectory, textAt(edit.read("manifests")) ?? "manifests");
   const source = path.join(directory, added.like);
   if (!fs.existsSync(source)) return;
   for (const name of fs.readdirSync(source).sort()) {
     const target = path.join(directory, added.node, name);
     if (!/\.ya?ml$/.test(name) || fs.existsSync(target)) continue;
-    edit.addFile(target, adaptToNode(readManifestText(path.join(source, name)), added, likeAddress));
+    edit.addFile(target, adapt(readManifestText(path.join(source, name))));
   }
 }

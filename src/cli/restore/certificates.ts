@@ -14,6 +14,7 @@ import { checkKey, checkNames, checkValidity, hostOfAltName, isTrusted } from ".
 import type { Blocker, BlockerReason } from "../../control-plane/control-plane-plan";
 import { planCertificates } from "../../control-plane/plan/certificates";
 import type { PlannerInput } from "../../control-plane/plan/planner";
+import { hostOfUrl } from "../../core/url";
 import { caFileFor, isCaRole } from "../../etcd/declared-fields";
 import { resolveMember } from "../../etcd/settings";
 import { type NodeObservation, observedNode, seen, valueIn } from "../../nodes/observation";
@@ -83,7 +84,7 @@ function checkNode(
   const member = controlPlane.etcd && resolveMember(controlPlane.etcd, node);
   const ofEtcd = member?.certificates.flatMap(({ role, path }) => {
     const urls = { server: [member.clientUrl], peer: [member.peerUrl], ca: [], "peer-ca": [], client: [] }[role];
-    const hosts = urls.map((url) => new URL(url).hostname);
+    const hosts = urls.map((url) => hostOfUrl(url) ?? url);
     const caPath = caFileFor(member.certificates, role)?.path;
     return blockers("etcd-certificates", path, isCaRole(role) ? caFault(path) : leafFault(path, hosts, caPath));
   });

@@ -4,7 +4,7 @@
 import { inputError } from "../../core/errors";
 import { isEqualJson, type JsonObject, mapStrings } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
-import { addressPattern, hostOfUrl } from "../../core/url";
+import { addressPattern, hostOfUrl, isLoopbackHost } from "../../core/url";
 import { manifestFileName } from "../../nodes/declaration";
 import { isEtcdPod, withMembershipFlags } from "../../nodes/etcd-pod";
 import { type ObservedNode, valueIn } from "../../nodes/observation";
@@ -157,7 +157,7 @@ function templateOf(pod: JsonObject, name: string, values: Readonly<Record<strin
 function listsEtcdHosts(text: string): boolean {
   if (!/^--etcd-servers(-overrides)?=/.test(text)) return false;
   const hosts = text.split(/[=#,;]/).map(hostOfUrl);
-  return new Set(hosts.filter((host) => host !== undefined && !/^(127\.|::1$|localhost$)/.test(host))).size > 1;
+  return new Set(hosts.filter((host) => host !== undefined && !isLoopbackHost(host))).size > 1;
 }
 
 /** Replaces the node's name and address in a string with {{name}} and {{address}}. */

@@ -2,7 +2,7 @@
 
 import type { NamedPeer, NodeIdentity } from "../../certificates/plan/missing";
 import type { AddressChange } from "../../certificates/renewal";
-import { hostOfUrl } from "../../core/url";
+import { hostOfUrl, isSameHost } from "../../core/url";
 import { objectName } from "../../nodes/declaration";
 import { isEtcdPod } from "../../nodes/etcd-pod";
 import { containersOf, type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
@@ -79,5 +79,5 @@ export function moveOf({ etcd }: ControlPlaneDeclaration, name: string): Address
   const { peerUrl = "", formerPeerUrl } = etcd?.members[name] ?? {};
   if (formerPeerUrl === undefined) return undefined;
   const [from, to] = [hostOfUrl(formerPeerUrl), hostOfUrl(peerUrl)];
-  return from === undefined || to === undefined || from === to ? undefined : { from, to };
+  return from === undefined || to === undefined || isSameHost(from, to) ? undefined : { from, to };
 }

@@ -2,6 +2,7 @@
 // to a wrong address. Also, if a machine is still running at the old address, the change would take away that machine's etcd vote.
 
 import { isIP } from "node:net";
+import { canonicalHost, includesUrl, joinHostPort, parseUrl } from "../../core/url";
 import type { EtcdAssessment } from "../../etcd/assessment";
 import { type ObservedNode, valueIn } from "../../nodes/observation";
 import type { Blocker } from "../control-plane-plan";
@@ -11,8 +12,10 @@ import { moveOf } from "./certificate-names";
 /** Returns a node's move to a new IP address, with its former peer port. A move to a hostname is not verified. */
 export function checkedMove(controlPlane: ControlPlaneDeclaration, name: string) {
   const move = moveOf(controlPlane, name);
-  const port = /:(\d+)$/.exec(controlPlane.etcd?.members[name]?.formerPeerUrl ?? "")?.[1];
-  return move !== undefined && port !== undefined && isIP(move.to) > 0 ? { ...move, port } : undefined;
+  const port = parseUrl(controlPlane.etcd?.members[name]?.formerPeerUrl ?? "")?.port;
+  if (move === undefined || port === undefined || isIP(move.to) === 0) return undefined;
+  // The probe compares the addresses with the output of `ip`.
+  return { from: canonicalHost(move.from), to: canonicalHost(move.to), port };
 }
 
 /**
@@ -26,7 +29,7 @@ export function moveBlockers(
 ): readonly Blocker[] {
   const move = checkedMove(controlPlane, node);
   const listed = etcd?.members.find((member) => member.node === node)?.entry?.peerUrls;
-  if (move === undefined || listed?.some((url) => url === controlPlane.etcd?.members[node]?.peerUrl)) return [];
+  if (move === undefined || includesUrl(listed, controlPlane.etcd?.members[node]?.peerUrl)) return [];
   const refuse = (why: string, nextStep: string, reason: Blocker["reason"] = "address-not-changed") => [
     {
       reason,
@@ -49,7 +52,7 @@ export function moveBlockers(
     );
   if (!seen.isFormerAnswering) return [];
   return refuse(
-    `another machine is responding at ${move.from}:${move.port}`,
+    `another machine is responding at ${joinHostPort(move.from, move.port)}`,
     "power off the old machine; if the move was completed long ago, remove formerPeerUrl from the stack config file",
   );
 }

@@ -2,10 +2,11 @@
 
 import { type Finding, note } from "../../core/finding";
 import type { JsonObject } from "../../core/json";
-import { hostOfUrl } from "../../core/url";
+import { hostOfUrl, includesHost, isLoopbackHost } from "../../core/url";
 import { adaptToNode } from "../../etcd/change-members";
 import type { EtcdRetiredMember } from "../../etcd/declaration";
 import type { EtcdBlocker } from "../../etcd/etcd-plan";
+import { peerUrlsOf } from "../../etcd/membership";
 import { viewOf } from "../../etcd/plan/views";
 import type { EtcdPlanInput } from "../../etcd/planning";
 import { isRetired } from "../../etcd/retired";
@@ -159,6 +160,6 @@ function clientsOf({ nodes }: ControlPlaneDeclaration, observations: readonly No
 function leadsTo(url: string, member: EtcdRetiredMember | undefined): boolean {
   const host = hostOfUrl(url);
   // A loopback address leads to the client's own node.
-  if (host === undefined || /^(127\.|::1$|localhost$)/.test(host)) return false;
-  return [member?.peerUrl, member?.clientUrl].some((own) => own !== undefined && hostOfUrl(own) === host);
+  if (host === undefined || member === undefined || isLoopbackHost(host)) return false;
+  return includesHost([...peerUrlsOf(member), member.clientUrl ?? ""].map(hostOfUrl), host);
 }

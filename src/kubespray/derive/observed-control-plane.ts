@@ -6,6 +6,7 @@ import { inputError } from "../../core/errors";
 import { note } from "../../core/finding";
 import { knownFields } from "../../core/known-fields";
 import { plainMessages } from "../../core/mistake";
+import { withBrackets } from "../../core/url";
 import type { NodeRole } from "../../nodes/role";
 import type { Site } from "../inventory";
 import { EffectiveVariables } from "../read/effective-variables";
@@ -168,7 +169,7 @@ function memberOf(variables: SiteVariables, host: string, index: number): object
   const name = variables.text(host, "etcd_member_name") ?? `etcd${index + 1}`;
   const sshHost = variables.first(host, "ansible_host", "ansible_ssh_host");
   const address = variables.first(host, "access_ip", "main_access_ip", "ip", "main_ip", "ip6") ?? sshHost ?? host;
-  const inUrl = address.includes(":") ? `[${address}]` : address;
+  const inUrl = withBrackets(address);
   const certificates = variables.text(host, "etcd_cert_dir") ?? "/etc/ssl/etcd/ssl";
   const programs = variables.text(host, "bin_dir") ?? "/usr/local/bin";
   const file = (role: string): string => `${certificates}/${role}-${host}`;

@@ -7,7 +7,7 @@ lost_addresses="$lost $(values address "$lost") $(values api-address "$lost")"
 
 is_lost_endpoint() {
   for address in $lost_addresses; do
-    if [ "$1" = "https://$(host_and_port "$address" "${1##*:}")" ]; then return 0; fi
+    case $1 in "https://$(host_and_port "$address" "")"*) return 0 ;; esac
   done
   return 1
 }

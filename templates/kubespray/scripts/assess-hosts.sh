@@ -133,6 +133,11 @@ check_storage() {
   for host in $seen; do
     if [ "$host" = "$FIRST_ETCD" ]; then need_space "$host" kept "$room"; else need_space "$host" kept 10240; fi
     contains "$ETCD_HOSTS" "$host" || continue
+    if has "$host" other-listeners; then
+      # guard: listeners-differ
+      problem listeners-differ "$host: etcd listens on $(fact "$host" other-listeners | paste -s -d , -), but kubespray needs 127.0.0.1:2379 and peer port 2380" \
+        "add those listeners to /etc/etcd.env, or recover etcd with quorate up or quorate restore"
+    fi
     if has "$host" other-data-directory; then
       # guard: data-directory-differs
       problem data-directory-differs "$host: etcd uses $(fact "$host" other-data-directory), but etcd_data_dir is $(fact "$host" data-directory)" \

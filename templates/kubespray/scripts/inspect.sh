@@ -71,6 +71,20 @@ inspect_machine() {
   inspect_space kept "${KEPT%/*}"
 }
 
+# kubespray always writes these listeners. A member without them would look down to these scripts, even while it serves.
+inspect_listeners() {
+  listeners=$(etcd_setting ETCD_LISTEN_CLIENT_URLS)
+  case ,$listeners, in
+    ,, | *",$LOCAL_ETCD,"* | *,https://localhost:2379,* | *,https://0.0.0.0:2379,* | *",https://[::]:2379,"*) ;;
+    *) fact other-listeners "$listeners" ;;
+  esac
+  listeners=$(etcd_setting ETCD_LISTEN_PEER_URLS)
+  case $listeners, in
+    , | *:2380,*) ;;
+    *) fact other-listeners "$listeners" ;;
+  esac
+}
+
 inspect_etcd_files() {
   fact etcd-unit "$(unit_state etcd)"
   fact_if events-unit timeout 10 systemctl is-enabled etcd-events.service
@@ -141,6 +155,7 @@ inspect_keys
 if contains "$ROLES" etcd || contains "$ROLES" control-plane; then inspect_machine; fi
 if contains "$ROLES" etcd; then
   inspect_peers
+  inspect_listeners
   inspect_etcd_files
   inspect_member
 fi

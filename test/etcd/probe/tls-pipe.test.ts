@@ -32,6 +32,9 @@ describe("the TLS pipe to etcd", () => {
     // The limits of openssl, and the end of the ssh connection, say nothing about etcd.
     ["not-asked", "verify error:num=66:EE certificate key too weak\n@m exit 1\n"],
     ["not-asked", "unknown option -verify_ip\n@m exit 1\n"],
+    ["not-asked", "getservbyname failure for :1]:2379\nusage: s_client args\n@m exit 1\n"],
+    ["not-asked", "gethostbyname failure\nconnect:errno=111\n@m exit 1\n"],
+    ["not-asked", "@m listening\nconnect: Connection refused\nconnect:errno=111\n@m exit 1\n"],
     ["not-asked", "openssl not found on the node\n"],
     ["not-asked", "verify return:1\nConnection reset by peer\n"],
     ["not-asked", "connect:errno=111\n"],

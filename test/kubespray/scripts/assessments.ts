@@ -102,6 +102,11 @@ export const refusedAssessments: readonly (Assessment & { readonly problems: rea
     problems: ["data-directory-differs", "read-only", "not-mounted", "wal-directory"],
   },
   {
+    when: "etcd listens on other ports",
+    hosts: { cp2: serving(2, { "other-listeners": "https://10.0.0.2:12379" }) },
+    problems: ["listeners-differ"],
+  },
+  {
     when: "the surviving cluster has several faults",
     hosts: {
       cp1: serving(1, { alarm: "NOSPACE", "events-unit": "yes" }),

@@ -89,6 +89,17 @@ describe("inspect.sh", () => {
       .but.not.any.keys("serves");
   });
 
+  for (const [setting, urls, isOther] of [
+    ["CLIENT", "https://[fd00::1]:2379,https://127.0.0.1:2379", false],
+    ["CLIENT", "https://10.0.0.1:2379", true],
+    ["PEER", "https://[fd00::1]:2380", false],
+    ["PEER", "https://10.0.0.1:23800", true],
+  ] as const)
+    it(`${isOther ? "reports" : "accepts"} the listeners ${urls}`, () => {
+      const facts = inspect({ files: { "etcd.env": `ETCD_LISTEN_${setting}_URLS=${urls}\n` } });
+      expect(facts["other-listeners"]).to.equal(isOther ? urls : undefined);
+    });
+
   it("reports missing tools, mounts and addresses, and unusual settings", () => {
     const files = {
       fstab: `/dev/a / ext4\n/dev/b ${host.path("data")}/ ext4\n/dev/c ${host.path("dat")} ext4\n#/dev/d ${host.path()} ext4\n`,

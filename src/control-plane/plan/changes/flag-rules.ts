@@ -1,7 +1,7 @@
 // Lists the flags that stored data or issued tokens depend on. A change to any other flag is ordinary drift.
 
 import type { JsonObject } from "../../../core/json";
-import { hostOfUrl } from "../../../core/url";
+import { hostOfUrl, includesHost, includesUrl } from "../../../core/url";
 import { defaultQuotaBytes } from "../../../etcd/database-size";
 import { answered } from "../../../etcd/observation";
 import { encryptionFlag } from "../../../nodes/encryption";
@@ -130,10 +130,12 @@ function itemsOf({ isList }: FlagRule, values: readonly string[]): readonly stri
 
 /** Two lists name the same cluster if they share a server, or if each names a declared member. */
 function isOtherEtcd(live: readonly string[], declared: readonly string[], { controlPlane }: Cluster): boolean {
-  const members = Object.values(controlPlane.etcd?.members ?? {}).map(({ clientUrl }) => hostOfUrl(clientUrl));
-  const ownHosts = ["127.0.0.1", "localhost", "::1", "[::1]", ...members];
-  const isOwn = (url: string): boolean => ownHosts.includes(hostOfUrl(url));
-  return !live.some((url) => declared.includes(url)) && !(live.some(isOwn) && declared.some(isOwn));
+  const members = Object.values(controlPlane.etcd?.members ?? {}).flatMap(({ clientUrl, otherPeerUrls = [] }) =>
+    [clientUrl, ...otherPeerUrls].map(hostOfUrl),
+  );
+  const ownHosts = ["127.0.0.1", "localhost", "::1", ...members];
+  const isOwn = (url: string): boolean => includesHost(ownHosts, hostOfUrl(url));
+  return !live.some((url) => includesUrl(declared, url)) && !(live.some(isOwn) && declared.some(isOwn));
 }
 
 function exceedsQuota(live: readonly string[], declared: readonly string[], { observations }: Cluster): boolean {
