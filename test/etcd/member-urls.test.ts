@@ -3,13 +3,15 @@
 import { expect } from "chai";
 import type { EtcdDeclaration } from "../../src/etcd/declaration";
 import { pickMemberUrls } from "../../src/etcd/member-urls";
+import { planEtcd } from "../../src/etcd/plan/plan";
+import { checkRecoverability } from "../../src/etcd/plan/recoverability";
 import { createEtcdWorld } from "../../src/etcd/simulated/create-etcd-world";
 import { injectEtcdFault } from "../../src/etcd/simulated/etcd-fault";
 import { worldOfMembers } from "../../src/simulator/bare-nodes";
 import { controlPlaneOfMembers } from "../../src/simulator/rehearsal/scenario-subject";
 import { planOf, runUp } from "../../src/simulator/rehearsal/subject";
 import { memoryWorld } from "../../src/simulator/world";
-import { declare, nodeNames } from "./plan/builders";
+import { declare, healthyViews, memberOf, membership, nodeNames, peerUrl, planInput } from "./plan/builders";
 
 describe("the declared client URL", () => {
   const peerUrls = ["https://10.0.0.1:2380", "https://[fd00::1]:2380"];
@@ -94,6 +96,16 @@ describe("a dual-stack cluster", () => {
         `set etcd.members.cp-2.otherPeerUrls: ["${ipv4(2)}"]`,
       );
     }
+  });
+
+  it("reports undeclared peer URLs as an obstacle while it is healthy", () => {
+    const nodes = nodeNames(3);
+    const members = nodes.map((node, index) => memberOf(node, { peerUrls: [ipv6(index), peerUrl(node)] }));
+    const input = planInput(declare(3), healthyViews(membership(nodes, { members }), nodes));
+    const { obstacles } = checkRecoverability(input, planEtcd(input).assessment);
+    expect(obstacles.map(({ blocker }) => blocker.nextStep)).to.have.members(
+      nodes.map((node, index) => `set etcd.members.${node}.otherPeerUrls: ["${ipv6(index)}"]`),
+    );
   });
 
   it("cannot be declared with one URL on two members", () => {

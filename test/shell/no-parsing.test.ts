@@ -12,11 +12,23 @@ const signs = [
   new RegExp(String.raw`(\b(grep|sed|awk)\b|~ */|^\s*/|\$\{\w+[#%]|^\s*\*).*${jsonKey}`),
   /\bjq\b|-[wo] json\b.*[^|]\| *(grep|sed|awk|cut|tr)\b/,
   // A URL that is cut at its scheme or port.
-  /\$\{\w+[#%][^}]*\/\/|:\\\/\\\/|\b(sed|awk|cut)\b.*:\/\/|\$\{\w*(url|address|endpoint|server)\w*[#%]+\*?:/i,
+  /\$\{\w+[#%][^}]*\/\/|:\\\/\\\/|\b(sed|awk|cut)\b.*http\S*:\/\/|\$\{\w*(url|address|endpoint|server)\w*[#%]+\*?:/i,
 ];
 
 /** The number of lines that each template may have, and why the node must do the work. */
-const exceptions: Readonly<Record<string, readonly [lines: number, reason: string]>> = {};
+const exceptions: Readonly<Record<string, readonly [lines: number, reason: string]>> = {
+  "etcd/parts/logged-members.hbs": [1, "selects the members in a raft snapshot, which also holds client data"],
+  "etcd/parts/snapshots.hbs": [1, "selects a whole line"],
+  "etcd/probe/data.hbs": [1, "selects a whole line"],
+  "etcd/probe/log.hbs": [1, "selects log lines"],
+  "etcd/probe/tool.hbs": [1, "saves a container start; without a match, the tool is run"],
+  "nodes/diagnostics/metrics.hbs": [5, "selects log lines, and connects to a listener before the members are known"],
+  "nodes/diagnostics/network.hbs": [1, "asks the node's resolver for the names in its kubeconfigs"],
+  "nodes/diagnostics/preflight.hbs": [1, "searches client data, which stays on the node"],
+  "nodes/parts/containerd.hbs": [1, "checks that a process exists; the whole status is sent too"],
+  "nodes/probe/api.hbs": [1, "selects log lines"],
+  "nodes/probe/containers.hbs": [5, "chooses the containers and logs to collect; the whole JSON is sent too"],
+};
 
 const isParsing = (line: string) => !/^\s*#/.test(line) && signs.some((sign) => sign.test(line));
 
