@@ -3,8 +3,9 @@
 import { includesUrl, mayServe } from "../core/url";
 import { directoryMismatch } from "./directories";
 import type { EffectiveSettings, ObservedSettings } from "./effective-settings";
+import { peerUrlsOf } from "./membership";
 import type { EtcdObservation, EtcdObstacle } from "./observation";
-import { type EtcdMemberSettings, peerUrlsOf } from "./settings";
+import type { EtcdMemberSettings } from "./settings";
 
 export interface Disagreement extends EtcdObstacle {
   /** The field of the declaration. */
