@@ -64,7 +64,8 @@ const urlFlags = {
 /** Returns one of etcd's URL settings, or undefined if it is unknown. */
 export function etcdUrlsOf(node: NodeFacts, setting: keyof typeof urlFlags): readonly string[] | undefined {
   const member = memberOf(node);
-  return (member && effectiveSettingsOf(member)?.[setting]) ?? etcdServerOf(node)?.flag(urlFlags[setting])?.split(",");
+  const urls = (member && effectiveSettingsOf(member)?.[setting]) ?? [];
+  return urls.length > 0 ? urls : etcdServerOf(node)?.flag(urlFlags[setting])?.split(",");
 }
 
 /** Returns the ports on which etcd listens. Without a setting, these are etcd's own defaults. */
