@@ -21,14 +21,13 @@ const purposes = {
 
 interface ObservedDisks {
   readonly data: { readonly disks?: readonly EtcdDisk[] | undefined };
-  readonly definition: { readonly disks?: readonly EtcdDisk[] | undefined };
 }
 
 /** Every replacement and restore writes for these purposes. */
 const repairPurposes: readonly DiskPurpose[] = ["data", "wal", "definition", "archive", "pause", "pod", "lock"];
 
 export function disksFor(etcd: ObservedDisks | undefined, purpose: DiskPurpose): readonly EtcdDisk[] {
-  return [...(etcd?.definition.disks ?? []), ...(etcd?.data.disks ?? [])].filter((disk) => disk.purpose === purpose);
+  return (etcd?.data.disks ?? []).filter((disk) => disk.purpose === purpose);
 }
 
 /** Returns an obstacle for the first file system that is read-only, or has no space or no inodes left. */
@@ -39,7 +38,7 @@ export function diskObstacle(etcd: ObservedDisks | undefined, needed = repairPur
     .find((obstacle) => obstacle !== undefined);
 }
 
-function describeUnwritable({ purpose, path, freeBytes, hasReserve, hasInodes, isWritable }: EtcdDisk) {
+export function describeUnwritable({ purpose, path, freeBytes, hasReserve, hasInodes, isWritable }: EtcdDisk) {
   const { what, bytes } = purposes[purpose];
   const failure = `${what} cannot be written to ${path}`;
   const orElse = purpose === "archive" ? ", or set a different etcd.archiveDirectory" : "";

@@ -159,7 +159,6 @@ const definitionSchema = z.object({
     .string()
     .optional()
     .describe("etcd's configuration file. If set, etcd ignores flags and environment variables."),
-  disks: storageFields.disks,
   inlineMembership: inlineMembershipSchema.optional(),
   obstacle: obstacleSchema,
 });

@@ -24,3 +24,23 @@ it("a declared Pod is reported if a new member could not join with it, or if it 
   expect(details[3]).to.match(/\bsh\b/);
   expectWording(details);
 });
+
+it("a declared Pod can start a member with a declared WAL directory inside a volume, but not at its mount point", () => {
+  const podWith = (path: string) => ({
+    spec: {
+      containers: [
+        { name: "etcd", command: ["etcd", `--wal-dir=${path}`], volumeMounts: [{ name: "wal", mountPath: "/wal" }] },
+      ],
+      volumes: [{ name: "wal", hostPath: { path: "/mnt/fast" } }],
+    },
+  });
+  const member = { node: "cp-0", dataDirectory: "/var/lib/etcd" };
+  const pod = podWith("/wal/etcd");
+  expect(joinObstacle(pod, "etcd")).to.equal(undefined);
+  expect(dataDirectoryMismatch(pod, { ...member, walDirectory: "/mnt/fast/etcd" })).to.equal(undefined);
+  for (const walDirectory of [undefined, "/wal/etcd"])
+    expect(dataDirectoryMismatch(pod, { ...member, walDirectory })?.nextStep).to.contain(
+      "walDirectory: /mnt/fast/etcd",
+    );
+  expect(joinObstacle(podWith("/wal"), "etcd")?.detail).to.contain("mount point");
+});

@@ -1,6 +1,8 @@
 // Parses the state of the file systems that templates/etcd/parts/disks.hbs reports.
 
 import { decodeText, type ProbeRecord, valuesOf } from "../../core/probe-output";
+import { describeUnwritable } from "../disks";
+import type { EtcdObstacle } from "../observation";
 import { diskSchema, type EtcdDisk } from "../storage-observation";
 
 /** A step and a new member together create fewer files than this. */
@@ -27,4 +29,16 @@ export function parseDisks(records: readonly ProbeRecord[]): EtcdDisk[] | undefi
     });
   });
   return disks.length === 0 ? undefined : disks;
+}
+
+/** Returns why a file of etcd's configuration cannot be replaced, from the output of templates/etcd/parts/replaceable-files.hbs. */
+export function fileObstacle(records: readonly ProbeRecord[], path: string): EtcdObstacle | undefined {
+  const [, why] = valuesOf(records, "irreplaceable").find(([file]) => decodeText(file) === path) ?? [];
+  if (why !== undefined)
+    return {
+      detail: `${path} cannot be replaced, because ${decodeText(why)}`,
+      nextStep: `make ${path} a regular file, with only root's symbolic links in its path`,
+    };
+  const disk = parseDisks(records)?.find((measured) => measured.path === path);
+  return disk && describeUnwritable(disk);
 }

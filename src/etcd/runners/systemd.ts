@@ -74,8 +74,8 @@ export const systemd: EtcdRunnerKind<z.infer<typeof systemdSchema>> = {
   issuing: "in the same way as for the other members",
   installing:
     "install etcd, its unit, its environment file and its certificates as on the other members, and enable the unit without starting it (kubespray adds a member itself: cluster.yml --limit=etcd,kube_control_plane -e ignore_assert_errors=yes)",
-  writtenPaths: ({ unit, environmentFile }) => ({
-    definition: [environmentFile],
+  // The file with the initial cluster is checked when the unit is read.
+  writtenPaths: ({ unit }) => ({
     pause: [pauseFileOf(unit).directory],
     retirement: [dirname(disableFileOf(unit))],
   }),

@@ -162,7 +162,7 @@ describe("etcd's directories on a node", () => {
 
     it("reports an obstacle if the disk is read-only", () => {
       const text = [`mount -o remount,ro ${quoted()}`, probeText()].join("\n");
-      expectMessage(diskObstacle({ data: parse(onMount([data], text).stdout), definition: {} })?.detail, data);
+      expectMessage(diskObstacle({ data: parse(onMount([data], text).stdout) })?.detail, data);
     });
   });
 

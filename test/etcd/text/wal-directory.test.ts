@@ -6,8 +6,11 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
+import { recordsOf } from "../../../src/core/probe-output";
+import { renderTemplate } from "../../../src/core/template";
 import { diskObstacle } from "../../../src/etcd/disks";
 import { parseMemberData } from "../../../src/etcd/probe/data";
+import { fileObstacle } from "../../../src/etcd/probe/disks";
 import { etcdSections } from "../../../src/etcd/probe/script";
 import { resolveMember } from "../../../src/etcd/settings";
 import { type EtcdStep, etcdStepKind } from "../../../src/etcd/steps";
@@ -192,6 +195,24 @@ describe("a separate WAL directory on a node", () => {
       expectObstacle(observe(fill(), "chown 0 fast; mkdir fast/other").obstacle, "fast");
     });
 
+    it("is an obstacle if it is a mount point only for etcd's process", () => {
+      const open = "mkdir inner; mount --bind fast/log inner; exec 4<>inner/0.wal 5<>data/member/snap/db";
+      expectObstacle(observe(fill(), open).obstacle, wal);
+    });
+
+    it("reports a unit's configuration file that cannot be replaced", () => {
+      const parts = ["nodes/parts/record", "etcd/parts/replaceable-files"].map((name) => renderTemplate(name, {}));
+      const obstacleAfter = (fault: string) => {
+        const setUp = [disk("conf"), "touch conf/etcd.yml other", fault];
+        const stdout = output(...setUp, ...parts, 'report_replaceable "$PWD/other$newline$PWD/conf/etcd.yml"');
+        return fileObstacle(recordsOf(stdout), join(root, "conf/etcd.yml"));
+      };
+      expect(obstacleAfter(":")).to.equal(undefined);
+      const foreignLink = "ln -sf ../other conf/etcd.yml; chown -h 65534 conf/etcd.yml";
+      for (const fault of ["mount -o remount,ro conf", "mount --bind other conf/etcd.yml", foreignLink])
+        expectObstacle(obstacleAfter(fault), "conf/etcd.yml");
+    });
+
     const faults = {
       full: [disk("conf", ",size=2m"), "head -c 2000000 /dev/zero > conf/peers"],
       "out of inodes": [disk("conf", ",nr_inodes=3"), ": > conf/peers"],
@@ -199,7 +220,7 @@ describe("a separate WAL directory on a node", () => {
     };
     for (const [fault, lines] of Object.entries(faults))
       it(`reports that the disk with etcd's configuration is ${fault}`, () => {
-        expectObstacle(diskObstacle({ data: observe(fill(), ...lines), definition: {} }), "conf/peers");
+        expectObstacle(diskObstacle({ data: observe(fill(), ...lines) }), "conf/peers");
       });
   });
 });

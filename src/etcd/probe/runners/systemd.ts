@@ -5,6 +5,7 @@ import { unknownWalObstacle } from "../../declared-pod";
 import { findDisagreements } from "../../disagreements";
 import { readLaunch } from "../../launch";
 import type { EtcdDefinition } from "../../observation";
+import { fileObstacle } from "../disks";
 import { definitionOf } from "./definition";
 import { readManaged } from "./managed-service";
 import type { MemberProbe, RunnerOf, RunnerReader, ServiceState } from "./runner-reader";
@@ -51,7 +52,12 @@ function readDefinition(runner: RunnerOf<"systemd">, probe: MemberProbe): EtcdDe
   const mismatch = findDisagreements(probe.settings, { settings: { configured: own.effective } }).find(
     ({ field }) => field === "name" || field.endsWith("Directory"),
   );
-  const obstacle = place.obstacle ?? mismatch ?? unknownWalObstacle(unit, own, probe.settings);
+  const written = place.configurationFile ?? place.inlineMembership?.path ?? runner.environmentFile;
+  const obstacle =
+    place.obstacle ??
+    mismatch ??
+    unknownWalObstacle(unit, own, probe.settings) ??
+    fileObstacle(probe.definition ?? [], written);
   const definition = definitionOf("in-place", own.read, { ...place, obstacle });
   // Detect force-new-cluster even in a file that cannot be parsed, because such a member must not be started.
   const isForcing = /^[^#\n]*force-new-cluster["']?[ \t]*:[ \t]*["']?(1|t|true|yes|on)\b/im.test(
