@@ -247,12 +247,8 @@ export function memberData(node: EtcdWorldNode): MemberData | undefined {
 export function twinOf(world: EtcdWorld, node: EtcdWorldNode): EtcdWorldNode | undefined {
   const data = memberData(node);
   const entry = world.groups[data?.group ?? ""]?.members.find(({ id }) => id === data?.memberId);
-  return worldNodes(world).find(
-    (other) =>
-      other.name !== node.name &&
-      entry !== undefined && includesUrl(entry.peerUrls, other.peerUrl) &&
-      memberData(other)?.memberId === entry.id,
-  );
+  const listed = worldNodes(world).filter(({ peerUrl }) => includesUrl(entry?.peerUrls, peerUrl));
+  return listed.find((other) => other.name !== node.name && memberData(other)?.memberId === entry?.id);
 }
 
 /** Checks whether peers and clients currently accept the member's certificates. */
