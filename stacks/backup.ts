@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import { ControlPlaneBackup } from "../src/resources";
-import { privateKeyConfig } from "./private-key";
+import { secretSettings } from "./secret-settings";
 import { accessBy, etcdConfig, parseStackConfig, withoutUndefined } from "./stack-config";
 
 /** Schema of the stack configuration. */
@@ -13,7 +13,7 @@ export const backupConfig = z.strictObject({
     .refine((nodes) => Object.keys(nodes).length > 0, "must contain at least one node")
     .describe("The nodes whose certificates and keys are archived."),
   etcd: etcdConfig,
-  privateKey: privateKeyConfig,
+  ...secretSettings,
   directory: z
     .string()
     .min(1, "must be an absolute path to a local directory")

@@ -6,7 +6,7 @@ import type { JsonObject, JsonValue } from "../src/core/json";
 import { plainMessages } from "../src/core/mistake";
 import { probeTimeoutSchema } from "../src/core/probe-timeout";
 import type { AccessArgs, BackupPolicyArgs, CertificatesArgs, EtcdArgs } from "../src/resources";
-import { distributePrivateKey, findMisplacedKeys, privateKeyConfig } from "./private-key";
+import { distributeSecrets, findMisplacedSecrets, secretSettings } from "./secret-settings";
 
 const prefix = "quorate:";
 
@@ -22,7 +22,13 @@ export function stackSettings(): JsonObject {
   const own = Object.entries(pulumi.runtime.allConfig()).filter(
     ([key, text]) => key.startsWith(prefix) && !isEmptyMasters(key, text),
   );
-  return Object.fromEntries(own.map(([key, text]) => [key.slice(prefix.length), parseValue(text)]));
+  return Object.fromEntries(
+    own.map(([key, text]) => {
+      const name = key.slice(prefix.length);
+      // A password may look like a number.
+      return [name, Object.hasOwn(secretSettings, name) ? text : parseValue(text)];
+    }),
+  );
 }
 
 /** Detects `quorate:masters: null`, which earlier versions of `capture` wrote. The program receives it as "null" or as an empty string. */
@@ -38,7 +44,7 @@ export function isSecretSetting(key: string): boolean {
 /** Parses the configuration under `quorate:`. @throws RunError that lists every error with its path and the expected value. */
 export function parseStackConfig<T extends z.ZodType>(schema: T): z.infer<T> {
   const settings = stackSettings();
-  const misplaced = findMisplacedKeys(settings, isSecretSetting("privateKey"));
+  const misplaced = findMisplacedSecrets(settings, isSecretSetting);
   if (misplaced.length > 0) throw configError(misplaced);
   // Reject secrets here, because node values end up in manifests, which appear in previews, reports and the state.
   if (isSecretSetting("nodes"))
@@ -46,7 +52,7 @@ export function parseStackConfig<T extends z.ZodType>(schema: T): z.infer<T> {
       "quorate:nodes: must not contain secrets; to pass a secret to a Pod, use pulumi.secret in your own program (docs/how-to/own-program.md)",
     ]);
   const parsed = schema.safeParse(settings, plainMessages);
-  if (parsed.success) return distributePrivateKey(parsed.data as JsonObject) as z.infer<T>;
+  if (parsed.success) return distributeSecrets(parsed.data as JsonObject) as z.infer<T>;
   throw configError(
     parsed.error.issues.map((issue) => `${prefix}${issue.path.join(".")}: ${issue.message}`.replace("::", ":")),
   );
@@ -75,7 +81,7 @@ export const certificatesConfig = z
 /** Settings shared by all types of control plane: kubeadm, kubespray and PKS. */
 export const controlPlaneConfig = {
   etcd: etcdConfig.optional(),
-  privateKey: privateKeyConfig,
+  ...secretSettings,
   archiveDirectory: z
     .string()
     .optional()

@@ -2,12 +2,14 @@
 
 import { spawn } from "node:child_process";
 import type { Socket } from "node:net";
+import type { Readable } from "node:stream";
 import type { Channel } from "./node-shell";
-import { errorCharactersMax } from "./run-process";
 import { commandLineText, logExchange } from "./verbose-log";
 
 /** How long a program may take to exit after the end of its input. */
 const exitPatienceMs = 2000;
+/** Large enough for the line in which a script reports its result, plus the last output of any tool. */
+export const errorCharactersMax = 64 * 1024;
 
 /** A program to start on this machine. */
 export interface Command {
@@ -17,14 +19,46 @@ export interface Command {
   readonly environment?: Readonly<Record<string, string>>;
 }
 
+export interface ProcessEnd {
+  /** Undefined if the program was killed or never started, or if its output was cut off. */
+  readonly exitCode: number | undefined;
+  readonly stderr: string;
+  /** True if the program was killed for too much output. `stderr` then has the reason. */
+  readonly isTooMuch?: boolean;
+  /** True if sudo did not start the script. `stderr` then has the reason and the fix. */
+  readonly isSudoRefused?: boolean;
+}
+
 export interface ProcessChannel extends Channel {
+  /** The program's standard error, as text. */
+  readonly errors: Readable;
+  readonly ended: Promise<ProcessEnd>;
   /** Kills the local program without waiting for it to exit by itself. */
   kill(): void;
 }
 
-/** Starts a program in its own session, like `runProcess`, and writes `first` to its input. Never throws. */
-export function startChannel({ file, args, environment }: Command, first: string): ProcessChannel {
-  const logEnd = logExchange(() => commandLineText(file, args));
+/** Starts a program, logs its command line and its exit code, and writes `first` to its input. Never throws. */
+export function startChannel(command: Command, first: string): ProcessChannel {
+  const logEnd = logExchange(() => commandLineText(command.file, command.args));
+  const channel = spawnChannel(command, first);
+  void channel.ended.then(({ exitCode }) => logEnd(() => describeExit(exitCode)));
+  return channel;
+}
+
+/** ssh exits with 255 for any failure outside the remote command. */
+export function isConnectionLost({ exitCode }: ProcessEnd): boolean {
+  return exitCode === undefined || exitCode === 255;
+}
+
+export function describeExit(exitCode: number | undefined): string {
+  return exitCode === undefined ? "killed or not started" : `exit ${exitCode}`;
+}
+
+/**
+ * Starts a program in its own session, so that it has no terminal to prompt on, does not receive a Ctrl-C meant for quorate, and keeps
+ * running if quorate is killed. Never throws: if the program cannot be started, there is no exit code and `stderr` has the reason.
+ */
+export function spawnChannel({ file, args, environment }: Command, first: string): ProcessChannel {
   const child = spawn(file, [...args], { detached: true, env: { ...process.env, ...environment } });
   let stderr = "";
   child.stderr.setEncoding("utf8").on("data", (text: string) => {
@@ -49,7 +83,6 @@ export function startChannel({ file, args, environment }: Command, first: string
     child.once("close", (code) => {
       // A program that could not be started has a negative exit code here.
       const exitCode = code === null || code < 0 ? undefined : code;
-      logEnd(() => (exitCode === undefined ? "killed or not started" : `exit ${exitCode}`));
       resolve({ exitCode, stderr });
     });
   });
@@ -64,6 +97,7 @@ export function startChannel({ file, args, environment }: Command, first: string
   return {
     input: child.stdin,
     output: child.stdout,
+    errors: child.stderr,
     ended,
     kill,
     close: async () => {

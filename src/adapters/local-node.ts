@@ -9,8 +9,9 @@ import { SessionLink, type Transport } from "./session/session-link";
 export function openLocalNode(controlPlane: ControlPlaneDeclaration): NodeAccess {
   return accessByLinks(controlPlane, (node) => {
     const access = controlPlane.nodes[node]?.access;
-    const isSudo = (access?.kind === "local" ? access.sudo : undefined) ?? true;
-    return new SessionLink(node, localTransport(isSudo), { timeoutSeconds: probeTimeoutOf(controlPlane) });
+    const local = access?.kind === "local" ? access : undefined;
+    const transport = { ...localTransport(local?.sudo ?? true), sudoPassword: local?.sudoPassword };
+    return new SessionLink(node, transport, { timeoutSeconds: probeTimeoutOf(controlPlane) });
   });
 }
 

@@ -1,14 +1,13 @@
 // Runs a program to completion. Data that is too large for memory is streamed.
 
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { Readable, Writable } from "node:stream";
 import { pipeline } from "node:stream/promises";
+import { describeExit, type ProcessChannel, spawnChannel } from "./channel";
 import type { DataStreams, ScriptRun } from "./script-run";
 import { commandLineText, logExchange, sizeText } from "./verbose-log";
 
 /** The input, environment and timeout of a program. */
-export interface ProcessOptions extends DataStreams {
+export interface ProcessOptions {
   /** Standard input. Default: empty. */
   readonly input?: string;
   readonly timeoutMs: number;
@@ -26,61 +25,41 @@ export const tooMuchOutput: ScriptRun = {
   isTimedOut: false,
   isTooMuch: true,
 };
-/** Large enough for the line in which a script reports its result, plus the last output of any tool. */
-export const errorCharactersMax = 64 * 1024;
 
-/**
- * Runs a program in its own session, so that it has no terminal to prompt on, does not receive a Ctrl-C meant for quorate, and keeps
- * running if quorate is killed. Never throws: if the program cannot be started, there is no exit code and `stderr` has the reason.
- * If the `data` or `output` stream fails, the program is stopped but the error is not returned. The caller must listen on the stream.
- */
+/** Runs a program as `spawnChannel` does, and returns its output. Never throws. */
 export async function runProcess(file: string, args: readonly string[], options: ProcessOptions): Promise<ScriptRun> {
-  const { input, data, output } = options;
+  const { input, timeoutMs, environment = {} } = options;
   const logAnswer = logExchange(() => {
     const script = input === undefined ? "" : ` < script of ${sizeText(input)}`;
-    return `${commandLineText(file, args)}${script}${data === undefined ? "" : " and streamed data"}`;
+    return `${commandLineText(file, args)}${script}`;
   });
-  const run = await runToEnd(file, args, options);
-  logAnswer(() => {
-    const stdout = output === undefined ? sizeText(run.stdout) : "streamed";
-    return `${describeEnd(run)}, stdout ${stdout}, stderr ${sizeText(run.stderr)}`;
-  });
+  const run = await runToEnd(spawnChannel({ file, args, environment }, input ?? ""), timeoutMs);
+  logAnswer(() => `${describeEnd(run)}, stdout ${sizeText(run.stdout)}, stderr ${sizeText(run.stderr)}`);
   return run;
 }
 
 function describeEnd({ isTimedOut, isTooMuch, exitCode }: ScriptRun): string {
   if (isTimedOut) return "timed out";
   if (isTooMuch === true) return "killed for too much output";
-  return exitCode === undefined ? "killed or not started" : `exit ${exitCode}`;
+  return describeExit(exitCode);
 }
 
-async function runToEnd(file: string, args: readonly string[], options: ProcessOptions): Promise<ScriptRun> {
-  const { input = "", data, timeoutMs, environment } = options;
-  const child = spawn(file, [...args], {
-    stdio: ["pipe", "pipe", "pipe"],
-    detached: true,
-    env: { ...process.env, ...environment },
-  });
-  let stderr = "";
-  child.stderr.setEncoding("utf8").on("data", (text: string) => {
-    stderr = (stderr + text).slice(-errorCharactersMax);
-  });
+/**
+ * Sends the rest of a channel's input, and waits for its end. If the `data` or `output` stream fails, the program is stopped but the
+ * error is not returned. The caller must listen on the stream.
+ */
+export async function runToEnd(
+  channel: ProcessChannel,
+  timeoutMs: number,
+  { data, output }: DataStreams = {},
+): Promise<ScriptRun> {
   let isTimedOut = false;
-  const kill = () => child.kill("SIGKILL");
+  const { kill } = channel;
   const timer = setTimeout(() => {
     isTimedOut = true;
     kill();
   }, timeoutMs);
-  // With a shared connection, ssh passes its pipes to the master process. They stay open after ssh is killed, so close them here.
-  child.once("exit", (_code, signal) => {
-    if (signal === null) return;
-    child.stdout.destroy();
-    child.stderr.destroy();
-  });
-  const closed = once(child, "close").catch((error: unknown) => {
-    stderr ||= error instanceof Error ? error.message : String(error);
-  });
-  const feeding = pipeline(Readable.from(joined(input, data)), child.stdin).catch(() => {
+  const feeding = pipeline(Readable.from(chunksOf(data)), channel.input).catch(() => {
     // A program that exits before reading all its input reports the reason itself. If the data stream fails, kill the program, so
     // that it does not treat partial data as complete.
     if (data?.errored) kill();
@@ -95,19 +74,17 @@ async function runToEnd(file: string, args: readonly string[], options: ProcessO
       done(printedBytes > outputBytesMax ? new Error("too much") : undefined);
     },
   });
-  const draining = pipeline(child.stdout, options.output ?? printed).catch(kill);
-  await closed;
+  const draining = pipeline(channel.output, output ?? printed).catch(kill);
+  const end = await channel.ended;
   clearTimeout(timer);
   data?.destroy();
   await Promise.all([feeding, draining]);
   if (printedBytes > outputBytesMax) return tooMuchOutput;
-  // A program that could not be started has a negative exit code here.
-  const exitCode = child.exitCode === null || child.exitCode < 0 ? undefined : child.exitCode;
-  return { stdout: Buffer.concat(chunks), stderr, exitCode, isTimedOut };
+  return { ...end, stdout: Buffer.concat(chunks), isTimedOut };
 }
 
-async function* joined(input: string, data: Readable | undefined): AsyncGenerator<Uint8Array> {
-  yield Buffer.from(input);
+/** Reads `data` without passing it to a pipeline, which would destroy it with the errors of the other streams. */
+async function* chunksOf(data: Readable | undefined): AsyncGenerator<Uint8Array> {
   if (data !== undefined) yield* data;
 }
 

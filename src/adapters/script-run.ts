@@ -12,18 +12,14 @@ import { stepTimeoutSeconds } from "../etcd/database-size";
 import { snapshotMismatchMessage } from "../etcd/steps/collect-snapshot";
 import { nodeObservationVersion, type UnreachableNode } from "../nodes/observation";
 import { parseLock } from "../nodes/probe/host";
+import type { ProcessEnd } from "./channel";
 import { isCutOff, localFiles } from "./local-files";
 
 /** The result of a script, as observed by the caller. */
-export interface ScriptRun {
+export interface ScriptRun extends ProcessEnd {
   readonly stdout: Uint8Array;
-  readonly stderr: string;
-  /** Undefined if the script was killed or never started. */
-  readonly exitCode: number | undefined;
   /** True if the script exceeded the caller's timeout. */
   readonly isTimedOut: boolean;
-  /** True if the script was killed for too much output. `stderr` then has the reason, and `stdout` is empty. */
-  readonly isTooMuch?: boolean;
 }
 
 /** Binary streams of any length between this machine and a script. */
@@ -61,10 +57,15 @@ export async function collectThrough(run: RunScript, step: CollectStep, into: Lo
     async (output) => {
       const result = await run(renderCollectScript(step, boundary), transferSecondsMax, { output });
       if ("kind" in result) return { kind: "interrupted", message: result.message } as const;
-      return outcomeOf(step, result, result.stderr, boundary, transferSecondsMax);
+      const outcome = outcomeOf(step, result, result.stderr, boundary, transferSecondsMax);
+      // The result line is on standard error, so it can arrive although the data was cut off.
+      // guard: download-cut-off
+      if (outcome.kind === "done" && result.exitCode !== 0)
+        return { kind: "interrupted", message: `the download from ${step.node} was cut off` } as const;
+      return outcome;
     },
     (outcome) => outcome.kind === "done",
-    // Verify the checksum locally, because anything that the node's login shell prints ends up in the data.
+    // Verify the checksum locally, because a background process of the login may print into the data.
     step.kind === "etcdCollectSnapshot" ? step.sha256 : undefined,
   );
   if (written.kind === "failed") return { kind: "failed", message: written.message };
@@ -138,16 +139,9 @@ export function slowNode(node: string, message: string): UnreachableNode {
   return { ...unreachableNode(node, "timeout", message), isSlow: true };
 }
 
-/**
- * Returns the command that reads a script from standard input and runs it with a timeout. It uses sudo unless the user is already root
- * or `isSudo` is false. Pass the script length as `scriptBytes` if data follows the script, because `sh -s` may read past the end of
- * the script.
- */
-export function shellCommand(secondsMax: number, isSudo: boolean, scriptBytes?: number): string {
-  const reading = scriptBytes === undefined ? "-s" : `-c 'eval "$(head -c ${scriptBytes})"'`;
-  const shell = `timeout -k 10 ${secondsMax} sh ${reading}`;
-  if (!isSudo) return `exec ${shell}`;
-  return `if [ "$(id -u)" -eq 0 ]; then exec ${shell}; else exec sudo -n -- ${shell}; fi`;
+/** On a timeout, timeout(1) exits with 124, or with 137 if it needed SIGKILL. */
+export function isTimeoutExit(exitCode: number | undefined): boolean {
+  return exitCode === 124 || exitCode === 137;
 }
 
 /** Returns a random marker that does not occur in any other output. */
@@ -169,9 +163,8 @@ function thisOperator() {
 
 function withoutResult(node: string, run: ScriptRun, secondsMax: number): StepOutcome {
   const output = outputTail(run.stderr);
-  if (isSudoRefused(run)) return { kind: "failed", message: sudoMessage(node, run) };
-  // On a timeout, timeout(1) exits with 124, or with 137 if it needed SIGKILL.
-  if (run.exitCode === 124 || run.exitCode === 137) {
+  if (run.isSudoRefused === true) return { kind: "failed", message: run.stderr };
+  if (isTimeoutExit(run.exitCode)) {
     return { kind: "interrupted", message: `the step on ${node} timed out after ${secondsMax} s and was stopped` };
   }
   if (run.isTooMuch === true) return { kind: "interrupted", message: `the step on ${node} was aborted: ${output}` };
@@ -186,17 +179,4 @@ function withoutResult(node: string, run: ScriptRun, secondsMax: number): StepOu
 // Returns the end of a tool's output on one line.
 export function outputTail(text: string): string {
   return oneLine(text.trim().slice(-600), "; ");
-}
-
-// Source: sudo plugins/sudoers/{auth,logging,sudoers}.c and src/sudo.c. The "not found" message comes from the shell.
-export function isSudoRefused(run: ScriptRun): boolean {
-  if (run.exitCode === 0) return false;
-  return /^sudo: |is not (in the sudoers file|allowed to (run sudo|execute))|sudo: (command )?not found/m.test(
-    run.stderr,
-  );
-}
-
-export function sudoMessage(node: string, run: ScriptRun): string {
-  const sudoLine = run.stderr.split("\n").find((line) => /sudo/.test(line)) ?? "";
-  return `passwordless sudo failed on ${node}: ${sudoLine.trim().slice(0, 300)}`;
 }

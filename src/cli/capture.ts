@@ -21,6 +21,7 @@ import { isControlPlaneRole } from "../nodes/role";
 import type { CapturedDeployment } from "./capture-deployment";
 import { etcdLoginNotes, refuseDeniedEtcd, withEtcdUser } from "./capture-etcd-login";
 import type { FoundationCaptureOptions } from "./capture-foundation";
+import { refuseSudoFailures, sudoPasswordNotes } from "./capture-sudo";
 import { type CapturedFiles, declaredMasters, writeCaptured } from "./captured-files";
 import { type CommandContext, commandName, renderResult, requireConsent, runCommand } from "./context";
 import { checkDiscoveredRecovery, recoveryFields, recoveryLines } from "./discovered-recovery";
@@ -103,7 +104,9 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
   if (deployment === undefined) refuseFoundationOptions(options);
   if (deployment?.isCloudFoundry === true) return () => writeDeployment(options, deployment, []);
   const seen = await observeUndeclaredNodes(await nodesOf(options, { knownNames: declaredMasters(options) }));
+  refuseSudoFailures(seen.observations);
   refuseUnsupportedNodes(seen);
+  const sudoNotes = await sudoPasswordNotes();
   if (deployment !== undefined && seen.observations.every(isShellDenied)) return withoutMasters(options, deployment);
   refuseDeniedEtcd(seen.observations);
   if (options.etcd) refuseUnknownEtcd(seen);
@@ -126,6 +129,7 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
       ),
       ...(recovery === undefined ? [] : recoveryLines(recovery)),
       describeEtcd(options, seen),
+      ...sudoNotes,
       ...(options.etcd && seen.etcd.kind === "seen" ? etcdLoginNotes(options.stack) : []),
       ...seen.events.map(({ where, cause }) => findingSentence({ where, cause })),
       ...Object.keys(marks).map(

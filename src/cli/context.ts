@@ -209,7 +209,7 @@ export async function ask(context: CommandContext, question: string): Promise<st
 }
 
 /** Discards input that was typed before the prompt, so that it is not taken as the answer. */
-async function dropPending(stdin: CommandContext["stdin"]): Promise<void> {
+export async function dropPending(stdin: CommandContext["stdin"]): Promise<void> {
   if (stdin.isTTY !== true) return;
   stdin.resume();
   const drop = () => undefined;
@@ -220,31 +220,36 @@ async function dropPending(stdin: CommandContext["stdin"]): Promise<void> {
   stdin.pause();
 }
 
+/** Asks a question on the terminal, without echoing the answer. Returns undefined at end of input or after ^C. */
+export async function askHidden(
+  context: CommandContext,
+  output: Output,
+  question: string,
+): Promise<string | undefined> {
+  const nowhere = new Writable({ write: (_text, _encoding, done) => done() });
+  const reader = createInterface({ input: context.stdin, output: nowhere, terminal: true });
+  try {
+    const lines = reader[Symbol.asyncIterator]();
+    output.write(question);
+    return ((await lines.next()) as IteratorResult<string, undefined>).value;
+  } finally {
+    output.write("\n");
+    reader.close();
+  }
+}
+
 /** Returns a function that prompts once for the stack's passphrase, without echoing it. */
 function passphraseAsker(context: CommandContext): () => Promise<string> {
   let answer: Promise<string> | undefined;
-  const askHidden = async () => {
-    const nowhere = new Writable({ write: (_text, _encoding, done) => done() });
-    const reader = createInterface({ input: context.stdin, output: nowhere, terminal: true });
-    const given = new AbortController();
-    reader.once("SIGINT", () => given.abort());
-    try {
-      context.stdout.write(
-        "Enter the passphrase for this stack's secrets (may be empty; set PULUMI_CONFIG_PASSPHRASE to skip this prompt): ",
-      );
-      return await reader.question("", { signal: given.signal });
-    } catch (cause) {
-      throw inputError("no passphrase entered", {
-        cause,
-        hint: "set PULUMI_CONFIG_PASSPHRASE; it may be empty",
-      });
-    } finally {
-      context.stdout.write("\n");
-      reader.close();
-    }
+  const askPassphrase = async () => {
+    const question =
+      "Enter the passphrase for this stack's secrets (may be empty; set PULUMI_CONFIG_PASSPHRASE to skip this prompt): ";
+    const passphrase = await askHidden(context, context.stdout, question);
+    if (passphrase !== undefined) return passphrase;
+    throw inputError("no passphrase entered", { hint: "set PULUMI_CONFIG_PASSPHRASE; it may be empty" });
   };
   return () => {
-    answer ??= askHidden();
+    answer ??= askPassphrase();
     return answer;
   };
 }

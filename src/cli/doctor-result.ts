@@ -8,6 +8,7 @@ import { countText } from "../core/count";
 import type { Finding } from "../core/finding";
 import { isTimeoutCode } from "../core/probe-timeout";
 import { isShellDenied, type NodeObservation, valueIn } from "../nodes/observation";
+import { isSudoFailure } from "../nodes/sudo-failure";
 import { outdatedVerdict } from "../reports/outdated";
 import { type ResultPart, type RunResult, runResult } from "../reports/run-result";
 import { byDirectorOnly, unobservedNode } from "../reports/text/machines";
@@ -119,6 +120,7 @@ function certificatesLeft(
 
 function partOf(observation: NodeObservation, findings: readonly Finding[]): ResultPart {
   const { node } = observation;
+  if (isSudoFailure(observation)) return { name: node, health: "unknown", detail: "sudo failed" };
   if (isUnreachableNode(observation)) return { name: node, health: "down", detail: "unreachable" };
   const own = findings.filter((finding) => isFault(finding) && finding.where === node).length;
   if (own === 0 && findings.some(({ code, where }) => isTimeoutCode(code) && where === node))

@@ -6,6 +6,7 @@ import { guardArguments } from "./argument-guard";
 import { type CommandGroup, commandGroups } from "./command-groups";
 import { type CommandContext, reportError } from "./context";
 import { arrangeHelp } from "./help-sections";
+import { attachOperator } from "./operator";
 
 /** Runs `quorate <args>`. Pass a `program` to change how commander prints and exits. */
 export async function runCommandLine(
@@ -13,9 +14,18 @@ export async function runCommandLine(
   context: CommandContext,
   program: Command = new Command(),
 ): Promise<void> {
+  let detachOperator = (): void => undefined;
+  program.hook("preAction", (_program, command) => {
+    detachOperator = attachOperator(context, usesProject(command));
+  });
   await defineCommands(program, groupsFor(args), context)
     .parseAsync(args, { from: "user" })
     .catch((error: unknown) => reportError(context, error));
+  detachOperator();
+}
+
+function usesProject(command: Command): boolean {
+  return command.options.some(({ long }) => long === "--cwd") && command.name() !== "link";
 }
 
 function defineCommands(program: Command, groups: readonly CommandGroup[], context: CommandContext): Command {
@@ -34,8 +44,7 @@ function defineCommands(program: Command, groups: readonly CommandGroup[], conte
   guardArguments(program, context.stderr);
   arrangeHelp(program);
   program.hook("preAction", (_program, command) => {
-    const usesProject = command.options.some(({ long }) => long === "--cwd") && command.name() !== "link";
-    if (usesProject)
+    if (usesProject(command))
       (require("./project/repair") as typeof import("./project/repair")).repairBeforeUse(context, command);
   });
   return program;

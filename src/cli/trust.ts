@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import {
+  canReadOfferedKey,
   describeKey,
   type HostKey,
   hostKeySource,
@@ -63,6 +64,10 @@ export async function trustHost(host: string, options: TrustOptions, context: Co
   if (source === undefined)
     throw inputError(`ssh could not read its configuration for ${host}; run \`ssh -G ${host}\` to see why`);
   const known = await knownKeys(source);
+  if (!(await canReadOfferedKey(access)))
+    throw inputError(`cannot read the host key of ${host} through a jump host: that needs OpenSSH 7.6 or later`, {
+      hint: "declare the key in the node's /etc/ssh/ssh_host_ed25519_key.pub as hostKey, or log in once with `ssh` and verify the fingerprint that it shows",
+    });
   const offered = await offeredKey(access);
   if (offered === undefined) {
     throw hostUnreachableError("connect", `could not get the host key of ${host}: the host is unreachable`, {

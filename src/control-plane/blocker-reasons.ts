@@ -5,8 +5,8 @@ import type { Explanation } from "../core/blocker";
 export const controlPlaneReasons = {
   "node-unreachable": {
     meaning: "The node is unreachable. The other nodes are still repaired.",
-    cause: "The machine is off, the network is down, the host key has changed, or ssh rejects the login.",
-    act: "Run `ssh` to the node and read the error. Check your own ssh settings too: user, key, agent, jump host and ~/.ssh/config. If the machine was reinstalled, run `quorate trust HOST`.",
+    cause: "The machine is off, the network is down, the host key has changed, ssh rejects the login, or sudo fails.",
+    act: "If the message is about sudo, apply its fix. Otherwise run `ssh` to the node and read the error. Check your own ssh settings too: user, key, agent, jump host and ~/.ssh/config. If the machine was reinstalled, run `quorate trust HOST`.",
   },
   "observation-unknown": {
     meaning: "Part of the node's state could not be read. That part counts as neither healthy nor broken.",

@@ -12,6 +12,8 @@ const bareFlag = new RegExp(`^--?${named}$`, "i");
 const assignment = new RegExp(String.raw`((?<![\w.-])${named}["']?\s*[=:]\s*["']?)([^\s"',;]+)`, "gi");
 /** Values that are not passwords: file paths, booleans, numbers and durations. */
 const harmless = /^((\/[\w.@%+-]+){2,}|true|false|\d{1,6}(ms|[smhd])?)$/;
+/** In a sudoers rule, a command follows this tag. */
+const sudoersTag = "NOPASSWD: ";
 
 const others: readonly (readonly [RegExp, string])[] = [
   [/-----BEGIN[^-]*PRIVATE KEY-----[\s\S]*?(?:-----END[^-]*PRIVATE KEY-----|$)/g, masked],
@@ -26,7 +28,7 @@ const others: readonly (readonly [RegExp, string])[] = [
 function withoutPasswordsInText(text: string): string {
   const rest = others.reduce((result, [pattern, replacement]) => result.replace(pattern, replacement), text);
   return rest.replace(assignment, (match, name: string, value: string) =>
-    harmless.test(value) || value.startsWith(masked) ? match : `${name}${masked}`,
+    name === sudoersTag || harmless.test(value) || value.startsWith(masked) ? match : `${name}${masked}`,
   );
 }
 

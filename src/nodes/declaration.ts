@@ -47,6 +47,16 @@ const localPath = z
   .regex(/^[^\n\r\0-][^\n\r\0]*$/, "must be a file path on one line that does not start with '-'");
 export const ownerName = z.string().regex(/^[A-Za-z0-9_.-]+:[A-Za-z0-9_.-]+$/, "must be user:group");
 
+const sudoPassword = z
+  .string()
+  .regex(/^[^\n\r\0]+$/, "must be one line, and not empty")
+  .optional()
+  .meta({
+    description:
+      "The password for sudo, sent only if sudo asks for it. In a stack config file, set `quorate:sudoPassword` instead. Default: QUORATE_SUDO_PASSWORD, or a prompt.",
+    secret: true,
+  });
+
 const sshAccess = z
   .strictObject({
     kind: z.literal("ssh"),
@@ -75,7 +85,8 @@ const sshAccess = z
       .describe(
         "The host's public key. If set, only this key is accepted. Otherwise the operator's known_hosts is used.",
       ),
-    sudo: z.boolean().optional().describe("Run commands with `sudo -n`. Default: true unless the user is root."),
+    sudo: z.boolean().optional().describe("Run commands with sudo. Default: true unless the user is root."),
+    sudoPassword,
   })
   .refine(({ identityFile, privateKey }) => identityFile === undefined || privateKey === undefined, {
     path: ["privateKey"],
@@ -89,7 +100,8 @@ const sshAccess = z
 const localAccess = z
   .strictObject({
     kind: z.literal("local"),
-    sudo: z.boolean().optional().describe("Run commands with `sudo -n`. Default: true unless running as root."),
+    sudo: z.boolean().optional().describe("Run commands with sudo. Default: true unless running as root."),
+    sudoPassword,
   })
   .meta({ id: "LocalAccess", description: "The machine that quorate itself runs on." });
 

@@ -2,6 +2,8 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { installOperator, localOperator, takeSudoPassword } from "../adapters/operator";
+import { operatorSocketVariable, remoteOperator } from "../adapters/operator-socket";
 import { redirectVerboseLog } from "../adapters/verbose-log";
 import { localBackupStore } from "../backup/store/local-backup-store";
 import { packageRoot, packageVersion } from "../core/package-root";
@@ -26,6 +28,7 @@ import { SharedNodes } from "./shared-nodes";
 import { staticPodResource } from "./static-pod";
 
 async function main(): Promise<void> {
+  const password = takeSudoPassword(process.env);
   exitWithEngine();
   // The engine passes its address as the last argument, and sends it again in its Handshake call.
   const engineAddress = process.argv.at(-1);
@@ -46,6 +49,9 @@ async function main(): Promise<void> {
   // The Pulumi CLI hides a provider's standard error, so send the verbose log through the engine instead. Quorate's embedded engine
   // does not need this, because it forwards standard error.
   if (!isEmbedded) redirectVerboseLog((line) => engineLog.log("", "info", line));
+  const operator = localOperator({ password, showWarning: (text) => engineLog.log("", "warning", text) });
+  const operatorSocket = process.env[operatorSocketVariable];
+  installOperator(operatorSocket === undefined ? operator : remoteOperator(operatorSocket, operator));
   let history: PluginHistory | undefined;
   const recordUpdate: PluginHistory["record"] = (urn, update, isCancelled) => {
     // Loaded lazily: a `quorate` command records its own runs.

@@ -13,6 +13,7 @@ export const secretInputs: ReadonlySet<string> = new Set([
   "password",
   "privateKey",
   "secretAccessKey",
+  "sudoPassword",
 ]);
 
 /** Marks every property named in `secretInputs` as a secret. `properties` are as received from the engine. */
@@ -31,6 +32,7 @@ function markWithin(value: JsonValue): JsonValue {
 
 /** Checks whether a config value is a secret input or contains one. Pulumi passes a structured value as JSON text. */
 export function hasCredential(name: string, text: string): boolean {
+  if (name === "etcdPassword") return true;
   return (
     secretInputs.has(name) || containsPrivateKey(text) || containsSecretInput(parsedJson(text) as JsonValue | undefined)
   );

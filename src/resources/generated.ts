@@ -619,15 +619,19 @@ export interface SshAccessArgs {
   readonly configFile?: pulumi.Input<string>;
   /** The host's public key. If set, only this key is accepted. Otherwise the operator's known_hosts is used. */
   readonly hostKey?: pulumi.Input<string>;
-  /** Run commands with `sudo -n`. Default: true unless the user is root. */
+  /** Run commands with sudo. Default: true unless the user is root. */
   readonly sudo?: pulumi.Input<boolean>;
+  /** The password for sudo, sent only if sudo asks for it. In a stack config file, set `quorate:sudoPassword` instead. Default: QUORATE_SUDO_PASSWORD, or a prompt. */
+  readonly sudoPassword?: pulumi.Input<string>;
 }
 
 /** The machine that quorate itself runs on. */
 export interface LocalAccessArgs {
   readonly kind: "local";
-  /** Run commands with `sudo -n`. Default: true unless running as root. */
+  /** Run commands with sudo. Default: true unless running as root. */
   readonly sudo?: pulumi.Input<boolean>;
+  /** The password for sudo, sent only if sudo asks for it. In a stack config file, set `quorate:sudoPassword` instead. Default: QUORATE_SUDO_PASSWORD, or a prompt. */
+  readonly sudoPassword?: pulumi.Input<string>;
 }
 
 /** A simulated node. */

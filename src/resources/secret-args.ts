@@ -15,9 +15,13 @@ export function secretDirector(director: DirectorArgs = {}): DirectorArgs {
   };
 }
 
-/** Returns the access with its private key or its director's credentials marked as secrets. */
+/** Returns the access with its private key, its sudo password or its director's credentials marked as secrets. */
 export function secretAccess(access: UnionInput<AccessArgs>): pulumi.Input<AccessArgs> {
-  return mapInput<AccessArgs>(access as pulumi.Input<AccessArgs>, (resolved) => {
+  return mapInput<AccessArgs>(access as pulumi.Input<AccessArgs>, (given) => {
+    const hasPassword = "sudoPassword" in given && given.sudoPassword !== undefined;
+    const resolved = hasPassword
+      ? ({ ...given, sudoPassword: pulumi.secret(given.sudoPassword) } as AccessArgs)
+      : given;
     if ("privateKey" in resolved && resolved.privateKey !== undefined)
       return { ...resolved, privateKey: pulumi.secret(resolved.privateKey) };
     if (!("director" in resolved) || resolved.director === undefined) return resolved;

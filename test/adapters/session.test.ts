@@ -33,14 +33,14 @@ for (const shell of ["dash", "bash"]) {
 
     beforeEach(() => {
       root = mkdtempSync(join(tmpdir(), "quorate-session-test-"));
-      const command = {
-        file: "timeout",
-        args: ["600", shell, "-s"],
+      const command = (text: string) => ({
+        file: shell,
+        args: ["-c", text.replaceAll(" sh -", ` ${shell} -`)],
         environment: { PATH: `${root}:${process.env.PATH}` },
-      };
+      });
       link = new SessionLink(
         "cp-0",
-        { ...localTransport(false), connect: (_shell, _seconds, start) => start(command).reply },
+        { ...localTransport(false), connect: (text, _seconds, start) => start(command(text)).reply },
         { timeoutSeconds: 10 },
       );
     });

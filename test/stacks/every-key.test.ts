@@ -34,6 +34,7 @@ const bosh = {
   resurrection: { enabled: false },
   acceptance: [{ name: "page", command: "true" }],
 };
+const secrets = { privateKey: "key", sudoPassword: "123456", etcdPassword: "true" };
 const check = { name: "first", command: "true" };
 
 const stacks: Readonly<Record<string, Stack>> = {
@@ -53,7 +54,7 @@ const stacks: Readonly<Record<string, Stack>> = {
       backups: "/srv/backups",
       backupPolicy: { store: { kind: "directory", path: "/srv/backups" }, recipients: [] },
       masters: "control",
-      privateKey: "key",
+      ...secrets,
       snapshotDirectory: "/var/snapshots",
       alwaysCheck: true,
     },
@@ -72,7 +73,7 @@ const stacks: Readonly<Record<string, Stack>> = {
       manifests: "demo/kubespray",
       nodes: { a: { ...ssh("b").a, values: { address: "10.0.0.1" } } },
       services: { kubelet: {} },
-      privateKey: "key",
+      ...secrets,
       manifestDirectory: "/etc/manifests",
       archiveDirectory: "/var/archive",
       containerStartTimeoutSeconds: 77,
@@ -128,7 +129,7 @@ const stacks: Readonly<Record<string, Stack>> = {
       etcd: { ...etcd, runner: { kind: "systemd" } },
       directory: "/srv/other",
       keep: 3,
-      privateKey: "key",
+      ...secrets,
       maxAgeHours: 5,
       pkiPaths: ["/etc/pki"],
       passphrase: "correct horse battery",
@@ -141,7 +142,7 @@ async function declaredBy(
   topology: string,
   { declare }: Stack,
   values: Values,
-  secretKeys = ["quorate:privateKey"],
+  secretKeys = Object.keys(secrets).map((name) => `quorate:${name}`),
 ): Promise<string> {
   const inputs: string[] = [];
   await pulumi.runtime.setMocks({
@@ -205,14 +206,33 @@ describe("the configuration of a stack", function () {
     }
   });
 
+  it("passes passwords on as text, and refuses those that are not encrypted", async () => {
+    const stack = stacks.backup ?? expect.fail();
+    const [, , inputs] = JSON.parse(await declaredBy("backup", stack, { ...stack.base, ...secrets }));
+    expect([inputs.nodes.a.access.sudoPassword, inputs.etcd.client.password]).to.deep.equal(["123456", "true"]);
+    for (const plain of [
+      { sudoPassword: "hunter22" },
+      { etcdPassword: "hunter22" },
+      { nodes: { a: { access: { kind: "local", sudoPassword: "hunter22" } } } },
+      { etcd: { ...etcd, client: { password: "hunter22" } } },
+    ]) {
+      const refusal = await declaredBy("backup", stack, { ...stack.base, ...plain }, []).catch(String);
+      expect(refusal)
+        .to.match(/config set --secret quorate:\w+Password/)
+        .and.not.contain("hunter22");
+    }
+  });
+
   for (const [topology, stack] of Object.entries(stacks)) {
     it(`passes every key of ${topology} to a resource`, async () => {
       const before = await declaredBy(topology, stack, stack.base);
       const dropped: string[] = [];
       for (const key of Object.keys(stack.schema.shape).filter((name) => name !== "topology")) {
         expect(stack.others, "another value to try").to.have.property(key);
-        const after = await declaredBy(topology, stack, { ...stack.base, [key]: stack.others[key] });
-        if (after === before) dropped.push(key);
+        // etcd's password needs a declared etcd.
+        const base = key === "etcdPassword" ? { ...stack.base, etcd } : stack.base;
+        const after = await declaredBy(topology, stack, { ...base, [key]: stack.others[key] });
+        if (after === (base === stack.base ? before : await declaredBy(topology, stack, base))) dropped.push(key);
       }
       expect(before).to.not.equal("");
       expect(dropped).to.deep.equal([]);

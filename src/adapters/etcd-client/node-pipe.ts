@@ -13,7 +13,7 @@ import type { Pipe } from "./grpc";
 const refusalSecondsMax = 10;
 /** The time that the longest observation needs after the last moment at which it can start. */
 const observationSecondsMax = 60;
-/** Limits what a login script may print before the script's first line. */
+/** Limits what a faulty node may print in place of the script's next line. */
 const noiseCharactersMax = 64 * 1024;
 
 /** A script that has started and has not connected yet. */

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { defaultProbeTimeoutSeconds } from "../../core/probe-timeout";
 import { quoteWord } from "../../core/quote";
 import type { UnreachableNode } from "../../nodes/observation";
-import type { Command } from "../channel";
+import { type Command, isConnectionLost } from "../channel";
 import { type ScriptRun, slowNode, unreachableNode } from "../script-run";
 import type { Starting, Transport } from "../session/session-link";
 import type { Reply } from "../session/shell-session";
@@ -16,9 +16,6 @@ import { explainHostKey, isDirect } from "./host-key";
 import { type KeyFile, openKeyFile } from "./key-file";
 import { classifySshError } from "./ssh-error";
 import { type SshAccess, type SshTarget, sshArguments, sshEnvironment } from "./ssh-options";
-
-/** The exit code of ssh for any failure outside the remote command. */
-const sshFailedExitCode = 255;
 
 /**
  * Limits concurrent logins for the whole process. The nodes may share a jump host, which drops connections once ten are logging in
@@ -29,6 +26,8 @@ const limitLogins = softConcurrencyLimit({ usual: 8, patienceMs: 3000, most: 32 
 
 export class SshConnection implements Transport {
   readonly isSudo: boolean;
+  readonly accountId: string;
+  readonly sudoPassword: string | undefined;
   private target: SshTarget;
   private readonly key: KeyFile | undefined;
 
@@ -40,6 +39,8 @@ export class SshConnection implements Transport {
     private readonly index: number,
   ) {
     this.isSudo = access.sudo ?? true;
+    this.accountId = JSON.stringify([access.user, access.host, access.port, access.jumpHost]);
+    this.sudoPassword = access.sudoPassword;
     const pin = { file: join(directory, `${index}.known_hosts`), alias: `quorate-${node}` };
     if (access.hostKey !== undefined) writeFileSync(pin.file, `${pin.alias} ${access.hostKey}\n`, { mode: 0o600 });
     if (access.privateKey !== undefined) this.key = openKeyFile(join(directory, `${index}.key`), access.privateKey);
@@ -84,7 +85,7 @@ export class SshConnection implements Transport {
 
   async explainLoss(run: ScriptRun): Promise<UnreachableNode | undefined> {
     if (run.isTooMuch === true || run.isTimedOut) return undefined;
-    if (run.exitCode !== sshFailedExitCode && run.exitCode !== undefined) return undefined;
+    if (!isConnectionLost(run)) return undefined;
     const { level, words } = classifySshError(run.stderr);
     if (level === "host-key") {
       return unreachableNode(this.node, level, await explainHostKey(this.node, this.access));

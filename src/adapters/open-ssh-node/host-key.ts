@@ -5,11 +5,11 @@ import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import { join } from "node:path";
-import { knownFields } from "../../core/known-fields";
 import { quoteWord } from "../../core/quote";
 import { privateDirectory } from "../private-directory";
 import { runProcess, textOf } from "../run-process";
-import { addressArguments, type SshAccess, sshEnvironment } from "./ssh-options";
+import { addressArguments, parseJumpHosts, type SshAccess, sshEnvironment } from "./ssh-options";
+import { sshSupports, turnOff } from "./ssh-version";
 
 export interface HostKey {
   /** ssh-ed25519, ssh-rsa, ... */
@@ -92,12 +92,13 @@ export async function knownKeys(source: HostKeySource): Promise<readonly KnownKe
  * aliases work as usual. ssh writes the key to a temporary file, does not log in and runs no command.
  */
 export async function offeredKey(access: SshAccess): Promise<HostKey | undefined> {
+  if (!sshSupports("accept-new")) return scannedKey(access);
   const directory = privateDirectory();
   const file = join(directory.path, "offered");
   const options = [
     `UserKnownHostsFile=${file}`,
     "GlobalKnownHostsFile=/dev/null",
-    "KnownHostsCommand=none",
+    ...turnOff("KnownHostsCommand"),
     "HostKeyAlias=offered",
     "HashKnownHosts=no",
     "UpdateHostKeys=no",
@@ -120,6 +121,25 @@ export async function offeredKey(access: SshAccess): Promise<HostKey | undefined
   }
 }
 
+/** Checks whether `offeredKey` works for this host. Before OpenSSH 7.6 it needs ssh-keyscan, which cannot use a jump host. */
+export async function canReadOfferedKey(access: SshAccess): Promise<boolean> {
+  return sshSupports("accept-new") || isDirect(access);
+}
+
+async function scannedKey(access: SshAccess): Promise<HostKey | undefined> {
+  if (!(await canReadOfferedKey(access))) return undefined;
+  const settings = await sshSettings(access);
+  const address = ["-p", settings?.get("port") ?? "22", "--", settings?.get("hostname") ?? access.host];
+  const scan = await runProcess("ssh-keyscan", ["-T", "10", "-t", "ed25519,ecdsa,rsa", ...address], {
+    timeoutMs: 40_000,
+  });
+  const keys = [...textOf(scan).matchAll(/^[^#\s]+ (\S+) (\S+)$/gm)].map(([, type = "", base64 = ""]) =>
+    hostKey(type, base64),
+  );
+  const preferred = ["ssh-ed25519", "ecdsa-", "ssh-rsa"];
+  return preferred.flatMap((prefix) => keys.filter(({ type }) => type.startsWith(prefix)))[0];
+}
+
 /** Explains why ssh rejected a host key: the offered fingerprint, the known fingerprint and the next step. */
 export async function explainHostKey(node: string, access: SshAccess): Promise<string> {
   const offered = await offeredKey(access);
@@ -127,12 +147,12 @@ export async function explainHostKey(node: string, access: SshAccess): Promise<s
   const hop = offered === undefined ? await refusedHop(access) : undefined;
   if (hop !== undefined)
     return `${node} (${access.host}): jump host ${describeOffer(hop.access, hop.offered, hop.known)}`;
-  if (access.hostKey === undefined || offered === undefined) {
+  if (access.hostKey === undefined) {
     return `${node}: ${describeOffer(access, offered, await ordinaryKeys(access))}`;
   }
   const [type = "", base64 = ""] = access.hostKey.split(" ");
   const declared = describeKey(hostKey(type, base64));
-  return `${node}: ${access.host} offers the host key ${describeKey(offered)}, but the declared hostKey is ${declared}; if the node was recreated, verify the new key and update hostKey`;
+  return `${node}: ${access.host} offers ${describeOffered(offered)}, but the declared hostKey is ${declared}; if the node was recreated, verify the new key and update hostKey`;
 }
 
 /** Formats the type and fingerprint of a key as ssh does. */
@@ -140,9 +160,13 @@ export function describeKey(key: HostKey): string {
   return `${key.type.replace(/^ssh-|^ecdsa-sha2-/, "").toUpperCase()} ${key.fingerprint}`;
 }
 
+function describeOffered(key: HostKey | undefined): string {
+  return key === undefined ? "a host key that could not be read" : `the host key ${describeKey(key)}`;
+}
+
 function describeOffer(access: SshAccess, offered: HostKey | undefined, known: readonly KnownKey[]): string {
   const { host } = access;
-  const offer = offered === undefined ? "a host key that could not be read" : `the host key ${describeKey(offered)}`;
+  const offer = describeOffered(offered);
   const next = `verify the key on the console of ${host}, then run \`${trustCommand(access)}\``;
   if (known.length === 0) return `${host} is not a known host and offers ${offer}; ${next}`;
   const old = known.map((key) => `${describeKey(key)} in ${key.file}`).join(", ");
@@ -172,16 +196,8 @@ async function refusedHop(access: SshAccess) {
   return undefined;
 }
 
-// Parses ProxyJump: a comma-separated list of `[user@]host[:port]`.
 async function jumpHosts(access: SshAccess): Promise<readonly SshAccess[]> {
-  const route = (await sshSettings(access))?.get("proxyjump") ?? "none";
-  if (route === "none") return [];
-  return route.split(",").map((hop) => {
-    const [, user, host = hop, digits] = /^(?:ssh:\/\/)?(?:([^@]*)@)?(.*?)(?::(\d+))?$/.exec(hop) ?? [];
-    const port = digits === undefined ? undefined : Number(digits);
-    const { configFile } = access;
-    return { kind: "ssh", host: host.replace(/^\[(.*)\]$/, "$1"), ...knownFields({ user, port, configFile }) };
-  });
+  return parseJumpHosts(access.jumpHost ?? (await sshSettings(access))?.get("proxyjump") ?? "none", access.configFile);
 }
 
 async function sshSettings(access: SshAccess): Promise<ReadonlyMap<string, string> | undefined> {

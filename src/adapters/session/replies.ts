@@ -3,7 +3,7 @@
 import { type ProbeSections, splitSections } from "../../core/probe-output";
 import type { UnreachableNode } from "../../nodes/observation";
 import { textOf } from "../run-process";
-import { isSudoRefused, outputTail, type ScriptRun, sudoMessage, unreachableNode } from "../script-run";
+import { outputTail, type ScriptRun, unreachableNode } from "../script-run";
 import type { Reply } from "./shell-session";
 
 export function sectionsOf(reply: Reply): ProbeSections {
@@ -24,9 +24,14 @@ export function stepRunOf(reply: Reply): ScriptRun {
   };
 }
 
+/** Returns the result of a script that sudo did not start. */
+export function refusedRun(message: string): ScriptRun {
+  return { stdout: new Uint8Array(), stderr: message, exitCode: 1, isTimedOut: false, isSudoRefused: true };
+}
+
 /** Explains why the shell exited although the connection was intact. */
 export function failedShell(node: string, reply: Reply): UnreachableNode {
-  if (isSudoRefused(reply)) return unreachableNode(node, "sudo", sudoMessage(node, reply));
+  if (reply.isSudoRefused === true) return unreachableNode(node, "sudo", reply.stderr);
   // The output of a section may hold secrets.
   const printed = textOf(reply).split(`@${reply.boundary} `)[0] ?? "";
   const why = outputTail(reply.stderr || printed) || `exit code ${reply.exitCode ?? "unknown"}`;

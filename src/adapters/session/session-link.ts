@@ -4,26 +4,24 @@
 import { renderSessionStart, stepCommands } from "../../control-plane/probe/session-script";
 import { quoteWord } from "../../core/quote";
 import type { UnreachableNode } from "../../nodes/observation";
-import { type Command, startChannel } from "../channel";
+import type { Command } from "../channel";
 import type { NodeLink } from "../node-link";
 import type { Channel, SectionsAnswer, SectionsRequest } from "../node-shell";
-import { runProcess, textOf } from "../run-process";
-import { type DataStreams, type ScriptRun, shellCommand, slowNode, unreachableNode } from "../script-run";
+import { runToEnd, textOf } from "../run-process";
+import { type DataStreams, type ScriptRun, slowNode, unreachableNode } from "../script-run";
 import { logProbeSections } from "../verbose-nodes";
-import { failedShell, sectionsOf, stepRunOf } from "./replies";
+import { type Account, type Launch, Launcher } from "./launcher";
+import { failedShell, refusedRun, sectionsOf, stepRunOf } from "./replies";
 import { type Reply, ShellSession } from "./shell-session";
 
 /** How shell commands reach a node. */
-export interface Transport {
-  readonly isSudo: boolean;
+export interface Transport extends Account {
   /** Logs in and runs `shell`. `start` starts the program and asks for a first reply. */
   connect(
     shell: string,
     timeoutSeconds: number,
     start: (command: Command) => Starting,
   ): Promise<Reply | UnreachableNode>;
-  /** Returns the program that runs `shell` next to the first one, over the same connection if possible. */
-  command(shell: string): Command;
   /** Returns why the connection was lost, or undefined if it was the shell on the node that ended. */
   explainLoss(run: ScriptRun): Promise<UnreachableNode | undefined>;
 }
@@ -66,6 +64,7 @@ export class SessionLink implements NodeLink {
   private isClosed = false;
   private timeoutSeconds: number;
   private readonly silenceSeconds: number;
+  private readonly launcher: Launcher;
 
   constructor(
     private readonly node: string,
@@ -74,6 +73,7 @@ export class SessionLink implements NodeLink {
   ) {
     this.timeoutSeconds = options.timeoutSeconds;
     this.silenceSeconds = options.silenceSeconds ?? 60;
+    this.launcher = new Launcher(node, transport);
   }
 
   async runSections(request: SectionsRequest, retries = 1): Promise<SectionsAnswer | UnreachableNode> {
@@ -104,9 +104,11 @@ export class SessionLink implements NodeLink {
     streams?: DataStreams,
   ): Promise<ScriptRun | UnreachableNode> => {
     const taken = await this.takeAnswering();
-    if ("failure" in taken)
+    if ("failure" in taken) {
+      if (taken.failure.level === "sudo") return refusedRun(taken.failure.message);
       // A step needs no temporary directory, so it may work where a session does not. Otherwise it reports its own error.
       return taken.isReached === true ? this.runApart(script, secondsMax, streams) : taken.failure;
+    }
     if (streams !== undefined) {
       taken.session.isTaken = false;
       return this.runApart(script, secondsMax, streams);
@@ -125,7 +127,7 @@ export class SessionLink implements NodeLink {
     if ("failure" in connection) return connection.failure;
     // When the session ends, it stops every script that has such a file open.
     const text = `umask 077\nexec 6>${quoteWord(connection.directory)}/channel.$$\n${script}`;
-    return startChannel(this.transport.command(this.shell(secondsMax, Buffer.byteLength(text))), text);
+    return this.launcher.prepare({ secondsMax, scriptBytes: Buffer.byteLength(text), isInteractive: true }).start(text);
   }
 
   /** Closes the connection for good. Safe to call twice. */
@@ -136,13 +138,9 @@ export class SessionLink implements NodeLink {
   }
 
   private async runApart(script: string, secondsMax: number, streams: DataStreams | undefined) {
-    const {
-      file,
-      args,
-      environment = {},
-    } = this.transport.command(this.shell(secondsMax, streams && Buffer.byteLength(script)));
-    const timeoutMs = this.patienceSeconds(secondsMax) * 1000;
-    const run = await runProcess(file, args, { ...streams, input: script, environment, timeoutMs });
+    const scriptBytes = streams && Buffer.byteLength(script);
+    const channel = this.launcher.prepare({ secondsMax, scriptBytes, isInteractive: false }).start(script);
+    const run = await runToEnd(channel, this.patienceSeconds(secondsMax) * 1000, streams);
     return (await this.transport.explainLoss(run)) ?? run;
   }
 
@@ -165,7 +163,7 @@ export class SessionLink implements NodeLink {
       idle.isTaken = true;
       return { session: idle, id };
     }
-    const { session, reply } = this.start(this.transport.command(this.shell(sessionSecondsMax)));
+    const { session, reply } = this.start(this.prepareSession());
     sessions.push(session);
     return (await reply).isAnswered ? { session, id } : this.explain(await reply);
   }
@@ -183,13 +181,20 @@ export class SessionLink implements NodeLink {
 
   private async logIn(): Promise<Connection | Failure> {
     await this.disconnect();
+    const rejection = await this.launcher.beforeLogin();
+    // guard: sudo-password-rejected-earlier
+    if (rejection !== undefined) return { failure: unreachableNode(this.node, "sudo", rejection) };
+    const launch = this.prepareSession();
     let session: ShellSession | undefined;
-    const reply = await this.transport.connect(this.shell(sessionSecondsMax), this.timeoutSeconds, (command) => {
-      const started = this.start(command);
+    const reply = await this.transport.connect(launch.frame.command, this.timeoutSeconds, (command) => {
+      const started = this.start(launch, command);
       session = started.session;
       return { reply: started.reply, abandon: () => started.session.abandon() };
     });
     if ("kind" in reply) return { failure: reply };
+    // The operator types between two logins, so that no timeout runs meanwhile.
+    if (await this.launcher.askForPassword(launch.frame)) return this.logIn();
+    await this.launcher.warnAboutIoLog(launch.frame);
     const directory = new RegExp(`@${reply.boundary} directory (/[\\w./-]+)`).exec(textOf(reply))?.[1];
     if (session === undefined || !reply.isAnswered || directory === undefined) {
       await session?.close();
@@ -200,8 +205,8 @@ export class SessionLink implements NodeLink {
     return this.connection;
   }
 
-  private start(command: Command) {
-    const session = new ShellSession(this.node, startChannel(command, renderSessionStart()), this.silenceSeconds);
+  private start(launch: Launch, command?: Command) {
+    const session = new ShellSession(this.node, launch.start(renderSessionStart(), command), this.silenceSeconds);
     // sudo alone can take half a minute when DNS is down.
     const reply = session.ask(
       [`start_watchdog ${this.silenceSeconds}`, "print_directory"],
@@ -222,8 +227,8 @@ export class SessionLink implements NodeLink {
     return lost === undefined ? { failure: failedShell(this.node, reply), isReached: true } : { failure: lost };
   }
 
-  private shell(secondsMax: number, scriptBytes?: number): string {
-    return shellCommand(secondsMax, this.transport.isSudo, scriptBytes);
+  private prepareSession(): Launch {
+    return this.launcher.prepare({ secondsMax: sessionSecondsMax, isInteractive: true });
   }
 
   private patienceSeconds(secondsMax: number): number {

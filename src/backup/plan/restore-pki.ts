@@ -4,6 +4,7 @@ import type { DeliverPkiStep } from "../../certificates/steps/deliver-pki";
 import type { Blocker } from "../../core/blocker";
 import type { StepOutcome } from "../../core/step";
 import type { NodeObservation } from "../../nodes/observation";
+import { isSudoFailure, sudoNextStep } from "../../nodes/sudo-failure";
 
 /**
  * The paths to restore on the first control-plane node before kubeadm or kubespray runs on it. Without these files, either tool creates
@@ -59,7 +60,7 @@ export function planPkiRestore(restore: PkiRestore, observation: NodeObservation
   // A node whose probe timed out may still run the step.
   if (observation.kind === "observed" || observation.isSlow === true)
     return { steps: [restorePkiStep(restore)], blockers: [] };
-  const nextStep = "make the node reachable, then run the command again";
+  const nextStep = isSudoFailure(observation) ? sudoNextStep : "make the node reachable, then run the command again";
   return {
     steps: [],
     blockers: [{ reason: "node-unreachable", where: restore.node, message: observation.message, nextStep }],

@@ -19,6 +19,7 @@ import { snapshotObstacle } from "../../etcd/plan/disk-space";
 import { viewOf } from "../../etcd/plan/views";
 import { etcdOf } from "../../etcd/planning";
 import type { NodeObservation } from "../../nodes/observation";
+import { isSudoFailure, sudoNextStep } from "../../nodes/sudo-failure";
 import { saveOnNode } from "../converge/node-snapshot";
 import { saveRoutineSnapshot } from "../plan/backup";
 import { type ClusterPast, planSnapshot, type SnapshotPlan } from "../plan/backup-source";
@@ -130,7 +131,7 @@ function throwIfAllUnreachable(observations: readonly NodeObservation[]): void {
   if (first === undefined || unreachable.length < observations.length) return;
   throw hostUnreachableError(first.level, "cannot take a snapshot: no node is reachable", {
     problems: unreachable.map(({ node, message }) => `${node}: ${message}`),
-    hint: "check the connection to the nodes, then retry",
+    hint: unreachable.every(isSudoFailure) ? sudoNextStep : "check the connection to the nodes, then retry",
   });
 }
 

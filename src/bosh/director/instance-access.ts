@@ -1,9 +1,11 @@
 // Runs commands on BOSH instances. As with `bosh ssh`, a temporary user is created first, and the regular OpenSSH adapter logs in as
 // that user. The director reports the instance's address and host key, and no other host key is accepted.
-import { writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { userInfo } from "node:os";
 import { dirname, join } from "node:path";
 import { SshConnection } from "../../adapters/open-ssh-node/connection";
 import type { SshAccess } from "../../adapters/open-ssh-node/ssh-options";
+import { sshSupports } from "../../adapters/open-ssh-node/ssh-version";
 import { privateDirectory } from "../../adapters/private-directory";
 import { applyThrough, type RunScript } from "../../adapters/script-run";
 import { SessionLink } from "../../adapters/session/session-link";
@@ -83,8 +85,16 @@ export function shellAccess(target: ShellTarget): SshAccess {
 function writeConfig(target: ShellTarget, lines: readonly string[]): string {
   const file = join(dirname(target.identityFile), "ssh_config");
   // ssh is given this file with -F and then skips its usual config files, so include them here.
-  writeFileSync(file, `${lines.join("\n")}\nHost *\n  Include ~/.ssh/config /etc/ssh/ssh_config\n`, { mode: 0o600 });
+  writeFileSync(file, `${lines.join("\n")}\n${usualConfig()}`, { mode: 0o600 });
   return file;
+}
+
+function usualConfig(): string {
+  if (sshSupports("Include")) return "Host *\n  Include ~/.ssh/config /etc/ssh/ssh_config\n";
+  return [join(userInfo().homedir, ".ssh/config"), "/etc/ssh/ssh_config"]
+    .filter((file) => existsSync(file))
+    .map((file) => `Host *\n${readFileSync(file, "utf8")}\n`)
+    .join("");
 }
 
 /** Opens an OpenSSH connection for a shell. `node` ("group/uuid") identifies it in messages. */

@@ -16,7 +16,15 @@ import { findStack, withPassphrase, withSimilarStack } from "../../engine/stack"
 import { StackConfig } from "../../engine/stack-config";
 import { stackEngine } from "../../stack/choose-engine";
 import type { ConfigPlace } from "../../stack/stack-engine";
-import { type CommandContext, type LocationOptions, locate, renderResult, runCommand, withLocation } from "../context";
+import {
+  askHidden,
+  type CommandContext,
+  type LocationOptions,
+  locate,
+  renderResult,
+  runCommand,
+  withLocation,
+} from "../context";
 import { writeData } from "../screen";
 
 interface ConfigOptions extends LocationOptions {
@@ -25,6 +33,8 @@ interface ConfigOptions extends LocationOptions {
   readonly showSecrets?: boolean;
   readonly json?: boolean;
 }
+
+const passwordKeys = ["quorate:sudoPassword", "quorate:etcdPassword"];
 
 /** A stand-in decrypter that masks every secret. */
 const blinded = { decrypt: () => "[secret]" };
@@ -78,6 +88,9 @@ async function set(
   options: ConfigOptions,
 ): Promise<void> {
   const { key, path } = parsePlace(name, options.path === true);
+  const isPassword = passwordKeys.includes(key);
+  if (isPassword && options.secret !== true)
+    throw inputError(`${key} must be a secret`, { hint: `run \`quorate config set --secret ${key}\`` });
   const location = locate(context, options);
   const found = findStack(location);
   const engine = stackEngine(location, found);
@@ -88,7 +101,7 @@ async function set(
     });
   // Prompt for the passphrase before the value is read from the terminal.
   if (options.secret === true) await withPassphrase(location, found);
-  const value = given ?? (await text(context.stdin)).replace(/\r?\n$/, "");
+  const value = given ?? (await readValue(context, key, isPassword));
   if (options.secret === true) await engine.setSecret({ key, path }, value);
   else
     await StackConfig.change(found.project, found.name, async (config) => {
@@ -104,6 +117,14 @@ async function set(
     context.stderr.write(
       `warning: ${name} was set for this project's program, but quorate reads ${quorateKey}\n  ${nextStepLine(`to configure quorate, set ${quorateKey} instead`)}\n`,
     );
+}
+
+/** Reads a value from standard input. A terminal does not show a password. */
+async function readValue(context: CommandContext, key: string, isPassword: boolean): Promise<string> {
+  if (!isPassword || context.stdin.isTTY !== true) return (await text(context.stdin)).replace(/\r?\n$/, "");
+  const password = await askHidden(context, context.stderr, `Enter the value of ${key}: `);
+  if (password === undefined || password === "") throw inputError("no password entered; nothing was changed");
+  return password;
 }
 
 /** Checks whether `key` is a Quorate setting, by searching for it in schemas/stack.schema.json. */

@@ -31,7 +31,9 @@ export class ProgramSettings implements Settings {
   constructor(private readonly declared: DeclaredControlPlane) {
     const { nodes, etcd, certificates } = declared.controlPlane;
     const reached = mapValues(nodes, ({ access }) => ({ access }));
-    this.inputs = JSON.parse(JSON.stringify({ nodes: reached, etcd, certificates }));
+    // `mask` skips a password that is short or equals a name.
+    const hidePassword = (key: string, value: unknown) => (key === "sudoPassword" ? "[secret]" : value);
+    this.inputs = JSON.parse(JSON.stringify({ nodes: reached, etcd, certificates }, hidePassword));
   }
 
   find(key: string, _crypter: undefined, inner: readonly PathPart[]): { readonly value: string } | undefined {

@@ -16,6 +16,7 @@ import { canonicalPod } from "../../nodes/plan/canonical-pod";
 import { diffLoadBalancers, loadBalancersOn } from "../../nodes/plan/load-balancers";
 import { controlPlaneComponents, podName } from "../../nodes/pod";
 import { isControlPlaneRole } from "../../nodes/role";
+import { sudoNextStep } from "../../nodes/sudo-failure";
 import type { Blocker, Drift, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { manifestPods } from "./capture";
@@ -23,6 +24,7 @@ import { planControlPlane } from "./control-plane";
 import { reportDeniedShells } from "./denied-shells";
 import { type ControlPlaneWithRoles, rolesOf } from "./discover-roles";
 import { driftFinding } from "./drift-finding";
+import { reportSudoFailures } from "./sudo-failures";
 import { reportTimeouts } from "./timeouts";
 
 const declareFirst =
@@ -38,7 +40,7 @@ export function findFaults(
   const declared = withLivePods(controlPlane, observations);
   const { nodes } = declared;
   const timed = reportTimeouts(planControlPlane(declared, observations, history), declared, observations);
-  const plan = reportDeniedShells(timed, observations);
+  const plan = reportDeniedShells(reportSudoFailures(timed, observations), observations);
   const observed = observations.filter((observation) => observation.kind === "observed");
   const notes = plan.notes
     .filter(({ nextStep }) => nextStep !== undefined)
@@ -89,7 +91,7 @@ function blockerFinding(blocker: Blocker): Finding {
   const { reason, where, message } = blocker;
   // The usual advice promises that the stack keeps the node's last known state. Leave that out, because `quorate doctor` has no stack.
   const nextStep =
-    reason === "node-unreachable"
+    reason === "node-unreachable" && blocker.nextStep !== sudoNextStep
       ? "check the machine, the network and your own ssh settings, then retry"
       : blocker.nextStep;
   if (reason === shellDeniedCode) return note(reason, where, message, { about: "etcd", code: reason, nextStep });

@@ -28,6 +28,7 @@ import { narrowReports } from "./partial-plans";
 import { checkRecovery, type RecoveryCheck, recoveryNotChecked } from "./recoverability";
 import { recordCas } from "./replaced-cas";
 import { withoutRetired } from "./retirement";
+import { reportSudoFailures } from "./sudo-failures";
 import { reportTimeouts } from "./timeouts";
 
 /** Everything that one plan depends on, as plain data. */
@@ -94,7 +95,7 @@ export class Planner {
     const observations = withoutRetired(controlPlane, observed);
     this.lastObservations = observations;
     const timed = reportTimeouts(this.planAndAdopt(observed), controlPlane, observations);
-    const full = reportDeniedShells(timed, observations);
+    const full = reportDeniedShells(reportSudoFailures(timed, observations), observations);
     const own = narrowReports(full, declares, observations);
     const allowed = applyScopeRules(own, { controlPlane, observations, declares, onlyNodes, agreed: this.agreed });
     const plan = withNextActions(reportIgnored(allowed, controlPlane), controlPlane);

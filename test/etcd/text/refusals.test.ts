@@ -272,7 +272,7 @@ describe("the refusals of the etcd scripts", () => {
 
   describe("when reading the WAL", () => {
     const read = (directory: string, file: string) =>
-      run(renderTemplate("etcd/probe/read-wal", { directory: inRoot(directory), file, marker: "@marker" }));
+      run(renderTemplate("etcd/probe/read-wal", { directory: inRoot(directory), file }));
 
     it("do not list another directory instead of a missing one [guard: read-wal-without-directory]", () => {
       expect(read("missing", "")).to.include({ status: 66, stdout: "" });
@@ -283,7 +283,7 @@ describe("the refusals of the etcd scripts", () => {
       mkdirSync(inRoot("disk/etcd/member/wal/2.wal"));
       expect(read("disk/etcd/member/wal", "0.wal").status).to.equal(0);
       for (const file of ["1.wal", "2.wal"])
-        expect(read("disk/etcd/member/wal", file)).to.include({ status: 66, stdout: "\n@marker\n" });
+        expect(read("disk/etcd/member/wal", file)).to.include({ status: 66, stdout: "" });
     });
   });
 });

@@ -65,7 +65,7 @@ describe("file transfers over a real sshd", function () {
     );
   describeTransfers(subject);
 
-  it("discards a snapshot that arrives after a login banner, although the file on the node is correct", async () => {
+  it("discards a snapshot that arrives with foreign bytes, although the file on the node is correct", async () => {
     const path = await subject().put("greeted.db", awkward);
     const into = join(operator.sshd.root, "greeted-here.db");
     operator.sshd.shim("cat", 'echo "Welcome to cp-0"; exec /usr/bin/cat "$@"');

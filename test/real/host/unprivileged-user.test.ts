@@ -16,7 +16,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
-import { shellCommand } from "../../../src/adapters/script-run";
+import { Frame } from "../../../src/adapters/session/frame";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
 import { renderProbe } from "../../../src/control-plane/probe/script";
 import { renderStepScript } from "../../../src/control-plane/text/step-script";
@@ -234,7 +234,10 @@ describe("another user of the node", function () {
     writeFileSync(join(root, "sudoers"), `${line?.replace(/^\S+/, user)}\n`, { mode: 0o440 });
     const step = schedulerStep(root);
     mkdirSync(step.manifestDirectory, { recursive: true });
-    writeFileSync(join(home, "command"), shellCommand(60, true));
+    writeFileSync(
+      join(home, "command"),
+      new Frame({ secondsMax: 60, sudo: "without-password", isInteractive: false }).command,
+    );
     const asOperator = (command: string) =>
       spawnSync(
         "unshare",

@@ -152,10 +152,8 @@ describe("openSshNodes against a real sshd", function () {
     it("makes a node unreachable at level sudo when it requires a password", async () => {
       operator.sshd.shim("sudo", 'echo "sudo: a password is required" >&2; exit 1');
       const seen = unreachable(await operator.open().observe("cp-0"));
-      expect([seen.level, seen.message]).to.deep.equal([
-        "sudo",
-        "passwordless sudo failed on cp-0: sudo: a password is required",
-      ]);
+      expect(seen.level).to.equal("sudo");
+      expect(seen.message).to.contain("sudo on cp-0 needs a password").and.contain("QUORATE_SUDO_PASSWORD");
       expect((await operator.open().apply(operator.step)).kind).to.equal("failed");
     });
 
