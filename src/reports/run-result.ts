@@ -3,6 +3,7 @@
 import { z } from "zod";
 import { findingSchema, shellDeniedCode } from "../core/finding";
 import { plannedStepSchema } from "../core/planned-step";
+import { isTimeoutCode } from "../core/probe-timeout";
 import { oldFieldsOf, oldFieldsSchema } from "./old-fields";
 import { outdatedSchema } from "./outdated";
 import { healthSchema } from "./report";
@@ -135,4 +136,9 @@ export function isUnreachableBlocker({ reason }: RunResult["blockers"][number]):
 /** Checks whether a blocker reports nodes that were not observed because the BOSH director denies shell access. */
 export function isShellDeniedBlocker({ reason }: RunResult["blockers"][number]): boolean {
   return reason === shellDeniedCode;
+}
+
+/** Checks whether a blocker means that its node could not be fully observed, so that the node may be healthy. */
+export function hidesNodeState(blocker: RunResult["blockers"][number]): boolean {
+  return isUnreachableBlocker(blocker) || isTimeoutCode(blocker.reason) || blocker.reason === "etcd-access-denied";
 }
