@@ -70,6 +70,12 @@ describe("quorate salvage", () => {
     expect(out).to.include("  /a\\u001b[2J\\u000ab\n");
   });
 
+  it("finds the log next to `member`, where an archive has it", async () => {
+    writeMember(pathOf("copy"), member, { database: null, wal: null });
+    new WalWriter(100).add([swap("/from-the-log", 50, "value")]).save(pathOf("copy/wal"));
+    expect((await run("copy")).out).to.include("/from-the-log");
+  });
+
   it("does not offer to restore the few keys of a WAL, and lists Events last", async () => {
     writeMember(pathOf("copy"), member, { database: null, wal: null });
     const keys = ["/registry/events/kube-system/a", "/registry/secrets/shop/db"];

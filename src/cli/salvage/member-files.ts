@@ -24,7 +24,8 @@ export function findMemberFiles(directory: string, walDirectory: string | undefi
   const member = existsSync(join(directory, "member")) ? join(directory, "member") : directory;
   for (const path of [directory, member, join(member, "snap")]) checkAccess(path);
   // In Quorate's archives, the log from a separate WAL directory is next to `member`.
-  const found = [join(member, "wal"), join(directory, "wal")].find((path) => existsSync(path)) ?? join(member, "wal");
+  const found =
+    [join(member, "wal"), join(directory, "wal")].find((path) => listSegments(path).length > 0) ?? join(member, "wal");
   const files = { databaseFile: join(member, "snap", "db"), walDirectory: walDirectory ?? found };
   const hasWal = listSegments(files.walDirectory).length > 0;
   if (!hasWal && walDirectory !== undefined)

@@ -5,7 +5,7 @@ import { quoteWord } from "../../core/quote";
 import { noOutputExpected } from "../../core/step-kind";
 import { type Planning, settingsOf } from "../planning";
 import { podNameOf } from "../runners";
-import { hasProcess, withoutWal } from "../world/etcd-world";
+import { hasProcess } from "../world/etcd-world";
 import { changeOwnNode, type EtcdStepKind, loseOwnVote, stepOn } from "./step-kind";
 
 const mayRestartKubelet =
@@ -37,7 +37,7 @@ export const archivingData: EtcdStepKind<ReturnType<typeof archiveData>, "archiv
     if (hasProcess(node)) return `etcd on ${node.name} is still running`;
     if (node.data.kind === "none") return {};
     if (node.ground === "data-stays") return `the data of ${node.name} cannot be moved`;
-    if (effect === "archiveEtcdWal") return { data: withoutWal };
+    if (effect === "archiveEtcdWal") return { data: { kind: "damaged", lacksWal: true } };
     return { archive: [...node.archive, node.data], data: { kind: "none" } };
   }),
 };

@@ -16,7 +16,6 @@ import {
   newData,
   newGroup,
   refused,
-  withoutWal,
   worldNode,
 } from "../world/etcd-world";
 import { type EtcdStepKind, loseOwnVote, stepOn } from "./step-kind";
@@ -113,7 +112,8 @@ function install(
   if (node.data.kind === "present" || (node.data.kind === "damaged" && !isWal))
     return refused(world, "data-dir not empty");
   if (isWal && node.data.kind !== "damaged") return refused(world, "the restored files are gone");
-  if (!isWal && step.at.walDirectory !== undefined) return happened(changeNode(world, step.node, { data: withoutWal }));
+  if (!isWal && step.at.walDirectory !== undefined)
+    return happened(changeNode(world, step.node, { data: { kind: "damaged", lacksWal: true } }));
   const members = bootstrapMembers(step.initialCluster, step.token);
   const clusterId = clusterIdOf(members.map(({ id }) => id));
   const own = members.find((member) => member.peerUrls.includes(node.peerUrl));

@@ -34,8 +34,6 @@ export type DiskData =
       readonly damage?: "database" | "log" | undefined;
     };
 
-export const withoutWal: DiskData = { kind: "damaged", lacksWal: true };
-
 export type MemberData = Extract<DiskData, { kind: "present" }>;
 
 export interface WorldSnapshot {
