@@ -9,7 +9,7 @@ import type { EtcdMemberSettings } from "./settings";
 
 export interface Disagreement extends EtcdObstacle {
   /** The field of the declaration. */
-  readonly field: "name" | "dataDirectory" | "walDirectory" | "peerUrl" | "clientUrl" | "certificates";
+  readonly field: "runner" | "name" | "dataDirectory" | "walDirectory" | "peerUrl" | "clientUrl" | "certificates";
 }
 
 /** Lists where the running etcd, or the etcd that would start next, differs from the declaration. Unknown settings are not listed. */
@@ -17,10 +17,10 @@ export function findDisagreements(
   member: EtcdMemberSettings,
   { settings = {} }: Pick<EtcdObservation, "settings">,
 ): readonly Disagreement[] {
-  const { running, configured } = settings;
+  const { running, configured, startObstacle } = settings;
   const { runner } = member;
   const source = runner.kind === "systemd" ? runner.unit : `etcd's ${runner.kind === "monit" ? "job" : "manifest"}`;
-  return comparisons.flatMap(({ field, flag, compare }) => {
+  const found = comparisons.flatMap(({ field, flag, compare }) => {
     const check = (own: EffectiveSettings | undefined, subject: string) => {
       const isKnown =
         own !== undefined && (flag === "data-dir" ? own.dataDirectory !== undefined : !own.unresolved?.includes(flag));
@@ -43,14 +43,18 @@ export function findDisagreements(
     const obstacle = next.obstacle ?? now.obstacle;
     return obstacle === undefined ? [] : { field, ...obstacle };
   });
+  return startObstacle === undefined ? found : [{ field: "runner", ...startObstacle }, ...found];
 }
 
-/** Returns an obstacle if etcd uses, or would start with, other directories than the declared ones. */
+/** Returns an obstacle if etcd uses, or may start with, other directories than the declared ones. */
 export function directoryObstacle(
   member: EtcdMemberSettings,
   settings: ObservedSettings | undefined,
 ): EtcdObstacle | undefined {
-  return settings && findDisagreements(member, { settings }).find(({ field }) => field.endsWith("Directory"));
+  return (
+    settings &&
+    findDisagreements(member, { settings }).find(({ field }) => field === "runner" || field.endsWith("Directory"))
+  );
 }
 
 interface Comparison {

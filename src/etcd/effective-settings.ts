@@ -39,6 +39,10 @@ export const observedSettingsSchema = z.object({
   configured: effectiveSettingsSchema
     .optional()
     .describe("The settings that the unit, manifest or job would start etcd with."),
+  startObstacle: z
+    .object({ detail: z.string(), nextStep: z.string() })
+    .optional()
+    .describe("Set in place of `configured` if the settings are lost, or were changed and not loaded."),
 });
 
 export const inlineMembershipSchema = z

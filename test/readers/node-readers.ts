@@ -5,6 +5,7 @@ import { planControlPlane } from "../../src/control-plane/plan/control-plane";
 import { parseSections } from "../../src/control-plane/probe/probe";
 import { type ProbeSections, splitSections } from "../../src/core/probe-output";
 import { boundary, sample } from "../control-plane/probe/probe-properties";
+import { unitRecords } from "../etcd/probe/unit-records";
 import { renderSections, type SectionText, sectionLine, sectionsOf } from "./probe-text";
 import type { Reader } from "./reader";
 import { recordedPods, unitProbes } from "./recorded-probes";
@@ -82,6 +83,12 @@ export const nodeReaders: readonly Reader[] = [
   sectionReader("etcd-service", "systemd", ["paused\n"]),
   sectionReader("etcd-service", "monit", [`${monit}pid 12\n`]),
   sectionReader("etcd-definition", "systemd", ["unit 1 \n"]),
+  sectionReader("etcd-installation", "systemd", [
+    unitRecords({
+      command: "/run.sh",
+      texts: { "/run.sh": '#!/bin/sh\nd=/d\ndocker run -v "$d:/e" i etcd --data-dir /e\n' },
+    }),
+  ]),
   sectionReader("etcd-definition", "monit", [
     `${sectionLine("peers", "a=https://a:2380,b=https://b:2380\n")}member-directory\n`,
   ]),

@@ -5,6 +5,7 @@ import { inputError } from "../../core/errors";
 import { isEqualJson, type JsonObject, mapStrings } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
 import { addressPattern, hostOfUrl, isLoopbackHost } from "../../core/url";
+import { mainEtcdPod, podSettings } from "../../etcd/pod-launch";
 import { manifestFileName } from "../../nodes/declaration";
 import { isEtcdPod, withMembershipFlags } from "../../nodes/etcd-pod";
 import { type ObservedNode, valueIn } from "../../nodes/observation";
@@ -141,7 +142,8 @@ function skippedFiles(node: ObservedNode): readonly string[] {
 /** Returns a node's template values. The address is the one that the control plane advertises, because ssh may use a different one. */
 export function valuesOf(node: ObservedNode): Readonly<Record<string, string>> {
   const flag = (name: string) => manifestPods(node).flatMap((pod) => containerFlag(pod, name) ?? [])[0];
-  const [peerUrl = ""] = flag("--initial-advertise-peer-urls")?.split(",") ?? [];
+  const etcd = mainEtcdPod(manifestPods(node));
+  const [peerUrl = ""] = (etcd && podSettings(etcd).read("initial-advertise-peer-urls"))?.split(",") ?? [];
   return knownFields({ address: flag("--advertise-address") ?? hostOfUrl(peerUrl) });
 }
 

@@ -8,7 +8,9 @@
 //
 // A voter is removed before it is stopped, because the removal needs its vote in a cluster of two.
 
+import { directoryObstacle } from "../disagreements";
 import { diskObstacle } from "../disks";
+import { effectiveSettingsOf } from "../effective-settings";
 import type { EtcdBlocker } from "../etcd-plan";
 import { etcdOf, healthyVoters, type Planning, type QuorumPlanning } from "../planning";
 import type { EtcdStep } from "../steps";
@@ -69,13 +71,18 @@ function inUseBlocker({ input }: Planning, { node, entry }: RetiredMember): Etcd
   return entry === undefined ? undefined : input.retirement?.inUse[node];
 }
 
-/** A voter is stopped after its removal, so the files that keep it stopped must be writable before. */
+/** A voter is stopped after its removal, so its directories must be the declared ones, and the files that keep it stopped writable. */
 // guard: retire-unstoppable-voter
 function unstoppableBlocker(planning: Planning, { node }: RetiredMember): EtcdBlocker | undefined {
-  const obstacle = diskObstacle(etcdOf(planning, node), ["retirement", "pause", "definition", "lock"]);
+  const etcd = etcdOf(planning, node);
+  const member = planning.settings.find((settings) => settings.node === node);
+  const elsewhere = member && directoryObstacle(member, { running: effectiveSettingsOf(etcd) });
+  const obstacle = elsewhere ?? diskObstacle(etcd, ["retirement", "pause", "definition", "lock"]);
   if (obstacle === undefined) return undefined;
   const message = `the member on ${node} is not removed, because it could not be stopped: ${obstacle.detail}`;
-  return blocker("etcd-node-unready", node, message, obstacle.nextStep);
+  const nextStep =
+    elsewhere === undefined ? obstacle.nextStep : `correct dataDirectory and walDirectory in etcd.retired.${node}`;
+  return blocker("etcd-node-unready", node, message, nextStep);
 }
 
 function retireVoter(planning: QuorumPlanning, retired: RetiredMember): PlanPart {

@@ -51,7 +51,7 @@ export function parseEtcdMember(
   const probe: MemberProbe = { settings, node, service, hasProcess: hasProcess(service), definition: records };
   const reader = runnerReaderOf(settings.runner);
   const definition = reader.readDefinition(probe);
-  const effective = readMemberSettings(probe, reader.readLaunch(probe));
+  const effective = readMemberSettings(probe, reader);
   return {
     ...parseMemberSections(sections, cache),
     service: {

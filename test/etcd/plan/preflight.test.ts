@@ -62,6 +62,30 @@ describe("planEtcd before a member is removed", () => {
     expect(steps[0]).to.deep.include({ kind: "etcdStartMember", node: "cp-2", membershipPlace: { kind: "nowhere" } });
   });
 
+  it("neither starts nor replaces a member whose etcd uses other directories [guard: start-in-other-directory]", () => {
+    const usual = {
+      peerUrls: [],
+      clientUrls: [],
+      listenClientUrls: [],
+      serverTls: {},
+      peerTls: {},
+      dataDirectory: "/var/lib/etcd",
+    };
+    for (const [fault, settings] of [
+      [stopped, { configured: { ...usual, dataDirectory: "/data/etcd" } }],
+      [stopped, { configured: { ...usual, walDirectory: "/wal/etcd" } }],
+      [stopped, { startObstacle: obstacle }],
+      [wipedRunning, { configured: usual, running: { ...usual, dataDirectory: "/data/etcd" } }],
+    ]) {
+      const { steps, blockers } = plan(
+        "systemd",
+        change(healthyViews(healthy, names), "cp-2", fault, fields({ settings })),
+      );
+      expect(steps).to.deep.equal([]);
+      expect(blockers.map(({ reason }) => reason)).to.deep.equal(["etcd-node-unready"]);
+    }
+  });
+
   it("does not start a member whose unit forces a new cluster, even to restore quorum", () => {
     const forced = fields({ definition: { state: "in-place", isForcingNewCluster: true, obstacle } });
     for (const down of [["cp-2"], names]) {

@@ -155,6 +155,17 @@ describe("the refusals of the etcd scripts", () => {
     expect(expectRefusal(lines, "there is no data")).to.equal("");
   });
 
+  it("do not start a member whose unit has lost its membership flags [guard: start-etcd-with-unwritten-membership]", () => {
+    const membershipPlace = { kind: "inline", path: inRoot("unit"), addsState: false };
+    const initialCluster = [{ name: "a", peerUrl: "https://a:2380" }];
+    const step = { kind: "etcdStartMember", membershipPlace, token: "t", initialCluster };
+    const lines = [render(step, { runner: { kind: "systemd", unit: "quorate-test-etcd" } })];
+    put("unit", "ExecStart=/bin/etcd --initial-cluster old --initial-cluster-state new\n");
+    expect(run(...lines).stdout).to.contain("systemctl restart");
+    put("unit", "ExecStart=/bin/etcd\n");
+    expect(expectRefusal(lines, "no longer has etcd's initial cluster")).to.equal("");
+  });
+
   describe("in a place that another user controls", () => {
     const expectForeign = (step: object, path: string) =>
       expectRefusal([foreignLinks, render(step, { dataDirectory: inRoot(path) })], "owned by another user");

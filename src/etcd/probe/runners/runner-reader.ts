@@ -3,7 +3,7 @@
 import type { ProbeRecord } from "../../../core/probe-output";
 import type { ObservedNode } from "../../../nodes/observation";
 import type { EtcdLaunch } from "../../launch";
-import type { EtcdDefinition, EtcdService } from "../../observation";
+import type { EtcdDefinition, EtcdObstacle, EtcdService } from "../../observation";
 import type { EtcdMemberSettings } from "../../settings";
 
 /** A node observation without its etcd part. */
@@ -37,6 +37,8 @@ export type ServiceState = Pick<
 export interface RunnerReader {
   /** Returns how the unit, manifest or job would start etcd. Undefined if it is missing or unreadable. */
   readLaunch(probe: MemberProbe): EtcdLaunch | undefined;
+  /** Returns why the next start would not have the settings of that launch, or none of the site's settings. */
+  findStartObstacle?(probe: MemberProbe): EtcdObstacle | undefined;
   /** Returns the member's definition: the settings that etcd starts with, including its initial cluster. */
   readDefinition(probe: MemberProbe): EtcdDefinition;
   /** Returns the state of the service, process or static pod that runs the member. */

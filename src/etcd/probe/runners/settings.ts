@@ -5,10 +5,13 @@ import { recordsOf } from "../../../core/probe-output";
 import type { EffectiveSettings, ObservedSettings } from "../../effective-settings";
 import { type EtcdLaunch, readLaunch } from "../../launch";
 import { processLaunch, readProcesses } from "./process";
-import type { MemberProbe } from "./runner-reader";
+import type { MemberProbe, RunnerReader } from "./runner-reader";
 
-export function readMemberSettings(probe: MemberProbe, launch: EtcdLaunch | undefined): ObservedSettings {
-  return knownFields({ running: runningSettings(probe, launch), configured: launch && readLaunch(launch).effective });
+export function readMemberSettings(probe: MemberProbe, reader: RunnerReader): ObservedSettings {
+  const launch = reader.readLaunch(probe);
+  const startObstacle = reader.findStartObstacle?.(probe);
+  const configured = launch === undefined || startObstacle !== undefined ? undefined : readLaunch(launch).effective;
+  return knownFields({ running: runningSettings(probe, launch), configured, startObstacle });
 }
 
 function runningSettings(

@@ -3,24 +3,24 @@
 import { recordsOf, valuesOf } from "../../../core/probe-output";
 import { unknownWalObstacle } from "../../declared-pod";
 import { findDisagreements } from "../../disagreements";
-import { readLaunch } from "../../launch";
-import type { EtcdDefinition } from "../../observation";
+import { hasOwnUrls, readLaunch } from "../../launch";
+import type { EtcdDefinition, EtcdObstacle } from "../../observation";
 import { fileObstacle } from "../disks";
 import { definitionOf } from "./definition";
 import { readManaged } from "./managed-service";
 import type { MemberProbe, RunnerOf, RunnerReader, ServiceState } from "./runner-reader";
-import { findMembershipPlace } from "./unit-membership";
-import { readUnitText, textsOf, type UnitText, unitLaunch } from "./unit-text";
+import { findMembershipPlace, missingFile } from "./unit-membership";
+import { readUnitText, textsOf, type UnitText, unitLaunch, withoutComments } from "./unit-text";
 
 export function systemdReader(runner: RunnerOf<"systemd">): RunnerReader {
   return {
     readLaunch: (probe) => {
       const text = unitTextOf(probe);
-      if (text?.property("LoadState") !== "loaded") return undefined;
-      // Without its file, the unit has etcd's defaults. The fault is the missing file, and not each of those values.
-      const isFileLost =
-        text.environmentFiles.includes(runner.environmentFile) && !text.texts.has(runner.environmentFile);
-      return { ...unitLaunch(text), ...(isFileLost && { isPartial: true }) };
+      return text?.property("LoadState") === "loaded" ? unitLaunch(text) : undefined;
+    },
+    findStartObstacle: (probe) => {
+      const text = unitTextOf(probe);
+      return text && (lostSettings(runner, text) ?? unloadedSettings(runner, text));
     },
     readDefinition: (probe) => readDefinition(runner, probe),
     readService: (probe) => readService(runner.unit, probe),
@@ -29,6 +29,33 @@ export function systemdReader(runner: RunnerOf<"systemd">): RunnerReader {
 
 function unitTextOf({ definition = [] }: MemberProbe): UnitText | undefined {
   return readUnitText(valuesOf(definition, "unit")[0] ?? [], textsOf(definition));
+}
+
+/** Without an optional environment file, the unit would still start: as an empty etcd with default settings. */
+function lostSettings({ unit, environmentFile }: RunnerOf<"systemd">, text: UnitText): EtcdObstacle | undefined {
+  if (text.missingFile !== undefined) return missingFile(unit, text.missingFile);
+  const isAbsent = text.environmentFiles.includes(environmentFile) && !text.texts.has(environmentFile);
+  return isAbsent && !hasOwnUrls(readLaunch(unitLaunch(text)).effective)
+    ? missingFile(unit, environmentFile)
+    : undefined;
+}
+
+/** `systemctl show` has the unit as it was last loaded, but every start by Quorate reloads it. */
+function unloadedSettings({ unit }: RunnerOf<"systemd">, text: UnitText): EtcdObstacle | undefined {
+  if (text.property("NeedDaemonReload") !== "yes") return undefined;
+  const onDisk = text.unitFiles.map((path) => withoutComments(text.texts.get(path) ?? "")).join("\n");
+  const files = text.environmentFiles.map((path) => `EnvironmentFile=${path}`);
+  const loaded = [text.property("ExecStart"), text.property("Environment"), ...files].join("\n");
+  // The initial cluster is not compared, so that a run can continue after it was interrupted before its reload.
+  const isChanged = ["data.dir", "wal.dir", "config.file", "force.new.cluster", "EnvironmentFile"].some((name) => {
+    const last = (source: string) => [...source.matchAll(new RegExp(`${name}[= "'-]*([^\\s"';]*)`, "gi"))].at(-1)?.[1];
+    return last(onDisk) !== last(loaded) && !/[%*]/.test(last(onDisk) ?? "");
+  });
+  if (!isChanged) return undefined;
+  return {
+    detail: `${unit} has changed since systemd loaded it, so etcd may start with other data`,
+    nextStep: `review \`systemctl cat ${unit}\`, then run \`systemctl daemon-reload\``,
+  };
 }
 
 function readDefinition(runner: RunnerOf<"systemd">, probe: MemberProbe): EtcdDefinition {

@@ -165,7 +165,7 @@ function mayForce(given: LaunchSettings["given"]): boolean {
   return !/^(0|f|false)$/i.test(given.get("force-new-cluster") ?? "false");
 }
 
-function missingFile(unit: string, path: string): EtcdObstacle {
+export function missingFile(unit: string, path: string): EtcdObstacle {
   return {
     detail: `${unit} needs ${path}, which is missing or unreadable`,
     nextStep: `restore ${path}, using a healthy node's file as a template`,
