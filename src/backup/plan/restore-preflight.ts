@@ -103,7 +103,7 @@ function remainingRestoreBlockers(input: PlannerInput, files: readonly NodeFileP
   const afterFiles = (view: EtcdNodeView): EtcdNodeView => {
     if (view.kind !== "observed" || isPod || !getsFile(files, view.node, "settings")) return view;
     const { obstacle: _obstacle, ...definition } = view.etcd.definition;
-    return { ...view, etcd: { ...view.etcd, definition } };
+    return { ...view, etcd: { ...view.etcd, definition, settings: { running: view.etcd.settings?.running } } };
   };
   return forecastRestoreBlockers(input, afterFiles).filter(
     ({ reason, where }) => reason !== "etcd-certificates" || !getsFile(files, where, "certificate"),

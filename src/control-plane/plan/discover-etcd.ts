@@ -66,7 +66,7 @@ export function discoverEtcd(
   const found = findInstallations(observations);
   const unread = unreadSettings(asked, observations, views);
   if (unread !== undefined) return unread;
-  if (views.every(({ etcd }) => isAbsent(etcd))) return { kind: "none" };
+  if (views.every(({ etcd }) => isAbsent(etcd))) return unreadMember(observations) ?? { kind: "none" };
   const torn = found.installed.find(({ rivals }) => rivals !== undefined);
   // guard: discover-one-of-several-units
   if (torn !== undefined) {
@@ -105,6 +105,16 @@ export function withEtcdDefaults(etcd: EtcdDeclarationInput): EtcdDeclaration {
   );
   const [first = etcdDeclarationSchema.parse(etcd)] = each;
   return { ...first, members: Object.assign({}, ...each.map(({ members }) => members)) };
+}
+
+/** An etcd that could not be observed is not absent. */
+function unreadMember(observations: readonly NodeObservation[]): Unclear | undefined {
+  for (const seen of observations) {
+    if (seen.kind !== "observed" || seen.etcd?.kind !== "unknown") continue;
+    const reason = `could not observe etcd on ${seen.node}: ${seen.etcd.reason}`;
+    return { kind: "unclear", reason, nextStep: `check ${seen.node} for high load, then retry` };
+  }
+  return undefined;
 }
 
 /** Refuses to assume default paths for a node that could not be searched, unless its definition confirms them. */

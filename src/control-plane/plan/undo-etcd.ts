@@ -20,7 +20,7 @@ export function describeMemberMismatch(pod: JsonObject, etcd: EtcdDeclaration, n
   const args = etcdCommand(pod);
   const { effective, configuration } = podSettings(pod);
   if (args.length === 0 || configuration !== undefined)
-    return "it must run etcd directly, without a configuration file";
+    return "it must run etcd directly, with flags and no configuration file";
   if (effective.dataDirectory !== member.dataDirectory)
     return `it does not use ${member.dataDirectory}, so etcd would start without its data`;
   if (effective.unresolved?.includes("wal-dir") || dataDirectoryMismatch(pod, member) !== undefined)

@@ -88,6 +88,13 @@ describe("discovery of etcd's layout", () => {
     expect([etcd.kind, controlPlane.etcd]).to.deep.equal(["unclear", undefined]);
   });
 
+  it("does not report an etcd that could not be observed as absent", async () => {
+    const nodes = controlPlaneSchema.parse({ nodes: { "cp-0": { access: { kind: "ssh", host: "cp-0" } } } });
+    const etcd = { kind: "unknown", reason: "invalid output" };
+    const found = await discoverControlPlane(nodes, async () => [observed("cp-0", [], { etcd })]);
+    expect(found.etcd.kind).to.equal("unclear");
+  });
+
   it("keeps a unit's passwords out of the observation", () => {
     const properties = ["Environment=ETCDCTL_USER=root:hunter2 ETCD_ROOT_PASSWORD=hunter2 ETCD_NAME=kept"];
     expect(JSON.stringify(parseInstallation(unitRecords({ properties }), [])))
