@@ -1,5 +1,4 @@
 // Reads etcd's effective settings from units, scripts, containers, Pods, jobs and processes.
-// biome-ignore-all lint/suspicious/noTemplateCurlyInString: shell and systemd variables
 
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
@@ -58,7 +57,7 @@ describe("etcd's effective settings", () => {
     [
       "variables in ExecStart",
       {
-        command: "/bin/etcd $ARGS --name=${N}1",
+        command: `/bin/etcd $ARGS --name=\${N}1`,
         properties: ['Environment="ARGS=--pre-vote --name x" N=e ETCD_DATA_DIR='],
       },
       "/e1.etcd",
@@ -72,7 +71,7 @@ describe("etcd's effective settings", () => {
     ["BindPaths", { command: "/bin/etcd --data-dir=/a/d", properties: ["BindPaths=/mnt:/a:rbind"] }, "/mnt/d"],
     [
       "a script",
-      script('. /v\nmkdir -p /var/lib/etcd\nexec nice -n 1 etcd \\\n --data-dir "${D:-/x}/d" >>/log 2>&1', {
+      script(`. /v\nmkdir -p /var/lib/etcd\nexec nice -n 1 etcd \\\n --data-dir "\${D:-/x}/d" >>/log 2>&1`, {
         "/v": "D='/a'",
       }),
       "/a/d",
@@ -80,7 +79,7 @@ describe("etcd's effective settings", () => {
     ["a variable that a script does not export", script("ETCD_DATA_DIR=/a\nexec etcd"), "/default.etcd"],
     ["a command's output", script('etcd --data-dir="/a/$(hostname -s)"'), undefined],
     ["a branch", script("d=/a\nif [ -d /b ]; then d=/b; fi\netcd --data-dir=$d"), undefined],
-    ["an array", script('a=(--data-dir /a)\netcd "${a[@]}"'), undefined],
+    ["an array", script(`a=(--data-dir /a)\netcd "\${a[@]}"`), undefined],
     [
       "a container's volume",
       script("docker run --rm -v /mnt:/d:rw -e ETCD_DATA_DIR=/d/e --name box image /bin/etcd"),
