@@ -23,7 +23,7 @@ export function parseUrl(url: string): UrlParts | undefined {
   return { scheme, host: address ?? name ?? "", port };
 }
 
-export function formatUrl({ scheme, host, port }: UrlParts): string {
+function formatUrl({ scheme, host, port }: UrlParts): string {
   return `${scheme}://${joinHostPort(host, port)}`;
 }
 
