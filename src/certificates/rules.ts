@@ -2,6 +2,7 @@
 
 import type { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
+import { memoized } from "../core/memoized";
 import { canonicalHost, withoutBrackets } from "../core/url";
 import type { ExpiryWarning, KeyFault, NameFault, ValidityFault } from "./fault";
 import { readPublicKey } from "./pem";
@@ -90,8 +91,13 @@ function canonicalAddress(host: string): string | undefined {
 
 /** Checks whether the CA signed the certificate. Verifies the signature, because two CAs may have the same name. */
 export function isSignedBy(certificate: X509Certificate, ca: X509Certificate): boolean {
-  return certificate.issuer === ca.subject && certificate.verify(ca.publicKey);
+  return signedBy(ca)(certificate);
 }
+
+/** Cached, because each member's certificate is checked against the CA of every other member. */
+const signedBy = memoized((ca: X509Certificate) =>
+  memoized((certificate: X509Certificate) => certificate.issuer === ca.subject && certificate.verify(ca.publicKey)),
+);
 
 /** Checks whether a chain leads to one of the CAs. `chain` is the certificate, followed by its intermediate CAs in any order. */
 export function isTrusted(chain: readonly X509Certificate[], cas: readonly X509Certificate[]): boolean {

@@ -191,6 +191,7 @@ const snapshotsSchema = z.object({
   freeBytes: count.describe(
     "Free space on the disk for the snapshot directory, even if the directory does not exist yet.",
   ),
+  unsafe: z.string().optional().describe("Why root cannot safely store a snapshot in the directory."),
   files: z.array(snapshotSchema).describe("Newest first."),
 });
 
@@ -198,6 +199,10 @@ const toolsSchema = z.object({
   etcdctl: z.string().optional().describe("The version. Absent if the tool is not installed."),
   etcdutl: z.string().optional(),
   server: z.string().optional().describe("Version of the etcd binary."),
+  execOnly: z
+    .array(z.enum(["etcdctl", "etcdutl"]))
+    .optional()
+    .describe("The tools that run only in the member's own container, because no other can be started."),
   untrusted: z
     .array(z.object({ path: z.string(), reason: z.string() }))
     .optional()
@@ -231,7 +236,13 @@ export const etcdObservationSchema = z.object({
     "A failure means that the snapshots are unknown, not that there are none.",
   ),
   writers: z
-    .array(z.object({ name: z.string(), isRunning: z.boolean() }))
+    .array(
+      z.object({
+        name: z.string(),
+        isRunning: z.boolean(),
+        unit: z.string().optional().describe("The systemd unit that runs a server that is declared as a static pod."),
+      }),
+    )
     .describe("The declared API servers on this node."),
   logTail: z.array(z.string()).describe("The latest warnings and errors in etcd's log, oldest first."),
   unseen: z

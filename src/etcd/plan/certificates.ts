@@ -6,7 +6,7 @@ import { describeMemberFault } from "../../certificates/fault-text";
 import { altNameOf, checkExpiry, checkNames, checkValidity, type Validity } from "../../certificates/rules";
 import { hostOfUrl } from "../../core/url";
 import type { EtcdCertificate, EtcdObservation } from "../observation";
-import type { Planning } from "../planning";
+import { etcdOf, type Planning, runnerOf, settingsOf } from "../planning";
 import type { EtcdMemberSettings } from "../settings";
 
 /** Returns one message for each problem with the certificate files. */
@@ -18,6 +18,17 @@ export function certificateFaults(
   return etcd.certificates.flatMap((file) =>
     faultsOf(file, timeSeconds, member).map((fault) => describeMemberFault(file.path, fault)),
   );
+}
+
+/** Returns the next step if a certificate lacks a name of the member. A renewal would keep the same names. */
+export function missingNameAdvice(planning: Planning, node: string): string | undefined {
+  const needed = (etcdOf(planning, node)?.certificates ?? []).flatMap((file) =>
+    faultsOf(file, 0, settingsOf(planning, node))
+      .filter((fault) => fault.kind === "name-missing")
+      .map(({ hosts }) => `${file.path} for ${hosts.join(", ")}`),
+  );
+  if (needed.length === 0) return undefined;
+  return `issue ${needed.join(" and ")} with the cluster's CA (${runnerOf(planning).issuing}), or correct the member's declared URLs; then run \`quorate preview\``;
 }
 
 /** Returns a message for each certificate that is expired or not yet valid. Open connections keep working; new ones are rejected. */

@@ -71,12 +71,22 @@ function walSpaceBlocker(planning: Planning, node: string): EtcdBlocker | undefi
 /** Returns a blocker if the snapshot for a restore cannot be stored on the node. */
 export function snapshotSpaceBlocker(planning: Planning, node: string): EtcdBlocker | undefined {
   const etcd = etcdOf(planning, node);
-  const [disk] = disksFor(etcd, "snapshots");
-  if (disk === undefined) return undefined;
+  const snapshots = answered(etcd?.snapshots);
+  const { freeBytes } = disksFor(etcd, "snapshots")[0] ?? snapshots ?? {};
+  if (freeBytes === undefined) return undefined;
+  const { snapshotDirectory } = settingsOf(planning, node);
+  // guard: restore-into-unsafe-snapshot-directory
+  if (snapshots?.unsafe !== undefined)
+    return blocker(
+      "etcd-node-unready",
+      node,
+      `cannot store the snapshot to restore on ${node}: ${snapshots.unsafe}`,
+      `make ${snapshotDirectory} a directory of root with mode 0700, or declare another etcd.snapshotDirectory`,
+    );
   const neededBytes = diskSpaceForDatabase(databaseBytes(planning));
   const unwritable = diskObstacle(etcd, ["snapshots"]);
-  if (unwritable === undefined && disk.freeBytes >= neededBytes) return undefined;
-  const shortage = `${formatMegabytes(neededBytes)} needed in ${disk.path}, ${formatMegabytes(disk.freeBytes)} free`;
+  if (unwritable === undefined && freeBytes >= neededBytes) return undefined;
+  const shortage = `${formatMegabytes(neededBytes)} needed in ${snapshotDirectory}, ${formatMegabytes(freeBytes)} free`;
   return blocker(
     "etcd-disk-full",
     node,
@@ -102,11 +112,13 @@ export function snapshotSource(planning: Planning, sources: readonly AssessedMem
   const why = voters.map(({ node, obstacle }) => `${node}: ${obstacle}`).join("; ") || "no healthy voter is responding";
   const hasExpired = (node: string): boolean => expiredOn(planning, node).length > 0;
   const renewal = voters.some(({ node }) => hasExpired(node)) ? "renew the expired certificates, or " : "";
+  const isUnsafe = voters.some(({ node }) => answered(etcdOf(planning, node)?.snapshots)?.unsafe !== undefined);
+  const permissions = isUnsafe ? "let only root write to the snapshot directory, or " : "";
   const refusal = blocker(
     "etcd-no-snapshot",
     first?.node ?? firstNode(planning),
     `no healthy voter can store the etcd snapshot required before a destructive step: ${why}`,
-    `${renewal}free up space on one of the voters, or declare etcd.snapshotDirectory on a disk with enough space, then run \`quorate preview\``,
+    `${renewal}${permissions}free up space on one of the voters, or declare etcd.snapshotDirectory on a disk with enough space, then run \`quorate preview\``,
   );
   const nextActions = voters.map(
     ({ node }): NextAction => ({ kind: "fix-node", node, problem: hasExpired(node) ? "certificates" : "disk-space" }),
@@ -126,6 +138,7 @@ export function snapshotObstacle(planning: Planning, node: string): string | und
   // If the directory cannot be listed, every new plan would ask for another snapshot.
   if (snapshots?.kind !== "seen")
     return `could not list ${snapshotDirectory} (${snapshots?.message ?? "not observed"})`;
+  if (snapshots.value.unsafe !== undefined) return snapshots.value.unsafe;
   const size = databaseBytesOn(planning, node);
   if (size === undefined) return "the size of its database is unknown";
   const neededBytes = diskSpaceForDatabase(size);

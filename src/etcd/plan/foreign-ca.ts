@@ -4,6 +4,7 @@
 import type { X509Certificate } from "node:crypto";
 import { readCertificates } from "../../certificates/pem";
 import { isTrusted } from "../../certificates/rules";
+import { memoized } from "../../core/memoized";
 import type { ObservedView } from "../assessment";
 import { caFileFor } from "../declared-fields";
 import type { EtcdCertificate, EtcdObservation } from "../observation";
@@ -52,9 +53,7 @@ function casOf(etcd: EtcdObservation): readonly X509Certificate[] {
 }
 
 // An unreadable file is reported separately, through its `state`.
-function certificatesIn({ pem }: EtcdCertificate): readonly X509Certificate[] {
-  return readCertificates(pem ?? "");
-}
+const certificatesIn = memoized(({ pem }: EtcdCertificate) => readCertificates(pem ?? ""));
 
 function describe({ subject, fingerprint256 }: X509Certificate): string {
   return `${subject.replaceAll("\n", ", ")} ${fingerprint256.slice(0, 11)}`;

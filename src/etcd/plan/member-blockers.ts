@@ -6,6 +6,7 @@ import { type AssessedMember, type EtcdMemberState, observedViews } from "../ass
 import type { EtcdBlocker, EtcdBlockerReason } from "../etcd-plan";
 import { isSameId } from "../member-id";
 import { etcdOf, isBlank, type Planning, runnerOf, settingsOf } from "../planning";
+import { missingNameAdvice } from "./certificates";
 import { foreignCaFaults } from "./foreign-ca";
 import { blocker } from "./plan-part";
 import { isTimedOut } from "./timeouts";
@@ -56,7 +57,10 @@ const refusals: Readonly<Partial<Record<EtcdMemberState, BlockerTemplate>>> = {
     reason: "etcd-certificates",
     what: (node) => `the member on ${node} has certificate errors; its data is left unchanged`,
     next: (node, planning) =>
-      lostEverythingAdvice(planning) ?? foreignCaAdvice(node, planning) ?? certificateAdvice(planning),
+      lostEverythingAdvice(planning) ??
+      foreignCaAdvice(node, planning) ??
+      missingNameAdvice(planning, node) ??
+      certificateAdvice(planning),
   },
   "tool-failure": {
     reason: "etcd-tool-failure",

@@ -2,13 +2,14 @@
 // undone, and if the replacement fails to start, the cluster is left one member short.
 
 import type { JsonObject } from "../../core/json";
+import { memoized } from "../../core/memoized";
 import { isMemberUrl } from "../declared-fields";
 import { dataDirectoryMismatch, joinObstacle } from "../declared-pod";
 import { directoryObstacle } from "../disagreements";
 import { diskObstacle } from "../disks";
 import type { EtcdBlocker } from "../etcd-plan";
 import type { EtcdObstacle } from "../observation";
-import { etcdOf, type Planning, settingsOf } from "../planning";
+import { etcdOf, type Planning, runnerOf, settingsOf } from "../planning";
 import { isRetired } from "../retired";
 import { podNameOf } from "../runners";
 import { isListedAt } from "../settings";
@@ -19,13 +20,43 @@ import { wantedPeerUrls } from "./peer-urls";
 import { blocker } from "./plan-part";
 import { findMembership } from "./voters";
 
-/** Returns a blocker if a member cannot be replaced or restored on this node. */
+/** Returns the first reason why a member cannot be replaced or restored on this node. */
 export function preflightBlocker(planning: Planning, node: string): EtcdBlocker | undefined {
+  return preflightBlockers(planning, node)[0];
+}
+
+/** Cached, because a recoverability check plans a restore from every member. */
+const checkedNodes = memoized((_planning: Planning) => new Map<string, readonly EtcdBlocker[]>());
+
+/** Returns every reason why a member cannot be replaced or restored on this node, one for each fix. */
+export function preflightBlockers(planning: Planning, node: string): readonly EtcdBlocker[] {
+  const blockers = checkedNodes(planning).get(node) ?? checkNode(planning, node);
+  checkedNodes(planning).set(node, blockers);
+  return blockers;
+}
+
+function checkNode(planning: Planning, node: string): readonly EtcdBlocker[] {
   const etcd = etcdOf(planning, node);
   const [name, pod] = declaredPod(planning, node);
-  const obstacle =
-    etcd?.definition.obstacle ?? etcd?.data.obstacle ?? diskObstacle(etcd) ?? (pod && joinObstacle(pod, name));
-  return startBlocker(planning, node) ?? undeclaredUrlsBlocker(planning, node) ?? (obstacle && unready(node, obstacle));
+  const obstacles = [
+    etcd?.definition.obstacle,
+    etcd?.data.obstacle ?? diskObstacle(etcd),
+    pod && joinObstacle(pod, name),
+    // The member directory is given to the declared owner.
+    runnerOf(planning).joinsByMemberDirectory ? ownerObstacle(planning, node) : undefined,
+  ];
+  const found = [
+    startBlocker(planning, node),
+    undeclaredUrlsBlocker(planning, node),
+    ...obstacles.map((obstacle) => obstacle && unready(node, obstacle)),
+  ].filter((refusal) => refusal !== undefined);
+  return found.filter(({ nextStep }, index) => found.findIndex((other) => other.nextStep === nextStep) === index);
+}
+
+/** Returns an obstacle if etcd could not use files that belong to the declared owner. */
+export function ownerObstacle(planning: Planning, node: string): EtcdObstacle | undefined {
+  const detail = etcdOf(planning, node)?.data.ownerObstacle;
+  return detail === undefined ? undefined : { detail, nextStep: "set etcd.owner to the user:group that etcd runs as" };
 }
 
 /** Returns a blocker if a member cannot start on its existing data. etcd then ignores membership flags, so fewer checks are needed. */

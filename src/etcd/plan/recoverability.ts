@@ -67,7 +67,7 @@ function planEachRestore(healthy: EtcdPlanInput, { nodes, revision }: EtcdQuorum
 function mergeBlockers(plans: readonly OutagePlan[]): readonly RecoveryObstacle[] {
   const obstacles = new Map<string, RecoveryObstacle>();
   for (const { blockers, replaced } of plans) {
-    for (const blocker of blockers) {
+    for (const blocker of blockers.flatMap((found) => splitByVoter(found, plans))) {
       const key = `${blocker.where} ${blocker.nextStep}`;
       const { replacements = [], blocksRestore = false } = obstacles.get(key) ?? {};
       obstacles.set(key, {
@@ -78,4 +78,14 @@ function mergeBlockers(plans: readonly OutagePlan[]): readonly RecoveryObstacle[
     }
   }
   return [...obstacles.values()];
+}
+
+/** A replacement has one blocker for all the voters that cannot store its snapshot. A restore names the fix for each of them. */
+function splitByVoter(blocker: EtcdBlocker, plans: readonly OutagePlan[]): readonly EtcdBlocker[] {
+  if (blocker.reason !== "etcd-no-snapshot") return [blocker];
+  const voters = (blocker.nextActions ?? []).filter((action) => action.kind === "fix-node").map(({ node }) => node);
+  const own = plans
+    .flatMap(({ blockers }) => blockers)
+    .filter(({ reason, where }) => reason === "etcd-disk-full" && voters.includes(where));
+  return own.length === 0 ? [blocker] : own;
 }

@@ -9,7 +9,7 @@ import { replacedClusters } from "./cluster-identity";
 import { databaseSpaceBlocker, snapshotSpaceBlocker } from "./disk-space";
 import { memberBlockers } from "./member-blockers";
 import { blocker } from "./plan-part";
-import { preflightBlocker } from "./preflight";
+import { ownerObstacle, preflightBlockers } from "./preflight";
 import { type Advice, adviseBringBack, advisedBlocker, adviseRecovery } from "./recovery-advice";
 import { isRestoredData, type RestoreGoal, snapshotOn } from "./restore-goal";
 import { sourceBlockers } from "./restore-source-blockers";
@@ -24,7 +24,8 @@ export function restoreBlockers(planning: Planning, goal: RestoreGoal): readonly
   const holders = new Set([...goal.nodes, ...(source.kind === "survivor" ? [source.node] : [])]);
   const found = [
     ...all.map((node) => nodeBlocker(planning, node)),
-    ...all.map((node) => preflightBlocker(planning, node)),
+    ...all.flatMap((node) => preflightBlockers(planning, node)),
+    ...all.flatMap((node) => writerBlockers(planning, node)),
     ...goal.nodes.map((node) => restoreToolBlocker(planning, node)),
     ...unusableNodeBlockers(planning, holders),
     ...[...holders].map((node) => snapshotBlocker(planning, node)),
@@ -121,10 +122,30 @@ function isRollBack({ restore: { source } }: RestoreGoal): boolean {
 
 // guard: restore-for-wrong-owner
 function ownerBlocker(planning: Planning, node: string): EtcdBlocker | undefined {
-  const obstacle = etcdOf(planning, node)?.data.ownerObstacle;
-  if (obstacle === undefined) return undefined;
-  const message = `cannot restore the data on ${node}: ${obstacle}`;
-  return blocker("etcd-node-unready", node, message, "set etcd.owner to the user:group that etcd runs as");
+  const obstacle = ownerObstacle(planning, node);
+  const isReported = preflightBlockers(planning, node).some(({ nextStep }) => nextStep === obstacle?.nextStep);
+  if (obstacle === undefined || isReported) return undefined;
+  return blocker(
+    "etcd-node-unready",
+    node,
+    `cannot restore the data on ${node}: ${obstacle.detail}`,
+    obstacle.nextStep,
+  );
+}
+
+/** Blocks if an API server is declared as a static pod but is a unit. It would keep serving the replaced data from its cache. */
+// guard: restore-with-undeclared-writer
+function writerBlockers(planning: Planning, node: string): readonly EtcdBlocker[] {
+  return (etcdOf(planning, node)?.writers ?? [])
+    .filter(({ unit }) => unit !== undefined)
+    .map(({ name, unit }) =>
+      blocker(
+        "etcd-node-unready",
+        node,
+        `cannot stop ${name} on ${node} for the restore: it runs as the systemd unit ${unit}, not as a static pod`,
+        `set etcd.writers: [{ kind: service, manager: systemd, name: ${unit} }], and add ${unit} to quorate:services so that it is started again`,
+      ),
+    );
 }
 
 /**

@@ -7,7 +7,7 @@ import { parseVersion } from "../../core/version";
 import type { EtcdBlocker } from "../etcd-plan";
 import { installEtcdctlAdvice, lacksEtcdctl } from "../missing-etcdctl";
 import type { EtcdObstacle, EtcdTools } from "../observation";
-import { etcdOf, keptMembers, type Planning, settingsOf, versionOn } from "../planning";
+import { etcdOf, fileToolOn, keptMembers, type Planning, settingsOf, versionOn } from "../planning";
 import { type EtcdStep, etcdStepKind } from "../steps";
 import { fileToolFor, hasLearners, isAtLeast, minorsApart } from "../version";
 import { blocker, type PlanPart, refuse } from "./plan-part";
@@ -106,13 +106,14 @@ function untrustedTool(tools: EtcdTools | undefined, name: string): EtcdObstacle
 /** Returns a blocker if the node's tools are known, and none of them could verify a new snapshot. */
 export function snapshotToolBlocker(planning: Planning, node: string): EtcdBlocker | undefined {
   if (etcdOf(planning, node)?.tools.etcdctl === undefined) return undefined;
-  return fileToolBlocker("save", node, missingFileTool(planning, node));
+  return fileToolBlocker("save", node, missingFileTool(planning, node) ?? confinedTool(planning, node));
 }
 
 /** Returns a blocker if the node has no tool that restores a snapshot for its etcd. */
 // guard: restore-without-file-tool
 export function restoreToolBlocker(planning: Planning, node: string): EtcdBlocker | undefined {
-  return fileToolBlocker("restore", node, missingFileTool(planning, node) ?? distantFileTool(planning, node));
+  const obstacle = missingFileTool(planning, node) ?? confinedTool(planning, node) ?? distantFileTool(planning, node);
+  return fileToolBlocker("restore", node, obstacle);
 }
 
 function fileToolBlocker(verb: string, node: string, obstacle: EtcdObstacle | undefined): EtcdBlocker | undefined {
@@ -140,6 +141,17 @@ function missingFileTool(planning: Planning, node: string): EtcdObstacle | undef
       ? install
       : `start containerd on ${node} and run \`crictl pull ${quoteWord(image)}\` there; or ${install}`;
   return untrustedTool(etcd.tools, "etcdutl") ?? { detail, nextStep };
+}
+
+function confinedTool(planning: Planning, node: string): EtcdObstacle | undefined {
+  const needed = ["etcdctl", fileToolOn(planning, node)];
+  const tool = etcdOf(planning, node)?.tools.execOnly?.find((name) => needed.includes(name));
+  if (tool === undefined) return undefined;
+  return {
+    detail: `${tool} is only in etcd's image, and no other container can be started from that image`,
+    nextStep:
+      "install etcd's tools on the node; or make sure that it has etcd's image, and ctr (containerd), docker or podman (CRI-O)",
+  };
 }
 
 /** etcd keeps its files compatible only with the adjacent minor versions. Source: etcd docs, "Upgrading etcd clusters". */

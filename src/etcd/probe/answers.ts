@@ -25,7 +25,9 @@ export function parseToolVersions(output: ToolOutput | undefined): EtcdTools {
   // templates/core/parts/programs.hbs prints this refusal.
   const refusals = (output?.stderr ?? "").matchAll(/^refusing to run (.+?) as \S+: ([^;\n]+)/gm);
   const untrusted = [...refusals].map(([, path = "", reason = ""]) => ({ path, reason }));
+  const execOnly = (["etcdctl", "etcdutl"] as const).filter((tool) => output?.stdout.includes(`exec-only ${tool}\n`));
   return knownFields({
+    execOnly: execOnly.length === 0 ? undefined : execOnly,
     untrusted: untrusted.length === 0 ? undefined : untrusted,
     etcdctl: versionAfter("etcdctl version"),
     etcdutl: versionAfter("etcdutl version"),

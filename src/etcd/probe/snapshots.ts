@@ -1,6 +1,7 @@
 // Parses the snapshots section of the probe output. It lists the snapshots on the node, each with the result of the verification
 // that ran when it was saved.
 
+import { knownFields } from "../../core/known-fields";
 import type { EtcdAnswer, EtcdSnapshots } from "../observation";
 import { readJsonLine, snapshotStatus } from "./json-reader";
 import { readCall, type ToolOutput } from "./tool-output";
@@ -31,6 +32,11 @@ export function parseSnapshots(output: ToolOutput | undefined): EtcdAnswer<EtcdS
         },
       ];
     });
-    return { freeBytes: Number(free), files: files.sort((a, b) => b.takenAtSeconds - a.takenAtSeconds) };
+    const unsafe = /^unsafe (.+)$/m.exec(stdout)?.[1];
+    return {
+      ...knownFields({ unsafe }),
+      freeBytes: Number(free),
+      files: files.sort((a, b) => b.takenAtSeconds - a.takenAtSeconds),
+    };
   });
 }

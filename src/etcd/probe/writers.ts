@@ -11,13 +11,26 @@ import type { NodeWithoutEtcd } from "./runners/runner-reader";
 
 /** Returns the declared API servers that exist on the node. A server counts as running unless it is known to be stopped. */
 export function readWriters(etcd: EtcdDeclaration, node: NodeWithoutEtcd, service: string): EtcdObservation["writers"] {
-  return writersOf(etcd).flatMap((writer) => {
+  return writersOf(etcd).flatMap((writer): EtcdObservation["writers"] => {
+    if (writer.kind === "static-pod") {
+      const unit = undeclaredUnitOf(writer.pod, etcd, service);
+      if (unit !== undefined) return [{ name: writer.pod, isRunning: true, unit }];
+    }
     const [name, isRunning] =
       writer.kind === "static-pod"
         ? [writer.pod, isPodRunning(writer.pod, node, service)]
         : [writer.name, isServiceRunning(writer, service)];
     return isRunning === undefined ? [] : [{ name, isRunning }];
   });
+}
+
+/** Returns the unit whose main process has the pod's name, unless that unit is a declared writer too. */
+function undeclaredUnitOf(pod: string, etcd: EtcdDeclaration, service: string): string | undefined {
+  const bare = (unit: string) => unit.replace(/\.service$/, "");
+  return valuesOf(recordsOf(service), "writer-unit")
+    .filter(([name]) => decodeText(name) === pod)
+    .map(([, unit]) => bare(decodeText(unit)))
+    .find((unit) => !writersOf(etcd).some((writer) => writer.kind === "service" && bare(writer.name) === unit));
 }
 
 /** Checks whether the pod may be running. Returns undefined if the node does not have this pod. */

@@ -134,6 +134,41 @@ describe("the recoverability of a healthy cluster", () => {
     expect(obstaclesOf(input)).to.deep.equal(["etcd-node-unready cp-1: cp-1 restore"]);
   });
 
+  it("reports tools that run only in the member's own container", () => {
+    const views = change(viewsOf(), "cp-0", tools({ execOnly: ["etcdutl"] }));
+    expect(obstaclesOf(inputFor(views))).to.deep.equal(["etcd-restore-tool cp-0: restore"]);
+  });
+
+  it("reports an API server that a restore could not stop [guard: restore-with-undeclared-writer]", () => {
+    const writers = [{ name: "kube-apiserver", isRunning: true, unit: "kube-apiserver" }];
+    const views = change(viewsOf(), "cp-2", fields({ writers }));
+    expect(obstaclesOf(inputFor(views))).to.deep.equal(["etcd-node-unready cp-2: restore"]);
+  });
+
+  it("reports a snapshot directory that others can write to [guard: restore-into-unsafe-snapshot-directory]", () => {
+    const unsafe = "/var/lib/etcd-snapshots must be a directory that only root can write to";
+    const snapshots = { kind: "seen" as const, value: { freeBytes: 5e10, files: [], unsafe } };
+    const views = change(viewsOf(), "cp-1", fields({ snapshots }));
+    expect(obstaclesOf(inputFor(views))).to.deep.equal(["etcd-node-unready cp-1: restore"]);
+    expect(planEtcd(inputFor(change(views, "cp-2", wiped))).steps[0]).to.include({ node: "cp-0" });
+  });
+
+  it("reports each full snapshot disk once", () => {
+    const views = everywhere(viewsOf(), fields({ snapshots: { kind: "seen", value: { freeBytes: 1e6, files: [] } } }));
+    expect(obstaclesOf(inputFor(views))).to.deep.equal([
+      "etcd-disk-full cp-0: cp-1 cp-2 restore",
+      "etcd-disk-full cp-1: cp-0 cp-2 restore",
+      "etcd-disk-full cp-2: cp-0 cp-1 restore",
+    ]);
+  });
+
+  it("reports an unknown owner once, also for the replacement of a BOSH job's member", () => {
+    const views = change(viewsOf(), "cp-1", data({ ownerObstacle: "its owner etcd:etcd does not exist" }));
+    expect(obstaclesOf(inputFor(views))).to.deep.equal(["etcd-node-unready cp-1: restore"]);
+    const ofJob = inputFor(views, { etcd: declare(3, "monit") });
+    expect(obstaclesOf(ofJob)).to.deep.equal(["etcd-node-unready cp-1: cp-1 restore"]);
+  });
+
   it("reports several obstacles of one node together", () => {
     const obstacle = { detail: "the file system is read-only", nextStep: "mount it for writing" };
     const views = change(viewsOf(), "cp-1", wrongName, data({ obstacle, freeBytes: 70_000_000 }));
