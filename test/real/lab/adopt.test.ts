@@ -64,7 +64,7 @@ for (const { name, open, topology, stop, data } of chooseCases(
       const nodes = lab.hosts.flatMap((host) => ["--node", `${host.name}=root@${host.name}`]);
       const made = run(0, "init", ...nodes, "--ssh-config", lab.sshConfig);
       expect(made)
-        .to.contain("etcd: 3 voters, declared")
+        .to.contain("recovery: no obstacle found\netcd: 3 voters, declared")
         .and.to.contain("next: npx --no-install quorate stack init prod");
       const { config } = parse(fs.readFileSync(path.join(project.folder, "stacks/Pulumi.prod.yaml"), "utf8"));
       expect(config["quorate:topology"]).to.equal(topology);

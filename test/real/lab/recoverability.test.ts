@@ -94,12 +94,14 @@ describe("the recoverability of etcd under systemd", function () {
 describe("the recoverability of PKS masters", function () {
   this.timeout(openTimeoutMs);
 
-  it("has no obstacle", async function () {
+  it("has no obstacle, until the file for the member list is lost", async function () {
     const lab = labOrSkip(this, await openPksLab({ etcdVersion: "3.4" }));
     let project: Project | undefined;
     try {
       project = await pksProject({ ...lab, hostNames: lab.hosts.map(({ name }) => name) });
       await expectRecoverable(project);
+      await lab.hosts[1]?.run("rm /var/vcap/jobs/etcd/bin/utils.sh");
+      expect(codesIn(await preflight(project))).to.deep.equal(["master-1 etcd-node-unready"]);
     } finally {
       project?.remove();
       await lab.close();

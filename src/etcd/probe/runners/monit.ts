@@ -4,6 +4,7 @@ import { decodeText, valuesOf } from "../../../core/probe-output";
 import type { EtcdLaunch } from "../../launch";
 import { jobScriptOf } from "../../runners/monit";
 import { followCommand } from "../../wrapper-script";
+import { fileObstacle } from "../disks";
 import { definitionOf } from "./definition";
 import { readManaged } from "./managed-service";
 import type { RunnerOf, RunnerReader } from "./runner-reader";
@@ -25,7 +26,13 @@ export function monitReader(runner: RunnerOf<"monit">): RunnerReader {
         // If a member directory exists, even an empty one, the start script makes etcd join an existing cluster.
         "initial-cluster-state": valuesOf(definition, "member-directory").length > 0 ? "existing" : undefined,
       };
-      return definitionOf(peers === undefined ? "absent" : "in-place", (flag) => settings[flag]);
+      const missing = {
+        detail: `the member list cannot be written to ${runner.peersFile}, which does not exist`,
+        nextStep: "let BOSH recreate the instance, or set etcd.runner.peersFile to the file that sets etcd_peers",
+      };
+      const obstacle = peers === undefined ? missing : fileObstacle(definition, runner.peersFile);
+      const state = peers === undefined ? "absent" : "in-place";
+      return definitionOf(state, (flag) => settings[flag], obstacle && { obstacle });
     },
     readService: ({ service, hasProcess }) => {
       const { state, paused, detail } = readManaged(service, "monit", runner.process);
