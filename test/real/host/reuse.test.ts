@@ -57,6 +57,7 @@ describe("an observation that reuses sections", function () {
     write(database, "data");
     write("pki/ca.crt", ours.member);
     write("locks/node.lock", "");
+    sh("chmod 700 locks");
     write("bin/systemctl", `#!/bin/sh\ncat ${root}/unit\n`);
     write("unit", "LoadState=loaded\nActiveState=active\n");
     tool("etcdctl", "3.5.1");
