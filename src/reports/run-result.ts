@@ -139,6 +139,6 @@ export function isShellDeniedBlocker({ reason }: RunResult["blockers"][number]):
 }
 
 /** Checks whether a blocker means that its node could not be fully observed, so that the node may be healthy. */
-export function hidesNodeState(blocker: RunResult["blockers"][number]): boolean {
+export function hidesNode(blocker: RunResult["blockers"][number]): boolean {
   return isUnreachableBlocker(blocker) || isTimeoutCode(blocker.reason) || blocker.reason === "etcd-access-denied";
 }

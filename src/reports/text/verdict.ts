@@ -5,13 +5,7 @@ import { isTimeoutCode } from "../../core/probe-timeout";
 import { outdatedVerdict } from "../outdated";
 import type { ReportHealth } from "../report";
 import { wholeDirector } from "../run-record";
-import {
-  hidesNodeState,
-  isShellDeniedBlocker,
-  isUnreachableBlocker,
-  type ResultPart,
-  type RunResult,
-} from "../run-result";
+import { hidesNode, isShellDeniedBlocker, isUnreachableBlocker, type ResultPart, type RunResult } from "../run-result";
 
 /** The exit codes that all commands share. */
 export const exitCodes = {
@@ -137,7 +131,7 @@ function isAllClear(exitCode: number): boolean {
 
 /** Returns the nodes that were observed and differ from the declaration or do not work. */
 function faultyNodes({ nodes, blockers }: RunOutcome): readonly ResultPart[] {
-  const absent = new Set(blockers.filter(hidesNodeState).map(({ where }) => where));
+  const absent = new Set(blockers.filter(hidesNode).map(({ where }) => where));
   return nodes.filter((node) => !isHealthy(node) && !isUnobserved(node) && !absent.has(node.name));
 }
 
