@@ -6,6 +6,7 @@ import { inlineMembershipSchema, observedSettingsSchema } from "./effective-sett
 import { type MemberId, parseHexId } from "./member-id";
 import { etcdProbeSections } from "./probe-sections";
 import { storageFields } from "./storage-observation";
+import { toolsSchema } from "./tools-observation";
 
 const failedSchema = z.object({
   kind: z.literal("failed"),
@@ -193,20 +194,6 @@ const snapshotsSchema = z.object({
   ),
   unsafe: z.string().optional().describe("Why root cannot safely store a snapshot in the directory."),
   files: z.array(snapshotSchema).describe("Newest first."),
-});
-
-const toolsSchema = z.object({
-  etcdctl: z.string().optional().describe("The version. Absent if the tool is not installed."),
-  etcdutl: z.string().optional(),
-  server: z.string().optional().describe("Version of the etcd binary."),
-  execOnly: z
-    .array(z.enum(["etcdctl", "etcdutl"]))
-    .optional()
-    .describe("The tools that run only in the member's own container, because no other can be started."),
-  untrusted: z
-    .array(z.object({ path: z.string(), reason: z.string() }))
-    .optional()
-    .describe("The tools that were not run, because a user other than root could modify them."),
 });
 
 /** What a probe observed of the etcd on its own node. */

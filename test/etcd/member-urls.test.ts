@@ -1,10 +1,10 @@
 // Members with IPv6 addresses and several URLs: which URLs are declared, and that repairs keep all of them.
 
 import { expect } from "chai";
+import { checkRecoverability } from "../../src/control-plane/plan/outage-plans";
 import type { EtcdDeclaration } from "../../src/etcd/declaration";
 import { pickMemberUrls } from "../../src/etcd/member-urls";
 import { planEtcd } from "../../src/etcd/plan/plan";
-import { checkRecoverability } from "../../src/etcd/plan/recoverability";
 import { createEtcdWorld } from "../../src/etcd/simulated/create-etcd-world";
 import { injectEtcdFault } from "../../src/etcd/simulated/etcd-fault";
 import { worldOfMembers } from "../../src/simulator/bare-nodes";

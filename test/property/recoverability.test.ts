@@ -2,9 +2,9 @@
 
 import { expect } from "chai";
 import * as fc from "fast-check";
+import { checkRecoverability } from "../../src/control-plane/plan/outage-plans";
 import { recordOf } from "../../src/etcd/plan/cluster-identity";
 import { planEtcd } from "../../src/etcd/plan/plan";
-import { checkRecoverability } from "../../src/etcd/plan/recoverability";
 import { etcdRunnerNames } from "../../src/etcd/runners";
 import type { EtcdFault } from "../../src/etcd/simulated/etcd-fault";
 import { nodeNames } from "../etcd/plan/builders";

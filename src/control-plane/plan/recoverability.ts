@@ -3,11 +3,11 @@
 import { notChecked } from "../../causes/preflight/risk";
 import { type Finding, fault } from "../../core/finding";
 import type { EtcdAssessment } from "../../etcd/assessment";
-import { checkRecoverability, type RecoveryObstacle } from "../../etcd/plan/recoverability";
 import { etcdctlMissingKind } from "../../etcd/plan/tools";
 import type { EtcdPlanInput } from "../../etcd/planning";
 import { archiveObstacle } from "../../nodes/host-obstacles";
 import { type NodeObservation, valueIn } from "../../nodes/observation";
+import { checkRecoverability, type RecoveryObstacle } from "./outage-plans";
 
 export interface RecoveryCheck {
   /** Faults. The code of each is that of the refusal. */

@@ -1,10 +1,10 @@
 // Checks the obstacles that are reported for a healthy cluster, and that the planner refuses the same in an outage.
 
 import { expect } from "chai";
+import { checkRecoverability } from "../../../src/control-plane/plan/outage-plans";
 import type { EtcdNodeView } from "../../../src/etcd/assessment";
 import type { EtcdTools } from "../../../src/etcd/observation";
 import { planEtcd } from "../../../src/etcd/plan/plan";
-import { checkRecoverability } from "../../../src/etcd/plan/recoverability";
 import type { EtcdPlanInput } from "../../../src/etcd/planning";
 import { etcdRunnerNames } from "../../../src/etcd/runners";
 import { expectWording } from "../../wording";

@@ -2,14 +2,14 @@
 // own: an obstacle is a blocker in the plan for an outage.
 
 import { majorityOf } from "../../core/majority";
-import { type EtcdAssessment, type EtcdQuorum, observedViews } from "../assessment";
-import type { EtcdBlocker } from "../etcd-plan";
-import type { EtcdPlanInput } from "../planning";
-import { isRetired } from "../retired";
-import { hasLearners } from "../version";
-import { beforeOutage, restoreFrom, withAllDataLost, withMemberLost, withQuorumLost } from "./outages";
-import { planEtcd, planRestores } from "./plan";
-import type { PlanPart } from "./plan-part";
+import { type EtcdAssessment, type EtcdQuorum, observedViews } from "../../etcd/assessment";
+import type { EtcdBlocker } from "../../etcd/etcd-plan";
+import { beforeOutage, restoreFrom, withAllDataLost, withMemberLost, withQuorumLost } from "../../etcd/plan/outages";
+import { planEtcd, planRestores } from "../../etcd/plan/plan";
+import type { PlanPart } from "../../etcd/plan/plan-part";
+import type { EtcdPlanInput } from "../../etcd/planning";
+import { isRetired } from "../../etcd/retired";
+import { hasLearners } from "../../etcd/version";
 
 export interface RecoveryObstacle {
   readonly blocker: EtcdBlocker;
