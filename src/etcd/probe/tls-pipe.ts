@@ -40,7 +40,7 @@ const opensslErrors: readonly (readonly [EtcdCallFailure, RegExp])[] = [
   // After a failed lookup, the error number is the resolver's. 1.0.2 has no IPv6, and tries to look up the parts of an address.
   ["not-asked", /^get(host|serv)byname failure|BIO_lookup/m],
   // 1.0.2 tries only the first IPv4 address of a name, and etcd may be listening on another of its addresses.
-  ["not-asked", /^@\w+ listening\nconnect: /m],
+  ["not-asked", /^@\w+ listening\n(.*\n)*connect: /m],
   ["refused", /^connect:errno=111$/m],
   // ENETUNREACH, EHOSTUNREACH, EPIPE and ECONNRESET. A handshake that the server closes has no error number.
   ["no-connection", /^connect:errno=(101|113)$|^(read|write):errno=(0|32|104)$|unexpected eof while reading/m],

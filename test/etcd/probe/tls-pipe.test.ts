@@ -34,7 +34,7 @@ describe("the TLS pipe to etcd", () => {
     ["not-asked", "unknown option -verify_ip\n@m exit 1\n"],
     ["not-asked", "getservbyname failure for :1]:2379\nusage: s_client args\n@m exit 1\n"],
     ["not-asked", "gethostbyname failure\nconnect:errno=111\n@m exit 1\n"],
-    ["not-asked", "@m listening\nconnect: Connection refused\nconnect:errno=111\n@m exit 1\n"],
+    ["not-asked", "@m listening\nverify depth is 10\nconnect: Connection refused\nconnect:errno=111\n@m exit 1\n"],
     ["not-asked", "openssl not found on the node\n"],
     ["not-asked", "verify return:1\nConnection reset by peer\n"],
     ["not-asked", "connect:errno=111\n"],
