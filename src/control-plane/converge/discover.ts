@@ -61,7 +61,7 @@ export async function discoverControlPlane(
     const tried = client.index;
     client = nextClient(client, observations);
     if (client.index !== tried) {
-      asked = guessEtcd(bare, observations, client.index);
+      asked = guessEtcd(controlPlane, observations, client.index);
       continue;
     }
     const etcd = discoverEtcd(controlPlane, observations, client.index);

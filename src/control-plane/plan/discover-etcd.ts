@@ -47,7 +47,7 @@ export function guessEtcd(
 }
 
 function firstGuess(controlPlane: ControlPlaneDeclaration, observations: readonly NodeObservation[], clientIndex = 0) {
-  const found = findInstallations(observations);
+  const found = findInstallations(observations, controlPlane.etcd?.runner);
   const own = mapValues(controlPlane.nodes, (_, name) => memberOf(found.installed.find(({ node }) => node === name)));
   const members = mapValues(own, (member, node) => member ?? { name: node, ...fallbackUrls });
   const etcd = { ...declareLayout(found, members, { clientIndex, serving: [] }), ...ownerOf(found, []) };
@@ -63,7 +63,7 @@ export function discoverEtcd(
   const { etcd: asked } = controlPlane;
   if (asked === undefined) return { kind: "none" };
   const views = viewsOf(asked, observations);
-  const found = findInstallations(observations);
+  const found = findInstallations(observations, controlPlane.etcd?.runner);
   const unread = unreadSettings(asked, observations, views);
   if (unread !== undefined) return unread;
   if (views.every(({ etcd }) => isAbsent(etcd))) return unreadMember(observations) ?? { kind: "none" };

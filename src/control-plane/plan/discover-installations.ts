@@ -25,9 +25,14 @@ export interface Installations {
   readonly installed: readonly Installed[];
 }
 
-export function findInstallations(observations: readonly NodeObservation[]): Installations {
+/** `earlier` is the runner of the previous round. Only the first round asks monit whether it runs etcd. */
+export function findInstallations(
+  observations: readonly NodeObservation[],
+  earlier?: Installations["runner"],
+): Installations {
   const all = observations.flatMap((node) => (node.kind === "observed" ? (installedOn(node) ?? []) : []));
-  const withoutPod = isUnderMonit(observations) ? "monit" : "systemd";
+  const isJob = isUnderMonit(observations) || all.some(({ runner }) => runner.kind === "monit");
+  const withoutPod = earlier?.kind ?? (isJob ? "monit" : "systemd");
   const kind = all.some(({ runner }) => runner.kind === "static-pod") ? "static-pod" : withoutPod;
   const ofKind = all.filter(({ runner }) => runner.kind === kind);
   const hasUrls = ({ effective }: Installed) =>

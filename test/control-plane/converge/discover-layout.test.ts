@@ -95,6 +95,14 @@ describe("discovery of etcd's layout", () => {
     expect(found.etcd.kind).to.equal("unclear");
   });
 
+  it("keeps monit as the runner if etcd is its only process", async () => {
+    const nodes = controlPlaneSchema.parse({ nodes: { "cp-0": { access: { kind: "ssh", host: "cp-0" } } } });
+    const first = { services: seen([{ name: "etcd", manager: "monit", state: "running" }]) };
+    const later = { services: seen([]), etcd: seen(voterEtcd(membership(["cp-0"]), "cp-0")) };
+    const found = await discoverControlPlane(nodes, async ({ etcd }) => [observed("cp-0", [], etcd ? later : first)]);
+    expect(found.etcd.etcd.runner).to.deep.equal({ kind: "monit" });
+  });
+
   it("keeps a unit's passwords out of the observation", () => {
     const properties = ["Environment=ETCDCTL_USER=root:hunter2 ETCD_ROOT_PASSWORD=hunter2 ETCD_NAME=kept"];
     expect(JSON.stringify(parseInstallation(unitRecords({ properties }), [])))

@@ -127,7 +127,8 @@ describe("etcd's effective settings", () => {
   it("map the paths of a process in an unknown container through the mount tables", () => {
     const mounts =
       sectionLine("mounts 12", "0:50 / /\n8:2 /volumes/a /w") + sectionLine("mounts self", "8:1 / /\n8:2 / /mnt");
-    const service = processRecord("etcd --data-dir=/w/d --wal-dir=/w/wal --cert-file=/in-image", "-,contained") + mounts;
+    const service =
+      processRecord("etcd --data-dir=/w/d --wal-dir=/w/wal --cert-file=/in-image", "-,contained") + mounts;
     const { running } = observe(unitRecords({ command: "/bin/docker start -a etcd" }), service).settings;
     expect(running).to.deep.include({ walDirectory: "/mnt/volumes/a/wal", unresolved: ["cert-file"] });
   });
@@ -181,7 +182,10 @@ describe("findDisagreements", () => {
     ],
   ])
     it(`reports ${name}`, () => {
-      const found = findDisagreements(resolveMember(declare(1, "systemd", { certificates: undefined }), "cp-0"), observe(unitRecords(unit), service));
+      const found = findDisagreements(
+        resolveMember(declare(1, "systemd", { certificates: undefined }), "cp-0"),
+        observe(unitRecords(unit), service),
+      );
       expect(found.map(({ field }) => field)).to.deep.equal(fields);
       if (fields.length > 0) expectWording(found.flatMap(({ detail, nextStep }) => [detail, nextStep]));
     });
