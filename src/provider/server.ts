@@ -9,24 +9,24 @@ import * as wire from "@pulumi/pulumi/proto/provider_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
 import { systemClock } from "../adapters/system-clock";
-import { blockedError, inputError, unsupportedError } from "../core/errors";
+import { blockedError, unsupportedError } from "../core/errors";
 import type { JsonObject } from "../core/json";
 import { printable } from "../core/printable";
 import { nextRunMethod } from "../wire/next-run";
 import { listenAtSocket, listenOnLoopback, socketScheme } from "../wire/private-listener";
 import { objectOf, structOf } from "../wire/struct";
-import { type CheckedInputs, rejectUnresolvedText } from "./check-inputs";
+import { rejectUnresolvedText } from "./check-inputs";
 import { diffResponse } from "./diff-response";
 import type { EngineLog } from "./engine-log";
 import { refuse, unary } from "./grpc-handlers";
-import { hasOnlyRefreshedValues, requireIgnored, withoutIgnored } from "./ignore-changes";
+import { requireIgnored, withoutIgnored } from "./ignore-changes";
 import { initFailedError } from "./init-failed";
 import { markConfigSecrets, markKnownSecrets } from "./known-secrets";
 import { maskSecrets, type PlainProperties, unwrapProperties, wrapSecrets } from "./property-value";
+import { checkKnown, declarationOf } from "./request-inputs";
 import type { ResourceContext, ResourceState, ResourceType } from "./resource";
 import { maskOf, nameOf, type ResourceCall, ResourceContexts, tokenOf } from "./resource-contexts";
 import { type RequestedRun, runOf } from "./run-recorder";
-import { withDefaults } from "./schema-defaults";
 import { maskSecretProperties } from "./verbose-secrets";
 import { publishViews } from "./views";
 
@@ -257,28 +257,6 @@ class Provider {
     if (type === undefined) throw unsupportedError(`quorate has no resource of type ${token}`);
     return type;
   }
-}
-
-/** Unknown values cannot be checked. The update checks again, when every value is known. */
-function checkKnown(type: ResourceType, news: PlainProperties, refreshed: () => JsonObject): CheckedInputs {
-  if (news.unknownPaths.length === 0) {
-    const checked = type.check(news.value);
-    if (checked.kind === "valid" || !hasOnlyRefreshedValues(type, news.value, refreshed())) return checked;
-  }
-  return { kind: "valid", inputs: withDefaults(type.schema, news.value) as JsonObject };
-}
-
-/**
- * Validates the inputs of a `get` or an import. The inputs are required, because the ID is only a name and cannot locate the resource.
- * @throws RecoveryError `input` if the inputs are invalid.
- */
-function declarationOf(type: ResourceType, inputs: JsonObject): JsonObject {
-  const checked = rejectUnresolvedText(inputs) ?? type.check(inputs);
-  if (checked.kind === "valid") return checked.inputs;
-  throw inputError(`cannot read a ${type.name} by its ID alone: its declaration is needed to locate it`, {
-    problems: checked.problems,
-    hint: `pass the resource's arguments to ${type.name}.get; existing infrastructure needs no import, because up adopts it`,
-  });
 }
 
 function propertiesOf(struct: Struct | undefined) {

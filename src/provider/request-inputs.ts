@@ -1,0 +1,31 @@
+// Validates the inputs in an engine's request.
+
+import { inputError } from "../core/errors";
+import type { JsonObject } from "../core/json";
+import { type CheckedInputs, rejectUnresolvedText } from "./check-inputs";
+import { hasOnlyRefreshedValues } from "./ignore-changes";
+import type { PlainProperties } from "./property-value";
+import type { ResourceType } from "./resource";
+import { withDefaults } from "./schema-defaults";
+
+/** Unknown values cannot be checked. The update checks again, when every value is known. */
+export function checkKnown(type: ResourceType, news: PlainProperties, refreshed: () => JsonObject): CheckedInputs {
+  if (news.unknownPaths.length === 0) {
+    const checked = type.check(news.value);
+    if (checked.kind === "valid" || !hasOnlyRefreshedValues(type, news.value, refreshed())) return checked;
+  }
+  return { kind: "valid", inputs: withDefaults(type.schema, news.value) as JsonObject };
+}
+
+/**
+ * Validates the inputs of a `get` or an import. The inputs are required, because the ID is only a name and cannot locate the resource.
+ * @throws RecoveryError `input` if the inputs are invalid.
+ */
+export function declarationOf(type: ResourceType, inputs: JsonObject): JsonObject {
+  const checked = rejectUnresolvedText(inputs) ?? type.check(inputs);
+  if (checked.kind === "valid") return checked.inputs;
+  throw inputError(`cannot read a ${type.name} by its ID alone: its declaration is needed to locate it`, {
+    problems: checked.problems,
+    hint: `pass the resource's arguments to ${type.name}.get; existing infrastructure needs no import, because up adopts it`,
+  });
+}
