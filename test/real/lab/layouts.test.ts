@@ -77,9 +77,9 @@ for (const [name, layout] of chooseLayouts())
     it("is adopted, and recovers from a wiped member and from a lost quorum", async () => {
       const shape = await readShape();
       const nodes = lab.hosts.flatMap((host) => ["--node", `${host.name}=ops@${host.name}`]);
-      expect(await quorate(0, "init", "site", ...nodes, "--ssh-config", lab.sshConfig)).to.contain(
-        "3 voters, declared",
-      );
+      expect(await quorate(0, "init", "site", ...nodes, "--ssh-config", lab.sshConfig))
+        .to.contain("3 voters, declared")
+        .and.to.contain("recovery: no obstacle found");
       await inSite(0, "stack", "init", "prod");
       expect(await up(0)).to.contain("nothing was changed");
       await inSite(0, "doctor", "-s", "prod");

@@ -25,7 +25,9 @@ const loginShell = (name: string, ...packages: readonly string[]): HostVariant =
 });
 const openssl = (version: string): HostVariant => ({
   files: { "/opt/openssl": () => installOpenssl(version) },
-  script: "ln -sf /opt/openssl/bin/openssl /usr/bin/openssl",
+  // The build looks for its configuration where it was installed, which may be below /root.
+  script: `ln -sf /opt/openssl/bin/openssl /usr/bin/openssl; chmod 711 /root
+    directory=$(openssl version -d | cut -d '"' -f 2); mkdir -p "$directory"; cp /opt/openssl/ssl/openssl.cnf "$directory"`,
   check: `openssl version | grep -F 'OpenSSL ${version}'`,
 });
 
