@@ -101,6 +101,12 @@ describe("etcd's effective settings", () => {
     expect(configured).to.deep.include({ serverTls: { certificate: "/s" }, peerTls: { ca: "/p" }, files: ["/c"] });
   });
 
+  it("of a process come from the unit's configuration file if the process's own was not read", () => {
+    const command = "/bin/etcd --config-file /c";
+    const { running } = observe(unitRecords({ command, texts: { "/c": "name: f" } }), processRecord(command)).settings;
+    expect(running.name).to.equal("f");
+  });
+
   it("include a Pod's environment, with paths on the host", () => {
     const env = [
       { name: "D", value: "/d" },

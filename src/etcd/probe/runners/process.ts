@@ -49,7 +49,7 @@ export function processLaunch(process: EtcdProcess, configured: EtcdLaunch | und
     program: isContained ? undefined : process.binary,
     files: configured?.files ?? [],
     onHost: (path) => configured?.onHost(path) ?? (isContained ? process.onHost(path) : path),
-    textOf: () => process.configuration,
+    textOf: (path) => process.configuration ?? configured?.textOf(path),
   };
 }
 
