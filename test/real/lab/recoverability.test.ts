@@ -101,7 +101,8 @@ describe("the recoverability of PKS masters", function () {
       project = await pksProject({ ...lab, hostNames: lab.hosts.map(({ name }) => name) });
       await expectRecoverable(project);
       await lab.hosts[1]?.run("rm /var/vcap/jobs/etcd/bin/utils.sh");
-      expect(codesIn(await preflight(project))).to.deep.equal(["master-1 etcd-node-unready"]);
+      const found = await preflight(project);
+      expect(codesIn(found), JSON.stringify(found.findings)).to.deep.equal(["master-1 etcd-node-unready"]);
     } finally {
       project?.remove();
       await lab.close();
