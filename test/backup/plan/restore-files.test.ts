@@ -10,6 +10,7 @@ import {
   type FilePlan,
   keptCaKeys,
   planFiles,
+  replacesCa,
   restorablePaths,
 } from "../../../src/backup/plan/restore-files";
 import { listArchive } from "../../../src/backup/store/restore-archive";
@@ -104,5 +105,16 @@ describe("the files of a restore", () => {
       expect(result instanceof Map || (isRecoveryError(result) && result.hint !== undefined)).to.equal(true);
     });
     await fc.assert(property, propertyParameters("damaged file archives"));
+  });
+});
+
+describe("an etcd CA with an unusual name", () => {
+  const etcdCas = { certificates: ["/tls/root.pem"], keys: ["/tls/root.key"] };
+  const plan = { missing: [], replaced: [], kept: [], etcdCas };
+
+  it("counts as a CA when it is kept or replaced", () => {
+    expect(keptCaKeys({ ...plan, kept: ["/tls/root.key", "/tls/server.key"] })).to.eql(etcdCas.keys);
+    expect(replacesCa({ ...plan, replaced: etcdCas.certificates })).to.equal(true);
+    expect(replacesCa({ ...plan, replaced: ["/tls/server.pem"] })).to.equal(false);
   });
 });
