@@ -3,7 +3,7 @@
 import { posix } from "node:path";
 import { computed, type EtcdLaunch, known, type Variable } from "./launch";
 
-export interface BindMount {
+interface BindMount {
   /** Undefined for a volume whose place on the host is unknown. */
   readonly source: string | undefined;
   readonly target: string;

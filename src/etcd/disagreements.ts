@@ -7,7 +7,7 @@ import { peerUrlsOf } from "./membership";
 import type { EtcdObservation, EtcdObstacle } from "./observation";
 import type { EtcdMemberSettings } from "./settings";
 
-export interface Disagreement extends EtcdObstacle {
+interface Disagreement extends EtcdObstacle {
   /** The field of the declaration. */
   readonly field: "runner" | "name" | "dataDirectory" | "walDirectory" | "peerUrl" | "clientUrl" | "certificates";
 }
