@@ -6,6 +6,9 @@ import type { EtcdNodeView } from "../../../src/etcd/assessment";
 import type { EtcdTools } from "../../../src/etcd/observation";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import type { EtcdPlanInput } from "../../../src/etcd/planning";
+import { parseMemberSections } from "../../../src/etcd/probe/member";
+import { monitReader } from "../../../src/etcd/probe/runners/monit";
+import { etcdProbeSections } from "../../../src/etcd/probe-sections";
 import { etcdRunnerNames } from "../../../src/etcd/runners";
 import { expectWording } from "../../wording";
 import {
@@ -79,6 +82,26 @@ describe("the recoverability of a healthy cluster", () => {
       expect(obstacles).to.deep.equal([]);
       expect(unchecked.join()).to.contain("cp-1");
     }
+  });
+
+  it("is not checked if any section of a member timed out", () => {
+    const input = inputOf(clusterOf("monit", "3.4.23"), { history });
+    for (const section of etcdProbeSections) {
+      const late = parseMemberSections({ [section]: { stdout: "", stderr: "", exitCode: undefined, timedOut: true } });
+      const field = { tool: "tools", keys: "keyCount" }[section] ?? section;
+      const lost = fields({ ...(field in late && { [field]: late[field] }), unseen: [section], timedOut: [section] });
+      const { obstacles, unchecked } = check({ ...input, views: change(input.views, "cp-1", lost) });
+      expect([obstacles.length, unchecked.length], section).to.deep.equal([0, 1]);
+    }
+  });
+
+  it("reports a BOSH job that has lost the file for its member list", () => {
+    const input = inputOf(clusterOf("monit", "3.4.23"), { history });
+    const definition = monitReader(input.etcd.runner).readDefinition({ definition: [] });
+    const { obstacles } = check({ ...input, views: change(input.views, "cp-1", fields({ definition })) });
+    expect(obstacles.map(({ blocker }) => `${blocker.where} ${blocker.reason}`)).to.deep.equal([
+      "cp-1 etcd-node-unready",
+    ]);
   });
 
   it("reports an etcdctl without learners, with which no member is removed [guard: repair-without-tools]", () => {

@@ -2,6 +2,7 @@
 
 import { expect } from "chai";
 import { retireMember } from "../../../src/etcd/change-members";
+import { readLaunch } from "../../../src/etcd/launch";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import type { EtcdDisk } from "../../../src/etcd/storage-observation";
 import type { EtcdWorld } from "../../../src/etcd/world/etcd-world";
@@ -91,6 +92,21 @@ describe("planEtcd with a disk that a later step writes to", () => {
   it("archives nothing if etcd could not use the restored data [guard: restore-for-wrong-owner]", () => {
     const unowned = data({ ownerObstacle: "its owner etcd:etcd does not exist" });
     expectWording(expectRefused(plan(damaged("cp-0", "cp-2"), "cp-1", unowned, survivor), "etcd-node-unready"));
+  });
+
+  it("removes a retired voter only if it uses the declared directories [guard: retire-unstoppable-voter]", () => {
+    const input = inputOf(healthy);
+    const etcd = retireMember(input.etcd, "cp-2", { access: { kind: "simulated", world: "test" } });
+    const retire = (...args: string[]) => {
+      const launch = { args, environment: new Map(), workingDirectory: "/", files: [], onHost: String, textOf: String };
+      const settings = { running: readLaunch(launch).effective };
+      const views = change(input.views, "cp-2", (member) => ({ ...member, settings }));
+      const retirement = { views: views.slice(2), withWriterManifest: [], inUse: {} };
+      return planEtcd({ ...input, etcd, views: views.slice(0, 2), retirement });
+    };
+    expect(retire("--data-dir=/var/lib/etcd").steps.map(({ kind }) => kind)).to.include("etcdRemoveMember");
+    expectRefused(retire("--data-dir=/data/etcd"), "etcd-node-unready");
+    expectRefused(retire("--data-dir=/var/lib/etcd", "--wal-dir=/wal/etcd"), "etcd-node-unready");
   });
 
   it("does not remove a retired voter that could not be stopped [guard: retire-unstoppable-voter]", () => {

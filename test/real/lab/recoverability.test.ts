@@ -4,12 +4,18 @@ import { expect } from "chai";
 import type { RunResult } from "../../../src/reports/run-result";
 import { expectWording } from "../../wording";
 import { declare, pksProject, systemdProject } from "./etcd-project";
-import { labOrSkip, openPksLab, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab } from "./lab";
+import { labOrSkip, openPksLab, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab, waitUntil } from "./lab";
 import { expectExit, type Project } from "./project";
 
 /** The exit code is not checked, because a preflight also reports that the lab's etcd is too old for its next upgrade. */
-async function preflight(project: Project): Promise<RunResult> {
-  return JSON.parse((await project.run("doctor", "--preflight", "--json")).output);
+function preflight(project: Project): Promise<RunResult> {
+  const check = async () => {
+    const { output } = await project.run("doctor", "--preflight", "--json");
+    const result: RunResult = JSON.parse(output);
+    if (result.details?.recoverability === "not-checked") throw new Error(output);
+    return result;
+  };
+  return waitUntil("every member is observed in time", check, { deadlineMs: 120_000 });
 }
 
 const obstaclesIn = ({ findings }: RunResult) => findings.filter(({ kind }) => kind === "recovery-obstacle");
