@@ -82,6 +82,11 @@ export function parseFlags(args: readonly string[]): ReadonlyMap<string, string>
   return flags;
 }
 
+/** Reads a boolean setting as Go does. */
+export function isTrue(value: string | undefined): boolean {
+  return /^(1|t|true)$/i.test(value ?? "");
+}
+
 export function variableOf(flag: string): string {
   return `ETCD_${flag.toUpperCase().replaceAll("-", "_")}`;
 }

@@ -5,6 +5,7 @@ import { readCertificates } from "../../certificates/pem";
 import { isTrusted } from "../../certificates/rules";
 import { memoized } from "../../core/memoized";
 import { hostOfUrl, includesHost } from "../../core/url";
+import { valueIn } from "../../nodes/observation";
 import type { NodeFacts, ServerFacts } from "../node-facts";
 
 interface CaBundle {
@@ -102,6 +103,11 @@ export const certificateUses = memoized((node: NodeFacts): readonly CertificateU
     if (flag === "tls-cert-file") return apiHosts;
     return flag === "cert-file" ? etcdHosts(node) : [];
   };
+  // A site's own unit may trust one CA for its clients, and have its server certificate from another.
+  const installation = valueIn(node.seen.etcdInstallation);
+  const serverCa = installation?.runner.kind === "systemd" ? authorityAt(installation.files?.serverCa) : undefined;
+  const authorityFor = (certificate: string, side: string, flag: string) =>
+    (certificate === "cert-file" && side === "etcd" ? serverCa : undefined) ?? authorityAt(at(node.server(side), flag));
   const served = Object.entries(pairs).flatMap(([name, serverPairs]) =>
     serverPairs.flatMap(({ certificate, key, authority, about }): CertificateUse[] => {
       const server = node.server(name);
@@ -111,7 +117,7 @@ export const certificateUses = memoized((node: NodeFacts): readonly CertificateU
       const trusted =
         authority === undefined
           ? kubeconfig && { path: kubeconfig.path, certificates: readCertificates(kubeconfig.authority) }
-          : authority.map(([side, flag]) => authorityAt(at(node.server(side), flag))).find((ca) => ca !== undefined);
+          : authority.map(([side, flag]) => authorityFor(certificate, side, flag)).find((ca) => ca !== undefined);
       const hosts = hostsFor(certificate);
       return [
         {

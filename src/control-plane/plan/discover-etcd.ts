@@ -6,11 +6,12 @@ import { plainMessages } from "../../core/mistake";
 import { type EtcdDeclaration, type EtcdDeclarationInput, etcdDeclarationSchema } from "../../etcd/declaration";
 import { isMemberName } from "../../etcd/declared-fields";
 import { findDisagreements } from "../../etcd/disagreements";
+import { isTrue, parseFlags } from "../../etcd/launch";
 import { etcdRunnerKinds } from "../../etcd/runners";
 import { resolveMember } from "../../etcd/settings";
 import { type NodeObservation, observedNode } from "../../nodes/observation";
 import type { ControlPlaneDeclaration } from "../declaration";
-import { findInstallations, type Installations, mostCommon, unitOf } from "./discover-installations";
+import { findInstallations, type Installations, type Installed, mostCommon, unitOf } from "./discover-installations";
 import { declareLayout } from "./discover-layout";
 import {
   fallbackUrls,
@@ -77,6 +78,12 @@ export function discoverEtcd(
       nextStep: "declare quorate:etcd by hand, with the control plane's unit as runner.unit",
     };
   }
+  const selfSigned = found.installed.find(needsSelfSignedTls);
+  // guard: discover-auto-tls
+  if (selfSigned !== undefined && servingNodes(views).length === 0) {
+    const reason = `etcd on ${selfSigned.node} serves clients with --auto-tls, so no CA can verify its certificate`;
+    return { kind: "unclear", reason, nextStep: "give etcd a certificate from a CA, with --cert-file and --key-file" };
+  }
   const seen = findMembers({ ...controlPlane, etcd: asked }, observations, found.installed);
   if (seen.kind === "unclear") return seen;
   const { members, ...shared } = declareLayout(found, seen.members, { clientIndex, serving: servingNodes(views) });
@@ -105,6 +112,13 @@ export function withEtcdDefaults(etcd: EtcdDeclarationInput): EtcdDeclaration {
   );
   const [first = etcdDeclarationSchema.parse(etcd)] = each;
   return { ...first, members: Object.assign({}, ...each.map(({ members }) => members)) };
+}
+
+/** etcd ignores --auto-tls if it is given a certificate. Source: etcd server/embed/config.go, ClientSelfCert. */
+function needsSelfSignedTls(own: Installed): boolean {
+  const flags = parseFlags(own.flags);
+  const isSelfSigned = isTrue(flags.get("auto-tls")) && !flags.get("cert-file");
+  return isSelfSigned && memberOf(own)?.clientUrl.startsWith("https:") === true;
 }
 
 /** An etcd that could not be observed is not absent. */

@@ -76,9 +76,22 @@ export function etcdDiagnosticVariables(found: EtcdInstallation | undefined) {
     unusualEtcdDirectories: ["", "/var/lib/etcd", "/var/vcap/store/etcd"].includes(dataDirectory)
       ? []
       : [dataDirectory],
+    unusualEtcdFiles: found === undefined ? [] : unusualTlsFiles(found),
     metricsClient: { certificate, key, ca: files?.serverCa ?? serverTls.certificate ?? "" },
     metricsListeners: [metricsUrls, listenClientUrls].flatMap(firstListener),
   };
+}
+
+/** Lists etcd's certificates and keys that nodes/parts/named-paths may not find. Like it, leaves out paths with special characters. */
+function unusualTlsFiles({ runner, settings, settingsFile, files }: EtcdInstallation): readonly string[] {
+  const isSearched = runner.kind !== "systemd" || settingsFile === "/etc/etcd.env";
+  const isUsual = (path: string) => isSearched && /^\/(etc\/kubernetes|etc\/ssl\/etcd|var\/vcap)\//.test(path);
+  const paths = [settings.configured, settings.running]
+    .flatMap((own) => [own?.serverTls, own?.peerTls])
+    .flatMap((tls) => [tls?.ca, tls?.certificate, tls?.key]);
+  return [...new Set([...paths, files?.serverCa])]
+    .filter((path) => path !== undefined)
+    .filter((path) => /^\/[\w./+@-]+$/.test(path) && !isUsual(path));
 }
 
 /** IPv6 comes last, because OpenSSL 1.0.2 lacks it. */

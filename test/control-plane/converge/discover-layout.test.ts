@@ -5,13 +5,17 @@ import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
+import { findCauses } from "../../../src/causes";
 import { discoverControlPlane } from "../../../src/control-plane/converge/discover";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
+import { etcdDiagnosticVariables, withEtcdServer } from "../../../src/control-plane/probe/installation";
 import { renderTemplate } from "../../../src/core/template";
 import { parseCertificates } from "../../../src/etcd/probe/certificates";
 import { parseInstallation } from "../../../src/etcd/probe/installation";
 import { installedFilesVariables, parseInstalledFiles } from "../../../src/etcd/probe/installed-files";
 import { isQueriedDirectly, resolveMember } from "../../../src/etcd/settings";
+import { parseCertificates as parseCertificateFiles } from "../../../src/nodes/probe/diagnostics/certificates";
+import { parseFiles } from "../../../src/nodes/probe/diagnostics/files";
 import { observed, seen } from "../../builders";
 import { membership, nodeNames, stopped, voterEtcd } from "../../etcd/plan/builders";
 import { processRecord, unitRecords } from "../../etcd/probe/unit-records";
@@ -88,6 +92,15 @@ describe("discovery of etcd's layout", () => {
     expect([etcd.kind, controlPlane.etcd]).to.deep.equal(["unclear", undefined]);
   });
 
+  it("refuses self-signed certificates for clients, and accepts them for peers [guard: discover-auto-tls]", async () => {
+    const find = (flags: string, scheme: string) =>
+      discover((node) => unitRecords({ command: commandOf(node, flags, 2379, scheme) }), { answer: stopped });
+    expect((await find("--auto-tls", "https")).etcd.reason).to.contain("--auto-tls");
+    expect((await find("--auto-tls --cert-file=/pki/a.crt", "https")).etcd.kind).to.equal("seen");
+    const { controlPlane } = await find("--auto-tls --peer-auto-tls", "http");
+    expect(resolveMember(controlPlane.etcd, "cp-0").certificates).to.deep.equal([]);
+  });
+
   it("does not report an etcd that could not be observed as absent", async () => {
     const nodes = controlPlaneSchema.parse({ nodes: { "cp-0": { access: { kind: "ssh", host: "cp-0" } } } });
     const etcd = { kind: "unknown", reason: "invalid output" };
@@ -147,6 +160,27 @@ describe("discovery of etcd's layout", () => {
       expect(certificates).to.deep.equal(roles.map((role) => ({ role, path: at(`pki/${role}.pem`) })));
       const read = parseCertificates({ exitCode: 0, stdout: run("etcd/probe/certificates", { certificates }) });
       expect(read.map(({ isSignedByCa }) => isSignedByCa)).to.deep.equal(roles.map(() => true));
+    });
+
+    /** Returns the codes of doctor's findings about the files of an etcd with these flags. */
+    function causesWith(flags: string) {
+      const command = commandOf("cp-0", `${tls("", "server")} ${tls("peer-", "peer")} ${flags}`);
+      const found = { ...parseInstallation(unitRecords({ command }), []), files };
+      const variables = { manifestDirectory: at("manifests"), ...etcdDiagnosticVariables(found) };
+      const clues = {
+        servers: seen([]),
+        files: seen(parseFiles(run("nodes/diagnostics/files", variables))),
+        certificates: seen(parseCertificateFiles(run("nodes/diagnostics/certificates", variables))),
+      };
+      const node = observed("cp-0", [], { etcdInstallation: seen(found), clues: withEtcdServer(clues, found) });
+      return findCauses([node], [], at("manifests"))
+        .filter(({ path }) => path?.startsWith(root))
+        .map(({ code }) => code);
+    }
+
+    it("lets doctor find a wrong key, and accept a separate CA for clients", () => {
+      expect(causesWith(`--key-file=${at("pki/peer-key.pem")}`)).to.deep.equal(["key-other"]);
+      expect(causesWith(`--trusted-ca-file=${at("pki/peer-ca.pem")}`)).to.deep.equal([]);
     });
 
     it("declares the etcdctl next to etcd, and keeps the direct client and the check of its owner", async () => {

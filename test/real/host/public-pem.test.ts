@@ -33,7 +33,10 @@ describe("the probes that read certificates", () => {
   after(() => fs.rmSync(directory, { recursive: true }));
 
   const scripts = () => ({
-    diagnostics: renderTemplate("nodes/diagnostics/certificates", { manifestDirectory: file("manifests") }),
+    diagnostics: renderTemplate("nodes/diagnostics/certificates", {
+      manifestDirectory: file("manifests"),
+      unusualEtcdFiles: [],
+    }),
     member: renderTemplate("etcd/probe/certificates", {
       certificates: [
         { role: "ca", path: file("ca.pem") },

@@ -30,7 +30,10 @@ describe("the certificates probe", () => {
     const rotating = `#!/bin/sh\nmv ${file("next.pem")} ${file("current.pem")} 2>/dev/null\nexec /usr/bin/openssl "$@"\n`;
     fs.writeFileSync(file("bin/openssl"), rotating, { mode: 0o755 });
 
-    const input = renderTemplate("nodes/diagnostics/certificates", { manifestDirectory: file("manifests") });
+    const input = renderTemplate("nodes/diagnostics/certificates", {
+      manifestDirectory: file("manifests"),
+      unusualEtcdFiles: [],
+    });
     const env = { PATH: `${file("bin")}:${process.env.PATH}` };
     const { certificates, keys } = parseCertificates(execFileSync("sh", { input, env, encoding: "utf8" }));
     const isBundle = (each: { readonly path: string }) => each.path === file("current.pem");

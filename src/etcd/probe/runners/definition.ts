@@ -2,6 +2,7 @@
 
 import { knownFields } from "../../../core/known-fields";
 import { oneLine } from "../../../core/printable";
+import { isTrue } from "../../launch";
 import type { EtcdDefinition } from "../../observation";
 
 /** Returns an etcd setting by its flag name (without leading dashes), or undefined if it is not set. */
@@ -16,7 +17,7 @@ export function definitionOf(
   const textOf = (flag: string) => oneLine(read(flag) ?? "") || undefined;
   return {
     state,
-    isForcingNewCluster: /^(1|t|true)$/i.test(textOf("force-new-cluster") ?? ""),
+    isForcingNewCluster: isTrue(textOf("force-new-cluster")),
     ...knownFields({
       name: textOf("name"),
       initialCluster: textOf("initial-cluster")?.split(",").flatMap(readMember),
