@@ -10,14 +10,14 @@ export interface LoadBalancers {
   readonly vmExtensions: readonly string[];
 }
 
-/** Paths in `cloud_properties`, by CPI. */
+/** Paths in `cloud_properties`, by CPI. Source: cloudfoundry/docs-bosh content/*-cpi.md. */
 const attachments = {
   aws: ["elbs", "lb_target_groups"],
   google: ["target_pool", "backend_service"],
   azure: ["load_balancer", "application_gateway"],
   openstack: ["loadbalancer_pools"],
   vsphere: ["nsx.lbs", "nsxt.lb.server_pools"],
-  alicloud: ["slbs", "slb_server_group"],
+  alicloud: ["slbs", "slb_server_group", "nlb_server_group_ids"],
 };
 
 export function findLoadBalancers(cloudConfigs: readonly string[]): Section<LoadBalancers> {

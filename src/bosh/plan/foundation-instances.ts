@@ -51,7 +51,9 @@ function checkCounts(declaration: FoundationDeclaration, observation: Foundation
   const others = [...new Set(observation.layout?.groups.flatMap(({ components }) => components))]
     .filter((component) => !rules.some(({ job }) => job === component))
     .map((job) => ({ job, recommended: 1 }));
-  const results = [...rules, ...others].flatMap((rule) => checkCount(declaration, observation, rule));
+  const results = [...rules, ...others].flatMap((rule) =>
+    checkCount(declaration, observation, forLayout(rule, observation.layout)),
+  );
   if (hasNoRelease && !isCfDeployment) {
     const message = "the director does not show the PAS release, so the counts of the newest known release were used";
     results.push({
@@ -62,6 +64,14 @@ function checkCounts(declaration: FoundationDeclaration, observation: Foundation
     });
   }
   return results;
+}
+
+/** The vendor's counts assume a group for each component. Small Footprint's control group runs most of them, and only has to be redundant. */
+function forLayout(rule: InstanceCountRule, layout: FoundationLayout | undefined): InstanceCountRule {
+  const colocated: readonly Component[] = [rule.job, "Cloud Controller", "Diego BBS"];
+  const isInControlGroup = layout?.groups.some(({ components }) => colocated.every((job) => components.includes(job)));
+  if (isInControlGroup !== true || rule.condition !== undefined) return rule;
+  return { ...rule, recommended: Math.min(rule.recommended, 2), perZone: 0 };
 }
 
 function checkCount(

@@ -64,6 +64,22 @@ describe("the discovery of a Cloud Foundry", () => {
     expectWording(found.lines);
   });
 
+  it("requires only redundancy of a control group, so that a mandatory rule does not block a sound foundation", async () => {
+    const faults = async (counts: readonly number[]) => {
+      const brains = { counts, jobs: [...renamed.brains.jobs, "doppler", "credhub"] };
+      const declared = {
+        discover: false,
+        zones: ["z1", "z2", "z3"],
+        mandatory: ["instance-counts", "zone-spread"],
+      } as const;
+      const { lines } = await discover(directorWith({ ...renamed, brains }), declared);
+      return lines.filter((line) => line.startsWith("mandatory")).join();
+    };
+    expect([await faults([1, 1, 1]), await faults([1, 1])]).to.deep.equal(["", ""]);
+    expect(await faults([2])).to.contain("zone-spread");
+    expect(await faults([1])).to.contain("instance-counts");
+  });
+
   it("uses cf-deployment's own counts, and does not take PostgreSQL for Galera", async () => {
     const groups = {
       ...renamed,
