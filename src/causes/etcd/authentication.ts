@@ -3,10 +3,9 @@
 import { commonNameOf, readCertificates } from "../../certificates/pem";
 import { quoteWord } from "../../core/quote";
 import { adviseOnDenial, denialMessage, denialOf } from "../../etcd/login";
-import { isEtcdPod } from "../../nodes/etcd-pod";
 import type { Cause } from "../cause";
 import type { NodeFacts } from "../node-facts";
-import { etcdctlLine } from "./etcdctl";
+import { etcdctlLineAsRoot } from "./etcdctl";
 import { isBoshJob, memberOf } from "./member";
 
 /** The probe does not read a BOSH job's etcdctl certificate, so the pasted command does. */
@@ -42,13 +41,7 @@ function grantAdvice(node: NodeFacts): string {
   if (names.length === 0)
     return "as etcd's root user, add a user for the common name of each client certificate, and grant it the root role";
   const grants = names.flatMap((name) => [`user add ${name} --no-password`, `user grant-role ${name} root`]);
-  // Only arguments reach a command in a running container.
-  const line = node.pods.some(({ pod }) => isEtcdPod(pod))
-    ? etcdctlLine(
-        node,
-        grants.map((grant) => `--user "root:$PASSWORD" ${grant}`),
-      )
-    : `(export ETCDCTL_USER=root:"$PASSWORD"; ${etcdctlLine(node, grants)})`;
+  const line = etcdctlLineAsRoot(node, grants);
   return `on ${node.node}, set PASSWORD to the password of etcd's root user, then add the certificates as users: \`${line}\``;
 }
 
