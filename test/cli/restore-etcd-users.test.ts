@@ -1,12 +1,12 @@
 // Checks a snapshot's etcd users before a restore.
 
 import { expect } from "chai";
-import { requireSnapshotAccess } from "../../src/cli/restore/etcd-users";
+import { requireSnapshotAccess, survivorAccessWarnings } from "../../src/cli/restore/etcd-users";
 import { writeMessage } from "../../src/core/protobuf";
 import { writeWithoutAuthentication } from "../../src/etcd-data/users";
 import { writeSnapshot } from "../../src/etcd-data/write-snapshot";
 import { TestCa } from "../causes/certificates";
-import { change, declare, fields, healthyViews, membership } from "../etcd/plan/builders";
+import { change, declare, fields, healthyViews, membership, silent } from "../etcd/plan/builders";
 import { keySpaceOf, keyValue, pair } from "../etcd-data/key-spaces";
 import { useScratchDirectory } from "../etcd-data/scratch-directory";
 
@@ -56,5 +56,15 @@ describe("the users of a snapshot to restore", () => {
   it("do not matter in a copy without authentication", () => {
     writeWithoutAuthentication(path("snapshot"), path("copy"));
     expect(check({ password: "lost" }, undefined, "copy")).to.deep.equal([]);
+  });
+});
+
+describe("a survivor that accepts no login", () => {
+  it("causes a warning only if there is a password to check", () => {
+    const views = change(healthyViews(membership(["cp-0"]), ["cp-0"]), "cp-0", silent("no-answer", "timed out"));
+    const warnings = (client: object) =>
+      survivorAccessWarnings({ etcd: declare(1, "systemd", { client }), views }, "cp-0");
+    expect(warnings({ password }).join()).to.contain("cannot be checked").and.not.contain(password);
+    expect(warnings({})).to.deep.equal([]);
   });
 });

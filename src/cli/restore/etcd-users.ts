@@ -41,6 +41,16 @@ export function requireSnapshotAccess(session: Session, file: string): void {
     );
 }
 
+/** A survivor's users can be read only after its member has been stopped. */
+export function survivorAccessWarnings({ etcd, views }: Omit<Session, "print">, node: string): readonly string[] {
+  const login = etcdLoginOf(etcd, process.env);
+  const survivor = observedViews(views).find((view) => view.node === node)?.etcd;
+  if (login === undefined || survivor?.keyCount.kind === "seen") return [];
+  return [
+    `The password of the etcd user ${login.user} cannot be checked without a quorum. If it is wrong, the restore stops after the first member: correct it, and run the same command again.`,
+  ];
+}
+
 function checkPassword({ user, password }: EtcdLogin, users: RootUsers): Check {
   const hash = users.get(user);
   if (hash === undefined) return { problem: `${user} is not a user with the root role`, isPassed: false };

@@ -39,7 +39,7 @@ import { adviceFor } from "../hand-written";
 import { writeData } from "../screen";
 import { checkFinalCertificates } from "./certificates";
 import { costOfSnapshot, costOfSurvivor, highestStoredRevision, type RestoreCost, salvageAdvice } from "./cost";
-import { requireSnapshotAccess } from "./etcd-users";
+import { requireSnapshotAccess, survivorAccessWarnings } from "./etcd-users";
 import { compareFiles, fileLines, noFiles } from "./files";
 import type { RestoreOptions } from "./options";
 import { nameRestore } from "./pending";
@@ -124,6 +124,7 @@ export async function restoreFrom(opened: RestoreSession, source: RestoreData): 
   if (!isUnderWay && source.kind === "snapshot") cost = await costOfSnapshot(session, source, files.encryptionKeys);
   print("", ...cost.notes, ...(cost.diff === undefined ? [] : [renderRestoreCost(cost.diff)]), "");
   const advice = isUnderWay || source.kind === "survivor" ? [] : [...salvageAdvice(session)];
+  if (!isUnderWay && source.kind === "survivor") advice.push(...survivorAccessWarnings(session, source.node));
   const stored = source.kind === "snapshot" ? await highestStoredRevision(session, advice) : undefined;
   if (advice.length > 0) print(...advice, "");
 
