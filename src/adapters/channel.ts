@@ -3,6 +3,7 @@
 import { spawn } from "node:child_process";
 import type { Socket } from "node:net";
 import type { Readable } from "node:stream";
+import { childEnvironment } from "../core/child-environment";
 import type { Channel } from "./node-shell";
 import { commandLineText, logExchange } from "./verbose-log";
 
@@ -59,7 +60,7 @@ export function describeExit(exitCode: number | undefined): string {
  * running if quorate is killed. Never throws: if the program cannot be started, there is no exit code and `stderr` has the reason.
  */
 export function spawnChannel({ file, args, environment }: Command, first: string): ProcessChannel {
-  const child = spawn(file, [...args], { detached: true, env: { ...process.env, ...environment } });
+  const child = spawn(file, [...args], { detached: true, env: childEnvironment(environment) });
   let stderr = "";
   child.stderr.setEncoding("utf8").on("data", (text: string) => {
     stderr = (stderr + text).slice(-errorCharactersMax);

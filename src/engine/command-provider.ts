@@ -3,6 +3,7 @@
 
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
+import { childEnvironment } from "../core/child-environment";
 import { mapValues } from "../core/json";
 import { signalGroup, spawnGroup } from "./child-process";
 import { cliOnlyError } from "./errors";
@@ -182,5 +183,9 @@ function environment(inputs: PropertyMap, previous: PropertyMap): NodeJS.Process
     PULUMI_COMMAND_STDOUT: asText(previous.stdout) ?? "",
     PULUMI_COMMAND_STDERR: asText(previous.stderr) ?? "",
   };
-  return { ...process.env, ...(isWanted ? earlier : {}), ...(isPropertyMap(wanted) ? mapValues(wanted, String) : {}) };
+  return {
+    ...childEnvironment(),
+    ...(isWanted ? earlier : {}),
+    ...(isPropertyMap(wanted) ? mapValues(wanted, String) : {}),
+  };
 }

@@ -1,6 +1,7 @@
 // The user and password for an etcd that has authentication enabled, and the errors with which etcd denies a request.
 // The password is never part of a member's settings or of a step. The adapters add it when they contact a node.
 
+import { etcdPasswordVariable } from "../core/child-environment";
 import { inputError } from "../core/errors";
 import type { EtcdDeclaration } from "./declaration";
 import type { EtcdObservation } from "./observation";
@@ -17,7 +18,7 @@ export function etcdLoginOf(
   etcd: Pick<EtcdDeclaration, "client"> | undefined,
   env: Environment,
 ): EtcdLogin | undefined {
-  const password = env.QUORATE_ETCD_PASSWORD || etcd?.client?.password;
+  const password = env[etcdPasswordVariable] || etcd?.client?.password;
   const user = env.QUORATE_ETCD_USER || etcd?.client?.user || "root";
   if (/[:\n\r]/.test(user) || /[\n\r]/.test(password ?? ""))
     throw inputError("invalid etcd login: the user contains ':', or the user or the password has several lines", {

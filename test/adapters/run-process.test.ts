@@ -3,6 +3,7 @@ import { localTransport } from "../../src/adapters/local-node";
 import { runProcess } from "../../src/adapters/run-process";
 import { applyThrough, type RunScript } from "../../src/adapters/script-run";
 import { SessionLink, type Transport } from "../../src/adapters/session/session-link";
+import { etcdPasswordVariable } from "../../src/core/child-environment";
 import { schedulerStep } from "../builders";
 import { expectWording } from "../wording";
 
@@ -14,6 +15,13 @@ describe("runProcess", () => {
     const missing = await runProcess("/no-such-folder/program", [], { timeoutMs: 30_000 });
     expect(missing).to.deep.include({ exitCode: undefined, stderr: "spawn /no-such-folder/program ENOENT" });
     expect(await runProcess("sleep", ["60"], { timeoutMs: 100 })).to.include({ exitCode: undefined, isTimedOut: true });
+  });
+
+  it("does not pass etcd's password on", async () => {
+    process.env[etcdPasswordVariable] = "hunter2";
+    const running = runProcess("printenv", ["QUORATE_ETCD_PASSWORD"], { timeoutMs: 30_000 });
+    delete process.env[etcdPasswordVariable];
+    expect(await running).to.deep.include({ exitCode: 1, stdout: Buffer.alloc(0) });
   });
 });
 

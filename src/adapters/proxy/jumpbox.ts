@@ -3,6 +3,7 @@
 import { spawn } from "node:child_process";
 import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
+import { childEnvironment } from "../../core/child-environment";
 import { quoteWord } from "../../core/quote";
 import { registerExitCommand } from "../exit-command";
 import { explainHostKey } from "../open-ssh-node/host-key";
@@ -50,7 +51,7 @@ export function openJumpboxTunnel(jumpbox: Jumpbox, target: Address): JumpboxTun
   const child = spawn("/bin/sh", ["-c", 'exec ssh "$@" <&3 >&3 3>&-', "sh", ...args], {
     stdio: ["ignore", "ignore", "pipe", "pipe"],
     detached: true,
-    env: { ...process.env, ...sshEnvironment },
+    env: childEnvironment(sshEnvironment),
   });
   const socket = child.stdio[3] as Socket;
   const errors = child.stdio[2] as Socket;
