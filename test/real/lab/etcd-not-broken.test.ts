@@ -149,8 +149,11 @@ describe("etcd members that are slow, misconfigured or outvoted", function () {
   it("reports two slow members beside a wiped one as a timeout, and runs no declared restore", async () => {
     const etcd = declaredEtcd();
     await host(0).run(wipe);
-    // Freeze etcd on node2. On node3, make the data directory probe hang, so that even less is known about it.
+    // Freeze etcd on node2. On node3, make the probes of the data and the snapshots hang, so that even less is known about it.
     await host(1).run("systemctl kill --signal=STOP etcd");
+    await host(2).run("cd /usr/local/bin; cat >stat; chmod +x stat", {
+      input: '#!/bin/sh\ncase "$*" in *"owner %U:%G"*) exec sleep 600 ;; esac\nexec /usr/bin/stat "$@"\n',
+    });
     await host(2).run(`printf '#!/bin/sh\\nexec sleep 600\\n' >/usr/local/bin/df; chmod +x /usr/local/bin/df`);
     const preview = await project.preview("--json", "--probe-timeout", "5");
     expectExit(preview, 5);
@@ -162,7 +165,7 @@ describe("etcd members that are slow, misconfigured or outvoted", function () {
     expect(resultOf(refused).steps).to.deep.equal([]);
     declareEtcd(project, etcd);
     await host(1).run("systemctl kill --signal=CONT etcd");
-    await host(2).run("rm /usr/local/bin/df");
+    await host(2).run("rm /usr/local/bin/stat /usr/local/bin/df");
     await writer.waitForWrites();
     expectExit(await project.up(), 0);
     await writer.expectNoLoss(lab.etcdctl, lab.hosts);
