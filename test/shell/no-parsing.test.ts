@@ -22,7 +22,7 @@ const exceptions: Readonly<Record<string, readonly [lines: number, reason: strin
   "etcd/probe/data.hbs": [1, "selects a whole line"],
   "etcd/probe/log.hbs": [1, "selects log lines"],
   "etcd/probe/tool.hbs": [1, "saves a container start; without a match, the tool is run"],
-  "nodes/diagnostics/metrics.hbs": [5, "selects log lines, and connects to a listener before the members are known"],
+  "nodes/diagnostics/metrics.hbs": [1, "selects log lines"],
   "nodes/diagnostics/network.hbs": [1, "asks the node's resolver for the names in its kubeconfigs"],
   "nodes/diagnostics/preflight.hbs": [1, "searches client data, which stays on the node"],
   "nodes/parts/containerd.hbs": [1, "checks that a process exists; the whole status is sent too"],
