@@ -117,6 +117,20 @@ describe("a separate WAL directory on a node", () => {
     expect(observe(archive(), restore()).state).to.equal("present");
   });
 
+  it("has the partial copy of an interrupted restore removed before a new member starts", () => {
+    run(restore().replace("sync wal/* wal", "exit 1"));
+    expect([output("ls fast"), observe().state]).to.eql(["log.tmp\n", "incomplete"]);
+    expect(output(archive(), "ls fast")).to.equal("");
+  });
+
+  for (const path of ["data/member", "data/member/wal", "data/member/snap"])
+    it(`is advised in place of a link at ${path}, which stays an obstacle without its files`, () => {
+      wal = "data/member/wal";
+      expectObstacle(observe(fill(), `mv ${path} real; ln -s "$PWD/real" ${path}`).obstacle, path);
+      for (const loss of ["rm -r real/*", "rmdir real"])
+        expect(observe(loss).obstacle?.detail).to.contain(`${join(root, path)} is a`);
+    });
+
   it("keeps a restore and a join from running over an old log", () => {
     output(fill(), "rm -r data");
     const data = { kind: "blank", directory: join(root, "data"), walDirectory: join(root, wal), isJoining: false };
@@ -149,6 +163,12 @@ describe("a separate WAL directory on a node", () => {
 
   it("is an obstacle if its disk is not mounted", () => {
     expectObstacle(observe("mkdir fast", fstab).obstacle, "fast");
+  });
+
+  it("is an obstacle if a disk at member/wal is not mounted", () => {
+    wal = "data/member/wal";
+    const { obstacle } = observe(fill(), `rm ${wal}/*`, fstab.replace("fast", wal));
+    expect(obstacle?.detail).to.contain("which is not mounted");
   });
 
   describe("with mounts and another user", () => {
