@@ -63,7 +63,7 @@ describe("the probes that read certificates", () => {
     return {
       diagnostics: run(diagnostics),
       member: run(member),
-      host: run(host.replace("/etc/kubernetes/kubelet.conf", file("kubelet.conf"))),
+      host: run(host.replaceAll("/etc/kubernetes/kubelet.conf", file("kubelet.conf"))),
     };
   }
 
