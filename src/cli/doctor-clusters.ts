@@ -6,6 +6,7 @@ import type { ObserveOptions } from "../control-plane/node-access";
 import { diagnoseNodes } from "../control-plane/plan/diagnose";
 import type { DiscoveredEtcd } from "../control-plane/plan/discover-etcd";
 import { type ControlPlaneWithRoles, rolesOf } from "../control-plane/plan/discover-roles";
+import { discoverInstalledServices, servicesToProbe } from "../control-plane/plan/discover-services";
 import { eventsUnit, reportEventsCluster } from "../control-plane/plan/events-cluster";
 import { isBare } from "../control-plane/plan/findings";
 import { checkRecoveryOnce } from "../control-plane/plan/planner";
@@ -17,7 +18,8 @@ import { knownFields } from "../core/known-fields";
 import type { EtcdHistory } from "../etcd/assessment";
 import { findDisagreements } from "../etcd/disagreements";
 import { resolveMembers } from "../etcd/settings";
-import { type NodeObservation, observedNode, valueIn } from "../nodes/observation";
+import { isKubelet } from "../nodes/declaration";
+import { type NodeObservation, observedNode, seen, valueIn } from "../nodes/observation";
 import { checkDiscoveredRecovery } from "./discovered-recovery";
 import type { NodesToExamine } from "./doctor-nodes";
 import { isFault } from "./doctor-result";
@@ -61,16 +63,11 @@ async function examineDeclared(
   // doctor judges the manifests and certificates on the nodes by their own rules, and a declared restore is not a fault.
   const { certificates: _certificates, etcd, ...rest } = controlPlane;
   const declared = { ...rest, probeTimeoutSeconds, etcd: etcd && { ...etcd, restore: undefined } };
-  const nodes = mapValues(declared.nodes, (node) => ({
-    ...node,
-    staticPods: {},
-    services: { [eventsUnit]: { manager: "systemd", state: "running" } as const, ...node.services },
-  }));
-  const observed = await nodeObserver(sign)({ ...declared, nodes }, wish);
+  const { watched, observed } = await observeDeclared(declared, wish, sign);
   const observations = withoutRetired(declared, observed);
   const history = readHistory();
   const nextStep = "run `quorate preview` to see the repair plan";
-  const { causes } = findCauses({ ...declared, roles: rolesOf(declared) }, observed, nextStep, history);
+  const { causes } = findCauses({ ...watched, roles: rolesOf(declared) }, observed, nextStep, history);
   const isRetired = ({ where }: Finding) => Object.hasOwn(etcd?.retired ?? {}, where);
   const masked = (finding: Finding): Finding => {
     const { cause, evidence, nextStep } = finding;
@@ -88,6 +85,29 @@ async function examineDeclared(
       return { ...check, obstacles: check.obstacles.map(masked) };
     },
   };
+}
+
+/** A stack without a kubelet may declare only etcd. `watched` then also has the control-plane services that the nodes run. */
+async function observeDeclared(declared: ControlPlaneDeclaration, wish: ObserveOptions, sign?: WaitingIndicator) {
+  const hasKubelet = Object.values(declared.nodes).some(({ services }) => Object.keys(services).some(isKubelet));
+  const more = hasKubelet ? { [eventsUnit]: { manager: "systemd", state: "running" } as const } : servicesToProbe({});
+  const probed = mapValues(declared.nodes, (node) => ({
+    ...node,
+    staticPods: {},
+    services: { ...more, ...node.services },
+  }));
+  const all = await nodeObserver(sign)({ ...declared, nodes: probed }, wish);
+  if (hasKubelet) return { watched: declared, observed: all };
+  const nodes = mapValues(declared.nodes, (node, name) => ({
+    ...node,
+    services: { ...discoverInstalledServices(all.filter((own) => own.node === name)), ...node.services },
+  }));
+  const observed = all.map((own) => {
+    const services = nodes[own.node]?.services;
+    if (own.kind !== "observed" || own.services.kind !== "seen" || services === undefined) return own;
+    return { ...own, services: seen(own.services.value.filter(({ name }) => name === eventsUnit || name in services)) };
+  });
+  return { watched: { ...declared, nodes }, observed };
 }
 
 function disagreementNotes(

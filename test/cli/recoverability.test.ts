@@ -2,7 +2,7 @@
 
 import { expect } from "chai";
 import type { RunResult } from "../../src/reports/run-result";
-import { declareEtcd } from "../real/lab/etcd-project";
+import { declare, declareEtcd } from "../real/lab/etcd-project";
 import { expectExit } from "../real/lab/project";
 import { createSimulatedControlPlane, type SimulatedControlPlane } from "../scenarios/simulated-control-plane";
 import { etcdDeclaration } from "../simulator/worlds";
@@ -43,5 +43,12 @@ describe("recoverability in the commands", function () {
     const preview = expectExit(await site.project.run("preview", "--expect-no-changes"), 0);
     expect(preview).to.contain("(etcd-node-unready)");
     expectWording(preview.slice(preview.indexOf("1 note:")));
+  });
+
+  it("leaves doctor checking the services that the stack does not declare", async () => {
+    declare(site.project, { "quorate:services": {} });
+    expectExit(await site.project.run("doctor"), 0);
+    await site.inject({ kind: "service-stopped", node: "cp-2", service: "kubelet" });
+    expect(expectExit(await site.project.run("doctor"), 2)).to.match(/cp-2: kubelet is stopped/);
   });
 });

@@ -55,6 +55,14 @@ export function discoverServices(observations: readonly NodeObservation[], known
   return declare([runtime, "kubelet"], "systemd");
 }
 
+/** Returns the discovered services that exist on the nodes. */
+export function discoverInstalledServices(observations: readonly NodeObservation[]): Services {
+  const installed = installedServices(observations).map(({ name }) => name);
+  return Object.fromEntries(
+    Object.entries(discoverServices(observations)).filter(([name]) => installed.includes(name)),
+  );
+}
+
 /** Checks whether monit runs the services on these nodes. */
 export function isUnderMonit(observations: readonly NodeObservation[]): boolean {
   return installedServices(observations).some(({ manager }) => manager === "monit");
