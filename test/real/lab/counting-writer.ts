@@ -8,7 +8,6 @@ import { clientOf, type EtcdClientFiles, post } from "./etcd-sampler";
 import type { LabHost } from "./host";
 import { waitUntil } from "./wait-until";
 
-const pauseMs = 150;
 const prefix = "counted-";
 
 /** Writes a key through a host's member, and returns whether etcd acknowledged it. */
@@ -21,7 +20,11 @@ export class CountingWriter {
   private isStopped = false;
 
   /** Starts writing, by default with the first host's client certificate. After a failed write it tries the next host. */
-  constructor(hosts: readonly LabHost[], client?: EtcdClientFiles | PutKey) {
+  constructor(
+    hosts: readonly LabHost[],
+    client?: EtcdClientFiles | PutKey,
+    private readonly pauseMs = 150,
+  ) {
     if (typeof client === "function") {
       this.running = this.write(hosts, client);
       return;
@@ -70,7 +73,7 @@ export class CountingWriter {
       const key = `${prefix}${number}`;
       if (host?.isOn === true && (await put(host, key))) this.acknowledged.push(key);
       else failures += 1;
-      await delay(pauseMs);
+      await delay(this.pauseMs);
     }
   }
 }

@@ -85,7 +85,7 @@ for (const [name, layout] of chooseLayouts())
       await inSite(0, "doctor", "-s", "prod");
 
       const [replaced, ...others] = createPrng(describeLayout(layout)).shuffle(lab.hosts);
-      writer = new CountingWriter(lab.hosts, lab.put);
+      writer = new CountingWriter(lab.hosts, lab.put, 500);
       await writer.waitForWrites();
       await wipe(replaced);
       expect(await up(0)).to.contain(`repaired ${replaced.name}`);
