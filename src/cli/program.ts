@@ -6,7 +6,6 @@ import { guardArguments } from "./argument-guard";
 import { type CommandGroup, commandGroups } from "./command-groups";
 import { type CommandContext, reportError } from "./context";
 import { arrangeHelp } from "./help-sections";
-import { attachOperator } from "./operator";
 
 /** Runs `quorate <args>`. Pass a `program` to change how commander prints and exits. */
 export async function runCommandLine(
@@ -16,6 +15,7 @@ export async function runCommandLine(
 ): Promise<void> {
   let detachOperator = (): void => undefined;
   program.hook("preAction", (_program, command) => {
+    const { attachOperator } = require("./operator") as typeof import("./operator");
     detachOperator = attachOperator(context, usesProject(command));
   });
   await defineCommands(program, groupsFor(args), context)

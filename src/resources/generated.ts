@@ -834,6 +834,8 @@ export interface EtcdMemberArgs {
   readonly formerPeerUrl?: pulumi.Input<string>;
   /** The member's client URL, such as https://host:2379. Queries from the node itself also use it. */
   readonly clientUrl: pulumi.Input<string>;
+  /** Overrides `runner.unit` on this node. */
+  readonly unit?: pulumi.Input<string>;
   /** Overrides the cluster's `dataDirectory` on this node. */
   readonly dataDirectory?: pulumi.Input<string>;
   /** Overrides the cluster's `walDirectory` on this node. */
@@ -850,6 +852,10 @@ export interface EtcdClientArgs {
   readonly command?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** The command that runs etcdutl (etcd 3.5 and later). */
   readonly fileCommand?: pulumi.Input<readonly pulumi.Input<string>[]>;
+  /** The path of etcdctl. It is run only if no user but root can modify it. Default: depends on `runner`. */
+  readonly etcdctl?: pulumi.Input<string>;
+  /** The path of etcdutl, with the same check. Default: next to `etcdctl`, or on PATH. */
+  readonly etcdutl?: pulumi.Input<string>;
   /** The CA certificate that verifies the servers, as a path on the node. */
   readonly ca?: pulumi.Input<string>;
   /** The client certificate, as a path on the node. */
@@ -864,8 +870,8 @@ export interface EtcdClientArgs {
 
 /** A certificate file on a node. */
 export interface EtcdCertificateArgs {
-  /** The certificate's purpose. The other certificates are verified against `ca`. */
-  readonly role: pulumi.Input<"ca" | "server" | "peer" | "client">;
+  /** The certificate's purpose. Certificates are verified against `ca`, and `peer` against `peer-ca` if there is one. */
+  readonly role: pulumi.Input<"ca" | "server" | "peer" | "client" | "peer-ca">;
   /** The file's path on the node. */
   readonly path: pulumi.Input<string>;
 }
@@ -882,6 +888,8 @@ export interface EtcdRetiredMemberArgs {
   readonly formerPeerUrl?: pulumi.Input<string>;
   /** Its client URL. Required with `access`. */
   readonly clientUrl?: pulumi.Input<string>;
+  /** Overrides `runner.unit` on this node. */
+  readonly unit?: pulumi.Input<string>;
   /** Overrides the cluster's `dataDirectory` on this node. */
   readonly dataDirectory?: pulumi.Input<string>;
   /** Overrides the cluster's `walDirectory` on this node. */

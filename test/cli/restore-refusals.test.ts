@@ -72,6 +72,7 @@ describe("a restore", () => {
     const record = { ...empty, files: [{ ...file, role: "files" as const, node: "cp-0" }] };
     const backup = { store, identities: [], record, isLatest: true };
     const snapshot = { file: join(directory(), "s.db"), sha256: "a".repeat(64), keys: keySpaceOf([], 900) };
+    writeSnapshot(snapshot.file, snapshot.keys);
     return restoreFrom(session, { kind: "snapshot", title: "a backup", key: "backup", ...snapshot, backup });
   }
 

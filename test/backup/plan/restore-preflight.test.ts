@@ -49,7 +49,10 @@ describe("the checks before a restore writes files", () => {
 
   it("refuse while the first node lacks etcd's tools", () => {
     const fault = { kind: "tools", node: "cp-0", state: "missing" } as const;
-    expect(rollBack([{ kind: "member-fault", node: "cp-0", fault }]).reasons).to.deep.equal(["etcd-restore-tool"]);
+    expect(rollBack([{ kind: "member-fault", node: "cp-0", fault }]).reasons).to.deep.equal([
+      "etcd-tool-failure",
+      "etcd-restore-tool",
+    ]);
   });
 
   it("refuse to replace the CA under a member that the plan does not stop [guard: replace-ca-under-running-member]", () => {

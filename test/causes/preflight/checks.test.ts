@@ -300,7 +300,9 @@ describe("findRisks", () => {
 
   it("has a case for every code", () => {
     const tested = cases.flatMap(([, , wanted]) => wanted.map((text) => text.split(" ")[1]));
-    expect([...new Set([...tested, "certificate-expires-soon"])]).to.have.members(Object.keys(preflightExplanations));
+    // The last two come from the planner, and have their cases in real/lab/recoverability.test.ts.
+    const others = ["certificate-expires-soon", "recovery-obstacle", "archive-tool-missing"];
+    expect([...new Set([...tested, ...others])]).to.have.members(Object.keys(preflightExplanations));
   });
 
   it("gives a command that comments out only the swap entry", () => {

@@ -5,6 +5,7 @@ import {
   CheckRequest,
   ConfigureRequest,
   DiffRequest,
+  DiffResponse,
   ReadRequest,
   UpdateRequest,
 } from "@pulumi/pulumi/proto/provider_pb";
@@ -89,13 +90,13 @@ describe("the plugin, called as in a recorded `pulumi preview`", () => {
     expect(log()).to.contain('"kube-schedulerrrr" => "kube-scheduler"');
   });
 
-  it("warns if an older CLI compares the program with the state alone", async () => {
+  it("reads the nodes if an older CLI compares the program with the state alone, but not after a refresh", async () => {
+    const request = { ...requestOf("drift", "Diff"), oldInputs: requestOf("drift", "Diff").news };
     await send("Configure", {});
-    await send("Diff", requestOf("drift", "Diff"));
-    expect(log()).to.contain("add --refresh");
+    expect((await send("Diff", request)).getChanges()).to.equal(DiffResponse.DiffChanges.DIFF_SOME);
     await send("Read", requestOf("drift", "Read")).catch(initFailureOf);
     provider.logged.length = 0;
-    await send("Diff", requestOf("drift", "Diff"));
+    expect((await send("Diff", request)).getChanges()).to.equal(DiffResponse.DiffChanges.DIFF_NONE);
     expect(log()).to.equal("");
   });
 
