@@ -13,6 +13,9 @@ describe("the discovered services of a node on which containerd also runs", () =
     it(`are ${declared.join(" and ")} if the kubelet uses ${runtime}`, () => {
       const host = seen({ hostName: "a", kubeletNodeName: "a", timeSeconds: nowSeconds, runtime });
       const services = seen(["containerd", "kubelet", ...units].map((name) => service(name)));
-      expect(Object.keys(discoverServices([observed("a", [], { host, services })]))).to.deep.equal([...declared, "kubelet"]);
+      expect(Object.keys(discoverServices([observed("a", [], { host, services })]))).to.deep.equal([
+        ...declared,
+        "kubelet",
+      ]);
     });
 });

@@ -10,11 +10,18 @@ import { declare, healthyViews, membership, nodeNames } from "../../etcd/plan/bu
 
 const pki = "/etc/kubernetes/pki";
 const apiServer = (servers: string) =>
-  pod("kube-apiserver", ["kube-apiserver", "--advertise-address=10.0.0.1", `--etcd-servers=${servers}`, `--etcd-certfile=${pki}/client.crt`]);
+  pod("kube-apiserver", [
+    "kube-apiserver",
+    "--advertise-address=10.0.0.1",
+    `--etcd-servers=${servers}`,
+    `--etcd-certfile=${pki}/client.crt`,
+  ]);
 const nodeWith = (servers: string) => observed("api", [apiServer(servers)], { etcdData: etcdData("missing") });
 const external = "https://e1:2379,https://e2:2379,https://[fd00::3]:2379";
 const given = (...names: readonly string[]) =>
-  controlPlaneSchema.parse({ nodes: Object.fromEntries(names.map((host) => [host, { access: { kind: "ssh", host } }])) });
+  controlPlaneSchema.parse({
+    nodes: Object.fromEntries(names.map((host) => [host, { access: { kind: "ssh", host } }])),
+  });
 const host = seen({ hostName: "h", kubeletNodeName: "h", timeSeconds: nowSeconds, isStandalone: true as const });
 
 describe("a control plane with an external etcd", () => {
@@ -25,7 +32,9 @@ describe("a control plane with an external etcd", () => {
 
   it("is not assumed if the API server also uses its own node", () => {
     for (const own of ["127.0.0.1", "[::1]", "10.0.0.1", "api"])
-      expect(findMissingEtcdHosts(given("api"), [nodeWith(`${external},https://${own}:2379`)]), own).to.equal(undefined);
+      expect(findMissingEtcdHosts(given("api"), [nodeWith(`${external},https://${own}:2379`)]), own).to.equal(
+        undefined,
+      );
   });
 
   it("gives an unreachable etcd host the role of the others", () => {
@@ -52,7 +61,12 @@ describe("a control plane with an external etcd", () => {
   it("renews the other certificates, unless etcd would reject the restarted API server [guard: restart-api-server-without-etcd-client]", () => {
     const api = { access: { kind: "local" }, staticPods: { "kube-apiserver": apiServer(external) } };
     const declared = controlPlaneSchema.parse({ nodes: { api }, certificates: {} });
-    const ca = (name: string) => ({ path: `${pki}/${name}.crt`, subject: name, fingerprints: [name], notAfterSeconds: 2 * nowSeconds });
+    const ca = (name: string) => ({
+      path: `${pki}/${name}.crt`,
+      subject: name,
+      fingerprints: [name],
+      notAfterSeconds: 2 * nowSeconds,
+    });
     const leaf = (name: string, issuer: string, notAfterSeconds: number) => ({
       ...{ path: `${pki}/${name}.crt`, keyPath: `${pki}/${name}.key`, holder: "file", isPair: true, subject: name },
       ...{ issuer, authority: ca(issuer).path, names: [], usages: [], notBeforeSeconds: 0, notAfterSeconds },
