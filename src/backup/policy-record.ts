@@ -55,6 +55,10 @@ export const policyRecordSchema = z.object({
     .describe("The age public keys that the files are encrypted to. Empty if not encrypted."),
   files: z.array(fileSchema).min(1),
   encryption: z.array(encryptionUseSchema).describe("How the API server has encrypted values in the snapshot."),
+  keylessEtcdCas: z
+    .array(z.string())
+    .optional()
+    .describe("etcd's CA files whose key is in no archive. Absent: none, or an older backup."),
   missingNodes: z.array(z.string()).describe("Declared nodes whose files could not all be archived."),
 });
 

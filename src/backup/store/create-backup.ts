@@ -23,6 +23,7 @@ import { collectNodeFiles } from "../plan/files";
 import { foreignStoreProblem, ownBackups, possiblyOwnBackups } from "../plan/ownership";
 import { isComplete, type PolicyFile, type PolicyRecord, policyRecordVersion } from "../policy-record";
 import { renderPolicyGuide } from "../text/policy-guide";
+import { findKeylessCas } from "./etcd-ca-keys";
 import { type LiveSnapshot, realEtcdOf, saveLiveSnapshot, throwIfCancelled } from "./live-snapshot";
 import { archiveNode, type NodeArchive } from "./node-archive";
 import { pruneBackups } from "./prune";
@@ -191,7 +192,7 @@ function failuresOf(archives: readonly NodeArchive[]): CreatedBackup["nodeFailur
 
 /** Stores the archives, waits for the snapshot's upload, and returns the record. */
 async function storeFiles(
-  { policy: { recipients }, store, onProgress, signal }: BackupRequest,
+  { controlPlane, policy: { recipients }, store, onProgress, signal }: BackupRequest,
   snapshot: LiveSnapshot & SnapshotScan & { readonly file: string; readonly upload: Upload },
   archives: readonly NodeArchive[],
 ): Promise<PolicyRecord> {
@@ -217,7 +218,9 @@ async function storeFiles(
     values: group.values,
     key: keyStatus(keys, group),
   }));
-  return { ...header, identity, revision, totalKeys, encryption, recipients, files, missingNodes };
+  const keyless = findKeylessCas(realEtcdOf(controlPlane), snapshot.observations, archived);
+  const cas = keyless.length === 0 ? {} : { keylessEtcdCas: [...keyless] };
+  return { ...header, identity, revision, totalKeys, encryption, recipients, files, missingNodes, ...cas };
 }
 
 /** Reads the stored files back, and adds the guide. */

@@ -8,7 +8,7 @@ import type { CollectPkiStep } from "../../certificates/steps/collect-pki";
 import type { NodeAccess } from "../../control-plane/node-access";
 import type { EncryptionKeys } from "../../objects/encryption";
 import { outermostPaths } from "../plan/files";
-import { encryptionKeysIn, readArchive } from "./file-archive";
+import { type ArchivedFiles, encryptionKeysIn, readArchive } from "./file-archive";
 import { readTarEntries } from "./tar-entries";
 
 export type NodeArchive =
@@ -19,6 +19,7 @@ export type NodeArchive =
       readonly tarFile: string;
       /** The absolute paths in the archive, without the contents of directories. */
       readonly paths: readonly string[];
+      readonly files: ArchivedFiles;
       readonly keys: EncryptionKeys;
       /** Why the archive may lack files. */
       readonly message?: string;
@@ -38,7 +39,7 @@ export async function archiveNode(nodes: NodeAccess, step: CollectPkiStep, direc
     await pipeline(createReadStream(`${tarFile}.gz`), createGunzip(), createWriteStream(tarFile, { mode: 0o600 }));
     const files = await readArchive(tarFile);
     const paths = outermostPaths(await entriesOf(tarFile)).toSorted();
-    const archive = { kind: "archived", node, tarFile, keys: encryptionKeysIn(files), paths } as const;
+    const archive = { kind: "archived", node, tarFile, files, keys: encryptionKeysIn(files), paths } as const;
     const missing = step.references?.required.filter((path) => !files.has(path)) ?? [];
     // guard: complete-backup-without-etcd-files
     if (missing.length > 0)

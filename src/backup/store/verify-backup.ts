@@ -12,6 +12,7 @@ import { type Inventory, takeInventory } from "../../objects/inventory";
 import type { ObjectStore } from "../object-store";
 import type { PolicyRecord } from "../policy-record";
 import { readBackupFiles } from "./backup-files";
+import { keylessCaNotes } from "./etcd-ca-keys";
 import { type ArchivedFiles, encryptionKeysIn, etcdPrefixIn } from "./file-archive";
 import { type RestoreProof, rehearseRestore } from "./rehearse-restore";
 import type { ScratchPrograms } from "./rehearse-restore-programs";
@@ -60,11 +61,12 @@ export async function verifyBackup(request: VerifyRequest): Promise<Verification
   // The node that sent the snapshot has an archive or is listed as missing, unless the record was changed.
   const hasFiles = (node: string) => record.files.some((file) => file.role === "files" && file.node === node);
   const unlisted = record.files.map(({ node }) => node).filter((node) => !hasFiles(node));
-  const recorded = [...new Set([...record.missingNodes, ...unlisted])].map((node) =>
+  const missing = [...new Set([...record.missingNodes, ...unlisted])].map((node) =>
     fault("backup-files-missing", record.id, `files of ${node} are missing`, {
       nextStep: `repair the node, then ${newBackup}`,
     }),
   );
+  const recorded = [...missing, ...keylessCaNotes(record)];
   const isClosed = record.recipients.length > 0 && identities.length === 0 && programs === undefined;
   if (isClosed) {
     onProgress("read the stored files");

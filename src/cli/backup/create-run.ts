@@ -2,6 +2,7 @@
 
 import { isComplete } from "../../backup/policy-record";
 import { type CreatedBackup, createBackup } from "../../backup/store/create-backup";
+import { keylessCaNotes } from "../../backup/store/etcd-ca-keys";
 import { realEtcdOf } from "../../backup/store/live-snapshot";
 import { openStore } from "../../backup/store/open-store";
 import { countText } from "../../core/count";
@@ -112,6 +113,7 @@ function findingsOf({ record, nodeFailures, unowned, pruneFailure }: CreatedBack
       );
     }
   }
+  findings.push(...keylessCaNotes(record));
   if (unowned.length > 0) {
     const cause = `retention skips ${countText(unowned.length, "backup")} that may be from another cluster; the newest is ${unowned[0]}`;
     const nextStep =

@@ -15,6 +15,7 @@ import { unknown } from "../../../src/nodes/observation";
 import { controlPlane } from "../../builders";
 import { change, declare, healthyViews, id, lose, membership, status } from "../../etcd/plan/builders";
 import { keyValue } from "../../etcd-data/key-spaces";
+import { Authority } from "../../real/lab/certificates";
 import { expectRejection } from "../../wording";
 import { BackupNodes, cluster, encryptedSecret, names } from "./backup-nodes";
 
@@ -70,6 +71,21 @@ describe("createBackup", function () {
     expect(record).to.include({ clusterId: cluster.clusterId, revision: 1000, totalKeys: 1 });
     expect(record.files[1]?.paths).to.deep.equal(["/etc/kubernetes/pki/ca.key"]);
     expect([pruned, await storedIds()]).to.deep.equal([[first.record.id], [record.id]]);
+  });
+
+  it("records an etcd CA whose key is in no archive under any name, except on BOSH", async () => {
+    const ca = await Authority.create(join(directory, "ca"));
+    const other = await Authority.create(join(directory, "other"));
+    const keyless = async (runner: "systemd" | "monit") => {
+      const etcd = declare(3, runner, { client: { ca: "/pki/ca.pem" } }) as unknown as JsonObject;
+      const { record } = await create({ controlPlane: controlPlane(names, [], { etcd }) });
+      expect(isComplete(record)).to.equal(true);
+      return record.keylessEtcdCas;
+    };
+    nodes.files = { "/pki/ca.pem": ca.own.certificate, "/pki/ca-key.pem": other.own.key };
+    expect([await keyless("systemd"), await keyless("monit")]).to.deep.equal([["/pki/ca.pem"], undefined]);
+    nodes.files = { ...nodes.files, "/root/signer": ca.own.key };
+    expect(await keyless("systemd")).to.equal(undefined);
   });
 
   it("stores an incomplete backup while a node is unreachable, and removes no backup", async () => {

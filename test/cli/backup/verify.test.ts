@@ -124,9 +124,10 @@ describe("backup verify", () => {
       { prefix: "k8s:enc:aescbc:v1:old", values: 1, key: "missing" as const },
       { prefix: "k8s:enc:kms:v2:vault", values: 2, key: "kms" as const },
     ];
-    await project.store(1, snapshot, files, { missingNodes: ["cp-1"], encryption });
+    await project.store(1, snapshot, files, { missingNodes: ["cp-1"], encryption, keylessEtcdCas: ["/ca.pem"] });
     expect(await findings(false)).to.deep.equal([
       "fault backup-files-missing",
+      "note backup-ca-key-missing",
       "fault backup-key-missing",
       "note backup-needs-kms",
     ]);
