@@ -3,6 +3,8 @@
 import { type Finding, fault, note } from "../core/finding";
 import type { JsonValue } from "../core/json";
 import { withoutPasswords } from "../core/password";
+import type { EtcdDeclaration } from "../etcd/declaration";
+import { resolveMember } from "../etcd/settings";
 import { clusterNoteKinds } from "../nodes/api-checks";
 import { type NodeObservation, type ObservedNode, observedNode } from "../nodes/observation";
 import type { Cause } from "./cause";
@@ -30,11 +32,15 @@ export function findCauses(
   observations: readonly NodeObservation[],
   symptoms: readonly Finding[],
   manifestDirectory: string,
+  etcd?: EtcdDeclaration,
 ): readonly Finding[] {
   const observed = observations.flatMap(({ node }) => observedNode(observations, node) ?? []);
   const faultyComponents = (node: ObservedNode) =>
     new Set(symptoms.filter(({ where, severity }) => where === node.node && severity === "fault").map(componentOf));
-  const nodes = observed.map((node) => nodeFacts(node, faultyComponents(node), manifestDirectory));
+  const nodes = observed.map((node) => ({
+    ...nodeFacts(node, faultyComponents(node), manifestDirectory),
+    etcdClient: etcd && resolveMember(etcd, node.node)?.client,
+  }));
   const failures: Finding[] = [];
   const found = nodes.flatMap((node) => {
     const peers = nodes.filter((other) => other !== node);

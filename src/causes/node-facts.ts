@@ -2,6 +2,7 @@
 
 import type { JsonObject } from "../core/json";
 import { podSettings } from "../etcd/pod-launch";
+import type { EtcdClient } from "../etcd/settings";
 import type { NodeDiagnostics, UnitLine } from "../nodes/diagnostics";
 import { isEtcdPod } from "../nodes/etcd-pod";
 import {
@@ -49,6 +50,8 @@ export interface NodeFacts {
   /** The time on the node's clock. Undefined if it was not observed. */
   readonly timeSeconds: number | undefined;
   readonly clues: NodeDiagnostics;
+  /** How Quorate queries the node's etcd member, as declared or discovered. */
+  readonly etcdClient?: EtcdClient | undefined;
   /** The directory from which the kubelet should read static pods. */
   readonly manifestDirectory: string;
   readonly pods: readonly PodFacts[];

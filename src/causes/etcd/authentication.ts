@@ -50,7 +50,9 @@ function clientNames(node: NodeFacts): readonly string[] {
   const apiServer = node.server("kube-apiserver");
   const apiServerPath = apiServer?.onHost(apiServer.flag("etcd-certfile") ?? "");
   const files = [
-    ...(memberOf(node)?.certificates ?? []).filter(({ role }) => role === "client"),
+    ...(memberOf(node)?.certificates ?? []).filter(
+      ({ role, path }) => role === "client" || path === node.etcdClient?.certificate,
+    ),
     ...(node.clues.certificates?.certificates ?? []).filter(({ path }) => path === apiServerPath),
   ];
   const certificates = files.flatMap(({ pem = "" }) => readCertificates(pem).slice(0, 1));

@@ -4,36 +4,46 @@ import { quoteWord } from "../../core/quote";
 import { isEtcdPod } from "../../nodes/etcd-pod";
 import { valueIn } from "../../nodes/observation";
 import type { NodeFacts } from "../node-facts";
-import { etcdServerOf, isBoshJob, memberOf } from "./member";
+import { etcdServerOf, isBoshJob } from "./member";
 
 /** The BOSH job's wrapper sets the certificates itself. */
 const boshEtcdctl = "LOCAL=true ETCDCTL_API=3 /var/vcap/jobs/etcd/bin/etcdctl";
 
 /** Returns one shell line that defines the function `e` as etcdctl for this node's member, and calls it once for each request. */
-export function etcdctlLine(node: NodeFacts, requests: readonly string[], enterPod = execInContainer): string {
-  return [`e() { ${etcdctlOn(node, enterPod(node))} "$@"; }`, ...requests.map((request) => `e ${request}`)].join("; ");
+export function etcdctlLine(node: NodeFacts, requests: readonly string[]): string {
+  const user = node.etcdClient?.user;
+  // Without a password after the name, etcdctl asks for it. A runtime's `exec` has no terminal for that.
+  return user === undefined
+    ? callsOf(etcdctlOn(node, execInContainer(node)), requests)
+    : callsOf(`${etcdctlOn(node, enterMounts(node))} --user=${quoteWord(user)}`, requests);
+}
+
+function callsOf(etcdctl: string, requests: readonly string[]): string {
+  return [`e() { ${etcdctl} "$@"; }`, ...requests.map((request) => `e ${request}`)].join("; ");
 }
 
 /** Like `etcdctlLine`, as etcd's root user with the password in $PASSWORD. The password is in no program's arguments. */
 export function etcdctlLineAsRoot(node: NodeFacts, requests: readonly string[]): string {
-  return `(export ETCDCTL_USER=root:"$PASSWORD"; ${etcdctlLine(node, requests, enterMounts)})`;
+  return `(export ETCDCTL_USER=root:"$PASSWORD"; ${callsOf(etcdctlOn(node, enterMounts(node)), requests)})`;
 }
 
 function etcdctlOn(node: NodeFacts, podPrefix: string): string {
   const server = etcdServerOf(node);
   if (isBoshJob(node)) return boshEtcdctl;
   const isPod = node.pods.some(({ pod }) => isEtcdPod(pod));
-  const client = memberOf(node)?.certificates.find(({ role, state }) => role === "client" && state === "readable");
-  // A pod's flags name the files inside its container. kubespray stores NAME.pem next to NAME-key.pem.
-  const ownClient = !isPod && client?.path.endsWith(".pem") === true ? client.path : undefined;
-  const values = {
-    endpoints: server?.flag("advertise-client-urls")?.split(",")[0],
-    cacert: server?.flag("trusted-ca-file"),
-    cert: ownClient ?? server?.flag("cert-file"),
-    key: ownClient?.replace(/\.pem$/, "-key.pem") ?? server?.flag("key-file"),
-  };
+  // A pod's flags name the files inside its container.
+  const client = isPod ? undefined : node.etcdClient;
+  const values =
+    client === undefined
+      ? {
+          endpoints: server?.flag("advertise-client-urls")?.split(",")[0],
+          cacert: server?.flag("trusted-ca-file"),
+          cert: server?.flag("cert-file"),
+          key: server?.flag("key-file"),
+        }
+      : { endpoints: client.endpoint, cacert: client.ca, cert: client.certificate, key: client.key };
   const flags = Object.entries(values).flatMap(([name, value]) => (value ? [`--${name}=${quoteWord(value)}`] : []));
-  return [isPod ? `${podPrefix} etcdctl` : "ETCDCTL_API=3 etcdctl", ...flags].join(" ");
+  return [isPod ? podPrefix : "ETCDCTL_API=3", ...(client?.command ?? ["etcdctl"]).map(quoteWord), ...flags].join(" ");
 }
 
 /** kubeadm installs no etcdctl on the node, and kubectl needs a working API server. etcd's image includes etcdctl. */

@@ -34,7 +34,10 @@ export function diagnoseNodes(
   { etcdNextStep, history, counts = () => true }: DiagnosisOptions = {},
 ): Diagnosis {
   const symptoms = findFaults(controlPlane, observations, etcdNextStep, history);
-  return { symptoms, findings: findCauses(observations, symptoms.filter(counts), controlPlane.manifestDirectory) };
+  return {
+    symptoms,
+    findings: findCauses(observations, symptoms.filter(counts), controlPlane.manifestDirectory, controlPlane.etcd),
+  };
 }
 
 /** Checks whether a plan shows a problem that diagnostics could explain. */
