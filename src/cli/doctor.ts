@@ -95,6 +95,9 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
   const screen = screenOf(context);
   const lines = [
     ...renderResultBody(result, screen),
+    ...(result.details?.recoverability === "recoverable"
+      ? ["No obstacle to a repair or a restore of etcd was found.\n"]
+      : []),
     ...howToDeclare(declarable, examined.isOfStack && hasHandWrittenProgram(location)),
     ...(examined.isOfStack && result.exitCode === exitCodes.findings ? [howToRepair] : []),
     ...renderVerdict(result, screen),

@@ -50,7 +50,7 @@ export function adviseOnDenial(
   if (denial.includes("invalid auth token"))
     return "restart etcd on this node: older etcd versions reject every token after they have joined from a snapshot";
   if (denial.includes("authentication failed"))
-    return `correct the user or the password (a restored cluster has those of its snapshot): ${loginAdvice}`;
+    return `correct the user or the password (a restored cluster has those of its snapshot): ${loginAdvice}; the variables override the declaration`;
   return `${loginAdvice}; or, to use the client certificate instead: ${grantAdvice}`;
 }
 

@@ -31,6 +31,7 @@ describe("recoverability in the commands", function () {
     expect(await resultOf("doctor", "--preflight")).to.deep.equal({ status: "not-checked", obstacles: [] });
     declareEtcd(site.project, etcdDeclaration().etcd ?? expect.fail());
     expect(await resultOf("doctor", "--preflight")).to.deep.equal({ status: "recoverable", obstacles: [] });
+    expect((await site.project.run("doctor", "--preflight")).output).to.contain("No obstacle to a repair");
   });
 
   it("makes an obstacle a problem in the preflight, and a note in a preview", async () => {

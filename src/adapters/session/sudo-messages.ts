@@ -28,7 +28,7 @@ export function isNotAllowed(stderr: string): boolean {
 export function sudoRefusal({ node, user }: Login, stderr: string): string {
   const addRule = `add \`${user} ALL=(root) NOPASSWD: /usr/bin/timeout\` with ${sudoersFile}`;
   if (needsPassword(stderr))
-    return `sudo on ${node} needs a password for ${user}; run quorate on a terminal, set ${sudoPasswordVariable}, run ${storeCommand}, or ${addRule}`;
+    return `sudo on ${node} needs a password for ${user}; run quorate on a terminal, set ${sudoPasswordVariable}, run ${storeCommand} if you have a stack, or ${addRule}`;
   if (/must have a tty/.test(stderr))
     return `sudo on ${node} requires a terminal (requiretty); add \`Defaults:${user} !requiretty\` with ${sudoersFile}`;
   if (isNotAllowed(stderr)) return `sudo on ${node} does not allow ${user} to run timeout as root; ${addRule}`;
