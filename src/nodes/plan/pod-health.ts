@@ -80,6 +80,8 @@ export function assessPodHealth(
   const verdicts = containersIn(onDisk).map((container): ContainerVerdict => {
     const newest = newestOf(observed, container);
     const verdict = judgeContainer(onDisk, container, newest, file, now);
+    if (verdict.kind === "running" && newest !== undefined && mayBeReplaced(newest, file, now, timeoutSeconds))
+      return { kind: "failing", reason: `container ${newest.name} is older than its manifest`, since: 0 };
     const isProbed = newest === undefined || isProbedAgain(container, newest, kubeletStartedAt, now, timeoutSeconds);
     if (verdict.kind !== "running" || isProbed) return verdict;
     const reason = `the kubelet has just started and has not probed container ${newest.name} yet`;
@@ -184,6 +186,13 @@ function overdueExitTime(
   return now - finishedAtSeconds > restartedWithinSeconds ? finishedAtSeconds : undefined;
 }
 
+/** Docker's containers cannot be compared with a new manifest, so the kubelet gets most of the timeout to replace them. */
+function mayBeReplaced(seen: ContainerObservation, file: ManifestFile, now: number, timeoutSeconds: number): boolean {
+  const writtenAt = Math.floor(file.modifiedAtSeconds);
+  const isOlder = (seen.createdAtSeconds ?? seen.startedAtSeconds ?? 0) < writtenAt;
+  return seen.isAnyTag === true && isOlder && now >= writtenAt && now < writtenAt + (timeoutSeconds * 2) / 3;
+}
+
 /** Returns the probes that must succeed before the kubelet reports a container as ready. */
 export function readinessProbes({ startupProbe, readinessProbe }: JsonObject): readonly JsonObject[] {
   return [startupProbe, readinessProbe].filter(isJsonObject);
@@ -234,14 +243,17 @@ export function isFromOlderManifest(
   return pod !== undefined && declared !== undefined && outdatedBecause(pod, declared, container) !== undefined;
 }
 
-type SeenContainer = Pick<ContainerObservation, "name" | "createdAtSeconds" | "command" | "image" | "hostPaths">;
+type SeenContainer = Pick<
+  ContainerObservation,
+  "name" | "createdAtSeconds" | "command" | "image" | "isAnyTag" | "hostPaths"
+>;
 
 /** Returns how a container differs from the manifest, or undefined if no difference was observed. */
 function outdatedBecause(pod: JsonObject, declared: JsonObject, observed: SeenContainer): string | undefined {
   const { name, image, hostPaths } = observed;
   if (isOtherCommand(declared, observed))
     return `container ${name} is still running the command from an older manifest`;
-  if (image !== undefined && isOtherImage(declared.image, image))
+  if (image !== undefined && observed.isAnyTag !== true && isOtherImage(declared.image, image))
     return `container ${name} is still running image ${image}`;
   const unmounted = hostPathsOf(pod, declared).find((path) => hostPaths?.includes(path) === false);
   return unmounted === undefined ? undefined : `container ${name} is still running without ${unmounted} mounted`;

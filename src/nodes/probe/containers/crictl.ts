@@ -8,6 +8,7 @@ import {
   objectsAt,
   stringsAt,
   textAt,
+  valueAt,
 } from "../../../core/json";
 import { knownFields } from "../../../core/known-fields";
 import { readJson, secondsOf } from "./json-value";
@@ -37,18 +38,21 @@ export function parseCrictl(list: string, details: readonly string[]): readonly 
         state: stateOf(textAt(container, "state")),
         createdAtSeconds: secondsOf(textAt(container, "createdAt")),
         image: textAt(container, "image", "image"),
-        ...detailOf(inspected.get(id)),
+        ...detailOf(inspected.get(id), textAt(container, "image", "userSpecifiedImage")),
       },
     ];
   });
 }
 
-function detailOf(detail: JsonObject | undefined): Partial<RuntimeContainer> {
+function detailOf(detail: JsonObject | undefined, listedImage: string | undefined): Partial<RuntimeContainer> {
   if (detail === undefined) return {};
   const isExited = textAt(detail, "status", "state") === "CONTAINER_EXITED";
   const exitCode = integerAt(detail, "status", "exitCode") ?? 0;
   const finishedAtSeconds = secondsOf(textAt(detail, "status", "finishedAt"));
-  const image = textAt(detail, "status", "image", "userSpecifiedImage") ?? textAt(detail, "status", "image", "image");
+  const specified = textAt(detail, "status", "image", "userSpecifiedImage") ?? listedImage;
+  const image = specified ?? textAt(detail, "status", "image", "image");
+  // cri-dockerd has no runtime spec, and reports the image's first tag. Source: cri-dockerd core/container_status.go.
+  const isAnyTag = specified === undefined && valueAt(detail, "info", "runtimeSpec") === undefined;
   const mounts = objectsAt(detail, "status", "mounts").map((mount) => textAt(mount, "hostPath") ?? "");
   // CRI-O resolves links in host paths, such as RHEL's /etc/ssl/certs, so its paths cannot be compared with the manifest.
   // Source: CRI-O server/container_create_linux.go (addOCIBindMounts).
@@ -59,6 +63,7 @@ function detailOf(detail: JsonObject | undefined): Partial<RuntimeContainer> {
     command: stringsAt(detail, "info", "runtimeSpec", "process", "args"),
     hostPaths: isCrio ? undefined : hostPathsAmong(mounts),
     ...knownFields({ image }),
+    ...(isAnyTag && { isAnyTag }),
     ...(isExited
       ? { exitCode, reason: exitReason(textAt(detail, "status", "reason"), exitCode), finishedAtSeconds }
       : {}),
