@@ -14,6 +14,7 @@ export const diskSchema = z.object({
 /** Fields of the observation of a member's data. */
 export const storageFields = {
   walDirectory: z.string().optional().describe("Absent if the write-ahead log is in its default place."),
+  innerArchive: z.string().optional().describe("Where old data goes if the archive directory is on another mount."),
   disks: z.array(diskSchema).optional().describe("The file systems that a repair writes to."),
   unprepared: z
     .object({ userId: z.number().int(), directories: z.array(z.enum(["data", "wal"])) })

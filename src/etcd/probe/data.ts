@@ -99,6 +99,7 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
       owner,
       freeBytes: disks?.find(({ purpose }) => purpose === "data")?.freeBytes,
       walDirectory,
+      innerArchive: textsAt("inner-archive")[0],
       disks,
       ...parseUser(records),
       identity,

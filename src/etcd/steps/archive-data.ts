@@ -1,9 +1,10 @@
 // Moves the old data and its write-ahead log to the archive. Nothing is deleted.
 // A kubelet that still has the removed etcd pod is restarted first.
 
+import { knownFields } from "../../core/known-fields";
 import { quoteWord } from "../../core/quote";
 import { noOutputExpected } from "../../core/step-kind";
-import { type Planning, settingsOf } from "../planning";
+import { etcdOf, type Planning, settingsOf } from "../planning";
 import { podNameOf } from "../runners";
 import { hasProcess } from "../world/etcd-world";
 import { changeOwnNode, type EtcdStepKind, loseOwnVote, stepOn } from "./step-kind";
@@ -12,7 +13,8 @@ const mayRestartKubelet =
   "No output, unless the kubelet still has the removed etcd pod after 25 s. It is then restarted.";
 
 export function archiveData(planning: Planning, node: string, reason: string) {
-  return stepOn("etcdArchiveData", planning, node, settingsOf(planning, node).dataDirectory, reason);
+  const step = stepOn("etcdArchiveData", planning, node, settingsOf(planning, node).dataDirectory, reason);
+  return { ...step, ...knownFields({ innerArchive: etcdOf(planning, node)?.data.innerArchive }) };
 }
 
 export const archivingData: EtcdStepKind<ReturnType<typeof archiveData>, "archiveEtcdWal" | "archiveEtcdData"> = {
@@ -20,8 +22,8 @@ export const archivingData: EtcdStepKind<ReturnType<typeof archiveData>, "archiv
   effects: ["archiveEtcdData"],
   effectsWithWal: ["archiveEtcdWal", "archiveEtcdData"],
   needs: ["data", "service", "definition"],
-  describe: ({ at }) =>
-    `move the old data from ${[at.dataDirectory, at.walDirectory ?? []].flat().join(" and ")} to ${at.archiveDirectory}`,
+  describe: ({ at, innerArchive }) =>
+    `move the old data from ${[at.dataDirectory, at.walDirectory ?? []].flat().join(" and ")} to ${innerArchive ?? at.archiveDirectory}`,
   variables: ({ at }) => ({ pod: podNameOf(at.runner) ?? "" }),
   guide: ({ at }) => ({
     title: "Archive the old data",

@@ -4,6 +4,7 @@ import { expect } from "chai";
 import { retireMember } from "../../../src/etcd/change-members";
 import { readLaunch } from "../../../src/etcd/launch";
 import { planEtcd } from "../../../src/etcd/plan/plan";
+import { archivingData } from "../../../src/etcd/steps/archive-data";
 import type { EtcdDisk } from "../../../src/etcd/storage-observation";
 import type { EtcdWorld } from "../../../src/etcd/world/etcd-world";
 import { expectWording } from "../../wording";
@@ -117,5 +118,13 @@ describe("planEtcd with a disk that a later step writes to", () => {
     expectWording(
       expectRefused(planEtcd({ ...input, etcd, views: views.slice(0, 2), retirement }), "etcd-node-unready"),
     );
+  });
+});
+
+describe("planEtcd with a data directory that is a mount point", () => {
+  it("names the archive inside it", () => {
+    const { steps } = plan(damaged("cp-2"), "cp-2", data({ innerArchive: "/data/.quorate-archive" }));
+    const step = steps.find(({ kind }) => kind === "etcdArchiveData");
+    expect(archivingData.describe(step)).to.contain("to /data/.quorate-archive");
   });
 });
