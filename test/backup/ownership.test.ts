@@ -285,6 +285,13 @@ describe("a backup with the same kube-system UID", () => {
     expect(kinds("new", [{ ...record("c1", ["new"]), id: "20270101T000000Z" }, backup])).to.deep.equal([]);
   });
 
+  it("is advised to record its CAs with `up` only if an API server is declared", () => {
+    const advice = (isEtcdOnly: boolean) =>
+      originFindings(backup, { etcd: declare(1), recordedId: undefined, isEtcdOnly, records: [backup] })[0]?.nextStep;
+    expect(advice(false)).to.contain("quorate up");
+    expect(advice(true)).to.equal("check that no other cluster uses this store");
+  });
+
   it("owns a backup without an identity only if all CAs were read and match", () => {
     const authorities = { "/ca.crt": ["a"], "/oidc.crt": ["shared"] };
     const old = { ...recordAt(startMs, { clusterId: "c1" }), authorities };

@@ -17,6 +17,8 @@ export interface DeclaredCluster {
   readonly recordedId: MemberId | undefined;
   /** The CAs that the last `up` recorded. */
   readonly recordedCas?: RecordedCas | undefined;
+  /** No API server pod is declared, so `up` may never record a CA. */
+  readonly isEtcdOnly?: boolean;
   /** All backups in the store, newest first. */
   readonly records: readonly PolicyRecord[];
 }
@@ -56,17 +58,19 @@ export function originFindings(
 /** Two clusters can have the same member names and URLs, and therefore the same cluster ID. */
 function caFindings(
   { id, identity }: PolicyRecord,
-  { recordedCas, records }: DeclaredCluster,
+  { recordedCas, isEtcdOnly, records }: DeclaredCluster,
   archives: readonly ArchivedFiles[] | undefined,
 ): readonly Finding[] {
   const unchecked = (reason: string, nextStep: string) => [
     note("backup-cluster-unconfirmed", id, `ownership was not checked: ${reason}`, { nextStep }),
   ];
-  if (recordedCas === undefined)
+  if (recordedCas === undefined && isEtcdOnly === true)
     return unchecked(
-      "the stack's state records no CA",
-      "run `quorate up --yes`, which records the CAs if an API server pod or quorate:certificates is declared",
+      "the stack declares no API server pod and records no CA, so a cluster with the same members would also pass",
+      "check that no other cluster uses this store",
     );
+  if (recordedCas === undefined)
+    return unchecked("the stack's state records no CA", "run `quorate up --yes`, which records the CAs");
   const files = archives?.flatMap((archive) => [...archive].filter(([path]) => path in recordedCas));
   const match = compareCas({ ...identity?.etcdCaKeyIds, ...keyIdsByPath(files ?? []) }, recordedCas);
   if (match === "same") return [];

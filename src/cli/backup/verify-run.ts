@@ -51,9 +51,10 @@ export async function verify(context: CommandContext, id: string | undefined, op
   const early = [...broken, ...(isNewest ? unfinishedFindings(backups) : [])];
   if (shared !== undefined) early.push(fault("backup-other-cluster", "store", shared, { nextStep: sharedStoreAdvice }));
   if (early.length > 0) print(`${findingsText(early)}\n`);
-  const { etcd } = site.controlPlane;
+  const { etcd, nodes } = site.controlPlane;
+  const isEtcdOnly = Object.values(nodes).every(({ staticPods }) => staticPods["kube-apiserver"] === undefined);
   const { lastClusterId: recordedId, lastAuthorities: recordedCas } = site.history();
-  const declared = etcd && { etcd, recordedId, recordedCas, records: backups.records };
+  const declared = etcd && { etcd, recordedId, recordedCas, isEtcdOnly, records: backups.records };
   const results: Verification[] = [];
   for (const record of records) {
     const onProgress = (text: string) => context.stderr.isTTY && context.stderr.write(`${record.id}: ${text}\n`);
