@@ -33,6 +33,9 @@ export function createAnonymizer(observations: readonly NodeObservation[], text:
   const hosts = [
     ...content.matchAll(/(?:https?:\/\/|DNS:|CN=|@)((?:[\w-]+\.)+[a-z][\w-]*)/gi),
     ...content.matchAll(/"image(?:Ref)?": ?"((?:[\w-]+\.)+[a-z][\w-]*)(?::\d+)?\//gi),
+    ...(content.match(/"imageNames": ?\[(?:\s*"[^"]*",?)*/g) ?? []).flatMap((list) => [
+      ...list.matchAll(/"((?:[\w-]+\.)+[a-z][\w-]*)(?::\d+)?\//gi),
+    ]),
   ].map(([, host = ""]) => host);
   const privateHosts = [...new Set(hosts)].filter(
     (host) => isIP(host) === 0 && !publicNames.test(host) && !names.has(host),

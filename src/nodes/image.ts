@@ -29,3 +29,15 @@ export function withTag({ repository }: VersionedImage, tag: string): VersionedI
 export function isSameProgram(left: VersionedImage, right: VersionedImage): boolean {
   return left.repository.split("/").at(-1) === right.repository.split("/").at(-1);
 }
+
+/** Checks whether a reference is among an image's names in Docker. Undefined if the image has no name of that kind (tag or digest). */
+export function isAmongImageNames(reference: string, names: readonly string[]): boolean | undefined {
+  const comparable = names.filter((name) => name.includes("@") === reference.includes("@"));
+  if (comparable.length === 0 || reference.startsWith("sha256:")) return undefined;
+  return comparable.map(shortName).includes(shortName(reference));
+}
+
+// A digest overrides the tag, and Docker omits its default registry. Source: distribution/reference normalize.go.
+function shortName(reference: string): string {
+  return reference.split("@")[1] ?? reference.replace(/^((index\.)?docker\.io\/)?(library\/)?|:latest$/g, "");
+}

@@ -110,7 +110,7 @@ const containerSchema = z.object({
   finishedAtSeconds: seconds.optional().describe("When the container last exited. Absent while it is running."),
   command: z.array(z.string()).optional().describe("Arguments of the process as the runtime started it."),
   image: z.string().optional(),
-  isAnyTag: z.boolean().optional().describe("True if `image` may be another tag of the image that the pod names."),
+  imageNames: z.array(z.string()).optional().describe("Docker only: the image's tags and digests. Empty if unknown."),
   hostPaths: z.array(z.string()).optional().describe("Host directories and files mounted into it, sorted."),
 });
 

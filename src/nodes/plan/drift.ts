@@ -22,7 +22,7 @@ import { noteApi } from "./api-notes";
 import { alignPod, canonicalPod } from "./canonical-pod";
 import { describeCrashLoop } from "./crash-loop";
 import { diffPods } from "./pod-diff";
-import { assessPodHealth, podEvidence } from "./pod-health";
+import { assessPodHealth, podEvidence, uncheckedContainers } from "./pod-health";
 import { diffRegistration, noteRegistration } from "./registration";
 
 /** Static pods in dependency order. Other pods come after these, sorted by name. */
@@ -64,6 +64,7 @@ export function noteNode(observed: ObservedNode, declared: NodeDeclaration): rea
     ...noteRegistration(observed),
     ...noteApi(observed),
     ...noteUnknownBootState(observed, declared),
+    ...noteUncheckedContainers(observed, declared),
     ...others.map(({ fileName }) =>
       note("manifest-undeclared", node, `manifest ${fileName} is not declared and will not be changed`, {
         path: fileName,
@@ -196,4 +197,14 @@ function noteUnknownBootState(node: ObservedNode, declared: NodeDeclaration): re
         },
       ),
     );
+}
+
+function noteUncheckedContainers(node: ObservedNode, declared: NodeDeclaration): readonly Finding[] {
+  const nextStep = "compare the manifest with `docker ps --no-trunc` on the node; if they differ, restart the kubelet";
+  return declaredPods(declared)
+    .flatMap(([pod]) => uncheckedContainers(node, manifestOf(node, pod)))
+    .map((name) => {
+      const cause = `container ${name} is older than its manifest and was not checked: could not read its command or image name from Docker`;
+      return note("container-not-checked", node.node, cause, { nextStep });
+    });
 }

@@ -1,7 +1,7 @@
 // Decides whether a static pod is running its current manifest. Uses only one observation and the node's own clock. Timeouts are not
 // measured on the operator's machine, so a crash of that machine does not change the result.
 
-import { isJsonList, isJsonObject, type JsonObject, type JsonValue, objectsAt, textAt, valueAt } from "../../core/json";
+import { isJsonObject, type JsonObject, valueAt } from "../../core/json";
 import {
   type ContainerObservation,
   containersOf,
@@ -9,7 +9,8 @@ import {
   type ManifestFile,
   type ObservedNode,
 } from "../observation";
-import { commandLineOf, containersIn, podName } from "../pod";
+import { containersIn, podName } from "../pod";
+import { isUnchecked, outdatedBecause, type SeenContainer } from "./container-diff";
 import { isKubeletLooping, kubeletOf } from "./crash-loop";
 
 /**
@@ -77,10 +78,13 @@ export function assessPodHealth(
   const onDisk = file.content.kind === "pod" ? file.content.pod : pod;
   const now = node.host.value.timeSeconds;
   const kubeletStartedAt = kubeletStart(node);
+  // The kubelet gets most of the timeout to replace a container that cannot be compared with a new manifest.
+  const ageSeconds = now - Math.floor(file.modifiedAtSeconds);
+  const isNewManifest = ageSeconds >= 0 && ageSeconds < (timeoutSeconds * 2) / 3;
   const verdicts = containersIn(onDisk).map((container): ContainerVerdict => {
     const newest = newestOf(observed, container);
     const verdict = judgeContainer(onDisk, container, newest, file, now);
-    if (verdict.kind === "running" && newest !== undefined && mayBeReplaced(newest, file, now, timeoutSeconds))
+    if (verdict.kind === "running" && newest !== undefined && isNewManifest && isUnchecked(container, newest, file))
       return { kind: "failing", reason: `container ${newest.name} is older than its manifest`, since: 0 };
     const isProbed = newest === undefined || isProbedAgain(container, newest, kubeletStartedAt, now, timeoutSeconds);
     if (verdict.kind !== "running" || isProbed) return verdict;
@@ -186,11 +190,13 @@ function overdueExitTime(
   return now - finishedAtSeconds > restartedWithinSeconds ? finishedAtSeconds : undefined;
 }
 
-/** Docker's containers cannot be compared with a new manifest, so the kubelet gets most of the timeout to replace them. */
-function mayBeReplaced(seen: ContainerObservation, file: ManifestFile, now: number, timeoutSeconds: number): boolean {
-  const writtenAt = Math.floor(file.modifiedAtSeconds);
-  const isOlder = (seen.createdAtSeconds ?? seen.startedAtSeconds ?? 0) < writtenAt;
-  return seen.isAnyTag === true && isOlder && now >= writtenAt && now < writtenAt + (timeoutSeconds * 2) / 3;
+/** Returns the names of a manifest's containers that may still run an older image or command. */
+export function uncheckedContainers(node: ObservedNode, file: ManifestFile | undefined): readonly string[] {
+  if (file?.content.kind !== "pod") return [];
+  const observed = containersOf(node, podName(file.content.pod)) ?? [];
+  return containersIn(file.content.pod)
+    .filter((declared) => isUnchecked(declared, newestOf(observed, declared), file))
+    .map(({ name }) => String(name));
 }
 
 /** Returns the probes that must succeed before the kubelet reports a container as ready. */
@@ -241,46 +247,6 @@ export function isFromOlderManifest(
   const pod = intendedPod(content);
   const declared = pod && containersIn(pod).find(({ name }) => name === container.name);
   return pod !== undefined && declared !== undefined && outdatedBecause(pod, declared, container) !== undefined;
-}
-
-type SeenContainer = Pick<
-  ContainerObservation,
-  "name" | "createdAtSeconds" | "command" | "image" | "isAnyTag" | "hostPaths"
->;
-
-/** Returns how a container differs from the manifest, or undefined if no difference was observed. */
-function outdatedBecause(pod: JsonObject, declared: JsonObject, observed: SeenContainer): string | undefined {
-  const { name, image, hostPaths } = observed;
-  if (isOtherCommand(declared, observed))
-    return `container ${name} is still running the command from an older manifest`;
-  if (image !== undefined && observed.isAnyTag !== true && isOtherImage(declared.image, image))
-    return `container ${name} is still running image ${image}`;
-  const unmounted = hostPathsOf(pod, declared).find((path) => hostPaths?.includes(path) === false);
-  return unmounted === undefined ? undefined : `container ${name} is still running without ${unmounted} mounted`;
-}
-
-// Compares the command lines, except in two cases where a correct container differs from its manifest. If the manifest has no
-// `command`, the runtime puts the image's entrypoint first. If an argument contains $(NAME), the kubelet expands it.
-function isOtherCommand(declared: JsonObject, observed: Pick<ContainerObservation, "command">): boolean {
-  if (observed.command === undefined || !isJsonList(declared.command)) return false;
-  const args = commandLineOf(declared);
-  return !args.some((arg) => arg.includes("$(")) && args.join("\0") !== observed.command.join("\0");
-}
-
-/** Returns the host paths that a declared container mounts without a `subPath`. */
-function hostPathsOf(pod: JsonObject, declared: JsonObject): readonly string[] {
-  const volumes = objectsAt(pod, "spec", "volumes");
-  return objectsAt(declared, "volumeMounts")
-    .filter((mount) => mount.subPath === undefined)
-    .map((mount) => volumes.find(({ name }) => name === mount.name))
-    .flatMap((volume) => textAt(volume, "hostPath", "path") ?? [])
-    .map((path) => path.replace(/(?<=.)\/+$/, ""));
-}
-
-// The runtime may report an image ID or digest, which cannot be compared with a tag.
-function isOtherImage(declared: JsonValue | undefined, observed: string): boolean {
-  const isTagged = !/^sha256:|@sha256:/.test(observed) && !String(declared).includes("@");
-  return declared !== undefined && isTagged && observed !== String(declared);
 }
 
 function describeState(container: ContainerObservation): string {

@@ -39,11 +39,11 @@ describe("a container that is reported with another image tag than its manifest 
   const isOutdated = (container) =>
     isFromOlderManifest({ content: { kind: "pod", pod: { spec } }, modifiedAtSeconds: 0 }, container);
 
-  it("is current under cri-dockerd, which reports the first tag", () => {
+  it("is not judged by the first tag, which cri-dockerd reports", () => {
     expect([parse({ pid: 1 }), parse({ runtimeSpec: {} })].map(isOutdated)).to.deep.equal([false, true]);
   });
 
-  it("is waited for after its manifest was written, and is never repaired", () => {
+  it("is waited for after its manifest was written, if Docker was not read", () => {
     const pod = { metadata: { name: "kube-apiserver", namespace: "kube-system" }, spec };
     const containers = [{ ...parse({ pid: 1 }), namespace: "kube-system", createdAtSeconds: nowSeconds - 9000 }];
     const node = observed("cp-0", [pod], { containers: seen({ source: "crictl", skipped: [], containers }) });
@@ -52,7 +52,7 @@ describe("a container that is reported with another image tag than its manifest 
     expect([0, 59, 60, 600].map(healthAfter)).to.deep.equal(["pending", "pending", "running", "running"]);
   });
 
-  it("is current if the kubelet runs it in Docker", () => {
+  it("is not judged by the kubelet's report, if it runs in Docker", () => {
     const items = ["docker://a", "containerd://a"].map((containerID) => ({
       spec,
       status: { containerStatuses: [{ name: "kube-apiserver", image: "mirror/api:v1", containerID }] },

@@ -1,17 +1,8 @@
 // Parses containers from crictl's output. Source: cri-tools cmd/crictl/container.go, k8s.io/cri-api runtime/v1/api.proto.
 
-import {
-  integerAt,
-  isJsonList,
-  type JsonObject,
-  type JsonValue,
-  objectsAt,
-  stringsAt,
-  textAt,
-  valueAt,
-} from "../../../core/json";
+import { integerAt, type JsonObject, objectsAt, stringsAt, textAt, valueAt } from "../../../core/json";
 import { knownFields } from "../../../core/known-fields";
-import { readJson, secondsOf } from "./json-value";
+import { inspectedObjects, readJson, secondsOf } from "./json-value";
 import { exitReason, hostPathsAmong, labels, type RuntimeContainer } from "./runtime-container";
 
 /** Parses `crictl ps -a -o json` and each container's `crictl inspect` output. @throws Error if the list is not JSON. */
@@ -52,7 +43,7 @@ function detailOf(detail: JsonObject | undefined, listedImage: string | undefine
   const specified = textAt(detail, "status", "image", "userSpecifiedImage") ?? listedImage;
   const image = specified ?? textAt(detail, "status", "image", "image");
   // cri-dockerd has no runtime spec, and reports the image's first tag. Source: cri-dockerd core/container_status.go.
-  const isAnyTag = specified === undefined && valueAt(detail, "info", "runtimeSpec") === undefined;
+  const isDocker = specified === undefined && valueAt(detail, "info", "runtimeSpec") === undefined;
   const mounts = objectsAt(detail, "status", "mounts").map((mount) => textAt(mount, "hostPath") ?? "");
   // CRI-O resolves links in host paths, such as RHEL's /etc/ssl/certs, so its paths cannot be compared with the manifest.
   // Source: CRI-O server/container_create_linux.go (addOCIBindMounts).
@@ -63,7 +54,7 @@ function detailOf(detail: JsonObject | undefined, listedImage: string | undefine
     command: stringsAt(detail, "info", "runtimeSpec", "process", "args"),
     hostPaths: isCrio ? undefined : hostPathsAmong(mounts),
     ...knownFields({ image }),
-    ...(isAnyTag && { isAnyTag }),
+    ...(isDocker && { imageNames: [] }),
     ...(isExited
       ? { exitCode, reason: exitReason(textAt(detail, "status", "reason"), exitCode), finishedAtSeconds }
       : {}),
@@ -74,16 +65,6 @@ function detailOf(detail: JsonObject | undefined, listedImage: string | undefine
 // For several IDs, crictl prints one list. Before 1.31, it printed one indented document per ID.
 function documentsIn(text: string): readonly string[] {
   return text.split(/(?<=^})\s*(?=^{)/m);
-}
-
-function inspectedObjects(text: string): readonly JsonObject[] {
-  try {
-    const value: JsonValue = readJson(text);
-    return objectsAt({ list: isJsonList(value) ? value : [value] }, "list");
-  } catch {
-    // If the details cannot be parsed, the containers keep the fields from the list.
-    return [];
-  }
 }
 
 /** Converts CONTAINER_RUNNING, CONTAINER_EXITED, CONTAINER_CREATED or CONTAINER_UNKNOWN. */

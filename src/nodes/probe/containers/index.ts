@@ -7,6 +7,7 @@ import type { ContainerObservation, ContainersObservation } from "../../observat
 import { containerOf, parseBundle, parseContainerInfo, type StatusFile } from "./containerd";
 import { parseContainerList } from "./containerd-api";
 import { parseCrictl } from "./crictl";
+import { withDockerDetails } from "./docker";
 import { type KubeletContainer, parseKubeletPods } from "./kubelet-api";
 import { type ContainerLog, type KubeletError, lastLogError, parseJournal } from "./last-error";
 import type { ContainerFacts, RuntimeContainer } from "./runtime-container";
@@ -67,15 +68,12 @@ class ContainerSources {
   crictl(): readonly RuntimeContainer[] | undefined {
     const [list] = this.of("crictl-ps");
     if (list === undefined) return undefined;
-    return parseCrictl(
-      decodeText(list[0]),
-      this.of("crictl-inspect").map(([text]) => decodeText(text)),
-    );
+    return this.withDocker(parseCrictl(decodeText(list[0]), this.texts("crictl-inspect")));
   }
 
   kubelet(): readonly KubeletContainer[] | undefined {
     const [pods] = this.of("kubelet-api");
-    return pods === undefined ? undefined : parseKubeletPods(decodeText(pods[0]));
+    return pods === undefined ? undefined : this.withDocker(parseKubeletPods(decodeText(pods[0])));
   }
 
   containerd(): readonly RuntimeContainer[] | undefined {
@@ -95,6 +93,15 @@ class ContainerSources {
       .map(({ id, info }) => containerOf(id, info, statuses.get(id)));
     const fromBundles = bundles.map(([id = "", text]) => parseBundle(id, decodeText(text), statuses.get(id)));
     return [...listed, ...known, ...fromBundles].filter((container) => container !== undefined);
+  }
+
+  private withDocker<T extends KubeletContainer>(containers: readonly T[]): readonly T[] {
+    if (this.of("docker").length === 0) return containers;
+    return withDockerDetails(containers, this.texts("docker-containers"), this.texts("docker-images"));
+  }
+
+  private texts(key: string): readonly string[] {
+    return this.of(key).map(([text]) => decodeText(text));
   }
 
   private of(key: string): readonly (readonly string[])[] {
@@ -142,8 +149,8 @@ function fromKubelet(container: KubeletContainer, runtime: readonly RuntimeConta
     ...facts,
     message: facts.message ?? fallbackMessage,
     image: known?.image ?? facts.image,
-    createdAtSeconds: known?.createdAtSeconds,
-    command: known?.command,
+    createdAtSeconds: known?.createdAtSeconds ?? facts.createdAtSeconds,
+    command: known?.command ?? facts.command,
     hostPaths: known?.hostPaths,
   });
 }

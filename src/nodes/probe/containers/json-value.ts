@@ -1,13 +1,24 @@
 // Parses JSON from external tools. Integers above 2^53 (nanoseconds, IDs) become strings so that no digits are lost.
 
 import { parse } from "lossless-json";
-import type { JsonValue } from "../../../core/json";
+import { isJsonList, type JsonObject, type JsonValue, objectsAt } from "../../../core/json";
 
 /** Parses JSON, skipping any text before the first brace or bracket, such as a tool's warnings. @throws Error for invalid JSON. */
 export function readJson(text: string): JsonValue {
   const start = text.search(/[[{]/);
   if (start < 0) throw new Error("the output is not JSON");
   return parse(text.slice(start), undefined, { parseNumber: readNumber, onDuplicateKey: lastWins }) as JsonValue;
+}
+
+/** Returns the objects that an `inspect` command printed. */
+export function inspectedObjects(text: string): readonly JsonObject[] {
+  try {
+    const value: JsonValue = readJson(text);
+    return objectsAt({ list: isJsonList(value) ? value : [value] }, "list");
+  } catch {
+    // If the details cannot be parsed, the containers keep the fields from the list.
+    return [];
+  }
 }
 
 /**

@@ -32,7 +32,7 @@ function containersOfPod(pod: JsonObject): readonly KubeletContainer[] {
         ready: valueAt(status, "ready") === true,
         restartCount: integerAt(status, "restartCount") ?? 0,
         image: textAt(status, "image"),
-        ...(textAt(status, "containerID")?.startsWith("docker://") && { isAnyTag: true }),
+        ...(textAt(status, "containerID")?.startsWith("docker://") && { imageNames: [] }),
         id: containerId(status),
         ...stateOf(status),
       },
