@@ -32,7 +32,9 @@ export async function captureFoundation(
   if (!isJsonObject(base) || !parsed.success) {
     const problem = `${foundationKey} is encrypted or invalid`;
     if (Object.keys(given).length === 0) return { settings: {}, notes: [`${problem}, so it was kept and not checked`] };
-    throw inputError(`cannot apply the options: ${problem}`, { hint: "change it with `quorate config set`" });
+    throw inputError(`cannot apply the options: ${problem}`, {
+      hint: "give it a valid, unencrypted value in the stack config file",
+    });
   }
   const known = effectiveSettings(parsed.data, layout);
   const answers = options.terminal && (await askForUnknown(options.terminal, known, layout.isCfDeployment));
