@@ -34,6 +34,7 @@ const purposes: Readonly<Record<string, string>> = {
   "@pulumi/command": "Runs Ansible and acceptance checks on the operator's machine.",
   "@pulumi/kubernetes": "The Pod type definition only; no code is included.",
   "@pulumi/pulumi": "The Pulumi SDK, used to write and run programs.",
+  bcryptjs: "Checks the etcd password against the users in a snapshot, before a restore.",
   commander: "Parses the command line.",
   echarts: "Draws the charts in reports.",
   esbuild: "Compiles TypeScript programs at run time.",
