@@ -27,7 +27,8 @@ const left = Object.values(notRepaired).flat();
 const repaired = all.filter(({ name }) => !left.includes(name));
 
 function outageCalled(words: string) {
-  const found = repaired.filter(({ name }) => name.endsWith(words.trim()));
+  const exact = repaired.filter(({ name }) => name === words.trim());
+  const found = exact.length > 0 ? exact : repaired.filter(({ name }) => name.endsWith(words.trim()));
   expect(found, `outages called "${words}"`).to.have.length(1);
   return found[0];
 }
