@@ -1,7 +1,7 @@
 // Orders the findings of a diagnosis, and lists each symptom under the cause that explains it.
 
 import type { Finding } from "../core/finding";
-import { isTimeoutCode } from "../core/probe-timeout";
+import { isInconclusiveCode } from "../core/probe-timeout";
 import { podUnprobedKind } from "../nodes/drift";
 import { depthOf, distanceTo } from "./dependencies";
 import { isWaitingForOthers } from "./log-search";
@@ -51,7 +51,7 @@ export function groupUnderCauses(
     return explains.length === 0 ? finding : { ...finding, explains: [...new Set(explains)] };
   });
   const grouped = groupSymptoms(unexplained, nodes);
-  const timeouts = grouped.filter(({ code }) => isTimeoutCode(code));
+  const timeouts = grouped.filter(({ code }) => isInconclusiveCode(code));
   const others = grouped.filter((finding) => !timeouts.includes(finding));
   // A stopped runtime or kubelet is only a symptom: no check reports it as a cause. But while it is stopped, the checks cannot see
   // the causes in the components that depend on it. So list the stopped runtime or kubelet among the causes.

@@ -17,6 +17,7 @@ import { withoutRetired } from "../control-plane/plan/retirement";
 import { type Finding, note, shellDeniedCode } from "../core/finding";
 import { mapValues } from "../core/json";
 import { knownFields } from "../core/known-fields";
+import { pendingCode } from "../core/probe-timeout";
 import type { EtcdHistory } from "../etcd/assessment";
 import { findDisagreements } from "../etcd/disagreements";
 import { resolveMembers } from "../etcd/settings";
@@ -160,8 +161,9 @@ function findCauses(
   etcdNextStep: string | undefined,
   history: EtcdHistory | undefined,
 ) {
-  // A check that timed out or was denied must not be reported as the cause of other faults on its node.
-  const isUnobserved = ({ code }: Finding) => code === "observation-timeout" || code === shellDeniedCode;
+  // A check that timed out, is pending or was denied must not be reported as the cause of other faults on its node.
+  const isUnobserved = ({ code }: Finding) =>
+    code === "observation-timeout" || code === pendingCode || code === shellDeniedCode;
   const counts = (symptom: Finding) => !isUnobserved(symptom);
   const { symptoms, findings } = diagnoseNodes(controlPlane, observations, { etcdNextStep, history, counts });
   return { symptoms, causes: [...findings, ...symptoms.filter(isUnobserved)] };

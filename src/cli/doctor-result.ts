@@ -6,7 +6,7 @@ import { daysUntil } from "../certificates/renewal";
 import { etcdHostsMissingKind } from "../control-plane/plan/external-etcd";
 import { countText } from "../core/count";
 import type { Finding } from "../core/finding";
-import { isTimeoutCode } from "../core/probe-timeout";
+import { isInconclusiveCode, isTimeoutCode, pendingCode } from "../core/probe-timeout";
 import { isShellDenied, type NodeObservation, valueIn } from "../nodes/observation";
 import { isSudoFailure } from "../nodes/sudo-failure";
 import { outdatedVerdict } from "../reports/outdated";
@@ -54,6 +54,7 @@ export function doctorResult(
   const faults = findings.filter(isFault).length;
   const unreachable = observations.filter(isUnreachableNode).map(({ node }) => node);
   const slow = [...new Set(findings.filter(({ code }) => isTimeoutCode(code)).map(({ where }) => where))];
+  const pending = findings.filter(({ code }) => code === pendingCode).map(({ where }) => where);
   const denied = observations.filter(isShellDenied).map(({ node }) => node);
   const unobserved = [
     ...(seen?.unobserved === undefined ? [] : [seen.unobserved.what]),
@@ -64,14 +65,16 @@ export function doctorResult(
   const answered = new Set(instances.filter(({ isUnobserved }) => isUnobserved !== true).map(({ name }) => name));
   const observedCount = nodes.filter(({ name, isUnobserved }) => isUnobserved !== true || answered.has(name)).length;
   const unchecked = findings.filter(({ code }) => code === notCheckedCode).length;
-  const isIncomplete = slow.length > 0 || unchecked > 0 || unobserved.length > 0 || observedCount === 0;
+  const isIncomplete =
+    slow.length + pending.length > 0 || unchecked > 0 || unobserved.length > 0 || observedCount === 0;
   const count = countText(observedCount, others.length > 0 ? "instance" : "node");
   const found = `${faults === 0 ? "no problems" : countText(faults, "problem")} found on ${count}`;
-  const isInconclusive = faults === 0 && slow.length > 0;
+  const isInconclusive = faults === 0 && slow.length + pending.length > 0;
   const clauses = [
     observedCount === 0 ? "no instance was checked" : isInconclusive ? "the check is incomplete" : found,
     ...(unreachable.length === 0 ? [] : [`could not reach ${unreachable.join(", ")}`]),
     ...(slow.length === 0 ? [] : [`${slow.join(", ")} timed out`]),
+    ...(pending.length === 0 ? [] : [`not verified yet: ${pending.join(", ")}`]),
     ...(unobserved.length === 0 ? [] : [`not observed: ${unobserved.join(" and ")}`]),
     ...(unchecked === 0 ? [] : [`${countText(unchecked, "preflight check")} could not run`]),
     ...skippedClauses({ skipped }),
@@ -100,7 +103,7 @@ function exitCodeOf(isUnreachable: boolean, faults: number, isIncomplete: boolea
 
 /** Checks whether a finding counts as a fault. A timeout counts only if it explains why something is not running. */
 export function isFault({ severity, code, explains }: Finding): boolean {
-  return severity === "fault" && (!isTimeoutCode(code) || explains !== undefined);
+  return severity === "fault" && (!isInconclusiveCode(code) || explains !== undefined);
 }
 
 function isUnreachableNode(observation: NodeObservation): boolean {
@@ -125,6 +128,8 @@ function partOf(observation: NodeObservation, findings: readonly Finding[]): Res
   const own = findings.filter((finding) => isFault(finding) && finding.where === node).length;
   if (own === 0 && findings.some(({ code, where }) => isTimeoutCode(code) && where === node))
     return { name: node, health: "unknown", detail: "timed out" };
+  if (own === 0 && findings.some(({ code, where }) => code === pendingCode && where === node))
+    return { name: node, health: "unknown", detail: "not verified yet" };
   return own === 0
     ? { name: node, health: "up", detail: "" }
     : { name: node, health: "partial", detail: countText(own, "problem") };

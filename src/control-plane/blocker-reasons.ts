@@ -20,6 +20,12 @@ export const controlPlaneReasons = {
     act: "Allow more time with `--probe-timeout` or `quorate:probeTimeoutSeconds`. If that does not help, check the node's load and its disks.",
     avoid: "Do not restore or replace anything because of a timeout.",
   },
+  "observation-pending": {
+    meaning:
+      "A component started less than a minute ago, and has not shown yet that it works. The node counts as neither healthy nor broken.",
+    cause: "The kubelet, the API server, the scheduler or the controller manager was restarted, or keeps restarting.",
+    act: "Run the command again in a minute; `up` waits by itself. If the code stays, find out why the component keeps restarting.",
+  },
   "shell-not-permitted": {
     meaning: "The masters and their etcd were not observed. Only the BOSH director's view of them is shown.",
     cause:

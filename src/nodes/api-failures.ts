@@ -1,4 +1,5 @@
 // Judges the results of a node's API checks. A check passes, fails or times out; a timeout is neither healthy nor broken.
+// Neither is a failure that a recent start excuses: see api-pending.ts.
 
 import { memoized } from "../core/memoized";
 import {
@@ -47,7 +48,7 @@ const leaseDurationSecondsMax = 300;
 const clockSkewSecondsMax = 60;
 
 /** A new process waits for the API server, and then for the old lease to expire. */
-const takeoverSeconds = 60;
+export const takeoverSeconds = 60;
 
 const subjects: Readonly<Record<ApiCheckName, string>> = {
   readyz: "the API server is not ready",
@@ -71,19 +72,35 @@ export function apiResultsOf({ api }: ObservedNode): ApiResults | undefined {
 }
 
 /** Returns the failed checks of a node, in the order of `apiCheckNames`. */
-export const findApiFailures = memoized((node: ObservedNode): readonly ApiFailure[] => {
+export const findApiFailures = memoized((node: ObservedNode): readonly ApiFailure[] =>
+  judgeAll(node)
+    .filter((failure) => !isExcused(node, failure))
+    // A request to the kubelet takes the path of the other requests first, so any other failure explains it.
+    .filter(({ response }, index) => response.check !== "kubelet-api" || index === 0),
+);
+
+/** Returns the checks that do not pass, but may still pass by themselves after a recent start. */
+export function findExcusedFailures(node: ObservedNode): readonly ApiFailure[] {
+  return judgeAll(node).filter((failure) => isExcused(node, failure));
+}
+
+const judgeAll = memoized((node: ObservedNode): readonly ApiFailure[] => {
   const results = apiResultsOf(node);
   if (results === undefined) return [];
-  const failures = apiCheckNames.flatMap((check) => {
+  return apiCheckNames.flatMap((check) => {
     const response = results.responses.find((candidate) => candidate.check === check);
     if (response === undefined || isSlowCheck(results, check)) return [];
-    return (
-      (check === "kubelet-api" ? judgeKubeletApi(node, results, response) : judge(node, results, response, check)) ?? []
-    );
+    return (check === "kubelet-api" ? judgeKubeletApi(response) : judge(node, response, check)) ?? [];
   });
-  // A request to the kubelet takes the path of the other requests first, so any other failure explains it.
-  return failures.filter(({ response }, index) => response.check !== "kubelet-api" || index === 0);
 });
+
+function isExcused(node: ObservedNode, { kind, response }: ApiFailure): boolean {
+  const { check, status, message = "" } = response;
+  // A recent start explains a kubelet that does not respond, but not a rejected certificate.
+  const isRejected = status === 401 || status === 403 || message.includes("x509: ");
+  const mayPass = check === "kubelet-api" ? !isRejected : kind !== "request";
+  return mayPass && isTakingOver(node, ownerOf(response) ?? "kubelet", apiResultsOf(node)?.timeSeconds ?? 0);
+}
 
 /** Returns the checks that timed out. */
 export function slowApiChecks(node: ObservedNode): readonly ApiCheckName[] {
@@ -140,12 +157,7 @@ function isSlowCheck({ responses }: ApiResults, name: ApiCheckName): boolean {
   return outcome === "timed-out" || (status === 504 && !message.includes("webhook"));
 }
 
-function judge(
-  node: ObservedNode,
-  results: ApiResults,
-  response: ApiResponse,
-  check: ApiCheckName,
-): ApiFailure | undefined {
+function judge(node: ObservedNode, response: ApiResponse, check: ApiCheckName): ApiFailure | undefined {
   const { status = 0, message, ready, pressures } = response;
   const owner = ownerOf(response);
   const about = check === "readyz" ? "kube-apiserver" : apiComponent;
@@ -165,7 +177,7 @@ function judge(
       evidence,
     };
   }
-  if (owner === undefined || isTakingOver(node, owner, results.timeSeconds)) return undefined;
+  if (owner === undefined) return undefined;
   if (check !== "node") return check.endsWith("-lease") ? judgeLease(node, owner, response) : undefined;
   if (isMissing)
     return { response, about, kind: "node-absent", problem: "the Node object does not exist", evidence: message };
@@ -183,12 +195,9 @@ function judge(
 }
 
 /** The status and the message come from the kubelet, unless the API server does not let the administrator use the proxy. */
-function judgeKubeletApi(node: ObservedNode, results: ApiResults, response: ApiResponse): ApiFailure | undefined {
+function judgeKubeletApi(response: ApiResponse): ApiFailure | undefined {
   const { message } = response;
   if (message === undefined || /is forbidden: User|"[^"]+" not found/.test(message)) return undefined;
-  // A recent start explains a kubelet that does not respond, but not a rejected certificate.
-  const isRejected = response.status === 401 || response.status === 403 || message.includes("x509: ");
-  if (!isRejected && isTakingOver(node, "kubelet", results.timeSeconds)) return undefined;
   return {
     response,
     about: apiComponent,
@@ -225,19 +234,34 @@ function judgeLease(node: ObservedNode, owner: string, response: ApiResponse): A
   const problem = pod === undefined ? "the kubelet does not renew its lease" : `no ${pod} holds the leader lease`;
   const { lease } = response;
   if (lease === undefined) return { ...failure, problem, evidence: "the lease was never acquired" };
-  // The holder of a leader lease is HOSTNAME_UUID.
-  const isOwn = pod === undefined || lease.holder.startsWith(`${valueIn(node.host)?.hostName}_`);
   const ageSecondsMax =
     Math.max(leaseAgeSecondsMax, Math.min(lease.durationSeconds, leaseDurationSecondsMax)) +
-    (isOwn ? 0 : clockSkewSecondsMax);
+    (isOwnLease(node, response) ? 0 : clockSkewSecondsMax);
   if (response.sentAtSeconds - lease.renewedAtSeconds <= ageSecondsMax) return undefined;
   return { ...failure, problem, evidence: `last renewed at ${new Date(lease.renewedAtSeconds * 1000).toISOString()}` };
 }
 
+/** Checks whether this node has written the lease. The holder of a leader lease is HOSTNAME_UUID. */
+export function isOwnLease(node: ObservedNode, { check, lease }: ApiResponse): boolean {
+  return check === "kubelet-lease" || lease?.holder.startsWith(`${valueIn(node.host)?.hostName}_`) === true;
+}
+
+/** Checks whether a log line shows that a controller may not do its work. The autoscaler asks for resources that users must grant it. */
+export function isDeniedWork(text: string): boolean {
+  return /is forbidden: User \\*"system:(kube-|serviceaccount:kube-system:(?!horizontal-pod-autoscaler))/.test(text);
+}
+
 /** Checks whether a component or its API server has only just started. */
 export function isTakingOver(node: ObservedNode, component: string, nowSeconds: number): boolean {
-  const starts = [component, "kube-apiserver"].flatMap((name) => startOf(node, name) ?? []);
-  return starts.some((startedAt) => startedAt <= nowSeconds && nowSeconds - startedAt < takeoverSeconds);
+  return lastStartFor(node, component, nowSeconds) !== undefined;
+}
+
+/** Returns the later start of a component and its API server. Undefined if neither has only just started. */
+export function lastStartFor(node: ObservedNode, component: string, nowSeconds: number): number | undefined {
+  const starts = [component, "kube-apiserver"]
+    .flatMap((name) => startOf(node, name) ?? [])
+    .filter((startedAt) => startedAt <= nowSeconds && nowSeconds - startedAt < takeoverSeconds);
+  return starts.length === 0 ? undefined : Math.max(...starts);
 }
 
 /** Returns the start time of the kubelet or of a pod's newest container. Undefined if it is not running. */

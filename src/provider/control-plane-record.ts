@@ -12,6 +12,7 @@ import { hiddenCommands, renderRunbook } from "../control-plane/text/runbook";
 import { renderStep } from "../control-plane/text/step-command";
 import { unreachable } from "../core/errors";
 import { knownFields } from "../core/known-fields";
+import { pendingCode } from "../core/probe-timeout";
 import type { EtcdClusterState } from "../etcd/assessment";
 import { isTimedOut } from "../etcd/plan/timeouts";
 import { describeManifestDrift, isManifestDrift } from "../nodes/drift";
@@ -206,12 +207,13 @@ function fileItems({ node, files }: ObservedNode, declared: DeclaredFiles | unde
   return [isObserved ? item("files", "up", "no drift") : item("files", "unknown", "could not read every file")];
 }
 
-/** Lists the API checks only if one fails, because they do not run during most of a repair. */
-function apiItems(node: string, { drifts }: Plan): RunPlace["items"] {
+/** Lists the API checks only if one fails or is pending, because they do not run during most of a repair. */
+function apiItems(node: string, { drifts, blockers }: Plan): RunPlace["items"] {
   const failed = drifts.find(
     (drift) => drift.node === node && (drift.kind === "api-check-failed" || drift.kind === "credentials-not-loaded"),
   );
-  if (failed === undefined) return [];
+  const isPending = blockers.some(({ reason, where }) => reason === pendingCode && where === node);
+  if (failed === undefined) return isPending ? [item("API", "unknown", "not verified yet")] : [];
   return [{ ...item("API", "partial", driftFinding(failed).cause), summary: "does not work for all clients" }];
 }
 

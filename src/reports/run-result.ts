@@ -3,7 +3,7 @@
 import { z } from "zod";
 import { findingSchema, shellDeniedCode } from "../core/finding";
 import { plannedStepSchema } from "../core/planned-step";
-import { isTimeoutCode } from "../core/probe-timeout";
+import { isInconclusiveCode } from "../core/probe-timeout";
 import { oldFieldsOf, oldFieldsSchema } from "./old-fields";
 import { outdatedSchema } from "./outdated";
 import { healthSchema } from "./report";
@@ -140,5 +140,5 @@ export function isShellDeniedBlocker({ reason }: RunResult["blockers"][number]):
 
 /** Checks whether a blocker means that its node could not be fully observed, so that the node may be healthy. */
 export function hidesNode(blocker: RunResult["blockers"][number]): boolean {
-  return isUnreachableBlocker(blocker) || isTimeoutCode(blocker.reason) || blocker.reason === "etcd-access-denied";
+  return isUnreachableBlocker(blocker) || isInconclusiveCode(blocker.reason) || blocker.reason === "etcd-access-denied";
 }

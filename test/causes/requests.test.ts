@@ -66,8 +66,13 @@ describe("the API checks", () => {
       { admission: failed(403, 'pods "x" is forbidden: violates PodSecurity "restricted:latest"') },
     ],
     "the leader is another node whose clock is behind": [{ "kube-scheduler-lease": leaseOfAge(70, "cp-1_9f") }],
-    "a new scheduler waits for the old lease to expire": [
-      { "kube-scheduler-lease": leaseOfAge(600) },
+    "a new scheduler has renewed its lease": [
+      { "kube-scheduler-lease": leaseOfAge(2) },
+      [],
+      { containers: [justStarted("kube-scheduler")] },
+    ],
+    "another node renewed the lease before this scheduler started": [
+      { "kube-scheduler-lease": leaseOfAge(12, "cp-1_9f") },
       [],
       { containers: [justStarted("kube-scheduler")] },
     ],
@@ -87,6 +92,28 @@ describe("the API checks", () => {
   };
   for (const [title, args] of Object.entries(harmless))
     it(`find nothing if ${title}`, () => expect(codes(...args)).to.deep.equal([]));
+
+  const unverified: Readonly<Record<string, readonly [string, ApiChanges]>> = {
+    "the old lease has not been taken over": ["kube-scheduler", { "kube-scheduler-lease": leaseOfAge(600) }],
+    "only the previous process renewed the lease": ["kube-scheduler", { "kube-scheduler-lease": leaseOfAge(12) }],
+    "the kubelet's lease is stale": ["kube-apiserver", { "kubelet-lease": leaseOfAge(600) }],
+    "the Node is not ready": [
+      "kube-apiserver",
+      { node: { ready: { status: "False", message: "NetworkReady=false" } } },
+    ],
+    "the Node does not exist": ["kube-apiserver", { node: failed(404, 'nodes "cp-0" not found') }],
+  };
+  for (const [title, [started, changes]] of Object.entries(unverified))
+    it(`give neither the all-clear nor a cause after a start, if ${title} [guard: all-clear-before-evidence]`, () => {
+      expect(codes(changes, [], { containers: [justStarted(started)] })).to.deep.equal(["observation-pending"]);
+    });
+
+  it("give no all-clear if a new controller manager is still denied after its first seconds", () => {
+    const started = { ...justStarted("kube-controller-manager"), startedAtSeconds: nowSeconds - 30 };
+    const denied = deniedTo("system:kube-controller-manager");
+    expect(codes({}, denied, { containers: [started] })).to.deep.equal(["observation-pending"]);
+    expect(codes({}, denied.slice(0, 1), { containers: [started] })).to.deep.equal([]);
+  });
 
   it("report a slow response as a timeout, after every cause", () => {
     expect(codes({ secrets: { outcome: "timed-out" } })).to.deep.equal(["observation-timeout"]);
@@ -141,7 +168,7 @@ describe("the API checks", () => {
     expect(codesFor(403, "Forbidden (user=kube-apiserver-kubelet-client, verb=get)")).to.deep.equal([
       "kubelet-unreachable",
     ]);
-    expect(codesFor(503, "connection refused")).to.deep.equal([]);
+    expect(codesFor(503, "connection refused")).to.deep.equal(["observation-pending"]);
   });
 
   it("do not take the kubelet's 401 for a rejected administrator, or the reverse", () => {

@@ -13,6 +13,7 @@ import {
   apiResultsOf,
   findApiFailures,
   findOutdatedClients,
+  isDeniedWork,
   isTakingOver,
   ownerOf,
   recentErrors,
@@ -181,14 +182,14 @@ function isOwnFault(text: string): boolean {
   return hop === "outside" || (/cacher/.test(text) && storageHops.includes(hop));
 }
 
-/** A component can hold its lease while its real work is denied. The autoscaler also asks for resources that users must grant it. */
+/** A component can hold its lease while its real work is denied. */
 function deniedWork(node: NodeFacts, pod: string): readonly Rejection[] {
   const { seen, timeSeconds = 0 } = node;
   if (isTakingOver(seen, pod, timeSeconds)) return [];
   // Without this flag the denial lasts as long as the container, although the controllers retry less and less often.
   const isLasting = pod === "kube-controller-manager" && !usesServiceAccounts(node);
   const denied = recentErrors(seen, pod, isLasting ? retrySecondsMax : recentErrorSeconds).filter(({ text }) =>
-    /is forbidden: User \\*"system:(kube-|serviceaccount:kube-system:(?!horizontal-pod-autoscaler))/.test(text),
+    isDeniedWork(text),
   );
   return logged(pod, recurring(denied));
 }

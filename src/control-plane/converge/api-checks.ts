@@ -3,9 +3,11 @@
 
 import type { Clock } from "../../core/clock";
 import { knownFields } from "../../core/known-fields";
+import { pendingCode } from "../../core/probe-timeout";
 import { answered } from "../../etcd/observation";
 import { isEtcdStep } from "../../etcd/steps";
 import { leaderElectedPods } from "../../nodes/api-checks";
+import { takeoverSeconds } from "../../nodes/api-failures";
 import { apiCheckRequest } from "../../nodes/api-request";
 import { type NodeObservation, type ObservedNode, valueIn } from "../../nodes/observation";
 import { hasApiResultsToReport } from "../../nodes/plan/api-health";
@@ -77,7 +79,7 @@ function dependsOnApiChecks({ drifts, steps, blockers }: Plan): boolean {
   return blockers.length + drifts.length === 0 || drifts.some(({ node }) => hasNoOtherDrift(node));
 }
 
-/** The wait for failed API checks. A change restarts it. */
+/** The wait for failed and pending API checks. A change restarts it. */
 export class ApiWait {
   private sinceMs: number | undefined;
 
@@ -88,15 +90,19 @@ export class ApiWait {
   }
 
   /** Returns the wait, or undefined if all checks pass or the wait has timed out. */
-  next({ drifts }: Plan, hasChanged: boolean): TransientWait | undefined {
+  next({ drifts, blockers }: Plan, hasChanged: boolean): TransientWait | undefined {
     const failed = drifts.find((drift) => drift.kind === "api-check-failed");
-    if (failed === undefined) return undefined;
+    const pending = blockers.find(({ reason }) => reason === pendingCode);
+    const message = failed === undefined ? pending?.message : `${failed.node}: ${failed.problem}`;
+    if (message === undefined) return undefined;
     this.sinceMs ??= this.clock.nowMs();
     const waitedSeconds = Math.ceil((this.clock.nowMs() - this.sinceMs) / 1000);
-    if (waitedSeconds > (hasChanged ? waitSecondsAfterChange : waitSecondsUnchanged)) return undefined;
+    // A pending check passes or fails within the takeover time, unless its component keeps restarting.
+    const extraSeconds = pending === undefined ? 0 : takeoverSeconds;
+    if (waitedSeconds > (hasChanged ? waitSecondsAfterChange : waitSecondsUnchanged) + extraSeconds) return undefined;
     return {
       kind: "waiting-for-node",
-      message: `${failed.node}: ${failed.problem}`,
+      message,
       waitedSeconds: waitedSeconds - (waitedSeconds % progressSeconds),
     };
   }

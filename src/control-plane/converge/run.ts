@@ -183,7 +183,9 @@ export class Run {
     const blockers = plan.blockers.filter(({ where }) => !this.givenUp.has(where));
     const hasChanged = this.applied.length > 0;
     return (
-      this.passing.next(blockers, this.unjoined, hasChanged) ?? this.files.next(plan) ?? this.api.next(plan, hasChanged)
+      this.passing.next(blockers, this.unjoined, hasChanged) ??
+      this.files.next(plan) ??
+      this.api.next({ ...plan, blockers }, hasChanged)
     );
   }
 

@@ -2,7 +2,7 @@
 
 import { findCauses } from "../../causes";
 import { type Finding, shellDeniedCode } from "../../core/finding";
-import { isTimeoutCode } from "../../core/probe-timeout";
+import { isInconclusiveCode } from "../../core/probe-timeout";
 import type { EtcdHistory } from "../../etcd/assessment";
 import { type NodeObservation, observedNode } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
@@ -58,7 +58,7 @@ function foldUnderReplacedCa(findings: readonly Finding[]): readonly Finding[] {
 export function needsDiagnosis({ drifts, problems, blockers }: Plan): boolean {
   // More diagnostics would not help here: the other nodes cannot show why a node is unreachable, and a slow node would time out again.
   const isExplainable = (reason: string): boolean =>
-    !["node-unreachable", "etcd-access-denied", shellDeniedCode].includes(reason) && !isTimeoutCode(reason);
+    !["node-unreachable", "etcd-access-denied", shellDeniedCode].includes(reason) && !isInconclusiveCode(reason);
   return drifts.length + problems.length > 0 || blockers.some(({ reason }) => isExplainable(reason));
 }
 
@@ -69,7 +69,7 @@ export function causesOutsidePlan(
   plan: Plan,
 ): readonly Finding[] {
   if (!observations.some(({ node }) => observedNode(observations, node)?.clues !== undefined)) return [];
-  const counts = (symptom: Finding): boolean => !isRewritten(symptom, plan) && !isTimeoutCode(symptom.code);
+  const counts = (symptom: Finding): boolean => !isRewritten(symptom, plan) && !isInconclusiveCode(symptom.code);
   return diagnoseNodes(controlPlane, observations, { counts })
     .findings.filter(({ code, severity }) => code !== undefined && severity === "fault")
     .filter((cause) => !plan.drifts.some((drift) => isReplacement(drift) && followsFromReplacedCa(cause, drift.node)))

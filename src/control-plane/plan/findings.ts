@@ -3,7 +3,7 @@
 
 import { type Finding, fault, note, shellDeniedCode } from "../../core/finding";
 import { type JsonObject, mapValues } from "../../core/json";
-import { isTimeoutCode } from "../../core/probe-timeout";
+import { isInconclusiveCode } from "../../core/probe-timeout";
 import { quoteWord } from "../../core/quote";
 import type { EtcdHistory } from "../../etcd/assessment";
 import { unrecordedRevisionKind } from "../../etcd/etcd-plan";
@@ -29,7 +29,7 @@ import { driftFinding } from "./drift-finding";
 import { isAboutReplacedCa } from "./replaced-cas";
 import { isReset, resetFinding } from "./reset-node";
 import { reportSudoFailures } from "./sudo-failures";
-import { reportTimeouts } from "./timeouts";
+import { reportInconclusive } from "./timeouts";
 
 const declareFirst =
   "run `quorate init` to create a project for this cluster, then run `quorate preview` in it to see the repair plan";
@@ -43,7 +43,7 @@ export function findFaults(
 ): readonly Finding[] {
   const declared = withLivePods(controlPlane, observations);
   const { nodes } = declared;
-  const timed = reportTimeouts(planControlPlane(declared, observations, history), declared, observations);
+  const timed = reportInconclusive(planControlPlane(declared, observations, history), declared, observations);
   const plan = reportDeniedShells(reportSudoFailures(timed, observations), observations);
   const observed = observations.filter((observation) => observation.kind === "observed");
   const notes = plan.notes
@@ -106,7 +106,7 @@ function blockerFinding(blocker: Blocker): Finding {
       ? "check the machine, the network and your own ssh settings, then retry"
       : blocker.nextStep;
   if (reason === shellDeniedCode) return note(reason, where, message, { about: "etcd", code: reason, nextStep });
-  const code = isTimeoutCode(reason) ? reason : undefined;
+  const code = isInconclusiveCode(reason) ? reason : undefined;
   return fault(reason, where, message, { about: componentOf(blocker), code, nextStep });
 }
 

@@ -27,6 +27,7 @@ const advice: Readonly<Partial<Record<BlockerReason, Advice>>> = {
   "node-locked": retry,
   "plan-changed": retry,
   "observation-unknown": retry,
+  "observation-pending": retry,
   "etcd-member-unknown": retry,
   // These result from another member's blocker, which carries the action.
   "etcd-unknown": retry,

@@ -33,7 +33,7 @@ import { checkRecovery, type RecoveryCheck, recoveryNotChecked } from "./recover
 import { recordCas } from "./replaced-cas";
 import { withoutRetired } from "./retirement";
 import { reportSudoFailures } from "./sudo-failures";
-import { reportTimeouts } from "./timeouts";
+import { reportInconclusive } from "./timeouts";
 
 /** Everything that one plan depends on, as plain data. */
 export interface PlannerInput {
@@ -99,7 +99,7 @@ export class Planner {
     const { controlPlane, onlyNodes, declares } = this.options;
     const observations = withoutRetired(controlPlane, observed);
     this.lastObservations = observations;
-    const timed = reportTimeouts(this.planAndAdopt(observed), controlPlane, observations);
+    const timed = reportInconclusive(this.planAndAdopt(observed), controlPlane, observations);
     const full = reportDeniedShells(reportSudoFailures(timed, observations), observations);
     const own = narrowReports(full, declares, observations);
     const allowed = applyScopeRules(own, { controlPlane, observations, declares, onlyNodes, agreed: this.agreed });

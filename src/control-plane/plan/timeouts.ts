@@ -8,9 +8,21 @@ import type { NodeObservation } from "../../nodes/observation";
 import type { Blocker, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { needsContainers } from "./needs-containers";
+import { pendingBlockers } from "./pending-checks";
+
+/** Adds the blockers for the nodes that are neither healthy nor broken: they timed out, or are not verified yet. */
+export function reportInconclusive(
+  plan: Plan,
+  controlPlane: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+): Plan {
+  const timed = reportTimeouts(plan, controlPlane, observations);
+  const pending = pendingBlockers(controlPlane, observations);
+  return pending.length === 0 ? timed : { ...timed, blockers: [...timed.blockers, ...pending] };
+}
 
 /** Adds one blocker for each node that timed out, and removes the other blockers that only describe the same timeout. */
-export function reportTimeouts(
+function reportTimeouts(
   plan: Plan,
   controlPlane: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],

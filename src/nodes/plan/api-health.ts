@@ -2,6 +2,7 @@
 
 import { shortenMessage } from "../../core/shorten-message";
 import { findLastingApiFailures, findOutdatedClients, slowApiChecks } from "../api-failures";
+import { findPendingChecks } from "../api-pending";
 import { isKubelet, type NodeDeclaration } from "../declaration";
 import type { NodeDrift } from "../drift";
 import type { ObservedNode } from "../observation";
@@ -10,7 +11,7 @@ import { noteApi } from "./api-notes";
 
 /** Checks whether the API checks add anything to a plan. */
 export function hasApiResultsToReport(node: ObservedNode): boolean {
-  const isIncomplete = node.api?.kind === "unknown" || slowApiChecks(node).length > 0;
+  const isIncomplete = node.api?.kind === "unknown" || slowApiChecks(node).length + findPendingChecks(node).length > 0;
   return isIncomplete || diffApi(node).length > 0 || noteApi(node).length > 0;
 }
 

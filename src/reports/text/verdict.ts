@@ -1,7 +1,7 @@
 // Builds the verdict of a run: its one-sentence summary and its exit code.
 
 import { countText } from "../../core/count";
-import { isTimeoutCode } from "../../core/probe-timeout";
+import { isInconclusiveCode, isTimeoutCode, pendingCode } from "../../core/probe-timeout";
 import { outdatedVerdict } from "../outdated";
 import type { ReportHealth } from "../report";
 import { wholeDirector } from "../run-record";
@@ -14,7 +14,7 @@ export const exitCodes = {
   findings: 2,
   blocked: 3,
   unreachable: 4,
-  /** A node is up but timed out or was not observed, and there is no other blocker. */
+  /** A node is up but timed out, was not observed or is not verified yet, and there is no other blocker. */
   timedOut: 5,
   /** Returned for `--expect-no-changes`. Source: the Pulumi CLI, 3.260. */
   unexpectedChanges: 7,
@@ -93,19 +93,20 @@ export function verdictOfStateRemoval(outcome: RunOutcome): Pick<RunResult, "ver
 /** Returns the exit code of a run that has at least one blocker. */
 export function exitCodeOfBlockers(blockers: RunResult["blockers"]): number {
   if (blockers.some(isUnreachableBlocker)) return exitCodes.unreachable;
-  return blockers.every(isTimeout) ? exitCodes.timedOut : exitCodes.blocked;
+  return blockers.every(({ reason }) => isInconclusiveCode(reason)) ? exitCodes.timedOut : exitCodes.blocked;
 }
 
 function exitCodeOf(outcome: RunOutcome): number {
   const { isPreview, hasSucceeded, hasChanges, expectsNoChanges, findings, steps, messages, nodes } = outcome;
-  const blockers = outcome.blockers.filter((blocker) => !isShellDeniedBlocker(blocker));
+  const blockers = outcome.blockers.filter(
+    (blocker) => !isShellDeniedBlocker(blocker) && blocker.reason !== pendingCode,
+  );
   if (blockers.length > 0) return exitCodeOfBlockers(blockers);
   const hasFaults = findings.some(({ severity }) => severity === "fault");
   const hasErrors =
     steps.some(({ outcome }) => outcome !== "done") || messages.some(({ severity }) => severity === "error");
-  // A read-only BOSH client is denied a shell on every run. If the director also reports a fault, the exit code reports that fault.
-  if (outcome.blockers.some(isShellDeniedBlocker) && !hasErrors)
-    return hasFaults ? exitCodes.findings : exitCodes.timedOut;
+  // A read-only BOSH client is denied a shell on every run. Neither that nor a node that is not verified yet may hide a fault.
+  if (outcome.blockers.length > 0 && !hasErrors) return hasFaults ? exitCodes.findings : exitCodes.timedOut;
   // An unrepaired fault makes the Pulumi resource fail, but the exit code reports it as a finding rather than an error.
   if (!hasSucceeded) return hasFaults && !hasErrors ? exitCodes.findings : exitCodes.error;
   // The engine reports a preview as successful even if a resource could not be planned, so check the messages too.
@@ -260,19 +261,18 @@ function unreachableClauses({ blockers, noun }: RunOutcome): readonly string[] {
     const nodes = [...new Set(found.map(({ where }) => where))];
     return nodes.length === 0 ? [] : [`${listOrCount(nodes, noun)} ${problem}`];
   };
+  const timedOut = blockers.filter(({ reason }) => isTimeoutCode(reason));
+  const pending = blockers.filter(({ reason }) => reason === pendingCode);
   return [
     ...clause(blockers.filter(isUnreachableBlocker), "cannot be reached"),
-    ...clause(blockers.filter(isTimeout), "timed out"),
+    ...clause(timedOut, "timed out"),
+    ...clause(pending, "could not be verified yet"),
   ];
-}
-
-function isTimeout({ reason }: RunOutcome["blockers"][number]): boolean {
-  return isTimeoutCode(reason);
 }
 
 function refusalClauses({ blockers }: RunOutcome): readonly string[] {
   const refusals = blockers.filter(
-    (blocker) => !isUnreachableBlocker(blocker) && !isTimeout(blocker) && !isShellDeniedBlocker(blocker),
+    (own) => !isUnreachableBlocker(own) && !isInconclusiveCode(own.reason) && !isShellDeniedBlocker(own),
   );
   const reasons = [...new Set(refusals.map(({ reason }) => reason))];
   return reasons.length === 0 ? [] : [`refused: ${reasons.join(", ")}`];

@@ -6,16 +6,19 @@ import { converge } from "../../../src/control-plane/converge/round";
 import { planOnce } from "../../../src/control-plane/plan/planner";
 import type { CheckedApi } from "../../../src/control-plane/sections";
 import { seen, unknown } from "../../../src/nodes/observation";
+import { exitCodeOfBlockers } from "../../../src/reports/text/verdict";
 import { type Fault, injectFault, memoryWorld, simulatedClock, simulatedNodes } from "../../../src/simulator";
+import { nowSeconds } from "../../builders";
 import { api, failed, webhookError } from "../../nodes/api-builders";
 import { etcdDeclaration, kubeadmWorld, misspeltScheduler } from "../../simulator/worlds";
 
 const controlPlane = etcdDeclaration();
 
-/** `answer` replaces cp-0's API checks. It gets the seconds since the start, and the probe timeout. */
+/** `answer` replaces cp-0's API checks. It gets the seconds since the start, and the probe timeout. `startedAt` gives the last start of its kubelet. */
 async function repair(
   faults: readonly Fault[],
   answer?: (seconds: number, timeoutSeconds?: number) => CheckedApi["api"] | undefined,
+  startedAt?: (seconds: number) => number,
 ) {
   const holder = memoryWorld(faults.reduce(injectFault, kubeadmWorld(3, "api")));
   const clock = simulatedClock(holder);
@@ -27,6 +30,14 @@ async function repair(
     controlPlane,
     nodes: {
       ...nodes,
+      observe: async (node, wish) => {
+        const observation = await nodes.observe(node, wish);
+        if (node !== "cp-0" || startedAt === undefined) return observation;
+        // The fixtures of the API checks have a fixed time.
+        const startedAtSeconds = nowSeconds - (elapsed() - startedAt(elapsed()));
+        const services = observation.services.value.map((service) => ({ ...service, startedAtSeconds }));
+        return { ...observation, services: seen(services) };
+      },
       checkApi: async (node, request, timeoutSeconds) => {
         if (node === "cp-0") events.push("check");
         const section = node === "cp-0" ? answer?.(elapsed(), timeoutSeconds) : undefined;
@@ -64,6 +75,45 @@ describe("the API checks of a run", () => {
     const { plan, seconds } = await repair([misspeltScheduler("cp-0")], (at) => (at < 120 ? brokenWebhook : undefined));
     expect(isSettled(plan)).to.equal(true);
     expect(seconds).to.be.within(120, 125);
+  });
+
+  describe("after the kubelet's start", () => {
+    const unready = api({ node: { ready: { status: "False", message: "PLEG is not healthy" } } });
+
+    it("wait for the Node, and end as soon as it is ready", async () => {
+      const { plan, seconds } = await repair(
+        [],
+        (at) => (at < 40 ? unready : api()),
+        () => -5,
+      );
+      expect(isSettled(plan)).to.equal(true);
+      expect(seconds).to.be.within(40, 43);
+    });
+
+    it("fail once the start no longer explains it", async () => {
+      const { plan, seconds } = await repair(
+        [],
+        () => unready,
+        () => -5,
+      );
+      expect(plan.drifts.map(({ kind }) => kind)).to.deep.equal(["api-check-failed"]);
+      expect(plan.blockers).to.deep.equal([]);
+      expect(seconds).to.be.within(55, 58);
+    });
+
+    it("end without the all-clear if it keeps restarting", async () => {
+      const { plan, seconds, applied } = await repair(
+        [],
+        () => unready,
+        (at) => at - (at % 30) - 5,
+      );
+      expect(plan.blockers.map(({ reason, where }) => `${reason} ${where}`)).to.deep.equal([
+        "observation-pending cp-0",
+      ]);
+      expect(exitCodeOfBlockers(plan.blockers)).to.equal(5);
+      expect(applied).to.deep.equal([]);
+      expect(seconds).to.be.within(80, 85);
+    });
   });
 
   it("are retried with a longer timeout, and end as a timeout rather than a fault", async () => {
