@@ -30,7 +30,7 @@ export async function follow(command: string, cluster: AdoptedCluster, host: Lab
     return runScript(host, "wait_for 60 systemctl is-active containerd");
   }
   if (command === onceReady) {
-    const isReady = async () => expect((await cluster.run("preview")).output).not.to.include("wait for pod");
+    const isReady = async () => expect((await cluster.run("preview")).output).not.to.match(/ (degraded|down)\b/);
     await waitUntil("the pods are ready", isReady, { deadlineMs: 120_000, everyMs: 5000 });
     return "";
   }
