@@ -132,7 +132,7 @@ function permissionAdvice(node: NodeFacts, { client, text }: Rejection): string 
   if (modes?.includes(needed) === false) return `set --authorization-mode=Node,RBAC in ${server?.fileName}`;
   const user = /User \\*"([^"\\]+)/.exec(text)?.[1];
   if (client === "kubectl")
-    return `on the node where \`kubeadm init\` ran, run \`${superAdminKubectl} get namespaces\`: if they are all new, etcd has lost its data and needs a restore; otherwise bind the administrators again: \`${superAdminKubectl} create clusterrolebinding kubeadm:cluster-admins --clusterrole=cluster-admin --group=kubeadm:cluster-admins\``;
+    return `on the first control-plane node, run \`${superAdminKubectl} get namespaces\`: if they are all new, etcd has lost its data and needs a restore; otherwise bind the administrators again: \`${superAdminKubectl} create clusterrolebinding kubeadm:cluster-admins --clusterrole=cluster-admin --group=kubeadm:cluster-admins\``;
   const own = node.server(client);
   if (user === "system:kube-controller-manager" && !usesServiceAccounts(node))
     return `set --use-service-account-credentials=true in ${own?.fileName}: the built-in roles are bound to the controllers' service accounts`;
