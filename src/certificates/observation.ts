@@ -51,6 +51,7 @@ const materialSchema = z.object({
   contains: keyContentSchema,
   ids: z.array(z.string()).describe("SHA-256 of each public key, or of an encryption configuration, as sha256:HEX."),
   commonName: z.string().optional().describe("Of the first certificate."),
+  isRenamed: z.literal(true).optional().describe("Set for a CA whose certificates all name another issuer."),
   publicKey: z.string().optional().describe("The public part of a private key, as PEM."),
   keyNames: z.array(z.string()).optional().describe("The keys of an encryption configuration, as PROVIDER:NAME."),
 });

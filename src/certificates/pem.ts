@@ -22,6 +22,9 @@ export const plainName = /^(DNS:[A-Za-z0-9*_][A-Za-z0-9.*_-]*|IP:[0-9A-Fa-f.:]+)
 /** The probe appends this mark to a list of PEM blocks that it truncated. See templates/certificates/parts/public-pem.hbs. */
 const truncationMark = "...";
 
+/** The DER tag of a certificate's optional first field. */
+const versionTag = 0xa0;
+
 /** "-----BEGIN" in base64. Older probe recordings contain the entire PEM text in base64 instead of blocks. */
 const encodedPemStart = "LS0tLS1CRUdJT";
 
@@ -101,6 +104,21 @@ export function publicKeyIdOf(key: KeyObject): string {
 
 export function idOf(bytes: Buffer): string {
   return `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
+}
+
+/** Returns the issuer or the subject as it is encoded in the certificate. Source: RFC 5280, section 4.1. */
+export function encodedName({ raw }: X509Certificate, field: "issuer" | "subject"): Buffer {
+  const contentAt = (start: number) =>
+    start + 2 + (raw.readUInt8(start + 1) > 127 ? raw.readUInt8(start + 1) - 128 : 0);
+  const endOf = (start: number) => {
+    const lengthBytes = contentAt(start) - start - 2;
+    return contentAt(start) + (lengthBytes === 0 ? raw.readUInt8(start + 1) : raw.readUIntBE(start + 2, lengthBytes));
+  };
+  const first = contentAt(contentAt(0));
+  const serial = raw.readUInt8(first) === versionTag ? endOf(first) : first;
+  const issuer = endOf(endOf(serial));
+  const start = field === "issuer" ? issuer : endOf(endOf(issuer));
+  return raw.subarray(start, endOf(start));
 }
 
 /** Returns the CN of the subject, if it has one. */

@@ -5,7 +5,7 @@ import { isIP } from "node:net";
 import { memoized } from "../core/memoized";
 import { canonicalHost, withoutBrackets } from "../core/url";
 import type { ExpiryWarning, KeyFault, NameFault, ValidityFault } from "./fault";
-import { readPublicKey } from "./pem";
+import { encodedName, readPublicKey } from "./pem";
 import { daySeconds, daysUntil, lifetimeDays } from "./renewal";
 
 /**
@@ -96,8 +96,31 @@ export function isSignedBy(certificate: X509Certificate, ca: X509Certificate): b
 
 /** Cached, because each member's certificate is checked against the CA of every other member. */
 const signedBy = memoized((ca: X509Certificate) =>
-  memoized((certificate: X509Certificate) => certificate.issuer === ca.subject && certificate.verify(ca.publicKey)),
+  memoized((certificate: X509Certificate) => certificate.issuer === ca.subject && hasSignatureOf(certificate, ca)),
 );
+
+/**
+ * Checks whether a CA file has the key that signed some of the certificates, but the issuer's name of none. Go compares the encoded
+ * names, so `openssl req -x509 -subj /CN=kubernetes` renames kubeadm's CA too: it writes a UTF8String where kubeadm wrote a
+ * PrintableString. Source: Go crypto/x509, CertPool.findPotentialParents.
+ */
+export function isRenamedCa(cas: readonly X509Certificate[], certificates: readonly X509Certificate[]): boolean {
+  const isIssuerOf = (certificate: X509Certificate) =>
+    cas.some(
+      (ca) => isSignedBy(certificate, ca) && encodedName(certificate, "issuer").equals(encodedName(ca, "subject")),
+    );
+  if (certificates.some(isIssuerOf)) return false;
+  return certificates.some((certificate) => cas.some((ca) => hasSignatureOf(certificate, ca)));
+}
+
+function hasSignatureOf(certificate: X509Certificate, ca: X509Certificate): boolean {
+  try {
+    return certificate.verify(ca.publicKey);
+  } catch {
+    // The CA's key is damaged, or its algorithm is not supported.
+    return false;
+  }
+}
 
 /** Checks whether a chain leads to one of the CAs. `chain` is the certificate, followed by its intermediate CAs in any order. */
 export function isTrusted(chain: readonly X509Certificate[], cas: readonly X509Certificate[]): boolean {

@@ -91,6 +91,23 @@ describe("declared key material", () => {
     expect(writes.map((write) => write.sparesWorkingReaders)).to.deep.equal([true, false]);
   });
 
+  it("gets back a CA that was created again under another name, and issues nothing [guard: accept-renamed-ca]", async () => {
+    const before = node.read(`${pki}/ca.crt`);
+    // The second name only has another string type, which OpenSSL accepts and Go does not.
+    node.change("printf '[req]\\nstring_mask=nombstr\\ndistinguished_name=name\\n[name]\\n' > printable.conf");
+    const printable = "/CN=kubernetes -config printable.conf -addext basicConstraints=CA:TRUE";
+    for (const subject of ["/CN=other", printable]) {
+      node.change(`openssl req -x509 -days 3000 -key $P/ca.key -subj ${subject} -out $P/ca.crt`);
+      const { writes, steps, blockers } = await plan();
+      expect([writes.map(({ source }) => source.text), steps, blockers]).to.deep.equal([[before], [], []]);
+    }
+  });
+
+  it("issues nothing with a renamed CA of which there is no copy", async () => {
+    node.change("openssl req -x509 -days 3000 -key $P/ca.key -subj /CN=other -out $P/ca.crt; rm $K/*.conf");
+    expectRefusal(await plan(), "key-file-lost");
+  });
+
   it("comes back from a single peer before the certificates are issued", async () => {
     const peer = node.observe();
     node.change("rm -r $P");

@@ -6,7 +6,7 @@ import { recordsOf, valuesOf } from "../../core/probe-output";
 import { encryptionKeyNames, keyIdsIn, parseObject } from "../key-material";
 import type { CertificatesObservation, KeyMaterial, ObservedKubeconfig } from "../observation";
 import { commonNameOf, pemOfBlocks, readCertificates } from "../pem";
-import { checkKey } from "../rules";
+import { checkKey, isRenamedCa } from "../rules";
 import { type CertificateFiles, describeCertificates } from "./certificates";
 
 /** Describes the certificates section. `files` is its parsed form. */
@@ -40,12 +40,21 @@ export function describeWithCredentials(files: CertificateFiles, stdout: string)
   };
 }
 
-function materialsOf({ certificates, keys, publicKeys = [] }: CertificateFiles): readonly KeyMaterial[] {
+function materialsOf({ certificates, kubeconfigs, keys, publicKeys = [] }: CertificateFiles): readonly KeyMaterial[] {
+  const issued = [...certificates.map(({ pem }) => pem), ...kubeconfigs.map(({ certificate }) => certificate)]
+    .flatMap((pem) => readCertificates(pem).slice(0, 1))
+    .filter(({ ca }) => !ca);
   const all: readonly KeyMaterial[] = [
     ...certificates.map(({ path, pem }): KeyMaterial => {
-      const [first] = readCertificates(pem);
-      const commonName = first && commonNameOf(first);
-      return { path, contains: "certificate", ids: keyIdsIn("certificate", pem), ...knownFields({ commonName }) };
+      const all = readCertificates(pem);
+      const [first] = all;
+      return {
+        path,
+        contains: "certificate",
+        ids: keyIdsIn("certificate", pem),
+        ...knownFields({ commonName: first && commonNameOf(first) }),
+        ...(first?.ca === true && isRenamedCa(all, issued) && { isRenamed: true }),
+      };
     }),
     ...keys.map(({ path, publicKey }): KeyMaterial => {
       return { path, contains: "private-key", ids: keyIdsIn("private-key", publicKey), publicKey };

@@ -134,7 +134,8 @@ export function withRestoredCas(seen: CertificatesObservation, { states, writes 
       : seen.authorities.find((present) => present.path === path);
     return ca === undefined ? [] : [{ ...ca, ...(key && { keyPath: key.path }) }];
   });
-  const kept = seen.authorities.filter(({ path }) => !restored.some((ca) => ca.path === path));
+  const isLost = (path: string) => states.some((file) => file.path === path && file.state === "lost");
+  const kept = seen.authorities.filter(({ path }) => !isLost(path) && !restored.some((ca) => ca.path === path));
   return { ...seen, authorities: [...kept, ...restored] };
 }
 

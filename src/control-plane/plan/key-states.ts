@@ -36,6 +36,9 @@ export function keyStatesOf(
     const material = contains === undefined ? bytes : seen && materialAt(seen, path, contains);
     if (entry.fingerprint === bytes.ids[0]) return { state: "intact", live: { ...material, ...bytes, sha256 } };
     if (sha256 === sha256Of("")) return { state: "lost", fault: "is empty" };
+    // guard: accept-renamed-ca
+    if (material !== undefined && "isRenamed" in material && matches(entry, material))
+      return { state: "lost", fault: "has the CA's key, but not the name that its certificates have as their issuer" };
     if (material !== undefined)
       return { state: matches(entry, material) ? "intact" : "changed", live: { ...material, sha256 } };
     const isChecked = seen?.credentials?.present.includes(path) && (seen.canSign || contains !== "private-key");

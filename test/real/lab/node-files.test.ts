@@ -153,6 +153,15 @@ describe("the files of an adopted kubeadm node", function () {
     expect(await names()).to.equal(before);
   });
 
+  it("get back a CA that was extended under a name with another encoding", async () => {
+    await shell(`keep $pki/ca.crt
+      openssl req -x509 -days 7300 -key $pki/ca.key -subj /CN=kubernetes -out $pki/ca.crt
+      wait_for 90 sh -c 'kubectl get --raw /api 2>&1 | grep -q "must be logged in"'`);
+    await expectDrift("ca.crt");
+    await repair();
+    await shell("cmp $pki/ca.crt /root/kept/ca.crt");
+  });
+
   // kubernetes/kubernetes issues 55596 and 129364
   it("lose the broken copy of a manifest, and its pod", async () => {
     await shell(`systemctl stop kubelet

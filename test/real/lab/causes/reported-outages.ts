@@ -35,8 +35,8 @@ const whileDown = (programs: string, change: string) => `systemctl stop kubelet
   systemctl start kubelet`;
 
 /** Writes /root/expired.crt for a key, signed by the cluster's CA. */
-const expire = (key: string, subject: string, extensions = "extendedKeyUsage=clientAuth") =>
-  `printf '%s\\n' ${extensions} > /root/extensions
+const expire = (key: string, subject: string) =>
+  `echo extendedKeyUsage=clientAuth > /root/extensions
   openssl req -new -key ${key} -subj "${subject}" -out /root/request.csr
   expired /root/request.csr $pki/ca /root/expired.crt`;
 
@@ -228,9 +228,11 @@ export const reportedOutages: readonly ReportedOutage[] = [
     name: "a cluster CA that has expired",
     source: "https://github.com/kubernetes/kubernetes/issues/118944",
     needsNextStep: "workers and users need the renewed CA too",
-    // The copies of the CA in the kubeconfigs stay valid, unlike after a real expiry.
+    // The copies of the CA in the kubeconfigs stay valid, unlike after a real expiry. A request made from the CA keeps its name's encoding.
     make: `stop_control_plane
-      ${expire("$pki/ca.key", "/CN=kubernetes", "basicConstraints=critical,CA:TRUE keyUsage=critical,digitalSignature,keyEncipherment,keyCertSign")}
+      printf '%s\\n' basicConstraints=critical,CA:TRUE keyUsage=critical,digitalSignature,keyEncipherment,keyCertSign > /root/extensions
+      openssl x509 -x509toreq -in $pki/ca.crt -signkey $pki/ca.key -out /root/request.csr
+      expired /root/request.csr $pki/ca /root/expired.crt
       cat /root/expired.crt > $pki/ca.crt
       systemctl start kubelet`,
     shows: `${kubectl} get --raw /api 2>&1 | grep -qE 'Unauthorized|must be logged in'`,
