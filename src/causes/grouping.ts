@@ -43,7 +43,9 @@ export function groupUnderCauses(
       )
       .sort((a, b) => a.distance - b.distance);
     if (nearest === undefined && symptom.kind === podUnprobedKind) continue;
-    if (nearest === undefined || symptom.severity === "note") unexplained.push(symptom);
+    // No fault of the host explains a reset.
+    if (nearest === undefined || symptom.severity === "note" || symptom.kind === "node-reset")
+      unexplained.push(symptom);
     else explained.get(nearest.finding)?.push(symptom);
   }
   const roots = ordered.map((finding): Finding => {

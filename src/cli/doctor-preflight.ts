@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import { findRisks } from "../causes/preflight";
 import type { ObserveOptions } from "../control-plane/node-access";
 import type { RecoveryCheck } from "../control-plane/plan/recoverability";
+import { withoutResetEffects } from "../control-plane/plan/reset-node";
 import type { Finding } from "../core/finding";
 import type { ExaminedCluster } from "./doctor-clusters";
 
@@ -17,7 +18,8 @@ export function newRisks({ observations, causes, manifestDirectory }: ExaminedCl
   const isBroken = ({ where, about, code }: Finding): boolean =>
     (code === "file-gone" || code === "image-gone") &&
     causes.some((cause) => cause.severity === "fault" && cause.where === where && cause.about === about);
-  return findRisks(observations, manifestDirectory).filter((risk) => !isBroken(risk));
+  const risks = findRisks(observations, manifestDirectory).filter((risk) => !isBroken(risk));
+  return withoutResetEffects(risks, observations);
 }
 
 /** Returns undefined if there are no nodes, as in a Cloud Foundry. */

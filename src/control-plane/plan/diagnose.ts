@@ -11,6 +11,7 @@ import type { ControlPlaneWithRoles } from "./discover-roles";
 import { findFaults } from "./findings";
 import { isOutdated, isRepaired, isRewritten } from "./repaired-causes";
 import { followsFromReplacedCa, groupUnderReplacedCas, isReplacement } from "./replaced-ca-findings";
+import { withoutResetEffects } from "./reset-node";
 
 interface DiagnosisOptions {
   /** The next step for a broken etcd member. */
@@ -37,7 +38,7 @@ export function diagnoseNodes(
   const findings = groupUnderReplacedCas(
     findCauses(observations, symptoms.filter(counts), controlPlane.manifestDirectory, controlPlane.etcd),
   );
-  return { symptoms, findings: foldUnderReplacedCa(findings) };
+  return { symptoms, findings: withoutResetEffects(foldUnderReplacedCa(findings), observations) };
 }
 
 /** A replaced CA explains the node's rejected certificates, and those that a running pod lost with the old directory. */

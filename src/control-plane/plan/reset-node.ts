@@ -1,5 +1,7 @@
 // Reports a node on which `kubeadm reset` was run.
 
+import { causes } from "../../causes";
+import { distanceTo } from "../../causes/dependencies";
 import { type Finding, fault } from "../../core/finding";
 import { observedViews } from "../../etcd/assessment";
 import { describeUnused, findUnusedData, restoreCommandFor } from "../../etcd/plan/unused-data";
@@ -42,4 +44,40 @@ export function resetFinding({ node }: ObservedNode, blockers: readonly Blocker[
     blockers.find(({ reason, where }) => reason === "node-reset" && where === node)?.nextStep ??
     "in this cluster's project, run `quorate up` if another node still has etcd's data, or else `quorate restore`; do not run `kubeadm init`";
   return fault("node-reset", node, `this node ${wasReset}`, { about: "host", nextStep });
+}
+
+/** Source: kubeadm cmd/phases/reset/cleanupnode.go. Other files in /etc/kubernetes stay, such as an audit policy. */
+const erasedPath =
+  /\/var\/lib\/kubelet\/|\/etc\/kubernetes\/(pki\/|manifests\/|(admin|super-admin|(bootstrap-)?kubelet|controller-manager|scheduler)\.conf)/;
+
+/** The causes that follow from the kubelet's lost configuration and credentials. */
+const kubeletEffects: readonly (string | undefined)[] = [
+  "kubelet-configuration-broken",
+  "kubelet-credentials-missing",
+  "static-pod-path",
+  "runtime-elsewhere",
+  "cgroup-driver",
+];
+
+/** Lists each reset first, and removes its effects. A fault that would remain after the restore stays, such as a full disk. */
+export function withoutResetEffects(
+  findings: readonly Finding[],
+  observations: readonly NodeObservation[],
+): readonly Finding[] {
+  const isOnResetNode = ({ where }: Finding): boolean => {
+    const node = observedNode(observations, where);
+    return node !== undefined && isReset(node);
+  };
+  const others = findings.filter(
+    (finding) => finding.kind !== "node-reset" && !(isOnResetNode(finding) && followsFromReset(finding)),
+  );
+  return [...findings.filter(({ kind }) => kind === "node-reset"), ...others];
+}
+
+function followsFromReset({ about = "host", code, path, cause }: Finding): boolean {
+  if (about === "host" || causes.some((known) => known.code === code && known.isOutsideFiles === true)) return false;
+  if (kubeletEffects.includes(code)) return true;
+  if (path?.startsWith("/") === true) return erasedPath.test(path);
+  const isPod = (distanceTo(about, "kubelet") ?? 0) > 0;
+  return isPod || erasedPath.test(cause);
 }

@@ -9,6 +9,7 @@ import type { ControlPlaneDeclaration } from "../../declaration";
 import { describeDamage } from "../changes/file-changes";
 import { driftFinding } from "../drift-finding";
 import { IgnoredParts } from "../ignored-parts";
+import { withoutResetEffects } from "../reset-node";
 
 /** Leaves out the files that `causes` already name. Shows no values, because the program may have marked them as secret. */
 export function findFileFaults(
@@ -33,7 +34,7 @@ export function findFileFaults(
       );
     return [...diffFiles(node, declared), ...unfinished];
   });
-  return drifts
+  const faults = drifts
     .filter((drift) => !ignored.hasDrift(drift))
     .flatMap((drift) => {
       const node = observedNode(observations, drift.node);
@@ -46,6 +47,7 @@ export function findFileFaults(
       const cause = `${describeFileDrift(drift)}${keys.length === 0 ? "" : ` at ${keys.join(", ")}`}`;
       return [{ ...driftFinding(drift), cause, nextStep: nextStepFor(drift, isDamaged) }];
     });
+  return withoutResetEffects(faults, observations);
 }
 
 /** `capture --update` takes in neither damage nor a changed owner or mode. */
