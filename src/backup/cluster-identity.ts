@@ -18,6 +18,10 @@ export const clusterIdentitySchema = z.object({
     .describe(
       "Only without `kubeSystem`: the create revision and a hash of the name of each of the oldest keys, sorted.",
     ),
+  createdAtSeconds: z
+    .number()
+    .optional()
+    .describe("When the cluster started empty. Absent if it was restored, or if etcd has purged the start of its WAL."),
   etcdCas: z.array(z.string()).describe("SHA-256 of each etcd CA certificate. Empty if unknown."),
   etcdCaKeyIds: z
     .record(z.string(), z.array(z.string()))

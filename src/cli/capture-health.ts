@@ -3,11 +3,14 @@
 import { isIP } from "node:net";
 import type { DiscoveredControlPlane } from "../control-plane/converge/discover";
 import type { BrokenNode } from "../control-plane/plan/capture";
+import { noHistory } from "../control-plane/plan/etcd";
 import { findFaults } from "../control-plane/plan/findings";
 import { hostUnreachableError, inputError } from "../core/errors";
 import type { Finding } from "../core/finding";
 import { findingSentence } from "../core/finding-text";
 import { hostOfUrl } from "../core/url";
+import { startedEmptyNotes } from "../etcd/plan/unused-data";
+import { viewOf } from "../etcd/plan/views";
 import { type ObservedNode, observedNode } from "../nodes/observation";
 import { isControlPlaneRole } from "../nodes/role";
 
@@ -51,4 +54,16 @@ export function partitionByHealth({ controlPlane, observations }: DiscoveredCont
     return { node, observed: observedNode(observations, node), address: isIP(address) > 0 ? address : undefined };
   });
   return { healthy, broken, faults };
+}
+
+/** Warns of an etcd that is younger than the data next to it. The project is still written, because a restore needs one. */
+export function earlierDataLines({ controlPlane: { etcd }, observations }: DiscoveredControlPlane): readonly string[] {
+  if (etcd === undefined) return [];
+  return startedEmptyNotes({ etcd, views: observations.map(viewOf), history: noHistory }).flatMap(
+    ({ cause, nextStep }) => [
+      `warning: ${cause}`,
+      `  ${nextStep}`,
+      "  the running cluster was not adopted; to keep it, set the consent that `quorate preview` prints",
+    ],
+  );
 }

@@ -18,7 +18,7 @@ import { isControlPlaneRole } from "../nodes/role";
 import type { CapturedDeployment } from "./capture-deployment";
 import { etcdLoginNotes, refuseDeniedEtcd, withEtcdUser } from "./capture-etcd-login";
 import type { FoundationCaptureOptions } from "./capture-foundation";
-import { partitionByHealth } from "./capture-health";
+import { earlierDataLines, partitionByHealth } from "./capture-health";
 import { captureProtection, type ProtectionOptions } from "./capture-protection";
 import { refuseSudoFailures, sudoPasswordNotes } from "./capture-sudo";
 import { type CapturedFiles, declaredMasters, writeCaptured } from "./captured-files";
@@ -157,6 +157,7 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
       ...(backup?.notes ?? []),
       ...(recovery === undefined ? [] : recoveryLines(recovery)),
       describeEtcd(options, seen),
+      ...(options.etcd ? earlierDataLines(seen) : []),
       ...sudoNotes,
       ...(options.etcd && seen.etcd.kind === "seen" ? etcdLoginNotes(options.stack) : []),
       ...seen.events.map(({ where, cause }) => findingSentence({ where, cause })),

@@ -58,6 +58,10 @@ export interface EtcdHistory {
   readonly lastClusterId?: MemberId;
   /** The UID of that cluster's kube-system namespace. */
   readonly lastKubeSystem?: string;
+  /** Without that UID: the cluster existed at this time, in Unix seconds. A cluster with its ID that was created later is another one. */
+  readonly lastCreatedBySeconds?: number;
+  /** True if this is a stack's state, even an empty one. Only a stack adopts a cluster, and only a stack can record consent. */
+  readonly isOfStack?: true;
   /** The value of `etcd.acceptRevision` in the last recorded run. Later runs ignore this same value, because it applies only once. */
   readonly acceptedRevision?: number;
   /** The value of `etcd.acceptCluster` in the last recorded run. */
@@ -181,6 +185,8 @@ export interface EtcdQuorum {
   readonly isRestored: boolean;
   /** Absent if it could not be read. */
   readonly kubeSystem?: KubeSystem;
+  /** When the cluster started empty. Absent if no counted node has the start of the write-ahead log. */
+  readonly createdAtSeconds?: number;
 }
 
 export interface EtcdEvidence {

@@ -11,6 +11,11 @@ export const diskSchema = z.object({
   isWritable: z.boolean(),
 });
 
+const createdAtSeconds = z
+  .number()
+  .optional()
+  .describe("When the cluster started empty. Absent if the WAL starts at a snapshot, or its first file was purged.");
+
 /** Fields of the observation of a member's data. */
 export const storageFields = {
   walDirectory: z.string().optional().describe("Absent if the write-ahead log is in its default place."),
@@ -21,8 +26,9 @@ export const storageFields = {
     .optional()
     .describe("The directories of a new member that are missing, or that etcd's user cannot write to."),
   writtenAtSeconds: z.number().optional().describe("When the WAL was last written. Absent while etcd uses the data."),
+  createdAtSeconds,
   others: z
-    .array(z.object({ path: z.string(), writtenAtSeconds: z.number(), clusterId: z.string() }))
+    .array(z.object({ path: z.string(), writtenAtSeconds: z.number(), clusterId: z.string(), createdAtSeconds }))
     .optional()
     .describe("Unused member directories in or next to the data directory, such as member.bak. Absent: none."),
   lockedOutUserId: z.number().int().optional().describe("etcd's user, if it cannot use the data because root owns it."),

@@ -134,6 +134,7 @@ export function controlPlaneBackupResource(openNodes: OpenNodes, openStore: Open
           plan,
           authorities,
           etcdCas,
+          views: observed.planning.input.views,
           checkCluster,
           isCancelled,
           onProgress,

@@ -75,6 +75,12 @@ export const declaredResources = {
         ),
       etcdLastCluster: z.string().optional().describe("The ID of the cluster that `etcdLastRevision` belongs to."),
       etcdLastKubeSystem: z.string().optional().describe("The UID of that cluster's kube-system namespace."),
+      etcdLastCreatedBy: z
+        .number()
+        .optional()
+        .describe(
+          "Without kube-system: the Unix time by which that cluster was created. A later one is not accepted as this cluster.",
+        ),
       etcdAcceptedRevision: z
         .number()
         .optional()

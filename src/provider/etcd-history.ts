@@ -14,6 +14,7 @@ import type { RecordedState, StoredSnapshots } from "../control-plane/plan/histo
 import type { JsonObject } from "../core/json";
 import { knownFields } from "../core/known-fields";
 import { parseHexId } from "../etcd/member-id";
+import { isAcceptedByName } from "../etcd/plan/cluster-identity";
 import { lastAppliedSchema } from "../nodes/live-change";
 
 /** Returns the state that the last create or update recorded. */
@@ -28,17 +29,20 @@ export function recordedEtcdState(outputs: JsonObject): RecordedState {
     etcdLastRevision,
     etcdLastCluster,
     etcdLastKubeSystem,
+    etcdLastCreatedBy,
     etcdAcceptedRevision,
     etcdAcceptedCluster,
     etcdLastRestore,
     etcdLastPeerUrls,
   } = outputs;
-  if (typeof etcdLastRevision !== "number") return { lastRevision: undefined };
+  if (typeof etcdLastRevision !== "number") return { isOfStack: true, lastRevision: undefined };
   return {
+    isOfStack: true,
     lastRevision: etcdLastRevision,
     ...knownFields({
       lastClusterId: typeof etcdLastCluster === "string" ? parseHexId(etcdLastCluster) : undefined,
       lastKubeSystem: typeof etcdLastKubeSystem === "string" ? etcdLastKubeSystem : undefined,
+      lastCreatedBySeconds: typeof etcdLastCreatedBy === "number" ? etcdLastCreatedBy : undefined,
       acceptedRevision: typeof etcdAcceptedRevision === "number" ? etcdAcceptedRevision : undefined,
       acceptedCluster: typeof etcdAcceptedCluster === "string" ? etcdAcceptedCluster : undefined,
       lastRestore: typeof etcdLastRestore === "string" ? etcdLastRestore : undefined,
@@ -54,6 +58,7 @@ export function etcdStateOutputs(floor: RecordedState) {
     etcdLastRevision: floor.lastRevision,
     etcdLastCluster: floor.lastClusterId,
     etcdLastKubeSystem: floor.lastKubeSystem,
+    etcdLastCreatedBy: floor.lastCreatedBySeconds,
     etcdAcceptedRevision: floor.acceptedRevision,
     etcdAcceptedCluster: floor.acceptedCluster,
     etcdLastRestore: floor.lastRestore,
@@ -84,8 +89,8 @@ export function retireSnapshotsAfterRestore(
   const quorum = plan.etcd?.assessment.quorum;
   if (etcd === undefined || quorum === undefined) return;
   const restore = quorum.isRestored ? etcd.restore : undefined;
-  const isAcceptedByUid = etcd.acceptCluster !== undefined && etcd.acceptCluster === quorum.kubeSystem?.uid;
-  const isReplaced = isAcceptedByUid || (lastClusterId !== undefined && lastClusterId !== quorum.clusterId);
+  const isReplaced =
+    isAcceptedByName(etcd, quorum) || (lastClusterId !== undefined && lastClusterId !== quorum.clusterId);
   if (restore === undefined && !isReplaced) return;
   const newer = findStoredSnapshots(etcd, lastClusterId).filter(
     ({ revision, isUnconfirmed }) => isUnconfirmed !== true && revision > quorum.revision,

@@ -21,7 +21,17 @@ import { writeSnapshot } from "../../src/etcd-data/write-snapshot";
 import { seen } from "../../src/nodes/observation";
 import { controlPlaneBackupResource } from "../../src/provider/control-plane-backup";
 import { controlPlane, observed } from "../builders";
-import { change, declare, fields, healthyViews, id, kept, membership, status } from "../etcd/plan/builders";
+import {
+  change,
+  declare,
+  fields,
+  healthyViews,
+  id,
+  kept,
+  data as memberData,
+  membership,
+  status,
+} from "../etcd/plan/builders";
 import { keySpaceOf, keyValue } from "../etcd-data/key-spaces";
 import { encrypted, field, protobufObject, testKey } from "../objects/stored-objects";
 import { expectRejection } from "../wording";
@@ -54,9 +64,11 @@ for (const format of ["policy", "stack"] as const) {
         .filter((name) => readdirSync(join(backups(), name)).length > 0)
         .sort();
     let nowMs: number;
+    let createdAtSeconds: number | undefined;
     const clock = { nowMs: () => nowMs, sleep: async () => undefined };
     beforeEach(() => {
       nowMs = startMs;
+      createdAtSeconds = undefined;
     });
 
     /** Backs up a single member a day after the last backup. The retention is one backup. */
@@ -70,7 +82,13 @@ for (const format of ["policy", "stack"] as const) {
       const snapshots = kept({ path, bytes: data.length, takenAtSeconds: 1, sha256, isVerified: true, revision });
       const nodes = new BackupNodes(directory());
       const views = healthyViews(membership(["cp-0"], { clusterId: id(clusterId) }), ["cp-0"]);
-      nodes.views = change(views, "cp-0", status({ revision }), fields({ snapshots }));
+      nodes.views = change(
+        views,
+        "cp-0",
+        status({ revision }),
+        fields({ snapshots }),
+        memberData({ createdAtSeconds }),
+      );
       nodes.entries = entries;
       if (format === "stack") return runStack(nodes.access, data, extra);
       const store = { kind: "directory", path: directory() } as const;
@@ -127,6 +145,15 @@ for (const format of ["policy", "stack"] as const) {
       await backUp(1, 1000, [kubeSystem("a")]);
       await expectRefused(2, 5000, [kubeSystem("b")]);
       await expectRefused(2, 500, [kubeSystem("b")], format === "policy" ? { acceptsOlder: true } : {});
+    });
+
+    it("refuses an emptied etcd that received the same keys again [guard: back-up-cluster-created-again]", async () => {
+      for (const original of [startMs / 1000, startMs / 1000, undefined]) {
+        createdAtSeconds = original;
+        await backUp(1, 1000, keys("app"));
+        createdAtSeconds = nowMs / 1000 + 60;
+        await expectRefused(1, 5000, keys("app"));
+      }
     });
 
     it("refuses an emptied member with the same cluster ID and a higher revision", async () => {

@@ -6,9 +6,11 @@ import type { Clock } from "../../core/clock";
 import { type Finding, note } from "../../core/finding";
 import { knownFields } from "../../core/known-fields";
 import type { LocalFile, TransferOutcome } from "../../core/step";
+import type { EtcdNodeView } from "../../etcd/assessment";
 import { type BackupDeclaration, type BackupFile, type BackupRecord, backupRecordVersion } from "../backup";
 import type { BackupDraft, BackupStore } from "../backup-store";
 import { type BackupPlan, chooseExpired, type VerifiedBackup } from "../plan/backup";
+import { withCreationTime } from "../plan/backup-source";
 import { type Cluster, ownBackups } from "../plan/ownership";
 import { saveOnNode } from "./node-snapshot";
 
@@ -21,6 +23,8 @@ export interface BackupRun {
   /** The fingerprints of the nodes' CAs, to be written to backup.json. Default: none are written. */
   readonly authorities?: BackupRecord["authorities"];
   readonly etcdCas: readonly string[];
+  /** The members' views, for the cluster's creation time. Default: none is written. */
+  readonly views?: readonly EtcdNodeView[];
   /** Called before anything is stored. Throws if the snapshot's cluster may not use the directory. */
   readonly checkCluster: (cluster: Cluster) => Promise<void>;
   readonly isCancelled: () => boolean;
@@ -57,7 +61,8 @@ async function fillDraft(run: BackupRun, draft: BackupDraft): Promise<BackupOutc
   const snapshot = await fetchSnapshot(run, draft);
   if (snapshot.kind === "failed") return { kind: "not-kept", message: snapshot.message };
   const file = { path: draft.pathOf(snapshot.file.name), ...knownFields({ passphrase: run.declared.passphrase }) };
-  const identity = await run.store.identify(file, run.etcdCas);
+  const scanned = await run.store.identify(file, run.etcdCas);
+  const identity = scanned && withCreationTime(scanned, plan.clusterId, run.declared.etcd, run.views ?? []);
   await run.checkCluster({ clusterId: plan.clusterId, identity, authorities: run.authorities });
   const pki: BackupFile[] = [];
   const failures: string[] = [];

@@ -1,11 +1,14 @@
 // Decides whether the running cluster may be backed up. A member that lost its data starts empty and reports itself as healthy, and
 // its backups would become the newest ones and push out the good ones.
 
-import type { EtcdNodeView } from "../../etcd/assessment";
+import { knownFields } from "../../core/known-fields";
+import { type EtcdNodeView, observedViews } from "../../etcd/assessment";
 import { restoredClusterIds } from "../../etcd/cluster-id";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import { isEmptyStore } from "../../etcd/plan/adopt";
+import { servingClusters } from "../../etcd/plan/votes";
 import type { Planning } from "../../etcd/planning";
+import type { ClusterIdentity } from "../cluster-identity";
 import { assessMembersForBackup, type SnapshotSources, snapshotSources } from "./backup";
 
 /** A revision that a cluster is known to have reached. */
@@ -25,6 +28,17 @@ export interface ClusterPast {
 export type SnapshotPlan =
   | (Extract<SnapshotSources, { kind: "ready" }> & { readonly planning: Planning })
   | Extract<SnapshotSources, { kind: "blocked" }>;
+
+/** Adds the cluster's creation time to the identity from its snapshot, which does not contain that time. */
+export function withCreationTime(
+  identity: ClusterIdentity,
+  clusterId: string,
+  etcd: EtcdDeclaration,
+  views: readonly EtcdNodeView[],
+): ClusterIdentity {
+  const quorum = servingClusters(etcd, observedViews(views)).find((cluster) => cluster.clusterId === clusterId);
+  return { ...identity, ...knownFields({ createdAtSeconds: quorum?.createdAtSeconds }) };
+}
 
 const olderDataNextStep =
   "if etcd has lost its data, run `quorate restore`; if the older data is correct, run `quorate backup create --accept-older`";

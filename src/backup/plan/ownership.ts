@@ -1,6 +1,7 @@
 // Decides which stored backups belong to a cluster, for both backup formats. A cluster removes only its own backups, and it is not
 // backed up to another cluster's store.
 
+import { toMinute } from "../../certificates/fault-text";
 import { sharesFingerprint } from "../../certificates/observation";
 import { oneLine } from "../../core/printable";
 import { includesUrl } from "../../core/url";
@@ -58,9 +59,10 @@ export function findOtherCluster<T extends Backup>(
   { identity: chosen }: Cluster,
   backups: readonly T[],
 ): T | undefined {
-  return backups.find(({ identity, revision }) => {
+  return backups.find((backup) => {
+    const { identity } = backup;
     if (identity === undefined || chosen === undefined) return false;
-    const owner = compareData(identity, revision, chosen);
+    const owner = compareData(identity, backup, chosen);
     return owner.kind === "foreign" && (owner.mayBeRollback !== true || areOtherCas(identity.etcdCas, chosen.etcdCas));
   });
 }
@@ -107,7 +109,7 @@ function ownerOf(backup: Backup, cluster: Cluster, all: readonly Backup[]): Owne
   if (stored === undefined) return ownerWithoutIdentity(backup, cluster, all);
   if (live === undefined) return foreign("the new snapshot could not be read to identify its cluster");
   const hasSameId = backup.clusterId === cluster.clusterId;
-  const byData = compareData(stored, backup.revision, live);
+  const byData = compareData(stored, backup, live);
   if (areOtherCas(stored.etcdCas, live.etcdCas)) {
     // The CA was replaced in place. That may be an accident, so the backups with the old CA are kept.
     const isReplaced = hasSameId && byData.kind === "own" && live.kubeSystem !== undefined;
@@ -125,19 +127,24 @@ function hasMoved(stored: ClusterIdentity, live: ClusterIdentity): boolean {
   return urls.length > 0 && !stored.members.some(({ peerUrls }) => peerUrls.some((url) => includesUrl(urls, url)));
 }
 
-function compareData(stored: ClusterIdentity, storedRevision: number, live: ClusterIdentity): Owner {
+function compareData(stored: ClusterIdentity, { revision, takenAt }: Backup, live: ClusterIdentity): Owner {
   if (stored.isKubernetes !== live.isKubernetes)
     return foreign(`only ${stored.isKubernetes ? "the backup" : "the running cluster"} has a kube-system namespace`);
   if (stored.kubeSystem !== undefined && live.kubeSystem !== undefined) {
     if (stored.kubeSystem.uid === live.kubeSystem.uid) return own;
     return foreign(`kube-system has UID ${live.kubeSystem.uid}, but the backup has ${stored.kubeSystem.uid}`);
   }
+  // Clients can write the same keys in the same order to an emptied etcd.
+  const { createdAtSeconds = 0 } = live;
+  // guard: back-up-cluster-created-again
+  if (createdAtSeconds > (stored.createdAtSeconds ?? Date.parse(takenAt) / 1000))
+    return { ...foreign(`etcd started empty at ${toMinute(createdAtSeconds)} UTC`), mayBeRollback: true };
   const listed = stored.oldestKeys;
   if (listed === undefined || live.oldestKeys === undefined) return unknown;
   // A key that was created before the backup and still exists must be in the backup. A restore keeps the create revisions.
   const last = listed[oldestKeysMax - 1];
   const expected = live.oldestKeys.filter((key) =>
-    last === undefined ? Number.parseInt(key, 10) <= storedRevision : key <= last,
+    last === undefined ? Number.parseInt(key, 10) <= revision : key <= last,
   );
   if (expected.some((key) => !listed.includes(key)))
     return { ...foreign("etcd has keys from before the backup's revision that the backup lacks"), mayBeRollback: true };

@@ -17,7 +17,7 @@ import { type NodeObservation, type ObservedNode, valueIn } from "../../nodes/ob
 import { keyStatus } from "../../objects/encryption";
 import type { ObjectStore } from "../object-store";
 import { isFromFuture } from "../plan/backup";
-import { type ClusterPoint, planSnapshot } from "../plan/backup-source";
+import { type ClusterPoint, planSnapshot, withCreationTime } from "../plan/backup-source";
 import { etcdCaFiles, etcdCaFingerprints, keyIdsByPath } from "../plan/ca-fingerprints";
 import { collectNodeFiles } from "../plan/files";
 import { foreignStoreProblem, ownBackups, possiblyOwnBackups } from "../plan/ownership";
@@ -131,15 +131,16 @@ export async function requireOwnStore(request: BackupRequest): Promise<void> {
 }
 
 async function scanOwnSnapshot(
-  { store, acceptsOlder }: BackupRequest,
+  { controlPlane, store, acceptsOlder }: BackupRequest,
   { clusterId, observations }: LiveSnapshot,
   file: string,
   records: readonly PolicyRecord[],
 ): Promise<SnapshotScan> {
   const scan = await scanSnapshot(file, etcdCaFingerprints(observations));
-  const problem = foreignStoreProblem({ clusterId, identity: scan.identity }, records, acceptsOlder);
+  const identity = withCreationTime(scan.identity, clusterId, realEtcdOf(controlPlane), observations.map(viewOf));
+  const problem = foreignStoreProblem({ clusterId, identity }, records, acceptsOlder);
   const etcdCaKeyIds = keyIdsByPath(etcdCaFiles(observations));
-  if (problem === undefined) return { ...scan, identity: { ...scan.identity, etcdCaKeyIds } };
+  if (problem === undefined) return { ...scan, identity: { ...identity, etcdCaKeyIds } };
   throw blockedError(`cannot back up to ${store.location}: ${problem}`, [], {
     hint: "if etcd has lost its data, run `quorate restore`; if this is another cluster or a rebuilt one, give it its own store in quorate:backupPolicy",
   });

@@ -183,6 +183,7 @@ export function discoverIdentity(
   { etcd }: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
 ): Pick<EtcdDeclarationInput, "identity"> {
-  const quorum = etcd && servingClusters(etcd, observedViews(observations.map(viewOf)))[0];
-  return knownFields({ identity: quorum && identityToDeclare(quorum) });
+  const views = observedViews(observations.map(viewOf));
+  const quorum = etcd && servingClusters(etcd, views)[0];
+  return knownFields({ identity: quorum && identityToDeclare(views, quorum) });
 }

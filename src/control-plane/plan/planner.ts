@@ -3,11 +3,11 @@
 
 import { knownFields } from "../../core/known-fields";
 import { adviceForProgram } from "../../core/program-advice";
-import type { EtcdNodeView } from "../../etcd/assessment";
-import { startedEmptyKind, unrecordedRevisionKind } from "../../etcd/etcd-plan";
+import { type EtcdNodeView, observedViews } from "../../etcd/assessment";
+import { unrecordedRevisionKind } from "../../etcd/etcd-plan";
 import { adoptableRevision } from "../../etcd/plan/adopt";
 import { recordOf, voterUrlsOf } from "../../etcd/plan/cluster-identity";
-import { withDeclaredIdentity } from "../../etcd/plan/emptied";
+import { createdBy, withDeclaredIdentity } from "../../etcd/plan/emptied";
 import { checkRestore, planEtcd } from "../../etcd/plan/plan";
 import { viewOf } from "../../etcd/plan/views";
 import type { EtcdPlanInput } from "../../etcd/planning";
@@ -132,13 +132,17 @@ export class Planner {
     return knownFields({ lastAuthorities: this.casToRecord() });
   }
 
-  /** Returns the UID to record after a refresh, if the state has a cluster without one. */
-  adoptIdentity(plan: Plan): Pick<RecordedState, "lastKubeSystem"> {
+  /** Returns the UID or the creation time to record after a refresh, if the state has a cluster without one. */
+  adoptIdentity(plan: Plan): Pick<RecordedState, "lastKubeSystem" | "lastCreatedBySeconds"> {
     const { lastRevision, lastKubeSystem } = this.options.recorded;
-    const isDoubtful =
-      plan.drifts.length + plan.blockers.length > 0 || plan.notes.some(({ kind }) => kind === startedEmptyKind);
+    const isDoubtful = plan.drifts.length + plan.blockers.length > 0;
     if (lastRevision === undefined || lastKubeSystem !== undefined || isDoubtful) return {};
-    return knownFields({ lastKubeSystem: plan.etcd?.assessment.quorum?.kubeSystem?.uid });
+    return this.identityOf(plan);
+  }
+
+  private identityOf(plan: Plan): Pick<RecordedState, "lastKubeSystem" | "lastCreatedBySeconds"> {
+    const { lastKubeSystem, lastCreatedBySeconds } = this.settleEtcd(plan);
+    return knownFields({ lastKubeSystem, lastCreatedBySeconds });
   }
 
   /** A resource for one pod or service records none, because it has no input that could accept a new CA. */
@@ -153,7 +157,9 @@ export class Planner {
     const { etcd } = this.options.controlPlane;
     const quorum = plan.etcd?.assessment.quorum;
     if (etcd === undefined || quorum === undefined) return this.known;
-    return recordOf(etcd, quorum, withDeclaredIdentity(etcd, this.known).lastKubeSystem);
+    const known = withDeclaredIdentity(etcd, this.known);
+    const lastCreatedBySeconds = createdBy(observedViews(this.lastObservations.map(viewOf)), quorum, known);
+    return { ...recordOf(etcd, quorum, known.lastKubeSystem), ...knownFields({ lastCreatedBySeconds }) };
   }
 
   /**
@@ -167,7 +173,7 @@ export class Planner {
     if (quorum !== undefined && this.options.controlPlane.etcd !== undefined) {
       // Record the cluster now, so that it is still recognized after a repair removes members.
       this.known = {
-        ...knownFields({ lastKubeSystem: this.settleEtcd(plan).lastKubeSystem }),
+        ...this.identityOf(plan),
         ...this.known,
         lastRevision: quorum.revision,
         lastClusterId: quorum.clusterId,

@@ -5,6 +5,7 @@ import { knownFields } from "../../core/known-fields";
 import { type EtcdHistory, type EtcdQuorum, type ObservedView, observedViews } from "../assessment";
 import { idsRestoredUnder, offeredRestoreNames, restoredClusterIds } from "../cluster-id";
 import type { EtcdDeclaration } from "../declaration";
+import type { KubeSystem } from "../kube-system";
 import { isSameId, type MemberId, parseHexId } from "../member-id";
 import { clusterHeldBy } from "../observation";
 import type { EtcdPlanInput } from "../planning";
@@ -27,7 +28,7 @@ export function identifyCluster(
 ): ClusterIdentity {
   const { lastClusterId } = history;
   const held = views.flatMap((view) => clusterHeldBy(view.etcd) ?? []);
-  const accepted = acceptedByUid(etcd, history, views) ?? acceptedCluster(etcd, history, held);
+  const accepted = acceptedByName(etcd, history, views) ?? acceptedCluster(etcd, history, held);
   const restored = restoredClusterIds(etcd).find((id) => held.includes(id));
   if (restored !== undefined) return { id: restored, origin: "restored", isAccepted: isSameId(accepted, restored) };
   // No node has the restored data yet. Any of its possible ids makes every replaced cluster a foreign one.
@@ -106,14 +107,37 @@ function acceptedCluster(etcd: EtcdDeclaration, history: EtcdHistory, held: read
   return held.find((id) => id === etcd.acceptCluster);
 }
 
-/** Returns the ID of a new cluster that `acceptCluster` names by the UID of its kube-system namespace. */
-export function acceptedByUid(
+/** Returns the name that no emptied cluster shares: the UID of kube-system or, without one, the cluster ID and the creation time. */
+export function uniqueNameOf({
+  clusterId,
+  kubeSystem,
+  createdAtSeconds,
+}: {
+  readonly clusterId: MemberId | undefined;
+  readonly kubeSystem?: KubeSystem | undefined;
+  readonly createdAtSeconds?: number | undefined;
+}): string | undefined {
+  return kubeSystem?.uid ?? (createdAtSeconds === undefined ? undefined : `${clusterId}@${createdAtSeconds}`);
+}
+
+export function isAcceptedByName({ acceptCluster }: EtcdDeclaration, quorum: EtcdQuorum): boolean {
+  // An API server may have created kube-system since the consent was given.
+  const names = [uniqueNameOf(quorum), uniqueNameOf({ ...quorum, kubeSystem: undefined })];
+  return acceptCluster !== undefined && names.includes(acceptCluster);
+}
+
+/** Returns the ID of a new cluster that `acceptCluster` names by its unique name. */
+export function acceptedByName(
   { acceptCluster }: EtcdDeclaration,
-  { lastKubeSystem }: EtcdHistory,
+  { lastKubeSystem, lastClusterId, lastCreatedBySeconds, acceptedCluster: used }: EtcdHistory,
   views: readonly ObservedView[],
 ): MemberId | undefined {
-  if (acceptCluster === undefined || acceptCluster === lastKubeSystem) return undefined;
-  return heldClusters(views.filter(({ etcd }) => etcd.kubeSystem?.uid === acceptCluster))[0];
+  const recorded = lastKubeSystem ?? uniqueNameOf({ clusterId: lastClusterId, createdAtSeconds: lastCreatedBySeconds });
+  if (acceptCluster === undefined || acceptCluster === recorded || acceptCluster === used) return undefined;
+  const isNamed = ({ etcd }: ObservedView): boolean =>
+    etcd.kubeSystem?.uid === acceptCluster ||
+    uniqueNameOf({ clusterId: clusterHeldBy(etcd), createdAtSeconds: etcd.data.createdAtSeconds }) === acceptCluster;
+  return heldClusters(views.filter(isNamed))[0];
 }
 
 /**

@@ -1,14 +1,16 @@
-// Recognizes an etcd that was emptied and then filled again by the API server. It keeps its cluster ID, and in time passes the recorded
-// revision. Only the UID of kube-system shows that it is a new cluster.
+// Recognizes an etcd that was emptied and then filled again by its clients. It keeps its cluster ID, and in time passes the recorded
+// revision. The UID of kube-system shows that it is a new cluster. Without Kubernetes, the creation time in its write-ahead log does.
 
 import { toMinute } from "../../certificates/fault-text";
+import { knownFields } from "../../core/known-fields";
 import type { EtcdHistory, EtcdQuorum, ObservedView } from "../assessment";
 import type { EtcdDeclaration } from "../declaration";
-import { lacksUid, uidPattern } from "../kube-system";
+import { type KubeSystem, lacksUid, uidPattern } from "../kube-system";
 import { parseHexId } from "../member-id";
 import { answered, type EtcdObservation } from "../observation";
 import { isEmptyStore } from "./adopt";
-import { acceptedRevision, identifyCluster } from "./cluster-identity";
+import { acceptedRevision, identifyCluster, isAcceptedByName, uniqueNameOf } from "./cluster-identity";
+import { describeEarlier, findEarlierData, isServingElsewhere } from "./unused-data";
 
 interface Facts {
   readonly etcd: EtcdDeclaration;
@@ -23,17 +25,33 @@ export function withDeclaredIdentity<History extends Omit<EtcdHistory, "backups"
 ): History {
   if (identity === undefined || history.lastClusterId !== undefined) return history;
   if (uidPattern.test(identity)) return { lastKubeSystem: identity, ...history };
-  return { ...history, lastClusterId: parseHexId(identity) };
+  const [clusterId = "", time] = identity.split("@");
+  const lastCreatedBySeconds = time === undefined ? undefined : Number(time);
+  return { ...history, lastClusterId: parseHexId(clusterId), ...knownFields({ lastCreatedBySeconds }) };
 }
 
-/** Returns the value of `etcd.identity` for a cluster, or undefined if its store could not be read. */
-export function identityToDeclare({ kubeSystem, clusterId }: EtcdQuorum): string | undefined {
-  return kubeSystem && (kubeSystem.uid ?? clusterId);
+/** Returns the value of `etcd.identity` for a cluster. Undefined if its store could not be read, or if it may have been emptied. */
+export function identityToDeclare(views: readonly ObservedView[], quorum: EtcdQuorum): string | undefined {
+  // guard: declare-emptied-cluster
+  if (findEarlierData(views, quorum, undefined) !== undefined) return undefined;
+  if (quorum.kubeSystem === undefined) return undefined;
+  return uniqueNameOf({ ...quorum, createdAtSeconds: createdBy(views, quorum, {}) });
 }
 
-/** Checks whether etcd responds although no process uses the data in the declared directory. */
-export function isServingElsewhere({ status, service, data }: EtcdObservation): boolean {
-  return status.kind === "seen" && data.state === "present" && !service.hasProcess && service.state !== "unknown";
+/**
+ * Returns the time to record for a cluster without kube-system: its creation time or, if the log no longer has that, the time of the first
+ * observation. Returns undefined if the cluster may have kube-system.
+ */
+export function createdBy(
+  views: readonly ObservedView[],
+  { clusterId, kubeSystem, createdAtSeconds, nodes }: EtcdQuorum,
+  known: Pick<EtcdHistory, "lastClusterId" | "lastCreatedBySeconds">,
+): number | undefined {
+  if (kubeSystem?.uid !== undefined) return undefined;
+  const recorded = known.lastClusterId === clusterId ? known.lastCreatedBySeconds : undefined;
+  if (recorded === undefined && kubeSystem === undefined) return undefined;
+  const clocks = views.filter(({ node }) => nodes.includes(node)).map(({ timeSeconds }) => Math.floor(timeSeconds));
+  return createdAtSeconds ?? recorded ?? Math.max(0, ...clocks);
 }
 
 /** Checks whether the unit runs an etcd that is not this member, as it does with default settings after its own were lost. */
@@ -58,16 +76,42 @@ export function findMovedData(etcd: EtcdObservation, name: string): string | und
 /** Returns the evidence that a serving cluster has none of the stack's data. Undefined if there is none, or if the operator has agreed. */
 // guard: trust-emptied-cluster
 export function whyEmptied(facts: Facts, quorum: EtcdQuorum): string | undefined {
-  const { kubeSystem } = quorum;
-  if (kubeSystem === undefined) return undefined;
-  const { uid, createdAtSeconds } = kubeSystem;
-  const recorded = facts.history.lastKubeSystem;
-  const isNew = recorded === undefined ? isNewerThanUnusedData(facts, quorum) : lacksUid(kubeSystem, recorded);
-  if (!isNew || isAgreed(facts, quorum)) return undefined;
-  if (uid === undefined) return `it has no kube-system namespace, which had the UID ${recorded}`;
+  const { lastKubeSystem, lastCreatedBySeconds } = facts.history;
+  let evidence: string | undefined;
+  if (lastKubeSystem !== undefined) evidence = compareUid(quorum, lastKubeSystem);
+  else if (lastCreatedBySeconds !== undefined) evidence = compareCreation(facts, quorum, lastCreatedBySeconds);
+  else evidence = compareWithUnusedData(facts, quorum);
+  return evidence === undefined || isAgreed(facts, quorum) ? undefined : evidence;
+}
+
+function compareUid({ kubeSystem }: EtcdQuorum, recorded: string): string | undefined {
+  if (kubeSystem === undefined || !lacksUid(kubeSystem, recorded)) return undefined;
+  if (kubeSystem.uid === undefined) return `it has no kube-system namespace, which had the UID ${recorded}`;
+  return `${describeNamespace(kubeSystem)} instead of ${recorded}`;
+}
+
+function describeNamespace({ uid, createdAtSeconds }: KubeSystem): string {
   const when = createdAtSeconds === undefined ? "" : ` at ${toMinute(createdAtSeconds)} UTC`;
-  const instead = recorded === undefined ? "" : ` instead of ${recorded}`;
-  return `kube-system was created again${when}, with the UID ${uid}${instead}`;
+  return `kube-system was created again${when}, with the UID ${uid}`;
+}
+
+function compareCreation({ history }: Facts, quorum: EtcdQuorum, recordedSeconds: number): string | undefined {
+  const { clusterId, createdAtSeconds = 0 } = quorum;
+  // guard: trust-cluster-created-again
+  if (clusterId === history.lastClusterId && createdAtSeconds > recordedSeconds)
+    return `it started empty at ${toMinute(createdAtSeconds)} UTC, but the stack's cluster already existed at ${toMinute(recordedSeconds)} UTC`;
+  return undefined;
+}
+
+/** Judges a cluster whose identity is not recorded. */
+function compareWithUnusedData(facts: Facts, quorum: EtcdQuorum): string | undefined {
+  const { views, history } = facts;
+  if (quorum.kubeSystem?.uid !== undefined && isNewerThanUnusedData(facts, quorum))
+    return describeNamespace(quorum.kubeSystem);
+  const earlier = findEarlierData(views, quorum, history.lastClusterId);
+  // guard: adopt-cluster-beside-earlier-data
+  if (earlier !== undefined && history.isOfStack === true) return describeEarlier(earlier);
+  return undefined;
 }
 
 function isNewerThanUnusedData({ views }: Facts, { nodes, kubeSystem }: EtcdQuorum): boolean {
@@ -77,11 +121,12 @@ function isNewerThanUnusedData({ views }: Facts, { nodes, kubeSystem }: EtcdQuor
     .every(({ etcd }) => isServingElsewhere(etcd) && (etcd.data.writtenAtSeconds ?? Infinity) <= createdAtSeconds);
 }
 
-/** Checks whether the operator has restored or named this cluster. A store without the namespace has no UID to name. */
-function isAgreed({ etcd, views, history }: Facts, { clusterId, kubeSystem }: EtcdQuorum): boolean {
+/** Checks whether the operator has restored or named this cluster. A store without kube-system can also be kept by its revision. */
+function isAgreed({ etcd, views, history }: Facts, quorum: EtcdQuorum): boolean {
+  const { clusterId, kubeSystem } = quorum;
   const { id, origin } = identifyCluster(etcd, views, history);
   const isSuccessor = id === clusterId && id !== history.lastClusterId;
   if (isSuccessor && (origin === "restored" || history.lastClusterId !== undefined)) return true;
-  if (kubeSystem?.uid === undefined) return acceptedRevision(etcd, history) !== undefined;
-  return etcd.acceptCluster === kubeSystem.uid;
+  if (kubeSystem?.uid === undefined && acceptedRevision(etcd, history) !== undefined) return true;
+  return isAcceptedByName(etcd, quorum);
 }

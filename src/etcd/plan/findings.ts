@@ -55,7 +55,7 @@ export function driftsOf(planning: Planning): readonly EtcdDrift[] {
 /** Returns the notes for the operator. */
 export function notesOf(planning: Planning): readonly Finding[] {
   return [
-    ...startedEmptyNotes(planning),
+    ...startedEmptyNotes(planning.input),
     ...adoptionNotes(planning),
     ...definitionNotes(planning),
     ...certificateNotes(planning),

@@ -4,6 +4,7 @@ import { quoteWord } from "../../core/quote";
 import { type EtcdQuorum, observedViews } from "../assessment";
 import { hasNeverJoined, type Planning } from "../planning";
 import { isEmptyStore } from "./adopt";
+import { uniqueNameOf } from "./cluster-identity";
 import { whyEmptied } from "./emptied";
 import { minimumRevisionOf } from "./minimum-revision";
 import { describeUnused, restoreCommandFor, unusedDataOf } from "./unused-data";
@@ -44,8 +45,9 @@ export function adviseOnLostData(planning: Planning): string | undefined {
   return `${ways}; only to keep the running cluster without that data, ${consentFor(serving[0], emptied.length > 0)}`;
 }
 
-function consentFor({ kubeSystem, revision }: EtcdQuorum, isEmptied: boolean): string {
-  return isEmptied && kubeSystem?.uid !== undefined
-    ? `run \`quorate config set --path quorate:etcd.acceptCluster ${kubeSystem.uid}\``
-    : `declare etcd.acceptRevision: ${revision}`;
+function consentFor(quorum: EtcdQuorum, isEmptied: boolean): string {
+  const name = uniqueNameOf(quorum);
+  return isEmptied && name !== undefined
+    ? `run \`quorate config set --path quorate:etcd.acceptCluster ${name}\``
+    : `declare etcd.acceptRevision: ${quorum.revision}`;
 }

@@ -21,7 +21,7 @@ import { isBlank } from "../planning";
 import { isListedAt } from "../settings";
 import { isEmptyStore } from "./adopt";
 import {
-  acceptedByUid,
+  acceptedByName,
   acceptedRevision,
   type ClusterIdentity,
   identifyCluster,
@@ -176,7 +176,7 @@ function doubtAbout(context: QuorumContext, quorum: EtcdQuorum): UnverifiedClust
   if (newer !== undefined) return { reason: "newer-elsewhere", text: newer };
   // The remaining checks use the recorded revision and members. Skip them if that record belongs to another cluster id.
   if (isIdentified && !isSameId(history.lastClusterId, quorum.clusterId)) return undefined;
-  if (acceptedByUid(context.etcd, history, views) === quorum.clusterId) return undefined;
+  if (acceptedByName(context.etcd, history, views) === quorum.clusterId) return undefined;
   return revisionDoubt(context, quorum) ?? sizeDoubt(context, quorum);
 }
 

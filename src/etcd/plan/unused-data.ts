@@ -3,19 +3,25 @@
 import { toMinute } from "../../certificates/fault-text";
 import { type Finding, note } from "../../core/finding";
 import { quoteWord } from "../../core/quote";
-import { type ObservedView, observedViews } from "../assessment";
+import { type EtcdQuorum, type ObservedView, observedViews } from "../assessment";
 import { startedEmptyKind } from "../etcd-plan";
-import { clusterHeldBy } from "../observation";
-import type { Planning } from "../planning";
-import { isServingElsewhere } from "./emptied";
+import { clusterHeldBy, type EtcdObservation } from "../observation";
+import type { EtcdPlanInput, Planning } from "../planning";
+import { servingClusters } from "./votes";
 
 export interface UnusedData {
   readonly node: string;
   /** The directory that contains snap/db. */
   readonly path: string;
   readonly writtenAtSeconds: number;
+  readonly createdAtSeconds?: number | undefined;
   /** True if it has the cluster's ID. A restored copy has another ID, and is older than its files. */
   readonly isOwn: boolean;
+}
+
+/** Checks whether etcd responds although no process uses the data in the declared directory. */
+export function isServingElsewhere({ status, service, data }: EtcdObservation): boolean {
+  return status.kind === "seen" && data.state === "present" && !service.hasProcess && service.state !== "unknown";
 }
 
 /** Returns the cluster's own directories, newest first, and then the others. */
@@ -44,15 +50,49 @@ export function restoreCommandFor({ node, path }: Pick<UnusedData, "node" | "pat
   return `\`quorate restore --data-dir ${quoteWord(`${node}:${path}`)}${options}\``;
 }
 
-/** Without a recorded identity, a cluster that is younger than the data next to it may also have been set up again on purpose. */
-export function startedEmptyNotes(planning: Planning): readonly Finding[] {
-  const { views, history } = planning.input;
-  if (history.lastKubeSystem !== undefined) return [];
-  const [data] = unusedDataOf(planning);
-  const created = observedViews(views).find(({ node }) => node === data?.node)?.etcd.kubeSystem?.createdAtSeconds;
-  if (data === undefined || created === undefined || created < data.writtenAtSeconds) return [];
-  const cause = `etcd started empty at ${toMinute(created)} UTC, and earlier data is in ${describeUnused(data)}`;
-  const command = restoreCommandFor(data, " --roll-back --other-cluster");
+export interface EarlierData {
+  readonly data: UnusedData;
+  /** When the serving cluster started empty. */
+  readonly startedAtSeconds: number;
+}
+
+/**
+ * Returns unused data from before the serving cluster was created. A copy of that cluster is never earlier, nor is the source of its restore.
+ * If a cluster ID is recorded, the data of other clusters is ignored.
+ */
+export function findEarlierData(
+  views: readonly ObservedView[],
+  { kubeSystem, createdAtSeconds }: EtcdQuorum,
+  recordedId: string | undefined,
+): EarlierData | undefined {
+  const startedAtSeconds = Math.min(kubeSystem?.createdAtSeconds ?? Infinity, createdAtSeconds ?? Infinity);
+  if (startedAtSeconds === Infinity) return undefined;
+  // Copying a directory can change the times of its files, so prefer the times in the two logs.
+  const isEarlier = (data: UnusedData): boolean =>
+    startedAtSeconds === createdAtSeconds && data.createdAtSeconds !== undefined
+      ? data.createdAtSeconds < startedAtSeconds
+      : data.writtenAtSeconds <= startedAtSeconds;
+  const candidates = findUnusedData(views, recordedId).filter(({ isOwn }) => isOwn || recordedId === undefined);
+  const data = candidates.find(isEarlier);
+  return data && { data, startedAtSeconds };
+}
+
+export function describeEarlier({ data, startedAtSeconds }: EarlierData): string {
+  return `etcd started empty at ${toMinute(startedAtSeconds)} UTC, and earlier data is in ${describeUnused(data)}`;
+}
+
+/** Without a stack, this is only a note: the cluster may have been set up again on purpose, and nothing can record that. */
+export function startedEmptyNotes({
+  etcd,
+  views: all,
+  history,
+}: Pick<EtcdPlanInput, "etcd" | "views" | "history">): readonly Finding[] {
+  if (history.isOfStack === true || history.lastKubeSystem !== undefined) return [];
+  const views = observedViews(all);
+  const [quorum] = servingClusters(etcd, views);
+  const earlier = quorum && findEarlierData(views, quorum, history.lastClusterId);
+  if (earlier === undefined) return [];
+  const command = restoreCommandFor(earlier.data, " --roll-back");
   const nextStep = `if that was not intended, run ${command} in this cluster's project`;
-  return [note(startedEmptyKind, data.node, cause, { nextStep })];
+  return [note(startedEmptyKind, earlier.data.node, describeEarlier(earlier), { nextStep })];
 }

@@ -67,7 +67,7 @@ function quorumOfGroup(etcd: EtcdDeclaration, group: readonly Vote[]): EtcdQuoru
         alarms.findIndex((other) => other.alarm === alarm.alarm && isSameId(other.memberId, alarm.memberId)) === index,
     ),
     isRestored: restoredClusterIds(etcd).some((id) => isSameId(id, first.status.clusterId)),
-    ...knownFields({ kubeSystem: kubeSystemIn(group) }),
+    ...knownFields({ kubeSystem: kubeSystemIn(group), createdAtSeconds: creationTimeIn(group) }),
   };
 }
 
@@ -83,6 +83,15 @@ function onePerMember(etcd: EtcdDeclaration, group: readonly Vote[]): readonly V
   return ordered.filter(
     ({ status }, index) => ordered.findIndex((vote) => isSameId(vote.status.memberId, status.memberId)) === index,
   );
+}
+
+/** Reads only the directories that the members use. The declared directory may hold other data. */
+function creationTimeIn(group: readonly Vote[]): number | undefined {
+  const times = group
+    .filter(({ etcd, status }) => isSameId(etcd.data.identity?.memberId, status.memberId))
+    .filter(({ etcd }) => etcd.data.writtenAtSeconds === undefined)
+    .flatMap(({ etcd }) => etcd.data.createdAtSeconds ?? []);
+  return times.length === 0 ? undefined : Math.min(...times);
 }
 
 /** A member that is still catching up may lack the namespace, so only the newest member can show that it is absent. */

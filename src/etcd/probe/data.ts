@@ -11,7 +11,7 @@ import { parseDisks } from "./disks";
 import { readJsonLine, snapshotStatus } from "./json-reader";
 import { peerUrlsInChanges } from "./logged-members";
 import { type ToolOutput, whyUnknown } from "./tool-output";
-import { parseWalHead } from "./wal-identity";
+import { parseCreationTime, parseWalHead } from "./wal-identity";
 
 const states = ["present", "empty", "member-directory-only", "missing", "incomplete"] as const;
 
@@ -103,6 +103,7 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
       disks,
       ...parseUser(records),
       writtenAtSeconds: positive(valuesOf(records, "written")[0]?.[0]),
+      createdAtSeconds: parseCreationTime(valuesOf(records, "wal-start")[0]?.[0] ?? ""),
       lockedOutUserId: positive(valuesOf(records, "locked-out")[0]?.[0]),
       others: parseOtherData(records),
       identity,
@@ -137,12 +138,12 @@ function positive(digits = ""): number | undefined {
 /** Parses the output of templates/etcd/parts/other-data.hbs. */
 function parseOtherData(records: readonly ProbeRecord[]): EtcdData["others"] {
   const others = valuesOf(records, "other-data").flatMap((values) => {
-    const [path = "", time, head = ""] = values.map((value) => decodeText(value));
+    const [path = "", time, head = "", start = ""] = values.map((value) => decodeText(value));
     const writtenAtSeconds = positive(time);
     const clusterId = parseWalHead(head)?.clusterId;
     // The path is printed in a command, between backticks.
     if (writtenAtSeconds === undefined || clusterId === undefined || /[`\p{C}]/u.test(path)) return [];
-    return [{ path, writtenAtSeconds, clusterId }];
+    return [{ path, writtenAtSeconds, clusterId, ...knownFields({ createdAtSeconds: parseCreationTime(start) }) }];
   });
   return others.length === 0 ? undefined : others;
 }

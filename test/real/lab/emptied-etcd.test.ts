@@ -21,12 +21,12 @@ describe("an emptied etcd on a real host", function () {
   }
 
   /** Kills etcd right after a write, which is then only in the WAL. */
-  async function startEmpty(change: string): Promise<void> {
+  async function startEmpty(change: string, isKubernetes = true): Promise<void> {
     await lab.etcdctl("put last acknowledged && systemctl kill -s KILL etcd", host);
     await host.run(`systemctl stop etcd; ${change}
       sed -i s/STATE=existing/STATE=new/ /etc/etcd.env; systemctl start etcd`);
     await lab.waitHealthy();
-    await createKubeSystem();
+    if (isKubernetes) await createKubeSystem();
     await lab.writeKeys(300);
   }
 
@@ -36,6 +36,19 @@ describe("an emptied etcd on a real host", function () {
     return new RegExp(`\`quorate (${start}[^\`]+)`).exec(output)?.[1]?.split(/\s+/) ?? expect.fail(output);
   }
 
+  /** Replaces the project with a new one, and returns the output of `capture`. */
+  async function capture(): Promise<string> {
+    project?.remove();
+    project = new Project("one");
+    const output = expectExit(
+      await project.run("capture", "-s", project.stack, "-n", "node1=node1", "--ssh-config", lab.sshConfig),
+      0,
+    );
+    extendEtcd(project, { storedSnapshots: `${project.folder}/snapshots` });
+    await project.initStack(project.stack);
+    return output;
+  }
+
   before(async function () {
     this.timeout(openTimeoutMs);
     lab = labOrSkip(this, await openSystemdEtcdLab({ hostNames: ["node1"] }));
@@ -43,10 +56,7 @@ describe("an emptied etcd on a real host", function () {
   });
   beforeEach(async () => {
     await createKubeSystem();
-    project = new Project("one");
-    await project.succeed("capture", "-s", project.stack, "-n", "node1=node1", "--ssh-config", lab.sshConfig);
-    extendEtcd(project, { storedSnapshots: `${project.folder}/snapshots` });
-    await project.initStack(project.stack);
+    await capture();
   });
   afterEach(async () => {
     project?.remove();
@@ -84,5 +94,58 @@ describe("an emptied etcd on a real host", function () {
     await startEmpty("sed -i 's#^ETCD_DATA_DIR=.*#&-typo#' /etc/etcd.env");
     expectExit(await project.up(), 0);
     expect(await lab.etcdctl("get last", host)).to.contain("acknowledged");
+  });
+
+  for (const isKubernetes of [true, false])
+    it(`is not adopted by a new project next to member.bak, ${isKubernetes ? "with" : "without"} Kubernetes`, async () => {
+      if (!isKubernetes) await lab.etcdctl("del /registry/namespaces/kube-system", host);
+      await startEmpty("sleep 1; mv /var/lib/etcd/member /var/lib/etcd/member.bak", isKubernetes);
+      const captured = await capture();
+      const command = await printedCommand("restore");
+      expect(captured).to.match(/warning: etcd started empty .*member.bak/);
+      await project.succeed(...command, "--yes");
+      expect(await lab.etcdctl("get last", host)).to.contain("acknowledged");
+      expectExit(await project.up(), 0);
+      expect(await capture()).not.to.contain("started empty");
+      expectExit(await project.up(), 0);
+    });
+
+  describe("without Kubernetes", () => {
+    beforeEach(async () => {
+      await lab.etcdctl("del /registry/namespaces/kube-system", host);
+      await capture();
+    });
+
+    it("is refused at the recorded revision, from init on, and is kept with consent", async () => {
+      for (const recordedIn of ["etcd.identity", "the state"]) {
+        await startEmpty("sleep 1; rm -r /var/lib/etcd/member", false);
+        await project.run("refresh", "--yes");
+        const command = await printedCommand("config");
+        expect(command.at(-1), recordedIn).to.match(/^[0-9a-f]+@\d+$/);
+        await project.succeed(...command);
+        expectExit(await project.up(), 0);
+        expectExit(await project.up(), 0);
+      }
+    });
+
+    it("is not suspected after maintenance, a copy of its directory, or a restore by hand", async () => {
+      expectExit(await project.up(), 0);
+      await lab.etcdctl("compact 2", host);
+      await lab.etcdctl("defrag", host);
+      await host.run(`systemctl stop etcd; sleep 1; cd /var/lib/etcd; mv member member.bak; cp -a member.bak member
+        systemctl start etcd`);
+      await lab.waitHealthy();
+      expectExit(await project.up(), 0);
+      expect(await capture()).not.to.contain("started empty");
+      expectExit(await project.up(), 0);
+      await lab.etcdctl("snapshot save /var/tmp/by-hand.db", host);
+      await host.run(`systemctl stop etcd; set -a; . /etc/etcd.env; set +a; owner=$(stat -c %U /var/lib/etcd)
+        $(command -v etcdutl || echo etcdctl) snapshot restore /var/tmp/by-hand.db --data-dir /var/tmp/by-hand --name "$ETCD_NAME" \\
+          --initial-cluster "$ETCD_INITIAL_CLUSTER" --initial-cluster-token "$ETCD_INITIAL_CLUSTER_TOKEN" \\
+          --initial-advertise-peer-urls "$ETCD_INITIAL_ADVERTISE_PEER_URLS" &&
+        rm -r /var/lib/etcd/member && mv /var/tmp/by-hand/member /var/lib/etcd && chown -R "$owner" /var/lib/etcd && systemctl start etcd`);
+      await lab.waitHealthy();
+      expectExit(await project.up(), 0);
+    });
   });
 });

@@ -1,0 +1,149 @@
+// Tests the identity of an etcd without Kubernetes, and the adoption of a cluster whose identity is not recorded.
+
+import { expect } from "chai";
+import { type EtcdHistory, observedViews } from "../../../src/etcd/assessment";
+import { createdBy, identityToDeclare, withDeclaredIdentity } from "../../../src/etcd/plan/emptied";
+import { planEtcd } from "../../../src/etcd/plan/plan";
+import { servingClusters } from "../../../src/etcd/plan/votes";
+import { etcdStateOutputs, recordedState } from "../../../src/provider/etcd-history";
+import { expectWording } from "../../wording";
+import {
+  type Change,
+  change,
+  data,
+  day,
+  declare,
+  fields,
+  healthyViews,
+  id,
+  membership,
+  noHistory,
+  nowSeconds,
+  planInput,
+  status,
+} from "./builders";
+
+const alone = membership(["cp-0"], { revision: 5000 });
+const { clusterId } = alone;
+const longAgo = nowSeconds - 90 * day;
+const justNow = nowSeconds - 60;
+const uid = "22222222-2222-4222-8222-222222222222";
+const bare = fields({ kubeSystem: {} });
+const created = (createdAtSeconds: number): Change => data({ createdAtSeconds });
+const namespace = (createdAtSeconds: number): Change => fields({ kubeSystem: { uid, createdAtSeconds } });
+const viewsOf = (changes: readonly Change[]) => change(healthyViews(alone, ["cp-0"]), "cp-0", bare, ...changes);
+
+const newStack: EtcdHistory = { ...recordedState({}), backups: [] };
+const oldState: EtcdHistory = { ...recordedState({ etcdLastRevision: 1000, etcdLastCluster: clusterId }), backups: [] };
+const recorded: EtcdHistory = { ...oldState, lastCreatedBySeconds: longAgo };
+
+function plan(history: EtcdHistory, changes: readonly Change[], declared: object = {}) {
+  return planEtcd(planInput(declare(1, "systemd", declared), viewsOf(changes), { history }));
+}
+
+const refusals = (...args: Parameters<typeof plan>) => plan(...args).blockers.map(({ reason }) => reason);
+
+function serving(...changes: readonly Change[]) {
+  const views = observedViews(viewsOf(changes));
+  return [views, servingClusters(declare(1), views)[0] ?? expect.fail("no cluster serves")] as const;
+}
+
+describe("an etcd without Kubernetes", () => {
+  it("is refused if it was created again, above the recorded revision [guard: trust-cluster-created-again]", () => {
+    const { assessment, steps, blockers } = plan(recorded, [created(justNow)]);
+    expect([assessment.quorum, steps, blockers[0]?.reason]).to.deep.equal([undefined, [], "etcd-forked"]);
+    expectWording(`${blockers[0]?.message}\n${blockers[0]?.nextStep}`);
+  });
+
+  it("is healthy with its first log, and with a log that was purged or restored", () => {
+    for (const changes of [[created(longAgo)], []])
+      expect(plan(recorded, changes).assessment.clusterState.kind).to.equal("healthy");
+  });
+
+  it("is kept by its own name at any revision, or by an unused acceptRevision", () => {
+    const emptied = [created(justNow), status({ revision: 5 })];
+    for (const consent of [{ acceptCluster: `${clusterId}@${justNow}` }, { acceptRevision: 5 }])
+      expect(plan(recorded, emptied, consent).assessment.clusterState.kind).to.equal("healthy");
+    for (const acceptCluster of [clusterId, `${clusterId}@${longAgo}`])
+      expect(refusals(recorded, [created(justNow)], { acceptCluster })).to.deep.equal(["etcd-forked"]);
+    expect(refusals({ ...recorded, acceptedRevision: 5 }, [created(justNow)], { acceptRevision: 5 })).to.deep.equal([
+      "etcd-forked",
+    ]);
+  });
+
+  it("is identified from init on", () => {
+    const identity = identityToDeclare(...serving(created(longAgo)));
+    expect(identity).to.equal(`${clusterId}@${longAgo}`);
+    const history = withDeclaredIdentity(declare(1, "systemd", { identity }), newStack);
+    expect([longAgo, justNow].map((time) => refusals(history, [created(time)]))).to.deep.equal([[], ["etcd-forked"]]);
+  });
+
+  it("gets the time of its first observation if its log was purged, and keeps that time", () => {
+    expect(createdBy(...serving(), oldState)).to.equal(nowSeconds);
+    expect(createdBy(...serving(), recorded)).to.equal(longAgo);
+    expect(createdBy(...serving(), { ...recorded, lastClusterId: id(7) })).to.equal(nowSeconds);
+    expect(recordedState(etcdStateOutputs(recorded)).lastCreatedBySeconds).to.equal(longAgo);
+  });
+
+  it("gets no time if it has kube-system, or may have it", () => {
+    for (const store of [namespace(longAgo), fields({ kubeSystem: undefined })])
+      expect(createdBy(...serving(store, created(longAgo)), oldState)).to.equal(undefined);
+  });
+});
+
+describe("a cluster without a recorded identity", () => {
+  const bak = { path: "/var/lib/etcd/member.bak", writtenAtSeconds: justNow - 60, clusterId };
+  const beside = (more: object = {}): Change => data({ others: [{ ...bak, ...more }] });
+  const emptied = [
+    { store: namespace(justNow), name: uid },
+    { store: created(justNow), name: `${clusterId}@${justNow}` },
+  ];
+
+  it("needs consent by name next to earlier data [guard: adopt-cluster-beside-earlier-data]", () => {
+    for (const history of [newStack, oldState])
+      for (const { store, name } of emptied) {
+        const { assessment, steps, blockers } = plan(history, [store, beside()]);
+        expect([assessment.quorum, steps, blockers[0]?.reason]).to.deep.equal([undefined, [], "etcd-forked"]);
+        expect(blockers[0]?.nextStep)
+          .to.match(/^run `quorate restore --data-dir cp-0:\S+member.bak --roll-back`/)
+          .and.contain(`acceptCluster ${name}`);
+        expect(refusals(history, [store, beside()], { acceptCluster: clusterId })).to.deep.equal(["etcd-forked"]);
+        expect(plan(history, [store, beside()], { acceptCluster: name }).assessment.clusterState.kind).to.equal(
+          "healthy",
+        );
+      }
+  });
+
+  it("needs it also if the earlier data was copied later", () => {
+    const copied = beside({ writtenAtSeconds: nowSeconds, createdAtSeconds: longAgo });
+    expect(refusals(newStack, [created(justNow), namespace(justNow + 5), copied])).to.deep.equal(["etcd-forked"]);
+  });
+
+  it("is not declared by init next to earlier data [guard: declare-emptied-cluster]", () => {
+    for (const { store, name } of emptied) {
+      expect(identityToDeclare(...serving(store, beside()))).to.equal(undefined);
+      expect(identityToDeclare(...serving(store))).to.equal(name);
+    }
+  });
+
+  it("is adopted next to its own copy, and next to the source of its restore", () => {
+    const source = beside({ createdAtSeconds: longAgo });
+    for (const changes of [
+      [created(longAgo), source],
+      [created(longAgo), beside({ createdAtSeconds: longAgo, writtenAtSeconds: longAgo })],
+      [namespace(longAgo + 5), source],
+      [namespace(longAgo + 5), created(justNow), source],
+      [source],
+    ])
+      expect(plan(oldState, changes).assessment.clusterState.kind).to.equal("healthy");
+  });
+
+  it("is adopted next to data that is not the recorded cluster's", () => {
+    expect(refusals(oldState, [namespace(justNow), beside({ clusterId: id(7) })])).to.deep.equal([]);
+  });
+
+  it("only gets a note without a stack, which could not record consent", () => {
+    const { blockers, notes } = plan(noHistory, [created(justNow), beside()]);
+    expect([blockers, notes.some(({ kind }) => kind === "etcd-started-empty")]).to.deep.equal([[], true]);
+  });
+});

@@ -1,0 +1,61 @@
+// Tests reading a cluster's creation time. wal-starts.json has the first bytes of the logs of real members.
+
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect } from "chai";
+import { writeMessage } from "../../../src/core/protobuf";
+import { parseMemberData } from "../../../src/etcd/probe/data";
+import { parseCreationTime } from "../../../src/etcd/probe/wal-identity";
+import { field } from "../../objects/stored-objects";
+import { sectionLine } from "../../readers/probe-text";
+import { toolOutput } from "./tool-output";
+
+const samples: readonly { version: string; origin: string; startedAtSeconds: number; start: string }[] = JSON.parse(
+  readFileSync(join(__dirname, "wal-starts.json"), "utf8"),
+);
+
+function frame(type: number, data: Buffer): Buffer {
+  const record = Buffer.concat([writeMessage({ 1: type }), field(3, data)]);
+  return Buffer.concat([Buffer.from([record.length, 0, 0, 0, 0, 0, 0, 0]), record]);
+}
+
+/** A v3 request, which has its ID in a header. */
+function request(index: number, startSeconds: number): Buffer {
+  let id = (0xbeefn << 48n) | (BigInt.asUintN(40, BigInt(startSeconds) * 1000n) << 8n) | 1n;
+  const header = [0x08];
+  for (; id >= 0x80n; id >>= 7n) header.push(Number(id & 0x7fn) | 0x80);
+  const data = Buffer.from([0xa2, 0x06, header.length + 1, ...header, Number(id)]);
+  return frame(2, Buffer.concat([writeMessage({ 3: index }), field(4, data)]));
+}
+
+const commit = (index: number): Buffer => frame(3, writeMessage({ 3: index }));
+const timeIn = (...frames: readonly Buffer[]) => parseCreationTime(Buffer.concat(frames).toString("base64"));
+
+describe("the creation time in a write-ahead log", () => {
+  for (const { version, origin, startedAtSeconds, start } of samples) {
+    it(`is ${origin === "new" ? "the first start" : "absent after a restore"} with etcd ${version}`, () => {
+      const lines = `wal-start ${start}\n${sectionLine("other-data", "/old/member", "5", start, start)}`;
+      const { createdAtSeconds, others } = parseMemberData(toolOutput(lines));
+      if (origin === "new") expect(createdAtSeconds).to.be.within(startedAtSeconds, startedAtSeconds + 1);
+      else expect(createdAtSeconds).to.equal(undefined);
+      expect(others?.map((other) => other.createdAtSeconds)).to.deep.equal([createdAtSeconds]);
+    });
+  }
+
+  it("is the same or unknown wherever the log is cut off", () => {
+    for (const { start } of samples) {
+      const bytes = Buffer.from(start, "base64");
+      for (let length = 0; length < bytes.length; length += 1)
+        expect(timeIn(bytes.subarray(0, length))).to.be.oneOf([undefined, parseCreationTime(start)]);
+    }
+  });
+
+  it("comes only from a committed request", () => {
+    expect(timeIn(request(3, 1_700_000_000), commit(2))).to.equal(undefined);
+    expect(timeIn(request(3, 1_700_000_000), request(3, 1_700_000_009), commit(3))).to.equal(1_700_000_009);
+  });
+
+  it("is read after the request ID's clock has wrapped around in 2039", () => {
+    expect(timeIn(request(3, 2_300_000_000), commit(3))).to.equal(2_300_000_000);
+  });
+});
