@@ -3,6 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { isRecoveryError } from "../src/core/errors";
 import { mapValues } from "../src/core/json";
+import { isOpaqueKey } from "../src/nodes/files/declaration";
 import { loadBalancerUnits } from "../src/nodes/files/known-readers";
 import { findTreeMistakes, readTree } from "../src/nodes/files/tree/read";
 import { contentNameFor, type FileTree, filesOf, treeNodesOf } from "../src/nodes/files/tree/tree";
@@ -34,6 +35,8 @@ export function readNodeFiles(
     const declared = filesOf(tree, node);
     if (declared === undefined) continue;
     const files = mapValues(declared, (file, path) => {
+      if (isOpaqueKey(file) && tree.secrets.includes(contentNameFor(tree, path, node.name)))
+        return { ...file, fingerprint: pulumi.secret(file.fingerprint) };
       const isSecret = "content" in file && tree.secrets.includes(contentNameFor(tree, path, node.name));
       return isSecret ? { ...file, content: pulumi.secret(file.content) } : file;
     });

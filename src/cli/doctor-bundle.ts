@@ -55,7 +55,12 @@ export function bundleFiles(
 
 /** Leaves out the text and checksum of a node's file. A program may mark any file as secret, and the findings name the changed keys. */
 function withoutFileText(this: object, key: string, value: unknown): unknown {
-  return (key === "text" || key === "sha256") && "path" in this && "state" in this ? undefined : value;
+  const isOfFile = "path" in this && "state" in this;
+  const isManifestField = (field: string): boolean => field === "digest" || field === "old";
+  // A record's digests cover the declared files and manifests. The field is required, so it stays.
+  if (key === "digest" && typeof value === "string" && (isOfFile || Object.keys(this).every(isManifestField)))
+    return "[secret]";
+  return (key === "text" || key === "sha256") && isOfFile ? undefined : value;
 }
 
 /** Writes the archive, readable only by its owner. @throws RecoveryError "input" if it cannot be written. */

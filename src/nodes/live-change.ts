@@ -57,6 +57,11 @@ export function allowsFileRollback(given: readonly Rollback[] | undefined, file:
   return given?.some((consent) => consent.file === file && consent.from === from) === true;
 }
 
+/** Returns the `from` for a file that may hold a credential. It is printed and committed, so it names the time of the last change. */
+export function consentByTime(changedAtSeconds = 0): string {
+  return `changed:${Math.floor(changedAtSeconds)}`;
+}
+
 /** Returns the command that appends an entry to a stack's `allowRollback`. */
 export function rollbackCommand(given: readonly Rollback[] | undefined, consent: Rollback): string {
   return `quorate config set quorate:allowRollback ${quoteWord(JSON.stringify([...(given ?? []), consent]))}`;

@@ -1,17 +1,19 @@
 // Describes what a step did to a declared file, so that `quorate undo` can revert it. The description contains none of the file's text.
 
 import type { ConvergeEvent } from "../control-plane/converge/round";
-import { isTakeBack, type Step } from "../control-plane/step";
+import type { ControlPlaneDeclaration } from "../control-plane/declaration";
+import { isTakeBack } from "../control-plane/step";
 import type { ChangedFile } from "../core/changed-file";
 import { knownFields } from "../core/known-fields";
-import { mayHoldCredential } from "../nodes/files/credentials";
 import { observedFile } from "../nodes/files/readers";
 import { observedNode } from "../nodes/observation";
 import { checksumOf } from "../nodes/steps/write-file";
+import { mayHoldSecret } from "./file-digests";
 import type { PlanSecrets } from "./plan-secrets";
 
 export function changedFileOf(
   event: Extract<ConvergeEvent, { kind: "step-ended" }>,
+  { nodes }: ControlPlaneDeclaration,
   secrets: PlanSecrets,
 ): ChangedFile | undefined {
   const { step, outcome, observations = [] } = event;
@@ -24,10 +26,10 @@ export function changedFileOf(
   // Only declared files are observed. A take-back may bring back a stray file, which is not listed while it is gone.
   if (old === undefined && !isTakenBack) return undefined;
   const { sha256, text, owner, mode } = old ?? {};
-  const isSecret = secrets.isSecretFile(step) || secrets.isHidden(step) || mayHoldCredential(path, text ?? "");
+  const isSecret = secrets.isHidden(step) || mayHoldSecret(step, { nodes, observations, secrets });
   const identify = (sha256: string | undefined, text: string | undefined, writtenAtSeconds?: number) =>
-    isSecret && text !== undefined
-      ? knownFields({ bytes: Buffer.byteLength(text), writtenAtSeconds })
+    isSecret
+      ? knownFields({ bytes: text === undefined ? undefined : Buffer.byteLength(text), writtenAtSeconds })
       : knownFields({ sha256 });
   const before = old?.state === "present" ? { ...identify(sha256, text), ...knownFields({ owner, mode }) } : undefined;
   const archived = outcome.replaced?.archived;
@@ -42,11 +44,4 @@ export function changedFileOf(
     outcome.replaced?.writtenAtSeconds,
   );
   return { ...changed, after: { ...written, ...attributes } };
-}
-
-/** Hides the digests of the old file and of the node's declared files in a recorded command. Both may cover a password. */
-export function withoutFileDigests(command: string, step: Step): string {
-  if (step.kind !== "writeFile" && step.kind !== "archiveFile" && step.kind !== "settleFiles") return command;
-  const old = "expected" in step ? step.expected.sha256 : undefined;
-  return (old ? command.replaceAll(old, "[secret]") : command).replace(/(?<="digest":")\w+/g, "[secret]");
 }

@@ -187,7 +187,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
       const secrets = planSecrets(part.podPath, context.isSecret);
       const shown = record?.order.showSecrets === true ? shownSecrets : secrets;
       if (record !== undefined) {
-        record.add(runbookEntry(part.name, controlPlane, plan, shown));
+        record.add(runbookEntry(part.name, controlPlane, plan, shown, input.observations));
         record.add(planEntry(plan, secrets, record.order, causes));
         return;
       }

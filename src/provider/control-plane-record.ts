@@ -7,7 +7,7 @@ import { lacksHashes } from "../control-plane/converge/freshness";
 import type { ConvergeEvent } from "../control-plane/converge/round";
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";
 import { driftFinding } from "../control-plane/plan/drift-finding";
-import { guideStep, subjectOf, writtenFile } from "../control-plane/step";
+import { guideStep, type Step, subjectOf, writtenFile } from "../control-plane/step";
 import { hiddenCommands, renderRunbook } from "../control-plane/text/runbook";
 import { renderStep } from "../control-plane/text/step-command";
 import { unreachable } from "../core/errors";
@@ -29,9 +29,10 @@ import {
 import { manifestPath } from "../nodes/steps/step-kind";
 import { memberHealth, type ReportHealth } from "../reports/report";
 import { connectionItem, type RunPlace } from "../reports/run-record";
-import { changedFileOf, withoutFileDigests } from "./changed-file";
+import { changedFileOf } from "./changed-file";
 import { manifestEvidence, podStatus, serviceStatus } from "./control-plane-outputs";
-import type { PlanSecrets } from "./plan-secrets";
+import { hasSecretDigest, withoutFileDigests } from "./file-digests";
+import { type PlanSecrets, shownSecrets } from "./plan-secrets";
 import { type NewEntry, stepTitle } from "./run-recorder";
 
 const clusterHealth: Readonly<Record<EtcdClusterState["kind"], ReportHealth>> = {
@@ -123,7 +124,7 @@ export function eventEntry(
           kind: "step-ended",
           outcome: "done",
           message: "",
-          ...knownFields({ replaced, changedFile: changedFileOf(event, secrets) }),
+          ...knownFields({ replaced, changedFile: changedFileOf(event, controlPlane, secrets) }),
         };
       }
       const result = outcome.kind === "locked" ? "refused" : "failed";
@@ -149,9 +150,12 @@ export function runbookEntry(
   { nodes }: Pick<ControlPlaneDeclaration, "nodes">,
   plan: Plan,
   secrets: PlanSecrets,
+  observations: readonly NodeObservation[],
 ): Extract<NewEntry, { kind: "runbook" }> {
   const name = `${type} (${Object.keys(nodes).sort().join(", ")})`;
-  return { kind: "runbook", text: renderRunbook(name, secrets.mask(plan), secrets.isHidden) };
+  const isHidden = (step: Step): boolean =>
+    secrets !== shownSecrets && (secrets.isHidden(step) || hasSecretDigest(step, { nodes, observations, secrets }));
+  return { kind: "runbook", text: renderRunbook(name, secrets.mask(plan), isHidden) };
 }
 
 function placeOf(observation: NodeObservation, { nodes }: ControlPlaneDeclaration, plan: Plan): RunPlace {

@@ -26,8 +26,10 @@ export function markKnownSecrets(properties: JsonObject): JsonObject {
   });
 }
 
-/** Marks the content of a declared file that may hold a credential. Returns any other property as it is. */
+/** Marks the content of a declared file that may hold a credential, or its fingerprint. Returns any other property as it is. */
 function markFileContent(path: string, file: JsonValue): JsonValue {
+  if (isJsonObject(file) && file.kind === "key" && file.contains === undefined && typeof file.fingerprint === "string")
+    return { ...file, fingerprint: { [signatureKey]: secretSignature, value: file.fingerprint } };
   if (!isJsonObject(file) || file.kind !== "configuration" || typeof file.content !== "string") return file;
   if (!mayHoldCredential(path, file.content)) return file;
   return { ...file, content: { [signatureKey]: secretSignature, value: file.content } };

@@ -118,6 +118,12 @@ export function wrapSecrets(
   return wrap(marked, "") as JsonObject;
 }
 
+/** Adds the secret digests in the state. A node keeps its record of a file until it has the new content, which may be no secret. */
+export function withRecordedDigests(inputs: PlainProperties, recorded: PlainProperties | undefined): PlainProperties {
+  const digests = (recorded?.secretTexts ?? []).filter((text) => /^(sha256:)?[\da-f]{16}$/.test(text));
+  return { ...inputs, secretTexts: [...inputs.secretTexts, ...digests] };
+}
+
 /** Checks for a digest in `lastApplied` that covers a secret file. It would confirm a guessed password. */
 function isDigestOfSecret(path: string, secretPaths: readonly string[]): boolean {
   const [, node, file = ""] =

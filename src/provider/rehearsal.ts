@@ -63,11 +63,11 @@ export class Rehearsal {
   }
 }
 
-// Hide commands that write a pod or file: it may contain secrets, and the summary does not know which values are secret.
+// Hide commands that write a pod, or that write or archive a file: it may contain secrets, and the summary does not know which values are secret.
 function showStep(step: ChangeStep): ShownStep {
   const { title } = guideStep(step);
   const command =
-    writtenPod(step) === undefined && step.kind !== "writeFile" && !("record" in step)
+    writtenPod(step) === undefined && step.kind !== "writeFile" && step.kind !== "archiveFile"
       ? renderStep(step)
       : hiddenCommands;
   return { title, command, isNodeInTitle: isNodeInTitle(step) };

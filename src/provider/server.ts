@@ -23,7 +23,13 @@ import { refuse, unary } from "./grpc-handlers";
 import { requireIgnored, withoutIgnored } from "./ignore-changes";
 import { initFailedError, takeDetail } from "./init-failed";
 import { markConfigSecrets, markKnownSecrets } from "./known-secrets";
-import { maskSecrets, type PlainProperties, unwrapProperties, wrapSecrets } from "./property-value";
+import {
+  maskSecrets,
+  type PlainProperties,
+  unwrapProperties,
+  withRecordedDigests,
+  wrapSecrets,
+} from "./property-value";
 import { checkKnown, declarationOf } from "./request-inputs";
 import type { ResourceContext, ResourceState, ResourceType } from "./resource";
 import { maskOf, nameOf, type ResourceCall, ResourceContexts, tokenOf } from "./resource-contexts";
@@ -231,15 +237,16 @@ class Provider {
       const showParts: ResourceContext["showParts"] =
         run === undefined ? (parts) => publishViews(request, nameOf(urn), parts, maskOf(preview)) : undefined;
       const outputs = await type.preview(inputs.value, { ...this.contexts.open(preview), showParts });
-      response.setProperties(structOf(wrapSecrets(outputs, inputs)));
+      response.setProperties(structOf(wrapSecrets(outputs, withRecordedDigests(inputs, old.recorded))));
     }
     return response;
   }
 
   private repair(type: ResourceType, call: ResourceCall): Promise<ResourceState> {
     const { recordUpdate } = this.options;
+    const known = withRecordedDigests(call.inputs, call.recorded);
     const update = async (run: RequestedRun | undefined): Promise<ResourceState> =>
-      withSecrets(await type.converge(call.inputs.value, this.contexts.open({ ...call, run })), call.inputs);
+      withSecrets(await type.converge(call.inputs.value, this.contexts.open({ ...call, run })), known);
     if (call.run !== undefined || recordUpdate === undefined) return update(call.run);
     return recordUpdate(call.urn, update, () => this.isCancelled);
   }

@@ -706,7 +706,7 @@ export interface ConfigurationFileArgs {
 /** Key material. `up` restores a lost file from a copy that matches. */
 export interface KeyFileArgs {
   readonly kind: "key";
-  /** Identifies the content, which stays on the nodes and in backups. */
+  /** Identifies the content, which stays on the nodes and in backups. Without `contains`, it is a secret. */
   readonly fingerprint: pulumi.Input<string>;
   /** The type of content. Certificates and keys are compared by their public keys. Default: any bytes. */
   readonly contains?: pulumi.Input<"certificate" | "private-key" | "public-key" | "encryption">;

@@ -52,8 +52,7 @@ describe("credentials in declared files", function () {
     ];
     const digests = secretTexts.map((text) => createHash("sha256").update(text).digest("hex").slice(0, 16));
     const expectClean = (text: string, name: string) => {
-      // A runbook's commands need the checksum of the file that they archive.
-      const at = text.search(["canary", '"files": ?"[0-9a-f]{16}"', ...(name === "runbook" ? [] : digests)].join("|"));
+      const at = text.search(["canary", '"files": ?"[0-9a-f]{16}"', ...digests].join("|"));
       expect(at < 0 ? "" : text.slice(Math.max(0, at - 150), at + 30), name).to.equal("");
     };
     const run = async (...args: string[]) => {
@@ -95,7 +94,7 @@ describe("credentials in declared files", function () {
       expect(drifted.output).to.contain(shown);
     await site.inject(misspeltScheduler(node));
     await run("refresh", "--yes", "--json");
-    expect((await run("runbook")).output).to.contain("contains secrets");
+    expect((await run("runbook")).output).to.contain("These commands contain secrets");
     await run("doctor", "--json", "--bundle", "bundle.tgz");
     expectClean(execFileSync("tar", ["-xzOf", at("bundle.tgz")], { encoding: "utf8", maxBuffer: 1e8 }), "bundle");
     await succeed("up", "--yes", "--json", "--verbose", "--report", "report.html");

@@ -5,6 +5,7 @@ import * as path from "node:path";
 import { expect } from "chai";
 import { captureTree } from "../../src/cli/node-files/capture";
 import { applyEdits, treeEdits } from "../../src/cli/node-files/edits";
+import { updateFiles } from "../../src/control-plane/plan/update-files";
 import { mapValues } from "../../src/core/json";
 import type { DeclaredFiles } from "../../src/nodes/files/declaration";
 import { arrangeTree } from "../../src/nodes/files/tree/arrange";
@@ -92,6 +93,29 @@ describe("the file tree", () => {
         .and.not.to.match(/hunter22|secretFiles/);
       expect(captured.skipped.join()).to.contain("PULUMI_CONFIG_PASSPHRASE");
     }
+  });
+
+  it("declares a token file's fingerprint only with a passphrase, also in a later update", async () => {
+    const file = kubeadmPaths.auditPolicy;
+    const declared = declareKubeadmFiles(etcdDeclaration({}, 1));
+    const seen = observeNode(withKubeadmFiles(kubeadmWorld(1)), "cp-0", declared);
+    const live = seen.files.value.files.find((own) => own.path === file);
+    delete live.text;
+    seen.files.value.search = { found: [{ path: file, role: "key", services: [], pods: [] }], hostNames: [] };
+    const searched = { controlPlane: declared, observations: [seen], healthy: ["cp-0"] };
+    const capture = async (env) =>
+      JSON.stringify(await captureTree({ cwd: __dirname, stack: "new" }, searched, { nodes: { "cp-0": {} } }, { env }));
+    expect(await capture({}))
+      .to.contain("kind: packaged")
+      .and.not.to.contain(live.sha256);
+    expect(await capture({ PULUMI_CONFIG_PASSPHRASE: "a" }))
+      .to.contain("secretFiles")
+      .and.not.to.contain(live.sha256);
+
+    const nodes = mapValues(declared.nodes, (own) => ({ ...own, files: { [file]: { kind: "packaged" } } }));
+    const origin = { isIgnored: () => false, isEntryEdited: () => false, isAsCaptured: () => true };
+    const { files } = updateFiles({ ...declared, nodes }, [seen], { backups: [] }, () => undefined, origin);
+    expect(files["cp-0"][file]).to.include({ kind: "key", fingerprint: `sha256:${live.sha256}` });
   });
 
   it("gives no files to a new node, even under a retired name", () => {

@@ -101,7 +101,7 @@ describe("the runbook of a resource", () => {
       { nowMs: () => 0 },
       mask,
     );
-    record.add(runbookEntry("ControlPlane", { nodes: {} }, made, planSecrets(controlPlanePodPath, isSecret)));
+    record.add(runbookEntry("ControlPlane", { nodes: {} }, made, planSecrets(controlPlanePodPath, isSecret), []));
     const entry = folder.read()[0]?.at(-1);
     folder.remove();
     return entry?.kind === "runbook" ? entry.text : expect.fail("no runbook was recorded");

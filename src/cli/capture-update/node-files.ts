@@ -7,6 +7,7 @@ import { note } from "../../core/finding";
 import { mapValues } from "../../core/json";
 import type { FoundStack, StackLocation } from "../../engine/stack";
 import { StackConfig } from "../../engine/stack-config";
+import { isOpaqueKey } from "../../nodes/files/declaration";
 import { arrangeTree } from "../../nodes/files/tree/arrange";
 import { isEntryAsCaptured, isTextAsCaptured } from "../../nodes/files/tree/checksums";
 import { isIgnored, treeNodesOf } from "../../nodes/files/tree/tree";
@@ -35,7 +36,8 @@ export async function openNodeFiles(location: StackLocation, stack: FoundStack, 
     const sensitive = listAdoptedFiles(declared, live).filter(({ node, path }) => {
       const [old, file] = [declared.nodes[node]?.files?.[path], live[node]?.[path]];
       const isStored = old?.kind === "configuration" && file?.kind === "configuration" && old.content === file.content;
-      return !isStored && file !== undefined && needsEncryption(path, file);
+      const isSameKey = isOpaqueKey(old) && isOpaqueKey(file) && old.fingerprint === file.fingerprint;
+      return !isStored && !isSameKey && file !== undefined && needsEncryption(path, file);
     });
     const salt = StackConfig.read(stack.project, stack.name).findSalt();
     if (sensitive.length > 0 && salt !== undefined) crypter ??= await findCrypter(location, salt);

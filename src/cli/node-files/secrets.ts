@@ -6,7 +6,7 @@ import { type Crypter, openCrypter } from "../../engine/passphrase";
 import { passphraseFor, type StackLocation } from "../../engine/stack";
 import type { StackConfig } from "../../engine/stack-config";
 import { mayHoldCredential } from "../../nodes/files/credentials";
-import type { DeclaredFiles, FileDeclaration } from "../../nodes/files/declaration";
+import { type DeclaredFiles, type FileDeclaration, isOpaqueKey } from "../../nodes/files/declaration";
 import type { FileTree } from "../../nodes/files/tree/tree";
 
 export const secretFilesKey = "quorate:secretFiles";
@@ -22,12 +22,17 @@ export async function findCrypter(source: PassphraseSource, salt: string | undef
 }
 
 export function needsEncryption(path: string, file: FileDeclaration): boolean {
+  if (isOpaqueKey(file)) return true;
   return file.kind === "configuration" && file.content !== undefined && mayHoldCredential(path, file.content);
 }
 
 /** Declares only that these files exist. Without any entry, `up` would archive a drop-in as a stray file. */
 export function withoutContents(files: DeclaredFiles, paths: readonly string[]): DeclaredFiles {
   return mapValues(files, (file, path): FileDeclaration => {
+    if (isOpaqueKey(file) && paths.includes(path)) {
+      const { fingerprint: _fingerprint, contains: _contains, versions: _versions, ...rest } = file;
+      return { ...rest, kind: "packaged" };
+    }
     if (file.kind !== "configuration" || file.content === undefined || !paths.includes(path)) return file;
     const { content: _content, absent: _absent, versions: _versions, ...rest } = file;
     return { ...rest, kind: "packaged" };

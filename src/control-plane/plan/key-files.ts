@@ -14,7 +14,7 @@ import type { FileWrite } from "./files/changes";
 import type { ScopeFacts } from "./holds/facts";
 import type { Hold } from "./holds/hold";
 import { findKeySource, type KeyFacts } from "./key-sources";
-import { isVerified, type KeyState, keyStatesOf, partnersOf } from "./key-states";
+import { consentOf, isVerified, type KeyState, keyStatesOf, partnersOf } from "./key-states";
 import { isNewerThan } from "./loaded-keys";
 import { acceptedKeyIds, type ReplacedCa } from "./replaced-cas";
 
@@ -48,7 +48,7 @@ function planFile(file: KeyState, facts: KeyFacts): Partial<KeyPlan> {
   if (file.state === "intact") return {};
   const { ids } = file.live;
   const fault = "is valid, but is not the declared version";
-  const consent = { file: path, from: ids[0] ?? "" };
+  const consent = { file: path, from: consentOf(file.live) };
   const isAllowed = allowsFileRollback(controlPlane.allowRollback, path, consent.from);
   const cas = [file, ...partnersOf(file, keyStatesOf(controlPlane, node, observations))];
   const accepted = [...acceptedKeyIds(controlPlane), ...cas.flatMap((ca) => history.lastAuthorities?.[ca.path] ?? [])];
@@ -112,7 +112,7 @@ function unknownBlockers({ node, path }: KeyState, { observations }: KeyFacts): 
 /** Returns the command that lets `up` put back a node's changed CAs and service account keys, or undefined if there are none. */
 export function keyRollbackCommand({ allowRollback = [] }: KeyFacts["controlPlane"], { states }: KeyPlan) {
   const consents = states
-    .flatMap((file) => (file.state === "changed" ? [{ file, from: file.live.ids[0] ?? "" }] : []))
+    .flatMap((file) => (file.state === "changed" ? [{ file, from: consentOf(file.live) }] : []))
     .filter(({ file }) => (file.entry.contains ?? "encryption") !== "encryption")
     .filter(({ file, from }) => !allowsFileRollback(allowRollback, file.path, from))
     .map(({ file, from }) => ({ file: file.path, from }));

@@ -3,6 +3,7 @@
 import { idsOf } from "../../certificates/key-material";
 import { type KeyMaterial, materialAt, sharesFingerprint } from "../../certificates/observation";
 import { sha256Of } from "../../nodes/files/record";
+import { consentByTime } from "../../nodes/live-change";
 import { type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { filesOfKind, type KeyEntry } from "./declared-credentials";
@@ -10,6 +11,13 @@ import { filesOfKind, type KeyEntry } from "./declared-credentials";
 /** One valid version of a key file. */
 export interface KeyVersion extends Pick<KeyMaterial, "ids" | "keyNames" | "publicKey"> {
   readonly sha256: string;
+  /** Set if the ID must not be shown, because it would confirm a guessed password. */
+  readonly consent?: string;
+}
+
+/** Returns the `from` of the `allowRollback` entry that lets `up` overwrite this version. */
+export function consentOf({ consent, ids }: KeyVersion): string {
+  return consent ?? ids[0] ?? "";
 }
 
 type Condition =
@@ -27,13 +35,17 @@ export function keyStatesOf(
   const observed = observedNode(observations, node);
   const seen = valueIn(observed?.certificates);
   const conditionOf = (path: string, entry: KeyEntry): Condition => {
-    const { state, sha256 } = valueIn(observed?.files)?.files.find((file) => file.path === path) ?? {};
+    const { state, sha256, changedAtSeconds } =
+      valueIn(observed?.files)?.files.find((file) => file.path === path) ?? {};
     if (state === "missing") return { state: "lost", fault: "is missing" };
     if (state === "not-a-file") return { state: "lost", fault: "is not a file" };
     if (state !== "present" || sha256 === undefined) return { state: "unknown" };
     const { contains } = entry;
     const bytes = { ids: [`sha256:${sha256}`] };
-    const material = contains === undefined ? bytes : seen && materialAt(seen, path, contains);
+    const material =
+      contains === undefined
+        ? { ...bytes, consent: consentByTime(changedAtSeconds) }
+        : seen && materialAt(seen, path, contains);
     if (entry.fingerprint === bytes.ids[0]) return { state: "intact", live: { ...material, ...bytes, sha256 } };
     if (sha256 === sha256Of("")) return { state: "lost", fault: "is empty" };
     // guard: accept-renamed-ca

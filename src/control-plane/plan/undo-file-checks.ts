@@ -40,7 +40,7 @@ export function hasNewContent({ before, after, archived }: ChangedFile): boolean
     before === undefined ||
     after === undefined ||
     before.sha256 !== after.sha256 ||
-    (after.bytes !== undefined && archived !== undefined)
+    (after.sha256 === undefined && archived !== undefined)
   );
 }
 

@@ -5,7 +5,8 @@ import { isEqualJson, type JsonObject } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
 import type { PropertyChange } from "../../core/property-diff";
 import { isSameHost } from "../../core/url";
-import type { DeclaredFiles, FileDeclaration } from "../../nodes/files/declaration";
+import { maskChange } from "../../nodes/files/credentials";
+import { type DeclaredFiles, type FileDeclaration, isOpaqueKey } from "../../nodes/files/declaration";
 import { diffFile } from "../../nodes/files/formats";
 import { observedFile, readersOf, readersOlderThan } from "../../nodes/files/readers";
 import { entryDigest } from "../../nodes/files/tree/checksums";
@@ -89,9 +90,15 @@ function updateCredentials(facts: KeyFacts, update: NodeUpdate) {
   const parsed = declareCredentials(node);
   const files: Record<string, FileDeclaration> = {};
   const kept: KeptFile[] = [];
-  for (const [path, old] of Object.entries({ ...found, ...declared }).filter(([, file]) => isCredential(file))) {
+  // A token file is declared as `packaged` until there is a passphrase for its fingerprint.
+  const withheld = Object.entries(found).filter(([path, file]) => {
+    const old = declared[path];
+    return isOpaqueKey(file) && old?.kind === "packaged" && !hasUnappliedEdit(update, path, old);
+  });
+  const entries = { ...found, ...declared, ...Object.fromEntries(withheld) };
+  for (const [path, old] of Object.entries(entries).filter(([, file]) => isCredential(file))) {
     const observed = observedFile(node, path);
-    const isOpaque = old.kind === "key" && old.contains === undefined && observed?.sha256 !== undefined;
+    const isOpaque = isOpaqueKey(old) && observed?.sha256 !== undefined;
     const seen = isOpaque ? { ...old, fingerprint: `sha256:${observed.sha256}` } : (found[path] ?? parsed[path]);
     const live = seen?.kind === old.kind ? keepingAttributes(old, seen) : undefined;
     if (isEqualJson(live as JsonObject, declared[path] as JsonObject)) continue;
@@ -155,6 +162,9 @@ function entryChanges(path: string, before: FileDeclaration, after: FileDeclarat
   const diff = typeof oldText === "string" && typeof text === "string" ? diffFile(path, text, oldText) : undefined;
   const fields = Object.keys({ ...old, ...entry })
     .filter((key) => !isEqualJson(old[key], entry[key]))
-    .map((key) => ({ path: `(${key})`, desired: old[key], observed: entry[key] }));
+    .map((key) => ({ path: `(${key})`, desired: old[key], observed: entry[key] }))
+    .map((change) =>
+      change.path === "(fingerprint)" && [before, after].some(isOpaqueKey) ? maskChange(change) : change,
+    );
   return [...(diff?.kind === "differs" ? diff.changes : []), ...fields];
 }

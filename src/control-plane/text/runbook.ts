@@ -15,7 +15,7 @@ import { renderStep } from "./step-command";
 
 /** The text that the runbook shows instead of commands that contain a secret. */
 export const hiddenCommands =
-  "# These commands write a file that contains secrets. Run quorate runbook --show-secrets to print them.\n";
+  "# These commands contain secrets, or their checksums. Run quorate runbook --show-secrets to print them.\n";
 
 /** Renders the runbook of one resource's plan. `isHidden` selects the steps whose commands must not be shown. */
 export function renderRunbook(name: string, plan: Plan, isHidden: (step: Step) => boolean): string {

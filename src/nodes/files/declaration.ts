@@ -40,7 +40,9 @@ const configurationFile = z
 const keyFile = z
   .strictObject({
     kind: z.literal("key"),
-    fingerprint: z.string().describe("Identifies the content, which stays on the nodes and in backups."),
+    fingerprint: z
+      .string()
+      .describe("Identifies the content, which stays on the nodes and in backups. Without `contains`, it is a secret."),
     contains: keyContentSchema
       .optional()
       .describe("The type of content. Certificates and keys are compared by their public keys. Default: any bytes."),
@@ -113,3 +115,10 @@ function findMistake(path: string, file: FileDeclaration): string | undefined {
 
 export type FileDeclaration = Readonly<z.infer<typeof fileSchema>>;
 export type DeclaredFiles = Readonly<Record<string, FileDeclaration>>;
+
+/** Checks for a key file of unknown form, such as a token file. Its fingerprint would confirm a guessed password, so it is a secret. */
+export function isOpaqueKey(file: FileDeclaration | undefined): file is Extract<FileDeclaration, { kind: "key" }> & {
+  readonly contains: undefined;
+} {
+  return file?.kind === "key" && file.contains === undefined;
+}

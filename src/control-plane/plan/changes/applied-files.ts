@@ -1,6 +1,7 @@
 // Records the files that `up` last found as declared, as digests and with the versions of their readers.
 
 import type { NodeDeclaration } from "../../../nodes/declaration";
+import { mayHoldCredential } from "../../../nodes/files/credentials";
 import type { FileDrift } from "../../../nodes/files/drift";
 import { isPattern } from "../../../nodes/files/patterns";
 import { observedFile } from "../../../nodes/files/readers";
@@ -59,9 +60,13 @@ export function recordFiles(
     // Until the kubelet has caught up, `kubeadm upgrade` may still rewrite the file.
     if (isWrittenByKubeadm(path) && isNewer(live[apiServer], live.kubelet) && known[apiServer] !== undefined)
       live[apiServer] = known[apiServer];
+    // Only a declared secret gets an encrypted record, and the live file may have a password in a comment.
+    const holdsCredential = (text = ""): boolean => mayHoldCredential(path, text);
+    const hasOwnCredential =
+      holdsCredential(observedFile(node, path)?.text) && !holdsCredential("content" in file ? file.content : "");
     records[path] = {
       declared: entryDigest(file),
-      ...(!isPattern(path) && { live: liveDigest(node, path) }),
+      ...(!isPattern(path) && !hasOwnCredential && { live: liveDigest(node, path) }),
       liveWith: String(new URLSearchParams(live)),
       capturedWith: String(new URLSearchParams(file.versions)),
     };

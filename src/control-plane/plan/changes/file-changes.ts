@@ -18,12 +18,12 @@ import type { FileDeclaration } from "../../../nodes/files/declaration";
 import { describeFileDrift, type FileDrift } from "../../../nodes/files/drift";
 import { parseFile } from "../../../nodes/files/formats";
 import { isUnitFile, observedFile, readerStart, readersOf, withoutUnitSuffix } from "../../../nodes/files/readers";
-import { allowsFileRollback, rollbackCommand } from "../../../nodes/live-change";
+import { allowsFileRollback, consentByTime, rollbackCommand } from "../../../nodes/live-change";
 import { type ObservedNode, observedNode, valueIn } from "../../../nodes/observation";
 import { diffFiles } from "../../../nodes/plan/file-drift";
 import { podEvidence } from "../../../nodes/plan/pod-health";
 import { IgnoredParts } from "../ignored-parts";
-import { keyStatesOf } from "../key-states";
+import { consentOf, keyStatesOf } from "../key-states";
 import { appliedVersions, entryPath, liveDigest } from "./applied-files";
 import { isNewer, liveVersions, unknownVersion, unknownVersions } from "./file-versions";
 import type { Comparison } from "./live-changes";
@@ -116,10 +116,11 @@ function findUnversioned(node: ObservedNode, path: string, file: FileDeclaration
 }
 
 /** Returns the `from` of an `allowRollback` entry. It is printed and committed, and a digest would confirm a guessed password. */
-function consentValue(node: ObservedNode, path: string): string {
-  const { text = "", changedAtSeconds } = observedFile(node, path) ?? {};
-  const isSecret = changedAtSeconds !== undefined && mayHoldCredential(path, text);
-  return isSecret ? `changed:${Math.floor(changedAtSeconds)}` : liveDigest(node, path);
+function consentValue(node: ObservedNode, path: string, file: FileDeclaration): string {
+  const { text, sha256, changedAtSeconds } = observedFile(node, path) ?? {};
+  const texts = [text, "content" in file ? file.content : undefined];
+  const isSecret = text === undefined || texts.some((own = "") => mayHoldCredential(path, own));
+  return isSecret && sha256 !== undefined ? consentByTime(changedAtSeconds) : liveDigest(node, path);
 }
 
 // guard: revert-upgraded-file
@@ -132,7 +133,7 @@ function refuseReversal(
 ): HeldFile | undefined {
   const { path } = drift;
   const { allowRollback = [] } = comparison.controlPlane;
-  const consent = { file: path, from: consentValue(node, path) };
+  const consent = { file: path, from: consentValue(node, path, file) };
   const upgrades = file.kind === "shared" ? [] : findUpgrades(node, entryPath(drift), file, comparison);
   const versions = [
     ...upgrades.map(({ reader, from, to }) => `${reader} went from ${from} to ${to}`),
@@ -177,7 +178,7 @@ export function findOutdatedFiles(comparison: Comparison, held = refuseFileRever
     .filter(({ entry }) => (entry.contains ?? "encryption") === "encryption")
     .filter(
       (key) =>
-        key.state === "changed" && !allowsFileRollback(controlPlane.allowRollback, key.path, key.live.ids[0] ?? ""),
+        key.state === "changed" && !allowsFileRollback(controlPlane.allowRollback, key.path, consentOf(key.live)),
     )
     .filter(({ node, path }) => !new IgnoredParts(controlPlane).hasFile(node, path));
   return [...held, ...rotated].map(({ node, path }) => ({ node, pod: "", setting: path }));

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { mapStrings } from "../../../core/json";
 import { digestOf } from "../../live-change";
 import { mayHoldCredential } from "../credentials";
-import type { DeclaredFiles, FileDeclaration } from "../declaration";
+import { type DeclaredFiles, type FileDeclaration, isOpaqueKey } from "../declaration";
 import {
   contentChecksum,
   entryChecksum,
@@ -47,7 +47,7 @@ export function arrangeTree(files: NodeFiles, allNodes: readonly TreeNode[], bef
     for (const node of nodes) {
       const file = files[node.name]?.[path];
       if (file === undefined) continue;
-      const { content, ...entry } = { content: undefined, ...file };
+      const [entry, content] = splitContent(file);
       entries.push({ node, value: entry, earlier: entriesOf(before.index, node)?.[path] });
       const earlier = before.contents[contentNameFor(before, path, node.name)];
       if (content !== undefined) texts.push({ node, value: content, earlier });
@@ -68,8 +68,12 @@ export function arrangeTree(files: NodeFiles, allNodes: readonly TreeNode[], bef
       const wasSecret = earlierNames.some((other) => before.secrets.includes(other));
       contents[name] = text;
       const hasCredential = texts.some(({ value }) => mayHoldCredential(path, value));
-      const isSecret = wasSecret || (same === undefined && hasCredential);
+      const isFingerprint = nodes.some(
+        (own) => isOpaqueKey(files[own.name]?.[path]) && (node ?? own.name) === own.name,
+      );
+      const isSecret = isFingerprint || wasSecret || (same === undefined && hasCredential);
       if (isSecret) secrets.push(name);
+      if (isFingerprint) continue;
       const edit = texts.find(
         (item) => (node ?? item.node.name) === item.node.name && keepsTextEdit(before, path, item),
       );
@@ -83,6 +87,16 @@ export function arrangeTree(files: NodeFiles, allNodes: readonly TreeNode[], bef
     }
   }
   return { index, contents, secrets };
+}
+
+/** Separates an entry from what is stored outside the index: its text, or a fingerprint that is a secret. */
+function splitContent(file: FileDeclaration): readonly [FileDeclaration, string | undefined] {
+  if (isOpaqueKey(file)) {
+    const { fingerprint, ...entry } = file;
+    return [entry as FileDeclaration, fingerprint];
+  }
+  const { content, ...entry } = { content: undefined, ...file };
+  return [entry, content];
 }
 
 /** An edit keeps the old checksum until a capture replaces it, even if it moves to another template. */

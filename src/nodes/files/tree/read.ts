@@ -16,6 +16,7 @@ import {
   indexName,
   indexSchema,
   needsContent,
+  needsFingerprint,
   type TreeNode,
 } from "./tree";
 
@@ -61,6 +62,10 @@ export function findTreeMistakes(folder: string, tree: FileTree, nodes: readonly
       const file = join(folder, name);
       if (needsContent(entry) && tree.contents[name] === undefined)
         mistakes.add(`${file} not found: restore it, or remove ${path} from ${indexName}`);
+      if (needsFingerprint(entry) && !tree.secrets.includes(contentNameFor(tree, path, node.name)))
+        mistakes.add(
+          `the fingerprint of ${path} is not in quorate:secretFiles: restore it, or remove ${path} from ${indexName}`,
+        );
       if (tree.secrets.includes(name) && fs.existsSync(file))
         mistakes.add(`${file} is also in quorate:secretFiles: remove one of them`);
       for (const key of placeholdersIn([entry, tree.contents[name]])) {

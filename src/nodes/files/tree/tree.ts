@@ -7,7 +7,7 @@ import { hostOfUrl } from "../../../core/url";
 import { absolutePath } from "../../names";
 import type { TemplateNode } from "../../pod-template";
 import { isControlPlaneRole } from "../../role";
-import { type DeclaredFiles, type FileDeclaration, fileSchema } from "../declaration";
+import { type DeclaredFiles, type FileDeclaration, fileSchema, isOpaqueKey } from "../declaration";
 import { matchesPattern } from "../patterns";
 import { fillText } from "./template";
 
@@ -66,6 +66,11 @@ export function needsContent(file: FileDeclaration): boolean {
   return file.kind === "configuration" && file.absent !== true && file.content === undefined;
 }
 
+/** Checks whether an entry's fingerprint is a secret. It is then stored in place of the content. */
+export function needsFingerprint(file: FileDeclaration): boolean {
+  return isOpaqueKey(file) && !Object.hasOwn(file, "fingerprint");
+}
+
 /** An ignored file also turns off the patterns that match it, because `up` would archive it as a stray file. */
 export function isIgnored({ ignore = [] }: FileIndex, path: string): boolean {
   return ignore.some((other) => other === path || matchesPattern(other, path) || matchesPattern(path, other));
@@ -88,7 +93,11 @@ export function filesOf(tree: FileTree, node: TreeNode): DeclaredFiles | undefin
   if (entries === undefined) return undefined;
   const files = Object.entries(entries).map(([path, entry]) => {
     const content = tree.contents[contentNameFor(tree, path, node.name)];
-    return [path, fillEntry({ ...entry, ...(needsContent(entry) && { content }) }, node)];
+    const stored = {
+      ...(needsContent(entry) && { content }),
+      ...(needsFingerprint(entry) && { fingerprint: content }),
+    };
+    return [path, fillEntry({ ...entry, ...stored } as FileDeclaration, node)];
   });
   return Object.fromEntries(files);
 }
