@@ -67,6 +67,12 @@ export const controlPlaneReasons = {
     cause: "Another node could not be checked, or the same component, etcd or the API server is down there.",
     act: "Repair or retire the other node. To restart a component other than etcd anyway, select its node with `--node`.",
   },
+  "file-needs-test": {
+    meaning: "One node has an edit that can break image pulls or the pod network. The other nodes wait for your test.",
+    cause:
+      "Static pods use the host network and already have their images, so no check of `up` can show such a mistake.",
+    act: "Start a pod with a new image on that node, and check its network. Then run the printed `quorate up --node` command, or add the printed entry to `allowRollback`.",
+  },
   "file-not-loadable": {
     meaning: "A file is not changed, because its reader cannot be restarted safely.",
     cause:

@@ -44,6 +44,8 @@ export interface PlannerInput {
   readonly onlyNodes?: readonly string[] | undefined;
   /** Default: an entire control plane. */
   readonly declares?: DeclaredPart | undefined;
+  /** True if the declaration is the state from before an earlier run. Default: false. */
+  readonly isUndo?: boolean | undefined;
 }
 
 /** Replacements for parts of the planner, used to test that the simulator's safety checks catch a faulty planner. */
@@ -54,7 +56,7 @@ export interface PlannerParts {
   readonly planEtcd?: EtcdPlanner | undefined;
 }
 
-export interface PlannerOptions extends Pick<PlannerInput, "controlPlane" | "onlyNodes" | "declares"> {
+export interface PlannerOptions extends Pick<PlannerInput, "controlPlane" | "onlyNodes" | "declares" | "isUndo"> {
   readonly recorded: RecordedState;
   /** Called for every plan, because a step may have just stored a snapshot. */
   readonly listSnapshots: () => StoredSnapshots & Pick<History, "backupKeys">;
@@ -191,8 +193,8 @@ export class Planner {
   }
 
   private planUnscoped(observations: readonly NodeObservation[]): Plan {
-    const { parts, cache, onlyNodes = [] } = this.options;
-    const scope = { onlyNodes, retriesRejected: onlyNodes.length > 0 && !this.hasTakenBack };
+    const { parts, cache, isUndo, onlyNodes = [] } = this.options;
+    const scope = { onlyNodes, isUndo, retriesRejected: onlyNodes.length > 0 && !this.hasTakenBack };
     const make = (): Plan => {
       const { controlPlane, history } = this.inputFor(observations);
       if (parts?.planner !== undefined) return parts.planner(controlPlane, observations, history);

@@ -132,6 +132,11 @@ export const fileSituations: Readonly<Record<string, KubeadmSituation>> = {
       { kind: "edit-files", from: bad, to: prng.pick([from, good]) },
     ];
   },
+  "owner-edits-registry": (prng, nodes) => [
+    { kind: "edit-files", from: "oom_score = 0", to: 'oom_score = 0\n[plugins.cri.registry]\nconfig_path = "/etc/a"' },
+    ...drawCancelledUp(prng, nodes),
+    ...maybe(prng, [{ kind: "up" }, ...maybe(prng, [drawDamage(prng, prng.pick(["cp-0", ...nodes]))])]),
+  ],
   "upgrade-rewrites-files": (prng, nodes) => {
     const withControlPlane = prng.chance(2, 3);
     return [

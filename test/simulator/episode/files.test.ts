@@ -71,6 +71,22 @@ const cases = [
 describe("an episode with declared files", function () {
   this.timeout(60_000);
 
+  it("follows the refusal of an untested edit to a healthy cluster", async () => {
+    const topology = { kind: "kubeadm", nodes: 3, declaresEtcd: true };
+    const events = [{ kind: "edit-files", from: "maxPods: 110", to: "maxPods: 110\nclusterDomain: a" }];
+    const episode = episodeSchema.parse({
+      version: 1,
+      name: "untested",
+      title: "An edit",
+      topology,
+      files: true,
+      events,
+    });
+    const played = await playEpisode(episode);
+    expect([played.violations, played.isHealthy]).to.deep.equal([[], true]);
+    expect(describeEpisode(played).join("\n")).to.contain("file-needs-test");
+  });
+
   for (const [checker, title, nodes, events, broken] of cases)
     it(`ends healthy if ${title}, and fails ${checker} with a broken planner`, async () => {
       const topology = { kind: "kubeadm", nodes, declaresEtcd: true };

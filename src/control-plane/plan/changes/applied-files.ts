@@ -1,14 +1,17 @@
 // Records the files that `up` last found as declared, as digests and with the versions of their readers.
 
+import { mapValues } from "../../../core/json";
 import type { NodeDeclaration } from "../../../nodes/declaration";
 import { mayHoldCredential } from "../../../nodes/files/credentials";
+import type { FileDeclaration } from "../../../nodes/files/declaration";
 import type { FileDrift } from "../../../nodes/files/drift";
 import { isPattern } from "../../../nodes/files/patterns";
 import { observedFile } from "../../../nodes/files/readers";
 import { entryDigest } from "../../../nodes/files/tree/checksums";
-import type { LastApplied } from "../../../nodes/live-change";
+import { consentByTime, type LastApplied } from "../../../nodes/live-change";
 import type { ObservedNode } from "../../../nodes/observation";
 import { diffFiles } from "../../../nodes/plan/file-drift";
+import type { ControlPlaneDeclaration } from "../../declaration";
 import { declareCredentials } from "../discover-credentials";
 import { apiServer, isNewer, isWrittenByKubeadm, liveVersions, unknownVersions, type Versions } from "./file-versions";
 import type { PodContainer } from "./live-pod";
@@ -19,6 +22,14 @@ type AppliedFiles = LastApplied[string];
 export function liveDigest(node: ObservedNode, path: string): string {
   const sha256 = observedFile(node, path)?.sha256;
   return sha256 === undefined ? "missing" : `sha256:${sha256.slice(0, 16)}`;
+}
+
+/** Returns the `from` of an `allowRollback` entry. It is printed and committed, and a digest would confirm a guessed password. */
+export function consentValue(node: ObservedNode, path: string, file: FileDeclaration): string {
+  const { text, sha256, changedAtSeconds } = observedFile(node, path) ?? {};
+  const texts = [text, "content" in file ? file.content : undefined];
+  const isSecret = text === undefined || texts.some((own = "") => mayHoldCredential(path, own));
+  return isSecret && sha256 !== undefined ? consentByTime(changedAtSeconds) : liveDigest(node, path);
 }
 
 /** Returns the path of the entry that a drift violates. */
@@ -42,7 +53,8 @@ export function recordFiles(
   places: readonly PodContainer[],
 ): AppliedFiles {
   const records: AppliedFiles = {};
-  const drifted = node === undefined ? [] : diffFiles(node, declared).map(entryPath);
+  const drifts = node?.files?.kind === "seen" ? diffFiles(node, declared) : undefined;
+  const drifted = (drifts ?? []).map(entryPath);
   const credentials = node === undefined ? {} : declareCredentials(node);
   for (const [path, file] of Object.entries(declared.files ?? {})) {
     if (file.kind === "key" || file.kind === "packaged") continue;
@@ -71,5 +83,34 @@ export function recordFiles(
       capturedWith: String(new URLSearchParams(file.versions)),
     };
   }
+  // A file that is no longer declared keeps its record until it is archived. That shows that its removal is an edit.
+  for (const [path, earlier] of Object.entries(previous ?? {})) {
+    const isStray = drifts?.some((drift) => drift.kind === "file-stray" && drift.path === path) ?? true;
+    if (path.startsWith("/") && declared.files?.[path] === undefined && isStray) records[path] = earlier;
+  }
   return records;
+}
+
+/** Marks the files that have an edit which another node has not got yet. */
+export function markAhead(
+  record: LastApplied,
+  previous: LastApplied | undefined,
+  { nodes }: ControlPlaneDeclaration,
+): LastApplied {
+  const hasDeclared = (node: string, path: string): boolean => {
+    const file = nodes[node]?.files?.[path];
+    return file === undefined || record[node]?.[path]?.declared === entryDigest(file);
+  };
+  return mapValues(record, (entries, node) =>
+    mapValues(entries, (entry, path) => {
+      const isCurrent = nodes[node]?.files?.[path]?.kind === "configuration" && hasDeclared(node, path);
+      if (!isCurrent || previous?.[node] === undefined) return entry;
+      const { isAhead: _earlier, ...rest } = entry;
+      const earlier = previous[node][path];
+      const isNew = earlier?.declared !== entry.declared || earlier?.isAhead !== undefined;
+      return isNew && Object.keys(nodes).some((other) => !hasDeclared(other, path))
+        ? { ...rest, isAhead: "true" }
+        : rest;
+    }),
+  );
 }

@@ -13,18 +13,17 @@
 import { type Finding, note } from "../../../core/finding";
 import { minorsAhead, parseVersion } from "../../../core/version";
 import type { ChangeBlocker } from "../../../nodes/change-reasons";
-import { mayHoldCredential } from "../../../nodes/files/credentials";
 import type { FileDeclaration } from "../../../nodes/files/declaration";
 import { describeFileDrift, type FileDrift } from "../../../nodes/files/drift";
 import { parseFile } from "../../../nodes/files/formats";
 import { isUnitFile, observedFile, readerStart, readersOf, withoutUnitSuffix } from "../../../nodes/files/readers";
-import { allowsFileRollback, consentByTime, rollbackCommand } from "../../../nodes/live-change";
+import { allowsFileRollback, rollbackCommand } from "../../../nodes/live-change";
 import { type ObservedNode, observedNode, valueIn } from "../../../nodes/observation";
 import { diffFiles } from "../../../nodes/plan/file-drift";
 import { podEvidence } from "../../../nodes/plan/pod-health";
 import { IgnoredParts } from "../ignored-parts";
 import { consentOf, keyStatesOf } from "../key-states";
-import { appliedVersions, entryPath, liveDigest } from "./applied-files";
+import { appliedVersions, consentValue, entryPath, liveDigest } from "./applied-files";
 import { isNewer, liveVersions, unknownVersion, unknownVersions } from "./file-versions";
 import type { Comparison } from "./live-changes";
 import { followsMembers } from "./member-references";
@@ -113,14 +112,6 @@ function findUnversioned(node: ObservedNode, path: string, file: FileDeclaration
   return Object.keys(unknownVersions(file)).filter(
     (name) => name in recorded && !(name in live) && readerStart(node, name) !== undefined && !isSilent(name),
   );
-}
-
-/** Returns the `from` of an `allowRollback` entry. It is printed and committed, and a digest would confirm a guessed password. */
-function consentValue(node: ObservedNode, path: string, file: FileDeclaration): string {
-  const { text, sha256, changedAtSeconds } = observedFile(node, path) ?? {};
-  const texts = [text, "content" in file ? file.content : undefined];
-  const isSecret = text === undefined || texts.some((own = "") => mayHoldCredential(path, own));
-  return isSecret && sha256 !== undefined ? consentByTime(changedAtSeconds) : liveDigest(node, path);
 }
 
 // guard: revert-upgraded-file

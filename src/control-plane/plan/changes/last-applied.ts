@@ -8,7 +8,7 @@ import { type NodeObservation, observedNode } from "../../../nodes/observation";
 import { containersIn } from "../../../nodes/pod";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import { IgnoredParts } from "../ignored-parts";
-import { recordFiles } from "./applied-files";
+import { markAhead, recordFiles } from "./applied-files";
 import { flagRulesFor, flagValues } from "./flag-rules";
 import { listPodContainers, mainContainer, type PodContainer } from "./live-pod";
 
@@ -33,7 +33,7 @@ export function recordApplied(
       if (settings !== undefined) record[node] = { ...record[node], [pod]: settings };
     }
   }
-  return Object.keys(record).length === 0 ? undefined : record;
+  return Object.keys(record).length === 0 ? undefined : markAhead(record, previous, controlPlane);
 }
 
 export function appliedVersion(

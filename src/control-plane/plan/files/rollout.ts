@@ -27,7 +27,7 @@ import {
   refuseWithoutPeers,
   unreadBlockers,
 } from "./refusals";
-import { noteUntested } from "./untested";
+import { noTrials, planTrials, type Trials } from "./untested";
 import { isUnloaded } from "./verification";
 import { refuseMemberEntry } from "./without-restart";
 
@@ -38,6 +38,8 @@ export interface FileLimits {
   readonly onlyNodes?: readonly string[] | undefined;
   /** True if a file that an earlier run took back may be tried again. */
   readonly retriesRejected?: boolean;
+  /** True if the declared files are the ones that the nodes had before, so that they need no test by the owner. */
+  readonly isUndo?: boolean | undefined;
 }
 
 interface FileFacts extends FileLimits {
@@ -77,10 +79,16 @@ export function planFiles(controlPlane: ControlPlaneDeclaration, facts: FileFact
     if (node === undefined || nowSeconds === undefined) return [];
     return [{ controlPlane, declared, node, nowSeconds, drifts: facts.drifts[name] ?? [] }];
   });
-  const candidates = nodes
+  const ordered = nodes
     .filter(({ declared }) => declared.files !== undefined)
-    .map((at) => candidateOf(at, nodes, facts))
-    .sort((a, b) => rankOf(a) - rankOf(b) || (a.at.node.node < b.at.node.node ? -1 : 1));
+    .sort((a, b) => rankOf(a) - rankOf(b) || (a.node.node < b.node.node ? -1 : 1));
+  const ignored = new IgnoredParts(controlPlane);
+  const isManaged = (node: string, path: string): boolean =>
+    !ignored.hasFile(node, path) && !facts.heldFiles?.some((held) => held.node === node && held.path === path);
+  // With --node, the operator has chosen which nodes get an edit.
+  const isChosen = facts.isUndo === true || (facts.onlyNodes ?? []).length > 0;
+  const trials = isChosen ? noTrials : planTrials(ordered, facts.lastApplied, isManaged);
+  const candidates = ordered.map((at) => candidateOf(at, nodes, facts, trials));
   const turn = candidates.find(
     ({ at, risky, unmet }) => isSelected(at, facts) && unmet.length === 0 && (isVerifying(at) || risky.length > 0),
   );
@@ -125,9 +133,11 @@ interface Candidate {
   readonly blockers: readonly Blocker[];
   /** Why the risky changes cannot be made yet. */
   readonly unmet: readonly Blocker[];
+  /** Why edits wait for a test on another node, and the note for the node that gets them first. */
+  readonly trial: Pick<NodeFilePlan, "blockers" | "notes">;
 }
 
-function candidateOf(at: FileNode, nodes: readonly FileNode[], facts: FileFacts): Candidate {
+function candidateOf(at: FileNode, nodes: readonly FileNode[], facts: FileFacts, trials: Trials): Candidate {
   const name = at.node.node;
   const { heldFiles = [], onlyNodes = [] } = facts;
   const { writes = [], steps: renewals = [], drifts: keyDrifts = [] } = facts.certificates[name] ?? {};
@@ -153,6 +163,7 @@ function candidateOf(at: FileNode, nodes: readonly FileNode[], facts: FileFacts)
   const allowed: FileChange[] = [];
   const refused: FileChange[] = [];
   const keptPods: string[] = [];
+  const untested: Blocker[] = [];
   for (const change of isUnknown ? [] : wanted) {
     const rejection = facts.retriesRejected === true ? undefined : refuseRejected(change, nodes);
     const refusal =
@@ -162,7 +173,11 @@ function candidateOf(at: FileNode, nodes: readonly FileNode[], facts: FileFacts)
       refuseMemberEntry(at, change.path, facts) ??
       refuseIgnored(at, change, ignored);
     if (refusal !== undefined) blockers.push(refusal);
-    if (refusal === undefined && !isBlind(at, change, unread.length > 0)) allowed.push(change);
+    const held = trials.held.find(({ node, path }) => node === name && path === change.path);
+    if (refusal === undefined && held !== undefined) {
+      untested.push(held.blocker);
+      if (held.mayBeDamaged) refused.push(change);
+    } else if (refusal === undefined && !isBlind(at, change, unread.length > 0)) allowed.push(change);
     else if (rejection === undefined) refused.push(change);
     else keptPods.push(...change.readers.filter((pod) => keepsManifest(at, pod)));
   }
@@ -176,7 +191,8 @@ function candidateOf(at: FileNode, nodes: readonly FileNode[], facts: FileFacts)
   const unmet = [...risky, ...dueRestarts(at)]
     .filter(needsPeers)
     .flatMap((change) => refuseWithoutPeers(at, change, nodes) ?? []);
-  return { at, isUnknown, allowed, risky, postponed, refused, keptPods, blockers, unmet: unmet.slice(0, 1) };
+  const trial = { blockers: untested, notes: trials.notes.filter(({ where }) => where === name) };
+  return { at, isUnknown, allowed, risky, postponed, refused, keptPods, blockers, unmet: unmet.slice(0, 1), trial };
 }
 
 /** The declared manifest may need a rejected file. It is still written if the pod has failed for another reason. */
@@ -224,14 +240,14 @@ function isVerifying(at: FileNode): boolean {
 }
 
 /** A change in progress comes first, then a broken node, then the node where an earlier attempt was taken back. */
-function rankOf({ at }: Candidate): number {
+function rankOf(at: FileNode): number {
   if (isVerifying(at)) return 0;
   if (at.drifts.some(({ kind }) => kind === "service-not-running" || kind === "pod-not-running")) return 1;
   return (valueIn(at.node.files)?.records?.length ?? 0) > 0 ? 2 : 3;
 }
 
 function planOf(candidate: Candidate, isTurn: boolean, { lastApplied, certificates }: FileFacts): NodeFilePlan {
-  const { at, allowed, risky, refused, blockers, unmet } = candidate;
+  const { at, allowed, risky, refused, blockers, unmet, trial } = candidate;
   let waiting: readonly FileChange[] = candidate.postponed;
   // guard: change-files-on-two-nodes
   if (!isTurn || unmet.length > 0) waiting = [...risky, ...waiting];
@@ -242,8 +258,8 @@ function planOf(candidate: Candidate, isTurn: boolean, { lastApplied, certificat
       ? { writes: [], loads: [], endings: [], forecasts: [], pending: [] }
       : planNodeFiles(at, now, (certificates[at.node.node]?.steps.length ?? 0) > 0)),
     blockers,
-    notes: [...noteNewerFiles(at.node, at.declared, lastApplied), ...noteUntested(at, lastApplied)],
-    deferred: { steps: forecastChanges(at, waiting), blockers: unmet },
+    notes: [...noteNewerFiles(at.node, at.declared, lastApplied), ...trial.notes],
+    deferred: { steps: forecastChanges(at, waiting), blockers: [...unmet, ...trial.blockers] },
     keptRunning: [...waiting, ...refused]
       .flatMap(({ readers }) => readers)
       .concat(unloaded)

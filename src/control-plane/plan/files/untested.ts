@@ -1,27 +1,190 @@
-// Warns about edits whose mistakes no check of `up` can show: static pods use the host network, and already have their images.
+// Keeps an edit on one node if no check of `up` can show a mistake in it: static pods use the host network, and already have their images.
 
 import { type Finding, note } from "../../../core/finding";
-import { isFileDrift } from "../../../nodes/files/drift";
-import type { LastApplied } from "../../../nodes/live-change";
-import { type FileNode, runsPods } from "./components";
+import { quoteWord } from "../../../core/quote";
+import { type FileDrift, isFileDrift } from "../../../nodes/files/drift";
+import { observedFile, readerStart } from "../../../nodes/files/readers";
+import { allowsFileRollback, type LastApplied, type Rollback, rollbackCommand } from "../../../nodes/live-change";
+import { unreadFiles } from "../../../nodes/plan/file-drift";
+import type { Blocker } from "../../control-plane-plan";
+import { consentValue, liveDigest } from "../changes/applied-files";
+import { declaredAt } from "./changes";
+import { type FileNode, runsPods, statusOf } from "./components";
 import { isEdited } from "./without-restart";
 
-/** Each pattern matches a file's path or a changed key. */
-const untested: Readonly<Record<string, RegExp>> = {
-  "image pulls": /registr|certs\.d|containers\/policy|credential-?provider|proxy/i,
-  "the pod network": /cni|network|cluster-?(dns|domain)|pod-?cidr|resolv-?conf/i,
-};
+/** Each pattern matches a file's path, a changed key, or the text of a file that is not compared by key. */
+const untested = [
+  {
+    part: "image pulls",
+    pattern: /registr|mirror|auths|certs\.d|containers\/policy|credential-?provider|proxy/i,
+    test: "start a pod with an image that the node does not have",
+  },
+  {
+    part: "the pod network",
+    pattern: /cni|network|\bbip\b|cluster-?(dns|domain)|pod-?cidr|resolv-?conf/i,
+    test: "check that a new pod resolves and reaches a Service",
+  },
+] as const;
 
-export function noteUntested(at: FileNode, lastApplied: LastApplied | undefined): readonly Finding[] {
-  if (Object.keys(at.controlPlane.nodes).length < 2) return [];
-  return at.drifts.filter(isFileDrift).flatMap((drift) => {
-    const { node, path, readers } = drift;
-    if (!readers.every(runsPods) || isEdited(at, path, { lastApplied }) === false) return [];
-    const names = [path, ...("changes" in drift ? drift.changes.map((change) => change.path) : [])];
-    const parts = Object.keys(untested).filter((part) => names.some((name) => untested[part]?.test(name)));
-    if (parts.length === 0) return [];
-    const cause = `the change to ${path} can break ${parts.join(" and ")}, which \`up\` does not test`;
-    const nextStep = "apply it to one node first with --node, and start a pod with a new image there";
-    return [note("file-change-untested", node, cause, { path, nextStep })];
+interface Edit {
+  readonly at: FileNode;
+  readonly path: string;
+  readonly risks: readonly (typeof untested)[number][];
+  readonly consent: Rollback & { readonly file: string };
+}
+
+export interface Trials {
+  /** The changes that wait until the owner has tested another node. */
+  readonly held: readonly {
+    readonly node: string;
+    readonly path: string;
+    readonly blocker: Blocker;
+    /** True if the live file is not the one that `up` last saw, so that its reader must not load it. */
+    readonly mayBeDamaged: boolean;
+  }[];
+  readonly notes: readonly Finding[];
+}
+
+export const noTrials: Trials = { held: [], notes: [] };
+
+/** `nodes` are the observed nodes, in the order of the rollout. `isManaged` is false for a file that `up` leaves alone. */
+export function planTrials(
+  nodes: readonly FileNode[],
+  lastApplied: LastApplied | undefined,
+  isManaged: (node: string, path: string) => boolean,
+): Trials {
+  const edits = nodes
+    .flatMap((at) => findEdits(at, lastApplied))
+    .filter((edit) => isManaged(nameOf(edit.at), edit.path) && !isLaterDamage(edit, nodes, lastApplied));
+  const held: Trials["held"][number][] = [];
+  const notes: Finding[] = [];
+  for (const path of new Set(edits.map((edit) => edit.path))) {
+    const own = edits.filter((edit) => edit.path === path);
+    const tried = own.map((edit) => findTriedNode(edit, nodes, lastApplied));
+    // A correction goes to the node that has the first attempt.
+    const first = own.find(({ at }) => isAhead(at, path, lastApplied)) ?? (tried.some(Boolean) ? undefined : own[0]);
+    const waiting = own.filter((edit, index) => edit !== first && (first !== undefined || tried[index] !== undefined));
+    const [next] = waiting;
+    // guard: spread-untested-edit
+    if (next !== undefined) {
+      const blocker = refusal(next, waiting, first === undefined ? (tried.find(Boolean) ?? "") : nameOf(first.at));
+      for (const { at } of waiting) {
+        const lastSeen = lastApplied?.[nameOf(at)]?.[path]?.live ?? "missing";
+        held.push({ node: nameOf(at), path, blocker, mayBeDamaged: lastSeen !== liveDigest(at.node, path) });
+      }
+    }
+    if (first !== undefined && Object.keys(first.at.controlPlane.nodes).length > 1) notes.push(noteTrial(first));
+  }
+  return { held, notes };
+}
+
+function nameOf({ node }: FileNode): string {
+  return node.node;
+}
+
+function contentDrifts({ drifts }: FileNode): readonly FileDrift[] {
+  return drifts.filter(isFileDrift).filter(({ kind }) => kind !== "file-attributes" && kind !== "file-pending");
+}
+
+/** Leaves out repairs, the edits that the owner has allowed, and nodes that have nothing to lose. */
+function findEdits(at: FileNode, lastApplied: LastApplied | undefined): readonly Edit[] {
+  return contentDrifts(at).flatMap((drift): readonly Edit[] => {
+    const { path, readers } = drift;
+    const file = declaredAt(at, path);
+    if (file?.kind !== "configuration" || !readers.every(runsPods) || isRepair(at, drift, lastApplied)) return [];
+    const isDown = (name: string): boolean => ["stopped", "failed"].includes(statusOf(at, name).state);
+    const consent = { file: path, from: consentValue(at.node, path, file) };
+    if (["kubelet", ...readers].some(isDown) || allowsFileRollback(at.controlPlane.allowRollback, path, consent.from))
+      return [];
+    const keys = "changes" in drift ? drift.changes.map((change) => change.path) : [];
+    const isByKey = keys.length > 0 && !keys.some((key) => key.startsWith("line["));
+    const texts = [file.content ?? "", observedFile(at.node, path)?.text ?? ""];
+    // A key may stand for a whole section that is new.
+    const sections = "changes" in drift ? drift.changes.flatMap(({ observed, desired }) => [observed, desired]) : [];
+    const names = isByKey
+      ? [...keys, ...sections.filter((value) => typeof value === "object").map((value) => JSON.stringify(value))]
+      : texts.map((text) => text.replace(/^[ \t]*#.*/gm, ""));
+    const risks = untested.filter(({ pattern }) => [path, ...names].some((name) => pattern.test(name)));
+    return risks.length === 0 ? [] : [{ at, path, risks, consent }];
   });
+}
+
+/** A stray file is an edit only if it was declared before. */
+function isRepair(at: FileNode, { kind, path }: FileDrift, lastApplied: LastApplied | undefined): boolean {
+  if (kind === "file-stray" && at.declared.files?.[path] === undefined)
+    return lastApplied?.[nameOf(at)]?.[path] === undefined;
+  return isEdited(at, path, { lastApplied }) === false;
+}
+
+function isAhead(at: FileNode, path: string, lastApplied: LastApplied | undefined): boolean {
+  return lastApplied?.[nameOf(at)]?.[path]?.isAhead !== undefined;
+}
+
+function hasDeclaredFile(at: FileNode, path: string): boolean {
+  const isSeen = declaredAt(at, path) !== undefined && unreadFiles(at.node, at.declared).length === 0;
+  return isSeen && !contentDrifts(at).some((drift) => drift.path === path);
+}
+
+/** Returns when the file was changed. A lost file has no time, and a kubelet has usually started with it. */
+function changedAt({ node }: FileNode, path: string): number {
+  return observedFile(node, path)?.changedAtSeconds ?? readerStart(node, "kubelet") ?? 0;
+}
+
+/** The state may be lost or out of date. A file is then damaged if it changed after another node already had the declared one. */
+function isLaterDamage({ at, path }: Edit, nodes: readonly FileNode[], lastApplied: LastApplied | undefined): boolean {
+  if (lastApplied?.[nameOf(at)]?.[path]?.live === liveDigest(at.node, path)) return false;
+  if (nodes.some((node) => isAhead(node, path, lastApplied))) return false;
+  return nodes.some(
+    (peer) =>
+      hasDeclaredFile(peer, path) &&
+      (observedFile(peer.node, path)?.changedAtSeconds ?? Infinity) <= changedAt(at, path),
+  );
+}
+
+/** Returns another node that has the edit, or may have it. */
+function findTriedNode(
+  { at, path }: Edit,
+  nodes: readonly FileNode[],
+  lastApplied: LastApplied | undefined,
+): string | undefined {
+  const hasEdit = (peer: FileNode): boolean =>
+    hasDeclaredFile(peer, path) &&
+    (isAhead(peer, path, lastApplied) ||
+      isEdited(peer, path, { lastApplied }) !== false ||
+      lastApplied?.[nameOf(at)]?.[path] === undefined);
+  const seen = nodes.filter((peer) => unreadFiles(peer.node, peer.declared).length === 0);
+  const tried = seen.find((peer) => peer !== at && hasEdit(peer));
+  if (tried !== undefined) return nameOf(tried);
+  return Object.keys(at.controlPlane.nodes)
+    .filter((name) => name !== nameOf(at) && !seen.some((peer) => nameOf(peer) === name))
+    .find((name) => lastApplied?.[name]?.[path]?.isAhead !== undefined);
+}
+
+function describeRisk({ path, risks }: Edit): string {
+  return `the change to ${path} can break ${risks.map(({ part }) => part).join(" and ")}, which \`up\` does not test`;
+}
+
+function describeTest({ risks }: Edit, node: string): string {
+  return `on ${node}, ${risks.map(({ test }) => test).join(", and ")}`;
+}
+
+function noteTrial(edit: Edit): Finding {
+  const { at, path } = edit;
+  const nextStep = `after \`up\` has changed this node and stopped: ${describeTest(edit, nameOf(at))}`;
+  return note("file-change-untested", nameOf(at), describeRisk(edit), { path, nextStep });
+}
+
+function refusal(next: Edit, waiting: readonly Edit[], tried: string): Blocker {
+  const names = waiting.map(({ at }) => nameOf(at)).sort();
+  const added = [...new Map(waiting.map(({ consent }) => [consent.from, consent])).values()];
+  const value = [...(next.at.controlPlane.allowRollback ?? []), ...added];
+  const selected = names.map((name) => `--node ${quoteWord(name)}`).join(" ");
+  const allow = rollbackCommand(value.slice(0, -1), added.at(-1) ?? next.consent);
+  return {
+    reason: "file-needs-test",
+    where: nameOf(next.at),
+    message: `not changing ${names.join(", ")} until you have tested ${tried}: ${describeRisk(next)}`,
+    nextStep: `${describeTest(next, tried)}; if that fails, correct the declared file; if it works, run \`quorate up ${selected}\`, or with the Pulumi CLI, run \`${allow}\` and update again`,
+    nextActions: [{ kind: "edit-declaration", edits: [{ path: ["allowRollback"], value }] }],
+  };
 }

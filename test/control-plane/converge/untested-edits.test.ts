@@ -1,0 +1,153 @@
+// An edit of a registry, proxy or pod network setting stays on one node until its owner has tested it.
+
+import { expect } from "chai";
+import { planOnce } from "../../../src/control-plane/plan/planner";
+import { textForProgram } from "../../../src/core/program-advice";
+import { observeNode } from "../../../src/simulator";
+import { kubeadmPaths } from "../../../src/simulator/kubeadm-files";
+import { expectWording } from "../../wording";
+import { FileCluster } from "./file-cluster";
+
+const { runtimeConfiguration: runtime, kubeletConfiguration: config } = kubeadmPaths;
+const names = ["cp-0", "cp-1", "cp-2"];
+const dropIn = "/etc/systemd/system/kubelet.service.d/20-site.conf";
+const dropInEntry = {
+  kind: "configuration",
+  content: "[Service]\nEnvironment=HTTPS_PROXY=http://typo:3128\n",
+  services: ["kubelet"],
+};
+
+async function applied(count = 3): Promise<FileCluster> {
+  const cluster = new FileCluster(count);
+  await cluster.repair();
+  return cluster;
+}
+
+const withMirror = (cluster: FileCluster, host = (_node: string) => "typo") =>
+  cluster.declare(runtime, ({ content }, node) => ({
+    content: `${content}[plugins.cri.registry]\nconfig_path = "/etc/${host(node)}"\n`,
+  }));
+const nodesWith = (cluster: FileCluster, path = runtime, word = "typo") =>
+  names.filter((_name, index) => cluster.texts(path)[index]?.includes(word));
+
+/** Runs `up` twice: a rerun must not continue. */
+async function expectStop(cluster: FileCluster) {
+  expect((await cluster.up()).reasons).to.deep.equal(["file-needs-test"]);
+  const { reasons, steps, plan } = await cluster.up();
+  expect([reasons, steps]).to.deep.equal([["file-needs-test"], []]);
+  return plan.blockers[0];
+}
+
+describe("an edit that no check of up can test", function () {
+  this.timeout(120_000);
+
+  it("goes to one node, and to the others with --node [guard: spread-untested-edit]", async () => {
+    const cluster = withMirror(await applied());
+    const { steps, blockers, notes } = cluster.preview();
+    expect([[...new Set(steps.map(({ node }) => node))], blockers]).to.deep.equal([["cp-0"], []]);
+    const { message, nextStep } = await expectStop(cluster);
+    const { cause, nextStep: noted } = notes.find(({ kind }) => kind === "file-change-untested");
+    expectWording([cause, noted, message, nextStep, textForProgram(nextStep)]);
+    expect(nodesWith(cluster)).to.deep.equal(["cp-0"]);
+    cluster.onlyNodes = [...nextStep.matchAll(/--node ([\w-]+)/g)].map(([, node]) => node);
+    await cluster.repair();
+    expect(nodesWith(cluster)).to.deep.equal(names);
+    expect(JSON.stringify(cluster.recorded.lastApplied)).not.to.contain("isAhead");
+  });
+
+  it("goes on with the consent in its next action, which does not cover the next edit", async () => {
+    const cluster = withMirror(await applied());
+    const [{ value }] = (await expectStop(cluster)).nextActions[0].edits;
+    cluster.controlPlane = { ...cluster.controlPlane, allowRollback: value };
+    await cluster.repair();
+    await expectStop(cluster.edit(runtime, "typo", "other"));
+    expect(nodesWith(cluster)).to.deep.equal(["cp-1", "cp-2"]);
+  });
+
+  it("stops although each node has its own value, also on two nodes", async () => {
+    const cluster = withMirror(await applied(2), (node) => `typo-${node}`);
+    await expectStop(cluster);
+    expect(nodesWith(cluster)).to.deep.equal(["cp-0"]);
+  });
+
+  for (const [when, recordedOf] of [
+    ["was not saved", (before) => before],
+    ["is lost", () => ({ lastRevision: 1 })],
+  ] as const)
+    it(`stays on one node if the state ${when}`, async () => {
+      const cluster = withMirror(await applied());
+      const before = cluster.recorded;
+      await cluster.up();
+      cluster.recorded = recordedOf(before);
+      await expectStop(cluster);
+      expect(nodesWith(cluster)).to.deep.equal(["cp-0"]);
+    });
+
+  it("does not go to a second node while the first is unreachable", async () => {
+    const cluster = await applied();
+    const cni = "/etc/cni/net.d/net.conf";
+    await cluster.declare(cni, () => ({ kind: "configuration", content: '{"name":"typo"}' })).up();
+    const { reasons, steps } = await cluster.suffer([{ kind: "power-lost", node: "cp-0" }]).up();
+    expect(reasons).to.include("file-needs-test");
+    expect(steps).to.deep.equal([]);
+  });
+
+  it("restarts no reader whose damaged file waits for the test", async () => {
+    const cluster = await applied();
+    await expectStop(cluster.declare(config, ({ content }) => ({ content: `${content}clusterDomain: typo\n` })));
+    cluster.suffer([{ kind: "file-edited", node: "cp-1", path: config, from: "110", to: "-1" }]);
+    const { steps } = await cluster.edit(kubeadmPaths.kubeletFlags, "--v=2", "--v=4").up();
+    expect(steps).to.include("cp-0 restartService kubelet").and.not.to.include("cp-1 restartService kubelet");
+  });
+
+  it("is corrected and reverted on the tested node, without consent", async () => {
+    const cluster = await applied();
+    const original = cluster.controlPlane;
+    withMirror(cluster).onlyNodes = ["cp-1"];
+    await cluster.up();
+    cluster.onlyNodes = undefined;
+    await expectStop(cluster.edit(runtime, "typo", "right"));
+    expect(nodesWith(cluster, runtime, "right")).to.deep.equal(["cp-1"]);
+    cluster.controlPlane = original;
+    await cluster.repair();
+  });
+
+  it("is planned for every node in an undo", async () => {
+    const { controlPlane, world, recorded } = withMirror(await applied());
+    const observations = names.map((node) => observeNode(world, node, controlPlane));
+    const { steps } = planOnce({ controlPlane, observations, history: { backups: [], ...recorded }, isUndo: true });
+    expect(steps.filter(({ kind }) => kind === "writeFile").map(({ node }) => node)).to.deep.equal(names);
+  });
+
+  it("is recognized in a new file, and in its removal", async () => {
+    const cluster = await applied();
+    const original = cluster.controlPlane;
+    await expectStop(cluster.declare(dropIn, () => dropInEntry));
+    expect(nodesWith(cluster, dropIn)).to.deep.equal(["cp-0"]);
+    cluster.onlyNodes = names;
+    await cluster.repair();
+    Object.assign(cluster, { controlPlane: original, onlyNodes: undefined });
+    await expectStop(cluster);
+    expect(nodesWith(cluster, dropIn)).to.deep.equal(["cp-1", "cp-2"]);
+  });
+
+  it("needs no consent if it is for one node, and does not hold back other edits", async () => {
+    const cluster = await applied();
+    cluster.declare(config, ({ content }, node) => ({ content: node === "cp-1" ? `${content}podCIDR: x\n` : content }));
+    await cluster.repair();
+    await expectStop(withMirror(cluster).edit(config, "110", "99"));
+    expect(nodesWith(cluster, config, "99")).to.deep.equal(names);
+  });
+
+  it("is repaired everywhere by a plain up once it was applied, also without a state", async () => {
+    const cluster = withMirror(await applied());
+    cluster.onlyNodes = names;
+    await cluster.repair();
+    cluster.onlyNodes = undefined;
+    const damage = (node: string) => ({ kind: "file-edited", node, path: runtime, from: "typo", to: "x" }) as const;
+    await cluster.suffer(names.map(damage)).repair();
+    cluster.recorded = { lastRevision: 1 };
+    await cluster.suffer([damage("cp-1"), damage("cp-2")]).up();
+    expect(nodesWith(cluster)).to.deep.equal(names);
+  });
+});
