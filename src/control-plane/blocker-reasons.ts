@@ -71,7 +71,7 @@ export const controlPlaneReasons = {
     meaning: "One node has an edit that can break image pulls or the pod network. The other nodes wait for your test.",
     cause:
       "Static pods use the host network and already have their images, so no check of `up` can show such a mistake.",
-    act: "Start a pod with a new image on that node, and check its network. Then run the printed `quorate up --node` command, or add the printed entry to `allowRollback`.",
+    act: "Start a pod with a new image on that node, and check its network. Then select the other nodes with `--node`, or add the printed entry to `allowRollback`.",
   },
   "file-not-loadable": {
     meaning: "A file is not changed, because its reader cannot be restarted safely.",

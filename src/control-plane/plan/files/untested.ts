@@ -178,13 +178,13 @@ function refusal(next: Edit, waiting: readonly Edit[], tried: string): Blocker {
   const names = waiting.map(({ at }) => nameOf(at)).sort();
   const added = [...new Map(waiting.map(({ consent }) => [consent.from, consent])).values()];
   const value = [...(next.at.controlPlane.allowRollback ?? []), ...added];
-  const selected = names.map((name) => `--node ${quoteWord(name)}`).join(" ");
+  const selected = names.map((name) => quoteWord(name)).join(" --node ");
   const allow = rollbackCommand(value.slice(0, -1), added.at(-1) ?? next.consent);
   return {
     reason: "file-needs-test",
     where: nameOf(next.at),
     message: `not changing ${names.join(", ")} until you have tested ${tried}: ${describeRisk(next)}`,
-    nextStep: `${describeTest(next, tried)}; if that fails, correct the declared file; if it works, run \`quorate up ${selected}\`, or with the Pulumi CLI, run \`${allow}\` and update again`,
+    nextStep: `${describeTest(next, tried)}; if that fails, correct the declared file; if it works, run \`quorate up --node ${selected}\`, or with the Pulumi CLI, run \`${allow}\` and update again`,
     nextActions: [{ kind: "edit-declaration", edits: [{ path: ["allowRollback"], value }] }],
   };
 }
