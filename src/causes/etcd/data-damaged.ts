@@ -27,7 +27,7 @@ export const etcdDataDamaged: Cause = {
         cause: `the etcd member's data is damaged: ${damage.slice(0, 200)}`,
         evidence: logged?.line ?? damage,
         nextStep: isOnlyMember(node, peers)
-          ? `no other member has the data, so recover it with \`quorate salvage\`, or restore a backup; delete nothing in ${dataDirectoryOf(node)}, because it is the only current copy`
+          ? `no other member has the data: in a project, \`quorate preview\` prints the command that restores it; otherwise recover it with \`quorate salvage\`, or restore a backup; delete nothing in ${dataDirectoryOf(node)}, because it is the only current copy`
           : "replace the member if the others have quorum, or else restore the cluster; run `quorate preview` to see how",
       },
     ];
