@@ -29,6 +29,12 @@ export const backupConfig = z.strictObject({
     .array(z.string())
     .optional()
     .describe("Paths to archive from each node, if they exist. Default: depends on how etcd is run."),
+  extraPaths: z
+    .array(z.string())
+    .optional()
+    .describe(
+      "More paths to archive from each node, such as declared files that no manifest or unit names. Default: none.",
+    ),
   passphrase: z
     .string()
     .optional()

@@ -14,6 +14,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
   nodes: [
     "core",
     "certificates/declaration",
+    "certificates/encryption-keys",
     "certificates/key-paths",
     "certificates/observation",
     "certificates/pem",

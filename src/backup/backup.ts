@@ -11,6 +11,7 @@ import type { PkiPaths } from "../etcd/runners/runner-kind";
 import { accessSchema } from "../nodes/declaration";
 import { objectName } from "../nodes/names";
 import { clusterIdentitySchema } from "./cluster-identity";
+import { encryptionUseSchema } from "./policy-record";
 
 const backupNodeSchema = z
   .strictObject({ access: accessSchema.describe("How to connect to the node.") })
@@ -40,6 +41,12 @@ export const backupSchema = z
       .describe(
         "Paths to archive from each node in addition to the snapshot. Missing paths are skipped. The default depends on how etcd is run.",
       ),
+    extraPaths: z
+      .array(absolutePath)
+      .optional()
+      .describe(
+        "More paths to archive from each node, such as declared files that no manifest or unit names. Default: none.",
+      ),
     passphrase: z
       .string()
       .min(8, "must be at least 8 characters long")
@@ -64,9 +71,13 @@ export const backupSchema = z
 export type BackupDeclaration = Readonly<z.infer<typeof backupSchema>>;
 
 /** Returns the paths to archive from each node. */
-export function pkiPlaces({ etcd, pkiPaths }: Pick<BackupDeclaration, "etcd" | "pkiPaths">): PkiPaths {
+export function pkiPlaces({
+  etcd,
+  pkiPaths,
+  extraPaths = [],
+}: Pick<BackupDeclaration, "etcd" | "pkiPaths" | "extraPaths">): PkiPaths {
   const defaults = etcdRunnerKinds[etcd.runner.kind].pki;
-  return pkiPaths === undefined ? defaults : { paths: pkiPaths, excluded: defaults.excluded };
+  return { paths: [...(pkiPaths ?? defaults.paths), ...extraPaths], excluded: defaults.excluded };
 }
 
 /** The format version of backup.json. */
@@ -100,6 +111,14 @@ export const backupRecordSchema = z.object({
     .describe(
       "Path -> SHA-256 of each CA certificate that all nodes had at that path. Empty if the nodes disagreed. Absent in older backups.",
     ),
+  encryption: z
+    .array(encryptionUseSchema)
+    .optional()
+    .describe("How the API server has encrypted values in the snapshot. Absent in older backups."),
+  gaps: z
+    .array(z.string())
+    .optional()
+    .describe("Why an archive may lack files, one sentence each. Absent: no known gap."),
   missingNodes: z.array(z.string()).describe("Declared nodes whose certificates and keys could not be archived."),
 });
 export type BackupRecord = Readonly<z.infer<typeof backupRecordSchema>>;

@@ -33,7 +33,7 @@ const fileSchema = z.object({
     .describe("The absolute paths in an archive, without the contents of directories."),
 });
 
-const encryptionUseSchema = z.object({
+export const encryptionUseSchema = z.object({
   prefix: z.string().describe("The start of the stored values, such as k8s:enc:aescbc:v1:key1."),
   values: z.number().int().min(1),
   key: z.enum(["included", "kms", "missing"]).describe("Where the key is. A KMS key is in no file."),

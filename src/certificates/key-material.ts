@@ -2,6 +2,7 @@
 
 import { isJsonObject, type JsonObject, objectsAt, textAt } from "../core/json";
 import { parseYamlText } from "../core/yaml-text";
+import { digestOfSecret, keyDigestsOf } from "./encryption-keys";
 import type { KeyMaterial } from "./observation";
 import { idOf, keyIdOf, publicKeyIdOf, readCertificates, readPublicKey } from "./pem";
 
@@ -26,12 +27,12 @@ export function keyIdsIn(contains: Exclude<KeyMaterial["contains"], "encryption"
 export function identifyKeyFile(
   contains: KeyMaterial["contains"] | undefined,
   content: Buffer,
-): Pick<KeyMaterial, "ids" | "keyNames"> | undefined {
+): Pick<KeyMaterial, "ids" | "keyNames" | "keyDigests"> | undefined {
   const text = content.toString();
   if (contains === undefined) return { ids: [idOf(content)] };
   if (contains === "encryption") {
     const keyNames = encryptionKeyNames(text);
-    return keyNames && { ids: [idOf(content)], keyNames };
+    return keyNames && { ids: [idOf(content)], keyNames, keyDigests: encryptionKeyDigests(text) };
   }
   const ids = keyIdsIn(contains, contains === "private-key" ? (pemPrivateKey.exec(text)?.[0] ?? "") : text);
   return ids.length === 0 ? undefined : { ids };
@@ -64,6 +65,15 @@ export function encryptionKeyNames(text: string): string[] | undefined {
     return undefined;
   const names = lists.flatMap((providers) => (providers.length === 0 ? [undefined] : providers.flatMap(keyNamesOf)));
   return names.every((name) => name !== undefined) ? [...new Set(names)] : undefined;
+}
+
+function encryptionKeyDigests(text: string): string[] {
+  const entries = objectsAt(parseObject(text), "resources").flatMap((resource) => objectsAt(resource, "providers"));
+  const keysOf = (entry: JsonObject, provider: string) =>
+    objectsAt(entry, provider, "keys").map((key) => {
+      return { provider, name: String(key.name), digest: digestOfSecret(textAt(key, "secret") ?? "") };
+    });
+  return keyDigestsOf(entries.flatMap((entry) => Object.keys(keySizes).flatMap((provider) => keysOf(entry, provider))));
 }
 
 /** An invalid provider or key yields undefined. */

@@ -54,6 +54,10 @@ const materialSchema = z.object({
   isRenamed: z.literal(true).optional().describe("Set for a CA whose certificates all name another issuer."),
   publicKey: z.string().optional().describe("The public part of a private key, as PEM."),
   keyNames: z.array(z.string()).optional().describe("The keys of an encryption configuration, as PROVIDER:NAME."),
+  keyDigests: z
+    .array(z.string())
+    .optional()
+    .describe("Its keys that have a secret, as PROVIDER:NAME:DIGEST. Read only if the file is not as declared."),
 });
 
 const kubeconfigSchema = z.object({

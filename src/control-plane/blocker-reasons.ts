@@ -125,6 +125,13 @@ export const controlPlaneReasons = {
     cause: "The key was rotated after the last capture, or was replaced by mistake.",
     act: "After a rotation, run `quorate capture --update`. Otherwise add the printed entry to `allowRollback`; `up` then archives the file and restores the declared version from another node or a backup.",
   },
+  "key-only-in-memory": {
+    meaning: "A restore would stop an API server whose memory may hold the only copy of an encryption key.",
+    cause: "The encryption configuration was lost or changed after the API server had loaded it.",
+    act: "Save the Secrets from that API server with the printed command. Then put the file that it has loaded back. If the file on the node is right, or the key is no longer needed, restart the API server instead. Then run the restore again.",
+    avoid:
+      "Do not restart the API server first. Without its key, what it has encrypted is unreadable in every snapshot.",
+  },
   "certificates-lost": {
     meaning: "A control-plane node has no CA, and no other reachable control-plane node has the cluster's CA.",
     cause: "Every control-plane node, or the only one, lost its disk.",

@@ -141,6 +141,11 @@ export function keyStatus(keys: EncryptionKeys, { prefix, samples }: EncryptedVa
   return samples.every(({ key, value }) => decryptValue(keys, key, value).kind === "plain") ? "included" : "missing";
 }
 
+/** Summarizes for a backup's record which groups of values these keys decrypt. */
+export function encryptionUses(encrypted: readonly EncryptedValues[], keys: EncryptionKeys) {
+  return encrypted.map((group) => ({ prefix: group.prefix, values: group.values, key: keyStatus(keys, group) }));
+}
+
 export type Decrypted =
   | { readonly kind: "plain"; readonly value: Buffer }
   /** "wrong-key" means that a key has the right name, but it is another key or the value is damaged. */

@@ -2,7 +2,8 @@
 
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";
 import type { KeyHistory } from "../control-plane/plan/history";
-import { planKeyFiles } from "../control-plane/plan/key-files";
+import { type KeyPlan, planKeyFiles } from "../control-plane/plan/key-files";
+import { isEncryption } from "../control-plane/plan/key-states";
 import type { NodeObservation } from "../nodes/observation";
 
 export class BackupKeySearch {
@@ -18,9 +19,13 @@ export class BackupKeySearch {
   async update(observations: readonly NodeObservation[]): Promise<void> {
     const { controlPlane } = this;
     if ((controlPlane.backupPolicy ?? controlPlane.backups) === undefined) return;
+    // A backup can show that the keys of an API server which a restore stops have another copy.
+    const mayStopRestore = ({ states }: KeyPlan) =>
+      controlPlane.etcd?.restore !== undefined &&
+      states.some((file) => file.state === "changed" && isEncryption(file, controlPlane));
     const wanted = Object.keys(controlPlane.nodes)
       .map((node) => planKeyFiles({ controlPlane, observations, history: {} }, node))
-      .filter(({ blockers }) => blockers.some(({ reason }) => reason === "key-file-lost"))
+      .filter((plan) => plan.blockers.some(({ reason }) => reason === "key-file-lost") || mayStopRestore(plan))
       .flatMap(({ states }) => states.filter(({ state }) => state === "lost" || state === "changed"));
     const names = wanted.map(({ node, path }) => `${node} ${path}`);
     if (names.every((name) => this.searched.includes(name))) return;

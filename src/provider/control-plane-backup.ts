@@ -7,6 +7,7 @@ import {
   assessMembersForBackup,
   checkBackupDue,
   describeNewest,
+  gapsOf,
   isFromFuture,
   nodesIn,
   type Overdue,
@@ -135,6 +136,7 @@ export function controlPlaneBackupResource(openNodes: OpenNodes, openStore: Open
           authorities,
           etcdCas,
           views: observed.planning.input.views,
+          observations: observed.observations,
           checkCluster,
           isCancelled,
           onProgress,
@@ -187,6 +189,8 @@ async function replaceIncomplete({ declared, store, newest }: Observed, taken: V
   const need = { clusterId: taken.record.clusterId, answering: [], maxAgeHours: declared.maxAgeHours };
   const isRecent = checkBackupDue(newest, { ...need, nowMs: clock.nowMs() }) === undefined;
   const included = nodesIn(taken.record);
+  // guard: replace-backup-with-keyless-one
+  if (gapsOf(taken.record).length > 0 && gapsOf(newest.record).length === 0) return;
   if (isRecent && nodesIn(newest.record).every((node) => included.includes(node))) await store.remove(newest.folder);
 }
 
@@ -195,7 +199,9 @@ function outputsOf(inputs: JsonObject, newest: VerifiedBackup | undefined): Json
   return { ...inputs, ...(described === undefined ? {} : { newest: { ...described } }) };
 }
 
-async function logNotes({ notes }: Observed, context: ResourceContext): Promise<void> {
+async function logNotes({ notes, newest }: Observed, context: ResourceContext): Promise<void> {
+  const gaps = newest === undefined ? [] : gapsOf(newest.record);
+  await context.log("warning", ...gaps.map((gap) => `the newest backup is incomplete: ${gap}`));
   await context.log("warning", ...notes.map(({ cause }) => `${cause}; it is ignored and left in place`));
 }
 

@@ -230,6 +230,7 @@ export class ControlPlaneBackup extends resourceClass<ControlPlaneBackupArgs, Co
   "keep",
   "maxAgeHours",
   "pkiPaths",
+  "extraPaths",
   "passphrase",
   "newest",
 ]) {}
@@ -248,6 +249,8 @@ export interface ControlPlaneBackupArgs {
   readonly maxAgeHours?: pulumi.Input<number>;
   /** Paths to archive from each node in addition to the snapshot. Missing paths are skipped. The default depends on how etcd is run. */
   readonly pkiPaths?: pulumi.Input<readonly pulumi.Input<string>[]>;
+  /** More paths to archive from each node, such as declared files that no manifest or unit names. Default: none. */
+  readonly extraPaths?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** Encrypts the backup in a format that `openssl enc` can decrypt. Default: not encrypted, and readable only by the current user. */
   readonly passphrase?: pulumi.Input<string>;
 }
@@ -266,6 +269,8 @@ export interface ControlPlaneBackupOutputs {
   readonly maxAgeHours: pulumi.Output<number>;
   /** Paths to archive from each node in addition to the snapshot. Missing paths are skipped. The default depends on how etcd is run. */
   readonly pkiPaths: pulumi.Output<readonly string[] | undefined>;
+  /** More paths to archive from each node, such as declared files that no manifest or unit names. Default: none. */
+  readonly extraPaths: pulumi.Output<readonly string[] | undefined>;
   /** Encrypts the backup in a format that `openssl enc` can decrypt. Default: not encrypted, and readable only by the current user. */
   readonly passphrase: pulumi.Output<string | undefined>;
   /** The newest verified backup. Unset if there is none. */
@@ -710,6 +715,8 @@ export interface KeyFileArgs {
   readonly fingerprint: pulumi.Input<string>;
   /** The type of content. Certificates and keys are compared by their public keys. Default: any bytes. */
   readonly contains?: pulumi.Input<"certificate" | "private-key" | "public-key" | "encryption">;
+  /** The encryption keys as PROVIDER:NAME:DIGEST, to detect a new secret under an old name. Default: unknown. */
+  readonly keyDigests?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** Removed encryption keys whose names still occur in etcd's database, as PROVIDER:NAME. Default: none. */
   readonly retiredKeys?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** The services that read the file. Default: none. */

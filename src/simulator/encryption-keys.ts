@@ -1,6 +1,7 @@
 // Simulates the keys for encryption at rest. An API server reads data with any key in its configuration, and writes with the first.
 // Source: Kubernetes, "Encrypting Confidential Data at Rest".
 
+import { keyDigestsOf } from "../certificates/encryption-keys";
 import type { CertificatesObservation, KeyMaterial } from "../certificates/observation";
 import type { KeyHistory } from "../control-plane/plan/history";
 import { sha256Of } from "../nodes/files/record";
@@ -99,6 +100,8 @@ function materialOf(file: DiskFile): KeyMaterial {
     contains: "encryption",
     ids: [`sha256:${file.sha256}`],
     keyNames: keysIn(file).map(withProvider),
+    // A simulated key's secret follows from its name.
+    keyDigests: keyDigestsOf(keysIn(file).map((name) => ({ provider: "aescbc", name, digest: sha256Of(name) }))),
   };
 }
 

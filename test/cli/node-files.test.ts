@@ -65,6 +65,16 @@ describe("the file tree", () => {
     expect(asCaptured(again(own))).not.to.include(true);
   });
 
+  it("remembers an edited fingerprint across captures, and takes a key without a checksum for unedited", () => {
+    const node = nodeAt(0);
+    const own = arrangeTree({ "cp-0": { "/etc/key": { kind: "key", fingerprint: "sha256:a" } } }, [node], emptyTree);
+    expect(isEntryAsCaptured(own, node, "/etc/key")).to.equal(true);
+    own.index.common["/etc/key"].fingerprint = "sha256:b";
+    const again = arrangeTree({ "cp-0": filesOf(own, node) }, [node], own);
+    expect(isEntryAsCaptured(again, node, "/etc/key")).to.equal(false);
+    expect(isEntryAsCaptured({ ...own, index: { ...own.index, checksums: {} } }, node, "/etc/key")).to.equal(true);
+  });
+
   it("forgets a retired node's hosts entry", () => {
     const rest = withoutNodes(tree, ["api"]);
     expect(filesOf(rest, nodeAt(1))["/etc/hosts"].entries).to.deep.equal({});

@@ -12,6 +12,7 @@ import type { RestoreSession } from "../../src/cli/restore/session";
 import { openSource } from "../../src/cli/restore/source";
 import { writeSnapshot } from "../../src/etcd-data/write-snapshot";
 import { advance, type Fault, injectFault, observeNode } from "../../src/simulator";
+import { encryptionFile, encryptionText } from "../../src/simulator/encryption-keys";
 import { writeSnapshotFile } from "../backup/snapshot-file";
 import { BackupNodes } from "../backup/store/backup-nodes";
 import { recordAt, useDirectory } from "../backup/store/stored-backups";
@@ -62,11 +63,12 @@ describe("a restore", () => {
     } as unknown as RestoreSession;
   }
 
-  async function restoreBackup(session: RestoreSession) {
+  async function restoreBackup(session: RestoreSession, files: Record<string, string> = {}, day = "2026-03-01") {
     const store = directoryStore(join(directory(), "store"));
-    const empty = recordAt("2026-03-01");
+    const empty = recordAt(day);
     const archive = pack();
     archive.entry({ name: caKey.slice(1) }, "the backup's key");
+    for (const [path, text] of Object.entries(files)) archive.entry({ name: path.slice(1) }, text);
     archive.finalize();
     const file = await putBackupFile(store, empty.id, "files-cp-0.tar", Readable.from(archive), []);
     const record = { ...empty, files: [{ ...file, role: "files" as const, node: "cp-0" }] };
@@ -114,6 +116,29 @@ describe("a restore", () => {
   it("changes nothing if a node would keep another CA key [guard: restore-with-other-keys]", async () => {
     await expectRejection(restoreBackup(sessionOf(wiped, {}, { [caKey]: "another key" })), "blocked");
     expect(changes).to.deep.equal([]);
+  });
+
+  describe("while an API server runs without its encryption configuration", () => {
+    const flag = `--encryption-provider-config=${encryptionFile}`;
+    const files = { [encryptionFile]: encryptionText(["key1"]), "/etc/default/kube-apiserver": flag };
+
+    function sessionWithKeys(): RestoreSession {
+      const session = sessionOf(wiped, {});
+      const observe = async (node: string) =>
+        JSON.parse(JSON.stringify(await session.nodes.observe(node)).replaceAll('"--tls-cert-file', `"${flag}",$&`));
+      return { ...session, nodes: { ...session.nodes, observe } };
+    }
+
+    it("changes nothing if it has started after the backup [guard: restore-files-over-loaded-key]", async () => {
+      const { blockers } = await restoreBackup(sessionWithKeys(), files, "2001-01-01");
+      expect(blockers.map(({ reason }) => reason)).to.deep.equal(["key-only-in-memory"]);
+      expect(changes).to.deep.equal([]);
+    });
+
+    it("writes the backup's file if it has run since before the backup", async () => {
+      await expectRejection(restoreBackup(sessionWithKeys(), files, "2099-01-01"), "command-failed");
+      expect(changes).to.include("deliverPki");
+    });
   });
 
   it("refuses a directory that is older than a backup [guard: restore-directory-behind-backup]", async () => {

@@ -12,7 +12,10 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
+import { gzipSync } from "node:zlib";
 import { expect } from "chai";
+import { pack } from "tar-stream";
 import { localFiles, partialFileMarker } from "../../src/adapters/local-files";
 import { localBackupStore } from "../../src/backup/store/local-backup-store";
 import type { NodeAccess } from "../../src/control-plane/node-access";
@@ -30,6 +33,13 @@ const nodes = nodeNames(3);
 const cluster = membership(nodes);
 const data = Buffer.from("the contents of a test database");
 const sum = createHash("sha256").update(data).digest("hex");
+
+async function archiveOf(paths: readonly string[]): Promise<Buffer> {
+  const archive = pack();
+  for (const path of paths) archive.entry({ name: path.slice(1) }, "content");
+  archive.finalize();
+  return gzipSync(await buffer(archive));
+}
 
 /** Three healthy members that return the requested data, unless a test overrides that. */
 class Members {
@@ -52,7 +62,9 @@ class Members {
       const refusal = step.kind === "collectPki" ? undefined : this.refusals.shift();
       if (refusal !== undefined) return refusal;
       if (step.kind === "collectPki" && this.pkiFails.has(step.node)) return { kind: "failed", message: "tar: no" };
-      return this.write(into, step.kind === "etcdCollectSnapshot" ? step.sha256 : undefined);
+      if (step.kind === "collectPki")
+        return this.write(into, undefined, await archiveOf(step.references?.required ?? []));
+      return this.write(into, step.kind === "etcdCollectSnapshot" ? step.sha256 : undefined, this.sends);
     },
     deliver: async () => ({ kind: "failed", message: "nothing is delivered here" }),
     close: async () => {},
@@ -71,7 +83,7 @@ class Members {
       ...base,
       kind: "observed",
       host: { kind: "seen", value },
-      manifests: unknown,
+      manifests: { kind: "seen", value: [] },
       containers: unknown,
       services: unknown,
       etcdData: unknown,
@@ -80,10 +92,10 @@ class Members {
     };
   }
 
-  private async write(into: LocalFile, sha256: string | undefined): Promise<TransferOutcome> {
+  private async write(into: LocalFile, sha256: string | undefined, sent: Buffer): Promise<TransferOutcome> {
     const kept = await localFiles.write(
       into,
-      (sink) => new Promise<void>((resolve) => sink.on("error", () => resolve()).end(this.sends, () => resolve())),
+      (sink) => new Promise<void>((resolve) => sink.on("error", () => resolve()).end(sent, () => resolve())),
       () => true,
       sha256,
     );

@@ -134,6 +134,7 @@ const stacks: Readonly<Record<string, Stack>> = {
       ...secrets,
       maxAgeHours: 5,
       pkiPaths: ["/etc/pki"],
+      extraPaths: ["/etc/keys"],
       passphrase: "correct horse battery",
     },
   },

@@ -1,16 +1,20 @@
 // Takes one backup: a snapshot from a healthy member, and the certificates and keys of every node. The backup counts only after
 // it is verified and stored on the operator's machine. The only change on a node is one snapshot file.
 
+import type { CollectPkiStep } from "../../certificates/steps/collect-pki";
 import type { NodeAccess } from "../../control-plane/node-access";
 import type { Clock } from "../../core/clock";
+import { isRecoveryError } from "../../core/errors";
 import { type Finding, note } from "../../core/finding";
 import { knownFields } from "../../core/known-fields";
 import type { LocalFile, TransferOutcome } from "../../core/step";
 import type { EtcdNodeView } from "../../etcd/assessment";
+import { type NodeObservation, observedNode } from "../../nodes/observation";
 import { type BackupDeclaration, type BackupFile, type BackupRecord, backupRecordVersion } from "../backup";
 import type { BackupDraft, BackupStore } from "../backup-store";
-import { type BackupPlan, chooseExpired, type VerifiedBackup } from "../plan/backup";
+import { type BackupPlan, chooseExpired, gapsOf, type VerifiedBackup } from "../plan/backup";
 import { withCreationTime } from "../plan/backup-source";
+import { requiredGap, unreadGap } from "../plan/files";
 import { type Cluster, ownBackups } from "../plan/ownership";
 import { saveOnNode } from "./node-snapshot";
 
@@ -25,6 +29,7 @@ export interface BackupRun {
   readonly etcdCas: readonly string[];
   /** The members' views, for the cluster's creation time. Default: none is written. */
   readonly views?: readonly EtcdNodeView[];
+  readonly observations: readonly NodeObservation[];
   /** Called before anything is stored. Throws if the snapshot's cluster may not use the directory. */
   readonly checkCluster: (cluster: Cluster) => Promise<void>;
   readonly isCancelled: () => boolean;
@@ -61,19 +66,26 @@ async function fillDraft(run: BackupRun, draft: BackupDraft): Promise<BackupOutc
   const snapshot = await fetchSnapshot(run, draft);
   if (snapshot.kind === "failed") return { kind: "not-kept", message: snapshot.message };
   const file = { path: draft.pathOf(snapshot.file.name), ...knownFields({ passphrase: run.declared.passphrase }) };
-  const scanned = await run.store.identify(file, run.etcdCas);
-  const identity = scanned && withCreationTime(scanned, plan.clusterId, run.declared.etcd, run.views ?? []);
+  const scanned = await run.store.scan(file, run.etcdCas);
+  const identity = scanned && withCreationTime(scanned.identity, plan.clusterId, run.declared.etcd, run.views ?? []);
   await run.checkCluster({ clusterId: plan.clusterId, identity, authorities: run.authorities });
   const pki: BackupFile[] = [];
   const failures: string[] = [];
+  const archives: ReadonlyMap<string, Buffer>[] = [];
+  const gaps: string[] = [];
   for (const step of plan.pki) {
     if (run.isCancelled())
       return { kind: "not-kept", message: "stopped by the operator before the backup was complete" };
     run.onProgress(`${step.node}: archive certificates and keys`);
     const outcome = await download(run, draft, `pki-${step.node}.tar.gz`, (into) => run.nodes.collect(step, into));
-    if (outcome.kind === "failed")
+    if (outcome.kind === "failed") {
       failures.push(`node ${step.node}: could not back up certificates and keys: ${outcome.message}`);
-    else pki.push({ ...outcome.file, role: "pki", node: step.node });
+      continue;
+    }
+    pki.push({ ...outcome.file, role: "pki", node: step.node });
+    const { files, gap } = await inspect(run, step, { ...file, path: draft.pathOf(outcome.file.name) });
+    archives.push(files);
+    if (gap !== undefined) gaps.push(`node ${step.node}: ${gap}`);
   }
   if (pki.length === 0) return { kind: "not-kept", message: failures.join("; ") };
   const archived = new Set(pki.map((file) => file.node));
@@ -85,11 +97,27 @@ async function fillDraft(run: BackupRun, draft: BackupDraft): Promise<BackupOutc
     ...knownFields({ identity, totalKeys: snapshot.saved.totalKeys, authorities: run.authorities }),
     isEncrypted: run.declared.passphrase !== undefined,
     files: [{ ...snapshot.file, role: "snapshot", node: plan.snapshot.node }, ...pki],
+    ...knownFields({ encryption: scanned?.encryptionWith(archives), gaps: gaps.length > 0 ? gaps : undefined }),
     missingNodes: Object.keys(run.declared.nodes)
       .filter((node) => !archived.has(node))
       .sort(),
   };
+  // guard: stack-backup-without-keys
+  failures.push(...gapsOf(record));
   return { kind: "kept", folder: await draft.store(record, run.declared.passphrase), record, failures };
+}
+
+/** Reads a node's archive, and returns why it may lack files. Such an archive is still stored, because it has the CA keys. */
+async function inspect({ store, observations }: BackupRun, step: CollectPkiStep, archive: LocalFile) {
+  const node = observedNode(observations, step.node);
+  try {
+    const files = await store.readFiles(archive);
+    const unread = step.references && node && unreadGap(node);
+    return { files, gap: unread ?? requiredGap(step, (path) => files.has(path)) };
+  } catch (error) {
+    if (!isRecoveryError(error)) throw error;
+    return { files: new Map<string, Buffer>(), gap: error.message };
+  }
 }
 
 type DownloadOutcome =

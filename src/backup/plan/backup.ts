@@ -2,6 +2,8 @@
 
 import type { CollectPkiStep } from "../../certificates/steps/collect-pki";
 import { defaultManifestDirectory } from "../../control-plane/declaration";
+import { countText } from "../../core/count";
+import { oneLine } from "../../core/printable";
 import type { AssessedMember, EtcdNodeView, EtcdQuorum } from "../../etcd/assessment";
 import { answered } from "../../etcd/observation";
 import { accessBlockers } from "../../etcd/plan/access";
@@ -11,6 +13,7 @@ import { planningOver } from "../../etcd/plan/views";
 import { healthyVoters, type Planning } from "../../etcd/planning";
 import type { EtcdMemberSettings } from "../../etcd/settings";
 import { type EtcdSaveSnapshotStep, saveSnapshot } from "../../etcd/steps/save-snapshot";
+import { encryptionFlag } from "../../nodes/encryption";
 import type { NodeObservation } from "../../nodes/observation";
 import { type BackupDeclaration, type BackupRecord, pkiPlaces, type StoredBackup } from "../backup";
 import { collectNodeFiles, collectPaths } from "./files";
@@ -66,6 +69,17 @@ export function checkBackupDue(
   return undefined;
 }
 
+/** Returns what a restore from this backup would lack, apart from whole nodes. Each sentence ends with a next step. */
+export function gapsOf({ encryption = [], gaps = [] }: BackupRecord): readonly string[] {
+  const keyless = encryption
+    .filter(({ key }) => key === "missing")
+    .map(
+      ({ prefix, values }) =>
+        `no archived key decrypts the ${countText(values, "value")} encrypted with ${oneLine(prefix)}; make sure that the file in ${encryptionFlag} has that key, and add its path to \`extraPaths\``,
+    );
+  return [...keyless, ...gaps.map((gap) => `${oneLine(gap)}; run \`quorate doctor\` and fix the node`)];
+}
+
 /** Checks whether a backup is dated in the future. Such a backup would sort as the newest until that date. */
 export function isFromFuture({ record }: { readonly record: Pick<BackupRecord, "takenAt"> }, nowMs: number): boolean {
   return Date.parse(record.takenAt) - nowMs > futureHoursMax * 3_600_000;
@@ -74,7 +88,7 @@ export function isFromFuture({ record }: { readonly record: Pick<BackupRecord, "
 /**
  * Returns the backups that may be deleted: this cluster's backups beyond the `keep` newest verified ones. `verified` is sorted
  * newest first. The following backups are never returned, because they may be the last copy of some data: backups of another
- * cluster, damaged or future-dated backups, and the newest backup that has a given node's certificates.
+ * cluster, damaged or future-dated backups, the newest backup that has a given node's certificates, and the newest one without gaps.
  */
 export function chooseExpired(
   verified: readonly VerifiedBackup[],
@@ -90,6 +104,7 @@ export function chooseExpired(
     return true;
   });
   const covered = new Set<string>();
+  const newestWhole = candidates.find(({ record }) => gapsOf(record).length === 0)?.record;
   return candidates.filter(({ record }, index) => {
     const isLast = nodesIn(record).some((node) => !covered.has(node));
     for (const node of nodesIn(record)) covered.add(node);
@@ -97,6 +112,8 @@ export function chooseExpired(
     if (index < Math.max(keep, 1)) return false;
     // guard: prune-last-certificates
     if (isLast) return false;
+    // guard: prune-last-backup-with-keys
+    if (record === newestWhole) return false;
     return true;
   });
 }
@@ -180,7 +197,7 @@ export function planBackup(
     return { kind: "blocked", message, nextStep };
   }
   const source = sources.find(({ node }) => node === place.node);
-  const layout = { etcd: declared.etcd, manifestDirectory: defaultManifestDirectory };
+  const layout = { etcd: declared.etcd, manifestDirectory: defaultManifestDirectory, extraPaths: declared.extraPaths };
   const collect = (node: string): CollectPkiStep =>
     declared.pkiPaths === undefined
       ? collectNodeFiles(layout, node, observations)

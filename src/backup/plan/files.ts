@@ -9,7 +9,7 @@ import { etcdRunnerKinds } from "../../etcd/runners";
 import type { PkiPaths } from "../../etcd/runners/runner-kind";
 import type { DeclaredFiles } from "../../nodes/files/declaration";
 import { containerPaths, normalized, usablePaths, usualUnits } from "../../nodes/files/references";
-import { intendedPod, type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
+import { intendedPod, type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
 import { etcdFilesOf } from "./etcd-files";
 
 export interface NodeLayout {
@@ -54,6 +54,20 @@ export function collectNodeFiles(
   const paths = [...usual.paths, ...extraPaths.map(normalized)];
   const excluded = [...usual.excluded, ...logs.flatMap(withRotatedLogs)];
   return { ...collectPaths(node, { paths: outermostPaths(paths), excluded }), references };
+}
+
+/** Returns why the search for a node's files may have missed some. */
+export function unreadGap({ manifests, etcd }: ObservedNode): string | undefined {
+  const gap = (part: string): string => `${part} could not be read, so files that they name may be missing`;
+  if (valueIn(manifests) === undefined) return gap("the manifests");
+  const isUnread = etcd?.kind === "unknown" || valueIn(etcd)?.unseen?.includes("definition");
+  return isUnread ? gap("etcd's settings") : undefined;
+}
+
+/** Returns which of etcd's files the step's archive lacks. */
+export function requiredGap({ references }: CollectPkiStep, has: (path: string) => boolean): string | undefined {
+  const missing = references?.required.filter((path) => !has(path)) ?? [];
+  return missing.length === 0 ? undefined : `etcd needs files that were not found: ${missing.join(", ")}`;
 }
 
 /** A hosts file is left out, because a restore would replace the entries of another machine with it. */

@@ -13,13 +13,13 @@ import type { Clock } from "../../core/clock";
 import { blockedError, inputError, invariantError, isRecoveryError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import { viewOf } from "../../etcd/plan/views";
-import { type NodeObservation, type ObservedNode, valueIn } from "../../nodes/observation";
-import { keyStatus } from "../../objects/encryption";
+import type { NodeObservation } from "../../nodes/observation";
+import { encryptionUses } from "../../objects/encryption";
 import type { ObjectStore } from "../object-store";
 import { isFromFuture } from "../plan/backup";
 import { type ClusterPoint, planSnapshot, withCreationTime } from "../plan/backup-source";
 import { etcdCaFiles, etcdCaFingerprints, keyIdsByPath } from "../plan/ca-fingerprints";
-import { collectNodeFiles } from "../plan/files";
+import { collectNodeFiles, unreadGap } from "../plan/files";
 import { foreignStoreProblem, ownBackups, possiblyOwnBackups } from "../plan/ownership";
 import { isComplete, type PolicyFile, type PolicyRecord, policyRecordVersion } from "../policy-record";
 import { renderPolicyGuide } from "../text/policy-guide";
@@ -179,17 +179,12 @@ function archiveNodes(
       const { node } = observation;
       if (observation.kind === "unreachable") return { kind: "failed", node, message: observation.message };
       const archive = await archiveNode(nodes, collectNodeFiles(layout, node, observations), directory);
-      const unread = unreadPart(observation);
+      const unread = unreadGap(observation);
       if (archive.kind === "failed" || unread === undefined) return archive;
       // The archive is still stored, because it has the CA keys.
-      return { ...archive, message: `${unread} could not be read, so files that they name may be missing` };
+      return { ...archive, message: unread };
     }),
   );
-}
-
-function unreadPart({ manifests, etcd }: ObservedNode): string | undefined {
-  if (valueIn(manifests) === undefined) return "the manifests";
-  return etcd?.kind === "unknown" || valueIn(etcd)?.unseen?.includes("definition") ? "etcd's settings" : undefined;
 }
 
 function failuresOf(archives: readonly NodeArchive[]): CreatedBackup["nodeFailures"] {
@@ -219,11 +214,7 @@ async function storeFiles(
   const missingNodes = failuresOf(archives).map(({ node }) => node);
   const takenAt = new Date(snapshot.takenAtMs).toISOString();
   const header = { version: policyRecordVersion, id, takenAt, clusterId, etcdVersion } as const;
-  const encryption = encrypted.map((group) => ({
-    prefix: group.prefix,
-    values: group.values,
-    key: keyStatus(keys, group),
-  }));
+  const encryption = encryptionUses(encrypted, keys);
   const keyless = findKeylessCas(realEtcdOf(controlPlane), snapshot.observations, archived);
   const cas = keyless.length === 0 ? {} : { keylessEtcdCas: [...keyless] };
   return { ...header, identity, revision, totalKeys, encryption, recipients, files, missingNodes, ...cas };

@@ -21,8 +21,7 @@ import { inputError, isRecoveryError } from "../../core/errors";
 import type { LocalFile } from "../../core/step";
 import { syncPath } from "../../core/sync-path";
 import { type BackupFile, type BackupRecord, backupRecordSchema, type StoredBackup } from "../backup";
-import type { BackupDraft, BackupStore } from "../backup-store";
-import type { ClusterIdentity } from "../cluster-identity";
+import type { BackupDraft, BackupStore, ScannedSnapshot } from "../backup-store";
 import { renderBackupGuide } from "../text/guide";
 import { isSealedBy, sealOf } from "./record-seal";
 
@@ -46,7 +45,11 @@ export function localBackupStore(directory: string): BackupStore {
       const result = await decryptedChecksum(file);
       return result === dataSha256 ? undefined : `could not verify ${basename(file.path)} by decrypting it: ${result}`;
     },
-    identify,
+    scan,
+    readFiles: (archive) => {
+      const { readLocalArchive } = require("./local-archive") as typeof import("./local-archive");
+      return readLocalArchive(archive);
+    },
     begin: async () => {
       mkdirSync(directory, { recursive: true, mode: 0o700 });
       removeOldDrafts(directory);
@@ -69,12 +72,12 @@ export function localBackupStore(directory: string): BackupStore {
   };
 }
 
-async function identify(snapshot: LocalFile, etcdCas: readonly string[]): Promise<ClusterIdentity | undefined> {
+async function scan(snapshot: LocalFile, etcdCas: readonly string[]): Promise<ScannedSnapshot | undefined> {
   if (snapshot.passphrase === undefined) {
     // Loaded lazily: most runs only list the backups.
-    const { scanSnapshot } = require("./scan-snapshot") as typeof import("./scan-snapshot");
+    const { scanLocalSnapshot } = require("./local-archive") as typeof import("./local-archive");
     try {
-      return (await scanSnapshot(snapshot.path, etcdCas)).identity;
+      return await scanLocalSnapshot(snapshot.path, etcdCas);
     } catch (error) {
       if (isRecoveryError(error) && error.code === "input") return undefined;
       throw error;
@@ -89,7 +92,7 @@ async function identify(snapshot: LocalFile, etcdCas: readonly string[]): Promis
         cause,
       });
     });
-    return await identify({ path }, etcdCas);
+    return await scan({ path }, etcdCas);
   } finally {
     directory.remove();
   }

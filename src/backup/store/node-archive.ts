@@ -7,7 +7,7 @@ import { createGunzip } from "node:zlib";
 import type { CollectPkiStep } from "../../certificates/steps/collect-pki";
 import type { NodeAccess } from "../../control-plane/node-access";
 import type { EncryptionKeys } from "../../objects/encryption";
-import { outermostPaths } from "../plan/files";
+import { outermostPaths, requiredGap } from "../plan/files";
 import { type ArchivedFiles, encryptionKeysIn, readArchive } from "./file-archive";
 import { readTarEntries } from "./tar-entries";
 
@@ -40,10 +40,9 @@ export async function archiveNode(nodes: NodeAccess, step: CollectPkiStep, direc
     const files = await readArchive(tarFile);
     const paths = outermostPaths(await entriesOf(tarFile)).toSorted();
     const archive = { kind: "archived", node, tarFile, files, keys: encryptionKeysIn(files), paths } as const;
-    const missing = step.references?.required.filter((path) => !files.has(path)) ?? [];
+    const message = requiredGap(step, (path) => files.has(path));
     // guard: complete-backup-without-etcd-files
-    if (missing.length > 0)
-      return { ...archive, message: `etcd needs files that were not found: ${missing.join(", ")}` };
+    if (message !== undefined) return { ...archive, message };
     return archive;
   } catch (error) {
     return { kind: "failed", node, message: `could not read the received archive: ${(error as Error).message}` };

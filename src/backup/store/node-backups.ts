@@ -1,9 +1,6 @@
 // Reads the node files of backups in either format: those of a backup policy, and those of a backup stack.
 
 import { basename, join } from "node:path";
-import { pipeline } from "node:stream";
-import { createGunzip } from "node:zlib";
-import { localFiles } from "../../adapters/local-files";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import { inputError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
@@ -11,7 +8,8 @@ import type { BackupRecord } from "../backup";
 import type { ObjectStore } from "../object-store";
 import type { PolicyRecord } from "../policy-record";
 import { readBackupFiles } from "./backup-files";
-import { type ArchivedFiles, readArchive } from "./file-archive";
+import type { ArchivedFiles } from "./file-archive";
+import { readLocalArchive } from "./local-archive";
 import { localBackupStore } from "./local-backup-store";
 import { openStore } from "./open-store";
 import { listPolicyBackups } from "./repository";
@@ -55,10 +53,7 @@ export async function readNodeFiles(
   const nodes = new Map<string, ArchivedFiles>();
   for (const { name, node } of files.filter(({ role }) => role === "pki")) {
     const path = join(backup.folder, name);
-    const { data } = localFiles.read({ path, ...(isEncrypted && knownFields({ passphrase })) });
-    // The reader reports an error of either stream.
-    const tar = pipeline(data, createGunzip(), () => undefined);
-    nodes.set(node, await readArchive(path, tar));
+    nodes.set(node, await readLocalArchive({ path, ...(isEncrypted && knownFields({ passphrase })) }));
   }
   return nodes;
 }

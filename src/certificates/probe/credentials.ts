@@ -3,6 +3,7 @@
 import { type JsonObject, objectAt, objectsAt, textAt } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
 import { recordsOf, valuesOf } from "../../core/probe-output";
+import { keyDigestsOf, parseEncryptionKeys } from "../encryption-keys";
 import { encryptionKeyNames, keyIdsIn, parseObject } from "../key-material";
 import type { CertificatesObservation, KeyMaterial, ObservedKubeconfig } from "../observation";
 import { commonNameOf, pemOfBlocks, readCertificates } from "../pem";
@@ -24,7 +25,11 @@ export function describeWithCredentials(files: CertificateFiles, stdout: string)
     const outline = outlines.find((candidate) => candidate.path === path);
     // A file that was not read to its end may be valid.
     const keyNames = outline === undefined ? [] : encryptionKeyNames(outline.text);
-    return keyNames === undefined ? [] : [{ path, contains: "encryption", ids: [`sha256:${sum}`], keyNames }];
+    if (keyNames === undefined) return [];
+    const tokens = valuesOf(records, "encryption-key").filter(([file]) => file === path);
+    const keys = parseEncryptionKeys(tokens.map((values) => values.slice(1)));
+    const digests = keys && { keyDigests: keyDigestsOf(keys) };
+    return [{ path, contains: "encryption", ids: [`sha256:${sum}`], keyNames, ...digests }];
   });
   const [storedKeys] = valuesOf(records, "stored-keys");
   return {

@@ -2,8 +2,10 @@
 // writes the change into the declaration. A change is adopted only if it works on its node.
 
 import * as path from "node:path";
+import { withApiChecks } from "../../control-plane/converge/api-checks";
 import { observeAll } from "../../control-plane/converge/round";
 import { updateDeclaration } from "../../control-plane/plan/update-declaration";
+import { hasNewEncryption } from "../../control-plane/plan/update-encryption";
 import { listAdoptedFiles } from "../../control-plane/plan/update-files";
 import { countText } from "../../core/count";
 import { inputError } from "../../core/errors";
@@ -103,9 +105,10 @@ async function compare(
   const log = async (_severity: string, note: string) => void context.stderr.write(`${note}\n`);
   const withFiles = options.files !== false;
   const stored = withFiles ? await openNodeFiles(locate(context, options), stack, resource) : undefined;
-  const observations = await withNodes(openNodes, controlPlane, { log }, ({ nodes }) =>
-    observeAll(controlPlane, nodes, stored && { withFileSearch: true }),
-  );
+  const observations = await withNodes(openNodes, controlPlane, { log }, async ({ nodes }) => {
+    const seen = await observeAll(controlPlane, nodes, stored && { withFileSearch: true });
+    return withFiles && hasNewEncryption(controlPlane, seen) ? withApiChecks(seen, nodes) : seen;
+  });
   const update = updateDeclaration(controlPlane, observations, history(), stored?.origin);
   const tree = await stored?.plan(controlPlane, update.nodeFiles.files);
   // A program need not list versions: the state records them at each `up`.

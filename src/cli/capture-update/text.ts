@@ -77,9 +77,9 @@ const fileSteps: Readonly<Record<KeptFile["kind"], string>> = {
 };
 
 export function keptFileFindings(kept: readonly KeptFile[]): readonly Finding[] {
-  return kept.map(({ node, path, kind, reason }) => {
+  return kept.map(({ node, path, kind, reason, nextStep = fileSteps[kind] }) => {
     const cause = path === undefined ? "all files keep their declaration" : `${path} is not adopted`;
-    const details = { variant: `${path ?? "files"} ${kind}`, evidence: reason, nextStep: fileSteps[kind] };
+    const details = { variant: `${path ?? "files"} ${kind}`, evidence: reason, nextStep };
     return (kind === "edited" ? note : fault)("declaration-kept", node, cause, details);
   });
 }

@@ -45,6 +45,8 @@ export interface FileComparison {
   readonly finalFiles: ReadonlyMap<string, ArchivedFiles>;
   /** The keys for encryption at rest in the backup and on the nodes. */
   readonly encryptionKeys: EncryptionKeys;
+  /** The API servers' encryption configurations in the backup. */
+  readonly encryptionConfigs: readonly { readonly node: string; readonly path: string; readonly content: Buffer }[];
   /** The key IDs of the CAs in the backup. */
   readonly authorities: readonly string[];
   readonly warnings: readonly string[];
@@ -54,6 +56,7 @@ export const noFiles: FileComparison = {
   nodes: [],
   finalFiles: new Map(),
   encryptionKeys: [],
+  encryptionConfigs: [],
   authorities: [],
   warnings: [],
 };
@@ -89,6 +92,7 @@ export async function compareFiles(
     nodes: found.map(({ files }) => files),
     finalFiles: new Map(found.map(({ files, finalFiles }) => [files.node, finalFiles])),
     encryptionKeys: found.flatMap(({ backupKeys, finalKeys }) => [...backupKeys, ...finalKeys]),
+    encryptionConfigs: found.flatMap(({ files, config }) => (config ? [{ node: files.node, ...config }] : [])),
     authorities: [...new Set(found.flatMap(({ authorities }) => authorities))],
     warnings: [
       ...unarchived.map((node) => `The backup has no files of ${node}.`),
@@ -139,7 +143,14 @@ async function compareNode(
     .filter(([path]) => isCaCertificate(files, path))
     .flatMap(([, content]) => readCertificates(content.toString()).map(keyIdOf));
   const finalFiles = withKeptFiles(contents, current, plan.kept);
-  return { files, finalFiles, authorities, backupKeys: encryptionKeysIn(contents), finalKeys: encryptionKeysIn(final) };
+  return {
+    files,
+    finalFiles,
+    authorities,
+    config,
+    backupKeys: encryptionKeysIn(contents),
+    finalKeys: encryptionKeysIn(final),
+  };
 }
 
 /** Returns every path under which the archive has one of these files. A file shares its buffer with the links that lead to it. */

@@ -11,6 +11,7 @@ import { withRetiredNodes } from "../../control-plane/change-members";
 import type { Blocker } from "../../control-plane/control-plane-plan";
 import { observeSkippingHashes } from "../../control-plane/converge/round";
 import { overrideProbeTimeout } from "../../control-plane/declaration";
+import { withNextActions } from "../../control-plane/plan/next-actions";
 import { planOnce } from "../../control-plane/plan/planner";
 import { renderStepLine } from "../../control-plane/text/plan-text";
 import { blockedError, inputError, isRecoveryError } from "../../core/errors";
@@ -42,6 +43,7 @@ import { costOfSnapshot, costOfSurvivor, highestStoredRevision, type RestoreCost
 import { compareWithPeers } from "./data-directory";
 import { requireSnapshotAccess, survivorAccessWarnings } from "./etcd-users";
 import { compareFiles, fileLines, noFiles } from "./files";
+import { checkLoadedKeys, keyCopiesIn } from "./loaded-keys";
 import type { RestoreOptions } from "./options";
 import { nameRestore } from "./pending";
 import { putFiles } from "./put-files";
@@ -139,9 +141,11 @@ export async function restoreFrom(opened: RestoreSession, source: RestoreData): 
 
   const knownRevisions = [stored, cost.diff?.fromRevision].filter((revision) => revision !== undefined);
   const declared = declare(session, named.name, source, knownRevisions, files.authorities);
-  const input = { controlPlane: withRestore(site.controlPlane, declared), observations, history: site.history() };
+  const history = { ...site.history(), backupKeys: keyCopiesIn(source, files) };
+  const input = { controlPlane: withRestore(site.controlPlane, declared), observations, history };
   const plan = planOnce(input);
-  const needless = isUnderWay ? undefined : whyNotRestored(plan);
+  const isHeld = plan.blockers.some(({ reason }) => reason === "key-only-in-memory");
+  const needless = isUnderWay || isHeld ? undefined : whyNotRestored(plan);
   // guard: restore-not-needed
   if (needless !== undefined) {
     const rollBack = source.kind === "snapshot" ? "; to discard the current data, add --roll-back" : "";
@@ -153,6 +157,10 @@ export async function restoreFrom(opened: RestoreSession, source: RestoreData): 
       hint: `run \`quorate up\` to repair the cluster without losing data${undelete}${rollBack}`,
     });
   }
+  const keyBlockers = isUnderWay ? [] : await checkLoadedKeys(input, files, nodes);
+  // guard: restore-files-over-loaded-key
+  if (keyBlockers.length > 0)
+    return refused(session, withNextActions({ ...plan, blockers: keyBlockers }, input.controlPlane).blockers);
   if (source.kind === "snapshot" && !isUnderWay) requireSnapshotAccess(session, source.file);
   // guard: roll-back-without-copy
   if (options.rollBack === true && !isUnderWay) requireCopy(session, cost);

@@ -47,9 +47,17 @@ export function declareCredentials(node: ObservedNode): DeclaredFiles {
   return Object.fromEntries<FileDeclaration>([...keys, ...issued]);
 }
 
-function keyEntry({ contains, ids, keyNames }: KeyMaterial, { credentials }: CertificatesObservation): KeyEntry {
+function keyEntry(
+  { contains, ids, keyNames, keyDigests }: KeyMaterial,
+  { credentials }: CertificatesObservation,
+): KeyEntry {
   const retired = keyNames && credentials?.storedKeys?.filter((name) => !keyNames.includes(name));
-  return { kind: "key", contains, fingerprint: ids.join(","), ...knownFields({ retiredKeys: orNone(retired) }) };
+  return {
+    kind: "key",
+    contains,
+    fingerprint: ids.join(","),
+    ...knownFields({ keyDigests: orNone(keyDigests), retiredKeys: orNone(retired) }),
+  };
 }
 
 function issuedEntries(seen: CertificatesObservation, ownServer = ""): readonly (readonly [string, IssuedFile])[] {

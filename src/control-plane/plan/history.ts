@@ -7,7 +7,7 @@ import type { LastApplied } from "../../nodes/live-change";
 /** The backups' copies of lost key files. It has no secret. */
 export interface BackupKeys {
   /** Newest first. */
-  readonly copies: readonly (Pick<KeyMaterial, "path" | "ids" | "keyNames"> & {
+  readonly copies: readonly (Pick<KeyMaterial, "path" | "ids" | "keyNames" | "keyDigests"> & {
     readonly backup: string;
     readonly takenAtSeconds?: number;
     readonly node: string;

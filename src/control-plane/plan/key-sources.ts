@@ -2,15 +2,14 @@
 
 import { idsOf, keyIdsIn } from "../../certificates/key-material";
 import { factsOf, readCertificates } from "../../certificates/pem";
-import { encryptionFlag } from "../../nodes/encryption";
 import { type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
 import type { FileSource } from "../../nodes/steps/write-file";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { restorePkiCommand } from "./certificate-blockers";
-import { flaggedPath } from "./declared-credentials";
 import type { KeyHistory } from "./history";
-import { type KeyState, type KeyVersion, keyStatesOf, matches, partnersOf } from "./key-states";
-import { mayHaveLoadedSince, readsStoredData } from "./loaded-keys";
+import { allKeyStates, isEncryption, type KeyState, type KeyVersion, matches, partnersOf } from "./key-states";
+import { isDeclaredVersionProven, mayHaveLoadedOther } from "./loaded-keys";
+import { findSecretsInUse } from "./replaced-secrets";
 
 export interface KeyFacts {
   readonly controlPlane: ControlPlaneDeclaration;
@@ -26,7 +25,7 @@ export interface NoSource {
 /** A file that is valid must have the operator's consent to be overwritten. */
 export function findKeySource(file: KeyState, facts: KeyFacts): FileSource | NoSource {
   const { controlPlane, observations } = facts;
-  const all = Object.keys(controlPlane.nodes).flatMap((node) => keyStatesOf(controlPlane, node, observations));
+  const all = allKeyStates(controlPlane, observations);
   const peers = all.filter(({ node, path }) => node !== file.node && path === file.path);
   const partners = partnersOf(
     file,
@@ -43,18 +42,13 @@ export function findKeySource(file: KeyState, facts: KeyFacts): FileSource | NoS
     (source.kind === "peer" && signers.length > 0 ? signers : idsOf(file.entry)).every((id) => ids.includes(id)),
   );
   if (copy === undefined) return noCopy(file, facts);
-  const unreadable = isEncryption(file, facts) ? checkStoredData(file, copy, peers, facts) : undefined;
+  const unreadable = isEncryption(file, controlPlane) ? checkStoredData(file, copy, peers, facts) : undefined;
   // guard: restore-encryption-without-stored-key
   if (unreadable !== undefined) return unreadable;
   return copy.source;
 }
 
-function isEncryption({ node, path, entry }: KeyState, { controlPlane }: KeyFacts): boolean {
-  const apiServer = controlPlane.nodes[node]?.staticPods["kube-apiserver"];
-  return entry.contains === "encryption" || flaggedPath(apiServer, encryptionFlag) === path;
-}
-
-type Copy = Pick<KeyVersion, "ids" | "keyNames"> & { readonly source: FileSource };
+type Copy = Pick<KeyVersion, "ids" | "keyNames" | "keyDigests"> & { readonly source: FileSource };
 
 /** Lists the copies on other nodes, then the public parts that this node still has, then the copies in backups. */
 function copiesOf(
@@ -150,7 +144,7 @@ function checkStoredData(
       why: `etcd has data that is encrypted with ${lacking.join(", ")}, which the declared version lacks`,
       nextStep: `do not restart a running API server, which still has that key; ${fromNewerBackup(file)}`,
     };
-  if (file.state !== "lost") return undefined;
+  if (file.state !== "lost") return checkRollback(file, copy, facts);
   const differing = peers.find(
     (peer) => peer.state === "intact" && peer.live.keyNames?.some((name) => !known.includes(name)),
   );
@@ -172,15 +166,33 @@ function checkStoredData(
       ? `if the key was not changed, copy the file from ${copy.source.node}, then run \`quorate up\``
       : `if the key was not rotated after the newest backup, ${restoreCommand(file)}, then run \`quorate up\``;
   // Names prove nothing about a secret that was replaced under its old name.
-  const isProven = sameVersion.some((peer) => peer.state === "intact" && readsStoredData(peer, facts));
   // guard: restart-onto-unproven-keys
-  if (!isProven && mayHaveLoadedSince(file.node, (isBackedUp && newest.takenAtSeconds) || 0, facts))
+  if (!isDeclaredVersionProven(file, facts) && mayHaveLoadedOther(file, facts))
     return {
       why: "the running API server may have loaded a newer secret, and would have its only copy",
       nextStep: `do not restart that API server, and first save the output of \`kubectl get secrets -A -o json\` from it; ${byHand}`,
     };
   if (isFromPeer || scans.length > 0) return undefined;
   return { why: "etcd's database could not be read, so the keys that its data needs are unknown", nextStep: byHand };
+}
+
+/** Consent names a version of the file. It does not show that no data needs the secrets of that version. */
+function checkRollback(file: KeyState, copy: Copy, facts: KeyFacts): NoSource | undefined {
+  const { source } = copy;
+  const backedUp = facts.history.backupKeys?.copies.find(({ ids }) => ids.join(",") === copy.ids.join(","));
+  const kept = copy.keyDigests ?? backedUp?.keyDigests ?? [];
+  const inUse = findSecretsInUse(file, kept, storedKeyScans(facts.observations), facts);
+  // guard: roll-back-secret-in-use
+  if (inUse !== undefined) {
+    const declared = source.kind === "peer" ? `the file on ${source.node}` : "a backup";
+    const byHand =
+      source.kind === "peer" ? `move the file aside and copy it from ${source.node}` : restoreCommand(file);
+    return {
+      why: `the API server on ${inUse.node} may have encrypted data with ${inUse.names.join(", ")}, whose secret the declared version may lack`,
+      nextStep: `to keep all data readable, append the declared keys from ${declared} to the keys in the file, even if a name then occurs twice; restart the API server, and run \`quorate capture --update\`; only if no data was written with the current file, ${byHand}, then run \`quorate up\``,
+    };
+  }
+  return undefined;
 }
 
 function restoreCommand(file: KeyState, options = ""): string {

@@ -2,14 +2,15 @@
 
 import { idsOf } from "../../certificates/key-material";
 import { type KeyMaterial, materialAt, sharesFingerprint } from "../../certificates/observation";
+import { encryptionFlag } from "../../nodes/encryption";
 import { sha256Of } from "../../nodes/files/record";
 import { consentByTime } from "../../nodes/live-change";
 import { type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
 import type { ControlPlaneDeclaration } from "../declaration";
-import { filesOfKind, type KeyEntry } from "./declared-credentials";
+import { filesOfKind, flaggedPath, type KeyEntry } from "./declared-credentials";
 
 /** One valid version of a key file. */
-export interface KeyVersion extends Pick<KeyMaterial, "ids" | "keyNames" | "publicKey"> {
+export interface KeyVersion extends Pick<KeyMaterial, "ids" | "keyNames" | "keyDigests" | "publicKey"> {
   readonly sha256: string;
   /** Set if the ID must not be shown, because it would confirm a guessed password. */
   readonly consent?: string;
@@ -70,6 +71,19 @@ export function keyStatesOf(
     if (file.live.ids.length > 1 || hasPrivateKey(file.live, observations)) return { ...file, state: "changed" };
     return { ...file, state: "lost", fault: `does not match ${signer.path}` };
   });
+}
+
+export function allKeyStates(
+  controlPlane: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+): readonly KeyState[] {
+  return Object.keys(controlPlane.nodes).flatMap((node) => keyStatesOf(controlPlane, node, observations));
+}
+
+/** Checks whether the file is the API server's encryption configuration. */
+export function isEncryption({ node, path, entry }: KeyState, controlPlane: ControlPlaneDeclaration): boolean {
+  const apiServer = controlPlane.nodes[node]?.staticPods["kube-apiserver"];
+  return entry.contains === "encryption" || flaggedPath(apiServer, encryptionFlag) === path;
 }
 
 /** Checks whether any node has the private key, as during a rotation. The key of a certificate does not count. */

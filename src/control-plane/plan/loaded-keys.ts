@@ -4,10 +4,12 @@ import { apiResultsOf, secretsError } from "../../nodes/api-failures";
 import { encryptionFlag } from "../../nodes/encryption";
 import { observedFile, readerStart, readersOlderThan } from "../../nodes/files/readers";
 import { containersOf, type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
+import { manifestOf } from "../../nodes/plan/drift";
 import { mayPodRun } from "../../nodes/plan/pod-stability";
 import { commandLineOf, containersIn } from "../../nodes/pod";
 import type { ControlPlaneDeclaration } from "../declaration";
-import type { KeyState } from "./key-states";
+import type { KeyHistory } from "./history";
+import { allKeyStates, type KeyState, matches } from "./key-states";
 
 interface Facts {
   readonly controlPlane: ControlPlaneDeclaration;
@@ -20,18 +22,32 @@ const apiServer = "kube-apiserver";
 const exitsWithinSeconds = 10;
 
 /** Checks whether a running API server may have read its encryption configuration after that time. */
-export function mayHaveLoadedSince(name: string, seconds: number, facts: Facts): boolean {
-  if (!mayPodRun(facts.observations, name, apiServer)) return false;
+function mayHaveLoadedSince(name: string, seconds: number, facts: Facts): boolean {
   const node = observedNode(facts.observations, name);
   const startedAtSeconds = node && readerStart(node, apiServer);
+  if (startedAtSeconds === undefined && !mayPodRun(facts.observations, name, apiServer)) return false;
   if (node === undefined || startedAtSeconds === undefined) return true;
   const ageSeconds = Math.abs((valueIn(node.host)?.timeSeconds ?? Infinity) - startedAtSeconds);
   if (ageSeconds < exitsWithinSeconds && containersOf(node, apiServer)?.[0]?.ready !== true) return false;
   return reloads(name, facts) || startedAtSeconds > seconds;
 }
 
+/** Checks whether the node's API server may have loaded another version than the declared one, which the newest backup has. */
+export function mayHaveLoadedOther(file: KeyState, facts: Facts & { readonly history: KeyHistory }): boolean {
+  const newest = facts.history.backupKeys?.copies.find(({ node, path }) => node === file.node && path === file.path);
+  const isBackedUp = newest !== undefined && matches(file.entry, newest);
+  return mayHaveLoadedSince(file.node, (isBackedUp && newest.takenAtSeconds) || 0, facts);
+}
+
+/** Checks whether an API server reads the stored data with the declared version of this file. */
+export function isDeclaredVersionProven({ path, entry }: KeyState, facts: Facts): boolean {
+  return allKeyStates(facts.controlPlane, facts.observations)
+    .filter((peer) => peer.path === path && peer.entry.fingerprint === entry.fingerprint)
+    .some((peer) => peer.state === "intact" && readsStoredData(peer, facts));
+}
+
 /** Checks whether the node's API server works with this encryption configuration. Its cache then reads every Secret. */
-export function readsStoredData(file: KeyState, facts: Facts): boolean {
+export function readsStoredData(file: Pick<KeyState, "node" | "path">, facts: Facts): boolean {
   const node = observedNode(facts.observations, file.node);
   const { state, ready } = (node && containersOf(node, apiServer)?.[0]) ?? {};
   if (node === undefined || state !== "running" || ready === false || node.api?.kind === "unknown") return false;
@@ -40,14 +56,43 @@ export function readsStoredData(file: KeyState, facts: Facts): boolean {
   return (response === undefined || response.status === 200) && secretsError(node) === undefined;
 }
 
+/** Checks whether the node's API server reports that it cannot decrypt a stored Secret. */
+export function failsToDecrypt(name: string, { observations }: Facts): boolean {
+  const node = observedNode(observations, name);
+  if (node === undefined) return false;
+  const response = apiResultsOf(node)?.responses.find(({ check }) => check === "secrets");
+  return secretsError(node) !== undefined || /transform|decrypt|decode|decodable/.test(response?.message ?? "");
+}
+
+/**
+ * Checks whether the API server has started with this file, and is kept from becoming ready by Secrets that it cannot decrypt.
+ * Its readiness waits for a first list of all Secrets.
+ */
+export function hasNeverReadStoredData(file: KeyState, facts: Facts): boolean {
+  const node = observedNode(facts.observations, file.node);
+  if (node === undefined || isNewerThan(apiServer, file, facts)) return false;
+  const readyz = apiResultsOf(node)?.responses.find(({ check }) => check === "readyz");
+  const isReady =
+    readyz?.status === undefined ? containersOf(node, apiServer)?.[0]?.ready !== false : readyz.status === 200;
+  return !isReady && failsToDecrypt(file.node, facts);
+}
+
 /** Checks whether the file was changed after the pod had started. */
-export function isNewerThan(pod: string, { node: name, path }: KeyState, { observations }: Facts): boolean {
+export function isNewerThan(
+  pod: string,
+  { node: name, path }: Pick<KeyState, "node" | "path">,
+  { observations }: Facts,
+): boolean {
   const node = observedNode(observations, name);
   const file = node && observedFile(node, path);
   return node !== undefined && file !== undefined && readersOlderThan(node, [pod], file).length > 0;
 }
 
-function reloads(name: string, { controlPlane }: Facts): boolean {
-  const args = containersIn(controlPlane.nodes[name]?.staticPods[apiServer] ?? {}).flatMap(commandLineOf);
+/** Checks whether the API server reloads the file by itself, as declared or as it runs. */
+export function reloads(name: string, { controlPlane, observations }: Facts): boolean {
+  const node = observedNode(observations, name);
+  const live = node && manifestOf(node, apiServer)?.content;
+  const pods = [controlPlane.nodes[name]?.staticPods[apiServer] ?? {}, live?.kind === "pod" ? live.pod : {}];
+  const args = pods.flatMap(containersIn).flatMap(commandLineOf);
   return args.some((arg) => arg.replace(/=true$/, "") === `${encryptionFlag}-automatic-reload`);
 }

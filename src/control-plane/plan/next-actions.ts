@@ -36,6 +36,7 @@ const advice: Readonly<Partial<Record<BlockerReason, Advice>>> = {
   "certificates-clock": fix("settings"),
   "certificates-not-signable": fix("certificates"),
   "key-file-lost": fix("certificates"),
+  "key-only-in-memory": fix("certificates"),
   "certificates-lost": fix("certificates"),
   "certificates-disputed": fix("certificates"),
   "machine-not-prepared": fix("tools", "settings"),

@@ -25,12 +25,14 @@ import { recordLoaded } from "./files/loaded";
 import type { History, RecordedState, StoredSnapshots } from "./history";
 import { applyScopeRules } from "./holds/apply";
 import type { DeclaredPart } from "./holds/facts";
+import { mayHaveKeyInMemory } from "./keys-in-memory";
 import { withWaitsInScope } from "./known-causes";
 import { ignoredRestoreBlockers, reportIgnored } from "./leave-alone";
 import { withNextActions } from "./next-actions";
 import { narrowReports } from "./partial-plans";
 import { checkRecovery, type RecoveryCheck, recoveryNotChecked } from "./recoverability";
 import { recordCas } from "./replaced-cas";
+import { mayRollBackEncryption } from "./replaced-secrets";
 import { withoutRetired } from "./retirement";
 import { reportSudoFailures } from "./sudo-failures";
 import { reportInconclusive } from "./timeouts";
@@ -104,7 +106,13 @@ export class Planner {
     const timed = reportInconclusive(this.planAndAdopt(observed), controlPlane, observations);
     const full = reportDeniedShells(reportSudoFailures(timed, observations), observations);
     const own = narrowReports(full, declares, observations);
-    const allowed = applyScopeRules(own, { controlPlane, observations, declares, onlyNodes, agreed: this.agreed });
+    const readHistory = () => this.inputFor(observations).history;
+    const facts = { controlPlane, observations, declares, onlyNodes, readHistory, agreed: this.agreed };
+    const stopsKeyHolder = own.steps.some(({ kind }) => kind === "etcdStopWriters") && mayHaveKeyInMemory(facts);
+    const checks = (stopsKeyHolder || mayRollBackEncryption(controlPlane, observations)) && {
+      needsApiChecks: true as const,
+    };
+    const allowed = { ...applyScopeRules(own, facts), ...checks };
     const plan = withNextActions(reportIgnored(withWaitsInScope(allowed, this.options), controlPlane), controlPlane);
     this.hasTakenBack ||= plan.steps.some(isTakeBack);
     if (this.options.isHandWritten !== true) return plan;

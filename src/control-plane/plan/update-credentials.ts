@@ -7,8 +7,9 @@ import { observedNode, valueIn } from "../../nodes/observation";
 import { issuedFactsOf } from "./declared-credentials";
 import { planKeyFiles } from "./key-files";
 import { type KeyFacts, storedKeyScans } from "./key-sources";
-import { keyStatesOf, matches, partnersOf } from "./key-states";
+import { allKeyStates, matches, partnersOf } from "./key-states";
 import { findReplacedCas } from "./replaced-cas";
+import { objectToEncryption } from "./update-encryption";
 
 /** Returns why the live file may not replace its declared entry, or undefined if it may. */
 export function objectToUpdate(facts: KeyFacts, node: string, path: string): string | undefined {
@@ -42,19 +43,28 @@ export function objectToUpdate(facts: KeyFacts, node: string, path: string): str
 /** Returns new entries for the node's lost key files that were rotated on other nodes, so that `up` copies the current version. */
 export function rotatedOnPeers(facts: KeyFacts, node: string): DeclaredFiles {
   const { controlPlane, observations } = facts;
-  const all = Object.keys(controlPlane.nodes).flatMap((name) => keyStatesOf(controlPlane, name, observations));
+  const all = allKeyStates(controlPlane, observations);
   const entries: Record<string, FileDeclaration> = {};
   for (const { path, entry } of all.filter((file) => file.node === node && file.state === "lost")) {
     const [version] = all
       .filter((peer) => peer.path === path && matches(entry, { ids: peer.entry.fingerprint.split(",") }))
-      .flatMap((peer) => (peer.state === "changed" && !objectToUpdate(facts, peer.node, path) ? [peer.live] : []))
+      .filter((peer) => peer.state === "changed")
+      .filter((peer) => !objectToUpdate(facts, peer.node, path) && !objectToEncryption(facts, peer.node, path))
+      .flatMap((peer) => ("live" in peer ? [peer.live] : []))
       // Half-way through a rotation, the file with the most keys can read what any node writes.
       .sort((a, b) => (b.keyNames?.length ?? 0) - (a.keyNames?.length ?? 0));
     if (version === undefined) continue;
     // etcd's free pages keep the name of a removed key long after the rotation.
     const stored = [...new Set(storedKeyScans(observations).flat())];
     const retiredKeys = stored.filter((name) => version.keyNames?.includes(name) === false);
-    entries[path] = { ...entry, fingerprint: version.ids.join(","), ...(retiredKeys.length > 0 && { retiredKeys }) };
+    const { keyDigests: _keyDigests, ...rest } = entry;
+    const { ids, keyDigests = [] } = version;
+    entries[path] = {
+      ...rest,
+      fingerprint: ids.join(","),
+      ...(keyDigests.length > 0 && { keyDigests }),
+      ...(retiredKeys.length > 0 && { retiredKeys }),
+    };
   }
   return entries;
 }

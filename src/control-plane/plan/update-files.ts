@@ -20,6 +20,7 @@ import { discoverFiles } from "./discover-files";
 import type { History } from "./history";
 import type { KeyFacts } from "./key-sources";
 import { objectToUpdate, rotatedOnPeers } from "./update-credentials";
+import { objectToEncryption } from "./update-encryption";
 import {
   type FileOrigin,
   findIdleReader,
@@ -108,16 +109,30 @@ function updateCredentials(facts: KeyFacts, update: NodeUpdate) {
     const needsLoad =
       declared[path]?.kind === "issued" && live !== undefined && observed !== undefined && path.endsWith(".conf");
     const [stale] = needsLoad ? readersOlderThan(node, readersOf(old), observed) : [];
-    const isReplaced =
-      declared[path]?.kind === "issued" && live !== undefined && entryDigest(live) !== entryDigest(old);
-    if (isReplaced && hasUnappliedEdit(update, path, old))
-      kept.push({ node: node.node, path, kind: "conflict", reason: "its subject or server was edited in the project" });
+    const isReplaced = isCredential(declared[path]) && live !== undefined && entryDigest(live) !== entryDigest(old);
+    const unproven = objectToEncryption(facts, node.node, path);
+    // guard: capture-over-edited-credential
+    if (isReplaced && hasUnappliedEdit(update, path, old)) kept.push(editConflict(node.node, path, old));
     else if (reason !== undefined) kept.push({ node: node.node, path, kind: "faulty", reason });
+    else if (unproven !== undefined) kept.push({ node: node.node, path, ...unproven });
     else if (stale !== undefined)
       kept.push({ node: node.node, path, kind: "unloaded", reason: `${stale} has not loaded it yet` });
     else if (live !== undefined) files[path] = live;
   }
-  return { files: { ...files, ...rotatedOnPeers(facts, node.node) }, kept };
+  for (const [path, rotated] of Object.entries(rotatedOnPeers(facts, node.node))) {
+    const old = declared[path];
+    if (old !== undefined && hasUnappliedEdit(update, path, old)) kept.push(editConflict(node.node, path, old));
+    else files[path] = rotated;
+  }
+  return { files, kept };
+}
+
+function editConflict(node: string, path: string, { kind }: FileDeclaration): KeptFile {
+  if (kind !== "key")
+    return { node, path, kind: "conflict", reason: "its subject or server was edited in the project" };
+  const nextStep =
+    "run `quorate preview` to see how to get the declared version; to adopt the live file instead, undo your edit and run this command again";
+  return { node, path, kind: "conflict", reason: "its fingerprint was edited in the project", nextStep };
 }
 
 /** A changed owner or mode is drift. */
@@ -126,7 +141,7 @@ function keepingAttributes(old: FileDeclaration, live: FileDeclaration): FileDec
   const { owner: _owner, mode: _mode, ...rest } = live;
   const isSameKey = old.kind === "key" && live.kind === "key" && old.fingerprint === live.fingerprint;
   return {
-    ...(isSameKey ? old : rest),
+    ...(isSameKey ? { ...old, ...knownFields({ keyDigests: live.keyDigests }) } : rest),
     ...knownFields({ owner: old.owner, mode: old.mode }),
     ...(old.kind === "issued" && knownFields({ keyOwner: old.keyOwner, keyMode: old.keyMode })),
     ...mergeReaders(old, live),

@@ -26,6 +26,8 @@ export interface KeptFile {
   readonly path?: string;
   readonly kind: "unobserved" | "unhealthy" | "faulty" | "unloaded" | "edited" | "conflict";
   readonly reason: string;
+  /** Default: the usual next step for this kind. */
+  readonly nextStep?: string;
 }
 
 export interface FileOrigin {
@@ -35,7 +37,7 @@ export interface FileOrigin {
   isIgnored(path: string): boolean;
 }
 
-type Objection = Pick<KeptFile, "kind" | "reason">;
+export type Objection = Pick<KeptFile, "kind" | "reason" | "nextStep">;
 
 export interface NodeUpdate {
   readonly node: ObservedNode;

@@ -1,5 +1,6 @@
 // Selects the files that the certificates section reads for a node's declared keys, certificates and kubeconfigs.
 
+import { keyDigestSalt } from "../../certificates/encryption-keys";
 import { kubeletServingPair, usualKeyPaths } from "../../certificates/key-paths";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { filesOfKind } from "../plan/declared-credentials";
@@ -18,6 +19,7 @@ export function credentialVariables(controlPlane: ControlPlaneDeclaration, node:
   const signed = issued.filter(([, { selfSigned }]) => selfSigned !== true);
   return {
     isSearch,
+    keyDigestSalt,
     paths: distinct([
       ...keys.map(([path]) => path),
       ...issued.flatMap(([path, { keyPath, authority }]) => [path, keyPath ?? usualKeyPaths(path)[0], authority]),

@@ -46,6 +46,12 @@ const keyFile = z
     contains: keyContentSchema
       .optional()
       .describe("The type of content. Certificates and keys are compared by their public keys. Default: any bytes."),
+    keyDigests: z
+      .array(z.string())
+      .optional()
+      .describe(
+        "The encryption keys as PROVIDER:NAME:DIGEST, to detect a new secret under an old name. Default: unknown.",
+      ),
     retiredKeys: z
       .array(z.string())
       .optional()

@@ -23,4 +23,5 @@ export const fileTruths = {
     ),
   "key-file-lost": hasOtherKey,
   "key-file-changed": hasOtherKey,
+  "key-only-in-memory": hasOtherKey,
 } satisfies Record<string, IsGiven>;

@@ -177,6 +177,21 @@ describe("a cluster with declared files and encryption keys", function () {
     expect([...steps, ...reasons]).to.deep.equal(["key-file-lost", "file-not-loadable"]);
   });
 
+  it("is not rolled back under an API server that has the only key, until the file is back", async () => {
+    const cluster = (await adopted(1)).suffer([{ kind: "reader-restarted", node: "cp-0", reader: "kube-apiserver" }]);
+    const [text] = cluster.texts(encryptionFile);
+    const backup = { file: "kept.db", sha256: "a".repeat(64), revision: 900 };
+    cluster.world = { ...cluster.world, etcd: { ...cluster.world.etcd, backups: [{ ...backup, takenAtSeconds: 0 }] } };
+    const source = { kind: "snapshot", ...backup, replacesClusters: [cluster.recorded.lastClusterId] };
+    cluster.controlPlane = withRestore(cluster.controlPlane, { name: "back", source });
+    const { steps, reasons } = await cluster
+      .suffer([{ kind: "file-removed", node: "cp-0", path: encryptionFile }])
+      .up();
+    expect([...steps, ...reasons]).to.deep.equal(["key-file-lost", "key-only-in-memory"]);
+    cluster.suffer([{ kind: "file-written", node: "cp-0", path: encryptionFile, text }]);
+    expect((await cluster.repair()).join()).to.contain("etcdRestoreSnapshot");
+  });
+
   for (const count of [1, 3])
     it(`is rolled back on ${count} nodes before a file changes [guard: change-file-during-restore]`, async () => {
       const cluster = (await adopted(count)).edit(config, "110", "120").edit(auditPolicy, "Metadata", "None");

@@ -35,7 +35,7 @@ function listKeys(text: string, digestSalt = "salt"): string {
   const directory = mkdtempSync(join(tmpdir(), "quorate-keys-"));
   try {
     writeFileSync(join(directory, "file"), text);
-    const input = `${renderTemplate("nodes/parts/encryption-keys", { digestSalt })}\nlist_encryption_keys file`;
+    const input = `${renderTemplate("nodes/parts/encryption-keys", {})}\nlist_encryption_keys file ${digestSalt}`;
     return `encryption 5\n${execFileSync("dash", ["-s"], { input, cwd: directory, encoding: "utf8" })}`;
   } finally {
     rmSync(directory, { recursive: true });

@@ -57,13 +57,14 @@ export function recordFiles(
   const drifted = (drifts ?? []).map(entryPath);
   const credentials = node === undefined ? {} : declareCredentials(node);
   for (const [path, file] of Object.entries(declared.files ?? {})) {
-    if (file.kind === "key" || file.kind === "packaged") continue;
+    if (file.kind === "packaged") continue;
     const earlier = previous?.[path];
     if (earlier !== undefined) records[path] = earlier;
     if (node?.files?.kind !== "seen" || observedFile(node, path)?.state === "unknown" || drifted.includes(path))
       continue;
-    if (file.kind === "issued") {
-      if (credentials[path] && entryDigest(credentials[path]) === entryDigest(file))
+    if (file.kind === "issued" || file.kind === "key") {
+      const hasBytes = file.kind === "key" && file.fingerprint === `sha256:${observedFile(node, path)?.sha256}`;
+      if (hasBytes || (credentials[path] && entryDigest(credentials[path]) === entryDigest(file)))
         records[path] = { declared: entryDigest(file) };
       continue;
     }

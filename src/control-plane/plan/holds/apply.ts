@@ -8,6 +8,7 @@ import { holdUnapproved } from "../agreed-plan";
 import { holdUnpausedStarts } from "../boot-order";
 import { holdLaterStages } from "../changes/rollout";
 import { holdRestartWithoutKey } from "../key-files";
+import { holdRestoreWithoutKey } from "../keys-in-memory";
 import { holdIgnored } from "../leave-alone";
 import { holdOtherNodes } from "../limit";
 import { holdUndeclared } from "../partial-plans";
@@ -62,6 +63,7 @@ export const applyChangeRules = planStage([holdRefusedPods, holdLaterStages]);
 export const applyScopeRules = planStage<ScopeFacts>([
   holdForReplacedCa,
   holdRestartWithoutKey,
+  holdRestoreWithoutKey,
   holdUndeclared,
   holdIgnored,
   holdUnproven,

@@ -6,6 +6,7 @@ import type { ControlPlaneDeclaration } from "../../declaration";
 import type { Comparison } from "../changes/live-changes";
 import type { PodContainer } from "../changes/live-pod";
 import type { VersionChange } from "../changes/version-changes";
+import type { KeyHistory } from "../history";
 import type { PlanHold } from "./hold";
 
 export interface ChangeFacts {
@@ -26,6 +27,8 @@ export interface ScopeFacts {
   readonly onlyNodes?: readonly string[] | undefined;
   /** Default: an entire control plane. */
   readonly declares?: DeclaredPart | undefined;
+  /** Lists the stored snapshots, so a rule calls it only when needed. Default: no history. */
+  readonly readHistory?: () => KeyHistory;
   /** Compares a plan with the preview of this run. */
   readonly agreed?: { judge(plan: Plan): PlanHold } | undefined;
 }

@@ -59,7 +59,7 @@ export function arrangeTree(files: NodeFiles, allNodes: readonly TreeNode[], bef
         (item) => (node ?? item.node.name) === item.node.name && keepsEntryEdit(before, path, item),
       );
       const checksum = edit === undefined ? entryDigest(entry) : entryChecksum(before, path, edit.node.name);
-      if (checksum !== undefined && entry.kind !== "key") index.checksums[entryName(path, node)] = checksum;
+      if (checksum !== undefined) index.checksums[entryName(path, node)] = checksum;
     }
     const earlierNames = nodes.map(({ name }) => contentNameFor(before, path, name));
     for (const [node, text] of share(texts, nodes)) {

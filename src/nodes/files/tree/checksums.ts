@@ -17,6 +17,7 @@ export function entryDigest(file: FileDeclaration): string {
       mode: file.mode,
     }),
     ...(file.kind === "shared" && { entries: file.entries }),
+    ...(file.kind === "key" && { fingerprint: file.fingerprint }),
     ...(file.kind === "issued" && { subject: file.subject, server: file.server }),
   };
   return digestOf([JSON.stringify(sortKeys(fields as JsonValue))]);
@@ -41,7 +42,10 @@ export function entryChecksum({ index: { checksums } }: FileTree, path: string, 
 
 export function isEntryAsCaptured(tree: FileTree, node: TreeNode, path: string): boolean {
   const entry = entriesOf(tree.index, node)?.[path];
-  return entry !== undefined && entryDigest(entry) === entryChecksum(tree, path, node.name);
+  const checksum = entryChecksum(tree, path, node.name);
+  // A key without a checksum must still follow a rotation. The next capture records one.
+  if (entry?.kind === "key" && checksum === undefined) return true;
+  return entry !== undefined && entryDigest(entry) === checksum;
 }
 
 export function isTextAsCaptured(tree: FileTree, node: TreeNode, path: string, text: string): boolean {

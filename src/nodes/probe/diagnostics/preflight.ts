@@ -1,9 +1,10 @@
 // Parses the section of the probe that `doctor --preflight` requests.
 
+import { parseEncryptionKeys } from "../../../certificates/encryption-keys";
 import { knownFields } from "../../../core/known-fields";
 import { decodeText, type ProbeRecord, recordsOf, valuesOf } from "../../../core/probe-output";
 import { bootState } from "../../managers/systemd";
-import type { EncryptionKey, Preflight } from "../../preflight";
+import type { Preflight } from "../../preflight";
 import { parseKubeletVersion } from "../machine";
 import { parseAdmission, parseResources } from "./preflight-api";
 
@@ -72,37 +73,6 @@ function parseEncryption(records: Records): Preflight["encryption"] {
   if (found === undefined) return undefined;
   return knownFields({
     modifiedAtSeconds: Number(found[0]) || undefined,
-    keys: parseKeys(valuesOf(records, "cipher")),
+    keys: parseEncryptionKeys(valuesOf(records, "cipher")),
   });
-}
-
-interface Provider {
-  readonly provider: string;
-  readonly isFirst: boolean;
-  readonly names: string[];
-  readonly digests: string[];
-}
-
-/** Returns undefined unless every key is accounted for. In each list of providers, the first key of the first provider encrypts. */
-function parseKeys(tokens: readonly (readonly string[])[]): EncryptionKey[] | undefined {
-  const providers: Provider[] = [];
-  for (const [index, [kind, value = ""]] of tokens.entries()) {
-    const current = providers.at(-1);
-    if (kind === "provider")
-      providers.push({ provider: value, isFirst: tokens[index - 1]?.[0] === "list", names: [], digests: [] });
-    else if (kind === "name" && current !== undefined) current.names.push(value);
-    else if (kind === "digest" && current !== undefined && /^[0-9a-f]{32}$/.test(value)) current.digests.push(value);
-    else if (kind !== "list") return undefined;
-  }
-  const isComplete = ({ provider, names, digests }: Provider): boolean =>
-    provider === "identity" || (names.length > 0 && digests.length === (provider === "kms" ? 0 : names.length));
-  if (providers[0]?.isFirst !== true || !providers.every(isComplete)) return undefined;
-  return providers.flatMap(({ provider, isFirst, names, digests }) =>
-    (provider === "identity" ? [""] : names).map((name, index) => ({
-      provider,
-      name,
-      digest: digests[index] ?? "",
-      isUsedForWrites: isFirst && index === 0,
-    })),
-  );
 }

@@ -1,0 +1,235 @@
+// No restore, rollback or capture loses a secret that stored data needs.
+
+import { expect } from "chai";
+import { identifyKeyFile } from "../../src/certificates/key-material";
+import { recordFiles } from "../../src/control-plane/plan/changes/applied-files";
+import { planKeyFiles } from "../../src/control-plane/plan/key-files";
+import { holdRestoreWithoutKey } from "../../src/control-plane/plan/keys-in-memory";
+import { planOnce } from "../../src/control-plane/plan/planner";
+import { rotatedOnPeers } from "../../src/control-plane/plan/update-credentials";
+import { hasNewEncryption, objectToEncryption } from "../../src/control-plane/plan/update-encryption";
+import { updateFiles } from "../../src/control-plane/plan/update-files";
+import { seen } from "../../src/nodes/observation";
+import { observeNode } from "../../src/simulator";
+import { kubeadmWorld } from "../simulator/worlds";
+import { expectWording } from "../wording";
+import { encryptionPath, usePkiNode } from "./pki-node";
+
+const newSecret = `sed -i 's#secret: [^}]*#secret: ${Buffer.alloc(32, 7).toString("base64")}#' ${encryptionPath}`;
+const addKms = String.raw`sed -i 's#^  providers:#&\n  - kms: {apiVersion: v2, name: site, endpoint: "unix:///kms.sock"}#' ${encryptionPath}`;
+const undecryptable =
+  'Internal error occurred: unable to transform key "/registry/secrets/default/a": output array was not large enough for encryption';
+const reloading = (text: string) =>
+  text.replaceAll('"--tls-cert-file', '"--encryption-provider-config-automatic-reload=true",$&');
+
+/** The backup is taken at 200, and the file changes at 400. */
+const [beforeBackup, afterBackup, afterChange] = [100, 300, 500];
+
+describe("encryption keys", () => {
+  const node = usePkiNode();
+  let history: object;
+  let intact: object;
+
+  beforeEach(() => {
+    const version = identifyKeyFile("encryption", Buffer.from(node.read(encryptionPath)));
+    const copy = { ...version, path: encryptionPath, node: "cp-0", backup: "b", takenAtSeconds: 200, sha256: "a" };
+    history = { backupKeys: { copies: [copy] } };
+    intact = node.observe();
+  });
+
+  function observeAfter(script: string) {
+    node.change(`: > /var/lib/etcd/member/snap/db; store key1; ${script}`);
+    const observed = node.observe(node.declare(), true);
+    observed.files.value.files.find(({ path }) => path === encryptionPath).changedAtSeconds = 400;
+    return observed;
+  }
+
+  /** Adds an API server. With `error`, it cannot list the Secrets. */
+  function serving(observed, startedAtSeconds: number, { ready = true, error = undefined } = {}) {
+    const { value } = observeNode(kubeadmWorld(1), "cp-0", node.declare()).containers;
+    const containers = value.containers.map((container) => ({ ...container, startedAtSeconds, ready }));
+    const responses = [
+      { check: "readyz", status: ready ? 200 : 500 },
+      { check: "secrets", status: error ? 500 : 200, message: error },
+    ].map((response) => ({ ...response, kubeconfig: "/etc/kubernetes/admin.conf" }));
+    return {
+      ...observed,
+      containers: seen({ ...value, containers }),
+      api: seen({ timeSeconds: 1, errors: [], responses }),
+    };
+  }
+
+  function factsOf(nodes, settings = {}, edit = (text: string) => text) {
+    const controlPlane = JSON.parse(edit(JSON.stringify(node.declare(undefined, settings, nodes.length))));
+    return { controlPlane, observations: nodes.map((own, index) => ({ ...own, node: `cp-${index}` })), history };
+  }
+
+  const materialOf = (observed) =>
+    observed.certificates.value.credentials.materials.find(({ path }) => path === encryptionPath);
+
+  it("have the same digests on a node and in a backup, and the probe prints no secret", () => {
+    const { keyDigests } = materialOf(observeAfter(`encryption key2 key1; ${addKms}`));
+    const text = node.read(encryptionPath);
+    expect(keyDigests)
+      .to.have.length(2)
+      .and.deep.equal(identifyKeyFile("encryption", Buffer.from(text)).keyDigests);
+    expect(node.probe()).not.to.contain(/secret: ([^}]*)/.exec(text)[1]);
+  });
+
+  describe("in a rollback with consent", () => {
+    const consenting = (nodes, edit?) =>
+      factsOf(nodes, { allowRollback: [{ file: encryptionPath, from: materialOf(nodes[0]).ids[0] }] }, edit);
+    const outcome = (...nodes) => {
+      const { writes, blockers } = planKeyFiles(consenting(nodes), "cp-0");
+      return [...writes.map(() => "written"), ...blockers.map(({ reason }) => reason)].join();
+    };
+    const stuck = { ready: false, error: undecryptable };
+
+    it("stay if data may have been written with a new secret under the old name [guard: roll-back-secret-in-use]", () => {
+      const changed = observeAfter(newSecret);
+      const outcomes = {
+        works: outcome(serving(changed, afterChange)),
+        down: outcome(changed),
+        unready: outcome(serving(changed, afterChange, { ready: false })),
+        servesWithErrors: outcome(serving(changed, afterChange, { error: undecryptable })),
+        mayHaveLoadedIt: outcome(serving(changed, afterBackup)),
+        worksOnPeer: outcome(serving(changed, afterChange, stuck), serving(changed, afterChange)),
+        peerCannotRead: outcome(serving(changed, afterChange), serving(intact, beforeBackup, { error: undecryptable })),
+      };
+      for (const [name, result] of Object.entries(outcomes)) expect(result, name).to.equal("key-file-lost");
+      const [{ message, nextStep }] = planKeyFiles(consenting([changed]), "cp-0").blockers;
+      expectWording([message, nextStep]);
+    });
+
+    it("go back if the new secret never worked, was not loaded, or a peer reads everything without it", () => {
+      const changed = observeAfter(newSecret);
+      expect([
+        outcome(serving(changed, afterChange, stuck)),
+        outcome(serving(changed, afterChange, stuck), serving(changed, afterChange, stuck)),
+        outcome(serving(changed, beforeBackup)),
+        outcome(serving(changed, afterChange), serving(intact, beforeBackup)),
+      ]).to.deep.equal(Array(4).fill("written"));
+    });
+
+    it("go back from an added KMS provider that has written nothing", () => {
+      expect(outcome(serving(observeAfter(addKms), afterChange, { ready: false }))).to.equal("written");
+    });
+
+    it("stay if a retired name is in use again, or the database cannot be searched", () => {
+      expect(outcome(serving(observeAfter("encryption key0 key1; store key0"), afterChange))).to.equal("key-file-lost");
+      const unsearched = observeAfter("encryption key2 key1; rm -r /var/lib/etcd");
+      expect(outcome(serving(unsearched, afterChange))).to.equal("key-file-lost");
+    });
+
+    it("make the plan ask for the API checks", () => {
+      const changed = serving(observeAfter(newSecret), afterChange);
+      const asks = (facts) => planOnce({ ...facts, history: { ...history, backups: [] } }).needsApiChecks;
+      expect([asks(consenting([changed])), asks(factsOf([changed]))]).to.deep.equal([true, undefined]);
+    });
+  });
+
+  describe("in a restore", () => {
+    const steps = ["etcdStopWriters", "etcdStopMember", "startService"].map((kind) => ({ kind, node: "cp-0" }));
+    const hold = (nodes, edit?) =>
+      holdRestoreWithoutKey({ steps, blockers: [] }, { ...factsOf(nodes, {}, edit), readHistory: () => history });
+
+    it("keep the API server and etcd running if the file is lost or changed [guard: hold-restore-without-key]", () => {
+      const changed = observeAfter(newSecret);
+      const lost = observeAfter(`rm ${encryptionPath}`);
+      const holds = [
+        hold([serving(lost, afterBackup)]),
+        hold([serving(changed, afterBackup)]),
+        hold([serving(lost, beforeBackup)], reloading),
+      ];
+      for (const held of holds)
+        expect([held.steps, held.blockers.map(({ reason }) => reason)]).to.deep.equal([
+          steps.slice(0, 2),
+          ["key-only-in-memory"],
+        ]);
+      expectWording(holds.slice(0, 2).flatMap(({ blockers: [{ message, nextStep }] }) => [message, nextStep]));
+      const unread = { ...serving(lost, afterBackup), files: { kind: "unknown", reason: "timed out" } };
+      expect(hold([unread]).blockers[0].reason).to.equal("observation-unknown");
+    });
+
+    it("hold nothing if the loaded keys have another copy, or no API server runs", () => {
+      const changed = observeAfter(newSecret);
+      const lost = observeAfter(`rm ${encryptionPath}`);
+      const etcd = seen({ ...lost.etcd.value, writers: [] });
+      const safe = [
+        [{ ...lost, containers: { kind: "unknown", reason: "the runtime is not running" }, etcd }],
+        [lost],
+        [serving(intact, afterBackup)],
+        [serving(changed, afterChange)],
+        [serving(lost, beforeBackup)],
+        [serving(lost, afterBackup), serving(intact, beforeBackup)],
+      ];
+      expect(safe.map((nodes) => hold(nodes).steps)).to.deep.equal(safe.map(() => []));
+    });
+  });
+
+  describe("in `capture --update`", () => {
+    function capture(nodes, edit?, origin?, lastApplied?) {
+      const { controlPlane, observations } = factsOf(nodes, {}, edit);
+      const { files, kept } = updateFiles(
+        controlPlane,
+        observations,
+        { backups: [], lastApplied },
+        () => undefined,
+        origin,
+      );
+      const entry = files["cp-0"][encryptionPath];
+      const isAdopted = entry?.fingerprint !== controlPlane.nodes["cp-0"].files[encryptionPath]?.fingerprint;
+      const objections = kept.filter(({ node: name, path }) => name === "cp-0" && path === encryptionPath);
+      return { isAdopted, entry, objections };
+    }
+
+    it("are not adopted unless the API server has loaded them and reads the Secrets [guard: capture-unproven-encryption]", () => {
+      const changed = observeAfter(newSecret);
+      const undeclared = (text: string) => {
+        const declared = JSON.parse(text);
+        delete declared.nodes["cp-0"].files[encryptionPath];
+        return JSON.stringify(declared);
+      };
+      const results = [
+        capture([serving(changed, afterBackup)]),
+        capture([serving(changed, afterChange, { error: undecryptable })]),
+        capture([{ ...serving(changed, afterChange), api: { kind: "unknown", reason: "timed out" } }]),
+        capture([serving(changed, afterBackup)], reloading),
+        capture([serving(observeAfter("encryption key7"), afterBackup)], reloading),
+      ];
+      expect(results.map(({ isAdopted }) => isAdopted)).to.deep.equal(results.map(() => false));
+      expectWording(
+        results.map(({ objections: [{ kind, reason, nextStep = "" }] }) => `${kind}: ${reason}; ${nextStep}`),
+      );
+      const first = factsOf([serving(changed, afterBackup)], {}, undeclared);
+      expect(objectToEncryption(first, "cp-0", encryptionPath).kind).to.equal("unloaded");
+      const lost = observeAfter(`rm ${encryptionPath}`);
+      expect(rotatedOnPeers(factsOf([lost, serving(changed, afterBackup)]), "cp-0")).to.deep.equal({});
+    });
+
+    it("are adopted after a restart, and after a rotation that was reloaded, also for a node that has lost the file", () => {
+      expect(capture([serving(observeAfter(newSecret), afterChange)]).isAdopted).to.equal(true);
+      const rotated = serving(observeAfter("encryption key2; store key2"), afterBackup);
+      const { isAdopted, entry } = capture([rotated], reloading);
+      expect([isAdopted, entry.keyDigests]).to.deep.equal([true, materialOf(rotated).keyDigests]);
+      expect(capture([observeAfter(`rm ${encryptionPath}`), rotated], reloading).entry).to.deep.equal(entry);
+    });
+
+    it("need the API checks only if a file is new or changed", () => {
+      const needs = ({ controlPlane, observations }) => hasNewEncryption(controlPlane, observations);
+      expect([needs(factsOf([intact])), needs(factsOf([observeAfter(newSecret)]))]).to.deep.equal([false, true]);
+    });
+
+    it("keep a fingerprint that the owner has edited [guard: capture-over-edited-credential]", () => {
+      const origin = { isEntryEdited: () => true, isAsCaptured: () => undefined, isIgnored: () => false };
+      const rotated = serving(observeAfter("encryption key2 key1"), afterChange);
+      for (const nodes of [[rotated], [observeAfter(`rm ${encryptionPath}`), rotated]]) {
+        const { isAdopted, objections } = capture(nodes, undefined, origin);
+        expect([isAdopted, objections.at(-1).kind]).to.deep.equal([false, "conflict"]);
+      }
+      // Once `up` has found the edited fingerprint on the node, it is no longer a pending edit.
+      const applied = recordFiles(undefined, node.declare().nodes["cp-0"], intact, []);
+      expect(capture([rotated], undefined, origin, { "cp-0": applied }).isAdopted).to.equal(true);
+    });
+  });
+});
