@@ -9,7 +9,13 @@ import { type KubeSystem, lacksUid, uidPattern } from "../kube-system";
 import { parseHexId } from "../member-id";
 import { answered, type EtcdObservation } from "../observation";
 import { isEmptyStore } from "./adopt";
-import { acceptedRevision, identifyCluster, isAcceptedByName, uniqueNameOf } from "./cluster-identity";
+import {
+  acceptedRevision,
+  identifyCluster,
+  isAcceptedByName,
+  isRestoreLeftOver,
+  uniqueNameOf,
+} from "./cluster-identity";
 import { describeEarlier, findEarlierData, isServingElsewhere } from "./unused-data";
 
 interface Facts {
@@ -98,7 +104,7 @@ function describeNamespace({ uid, createdAtSeconds }: KubeSystem): string {
 function compareCreation({ history }: Facts, quorum: EtcdQuorum, recordedSeconds: number): string | undefined {
   const { clusterId, createdAtSeconds = 0 } = quorum;
   // guard: trust-cluster-created-again
-  if (clusterId === history.lastClusterId && createdAtSeconds > recordedSeconds)
+  if ((clusterId === history.lastClusterId || quorum.isRestored) && createdAtSeconds > recordedSeconds)
     return `it started empty at ${toMinute(createdAtSeconds)} UTC, but the stack's cluster already existed at ${toMinute(recordedSeconds)} UTC`;
   return undefined;
 }
@@ -126,7 +132,10 @@ function isAgreed({ etcd, views, history }: Facts, quorum: EtcdQuorum): boolean 
   const { clusterId, kubeSystem } = quorum;
   const { id, origin } = identifyCluster(etcd, views, history);
   const isSuccessor = id === clusterId && id !== history.lastClusterId;
-  if (isSuccessor && (origin === "restored" || history.lastClusterId !== undefined)) return true;
+  // An emptied member bootstraps with the token of the last restore, and so it can get another of that restore's IDs.
+  const isNotRestored =
+    quorum.createdAtSeconds !== undefined || (quorum.isRestored && isRestoreLeftOver(etcd, history));
+  if (isSuccessor && (origin === "restored" ? !isNotRestored : history.lastClusterId !== undefined)) return true;
   if (kubeSystem?.uid === undefined && acceptedRevision(etcd, history) !== undefined) return true;
   return isAcceptedByName(etcd, quorum);
 }

@@ -10,10 +10,10 @@ import { idsRestoredUnder, offeredRestoreNames, restoreFileName } from "../clust
 import type { EtcdRestore } from "../declaration";
 import type { EtcdBlocker, EtcdBlockerReason } from "../etcd-plan";
 import { isSameId, type MemberId } from "../member-id";
-import { answered, clusterHeldBy } from "../observation";
+import { answered, clusterHeldBy, revisionHeldBy } from "../observation";
 import type { Planning } from "../planning";
 import { settingsOf } from "../planning";
-import { isClusterInUse, isForeign } from "./cluster-identity";
+import { heldClusters, isClusterInUse, isForeign } from "./cluster-identity";
 import { adviseOnLostData } from "./lost-data-advice";
 import { minimumRevisionOf } from "./minimum-revision";
 import {
@@ -25,7 +25,7 @@ import {
   type SurvivorSource,
   servingSources,
 } from "./restore-sources";
-import { restoreCommandFor } from "./unused-data";
+import { restoreCommandFor, unusedDataOf } from "./unused-data";
 import { findMembership, isNewMachine } from "./voters";
 
 export interface Advice {
@@ -89,10 +89,31 @@ export function adviseRecovery(planning: Planning): Advice {
   const away = unreachableMembers(planning);
   const lost = adviseOnLostData(planning);
   const sources: Advice =
-    lost === undefined ? adviseSources(planning) : { text: lost, actions: [{ kind: "investigate" }] };
+    lost === undefined
+      ? adviseSources(planning)
+      : { text: lost, actions: [...rollBackActions(planning), { kind: "investigate" }] };
   if (away.length === 0) return sources;
   const first = adviseBringBack(planning, away);
   return { ...sources, text: `${first.text}, then ${sources.text}`, actions: [...first.actions, ...sources.actions] };
+}
+
+/** Returns the edit that `quorate restore --snapshot --roll-back` makes. An unused directory may be newer, and no edit restores that. */
+function rollBackActions(planning: Planning): readonly NextAction[] {
+  const { views, history } = planning.input;
+  const [stored] = history.backups.toSorted((a, b) => b.takenAtSeconds - a.takenAtSeconds);
+  const observed = observedViews(views);
+  if (stored === undefined || observed.length < views.length || unusedDataOf(planning).length > 0) return [];
+  const { file, sha256, revision } = stored;
+  const aboveRevision = Math.max(0, ...observed.map(({ etcd }) => revisionHeldBy(etcd) ?? 0));
+  const source = {
+    kind: "snapshot" as const,
+    file,
+    sha256,
+    revision,
+    aboveRevision,
+    replacesClusters: heldClusters(observed).toSorted(),
+  };
+  return [editEtcd({ restore: { name: unusedRestoreName(planning), source } })];
 }
 
 /**

@@ -32,7 +32,14 @@ export function distortViews(world: EtcdWorld, views: readonly EtcdNodeView[]): 
     const late = Object.fromEntries((node.late ?? []).map((part) => [part, lateParts[part]]));
     const timedOut =
       node.late === undefined ? {} : { timedOut: node.late.map((part) => (part === "keyCount" ? "keys" : part)) };
-    return { ...view, etcd: { ...(node.slow === undefined ? routed : unanswered(routed)), ...late, ...timedOut } };
+    const { kubeSystem, ...etcd } = {
+      ...(node.slow === undefined ? routed : unanswered(routed)),
+      ...late,
+      ...timedOut,
+    };
+    // The namespace is read together with the key count.
+    const hasOwnKeys = etcd.keyCount.kind === "seen" && node.leadsTo === undefined;
+    return { ...view, etcd: { ...etcd, ...(hasOwnKeys && kubeSystem !== undefined && { kubeSystem }) } };
   });
 }
 

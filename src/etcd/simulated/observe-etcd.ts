@@ -29,6 +29,7 @@ import {
   memberData,
   worldNodes,
 } from "../world/etcd-world";
+import { kubeSystemUidOf } from "../world/kube-system";
 import { isUp, quorumNodes } from "../world/raft";
 import { clusterVersion, serverVersion } from "../world/versions";
 import { distortViews } from "./distort-views";
@@ -84,6 +85,11 @@ function observeMember(world: EtcdWorld, node: EtcdWorldNode, quorums: Quorums):
     return mustBeLed && !standing.isLed ? lostCall : { kind: "seen", value: value(standing) };
   };
   const members = answer(({ data, group, isLed }) => sortById(isLed ? group.members : data.listed), "list");
+  const keyCount = answer(
+    ({ data }) => (data.revision > emptyRevisionMax ? keysUsed : 0),
+    node.needsLogin ? "leader" : "own",
+  );
+  const uid = standing && kubeSystemUidOf(world, standing.data.group);
   return {
     tools: toolsOf(world, node),
     status,
@@ -91,10 +97,8 @@ function observeMember(world: EtcdWorld, node: EtcdWorldNode, quorums: Quorums):
     ...(members.kind === "seen" ? {} : loggedMembersOf(world, node)),
     alarms: answer(({ group }): EtcdAlarm[] => [...group.alarms], "leader"),
     read: answer(({ data }) => ({ revision: data.revision }), "leader"),
-    keyCount: answer(
-      ({ data }) => (data.revision > emptyRevisionMax ? keysUsed : 0),
-      node.needsLogin ? "leader" : "own",
-    ),
+    keyCount,
+    ...(keyCount.kind === "seen" && uid !== undefined && { kubeSystem: keyCount.value > 0 ? { uid } : {} }),
     // The hash is computed locally, but learners reject the request.
     hash: standing?.isLearner === true ? (failure ?? learnerCall) : answer(hashOf, "own"),
     data: observeData(world, node),

@@ -1,5 +1,6 @@
 // Restores a snapshot as a new cluster in a temporary directory, then moves the data into place.
 
+import { knownFields } from "../../core/known-fields";
 import { quoteWord } from "../../core/quote";
 import { bootstrapMembers, clusterIdOf } from "../cluster-id";
 import { diskSpaceForDatabase } from "../database-size";
@@ -16,8 +17,10 @@ import {
   newData,
   newGroup,
   refused,
+  type WorldSnapshot,
   worldNode,
 } from "../world/etcd-world";
+import { kubeSystemUidOf } from "../world/kube-system";
 import { type EtcdStepKind, loseOwnVote, stepOn } from "./step-kind";
 import { fileVariables, neededBytes } from "./variables";
 
@@ -93,7 +96,7 @@ export const restoringSnapshot: EtcdStepKind<
     const snapshot = node.snapshots.find((kept) => kept.path === step.path);
     if (snapshot === undefined || snapshot.sha256 !== step.sha256)
       return refused(world, "the snapshot does not match its verified checksum");
-    if (effect !== "restoreEtcdSnapshot") return install(world, step, snapshot.revision, effect === "installEtcdWal");
+    if (effect !== "restoreEtcdSnapshot") return install(world, step, snapshot, effect === "installEtcdWal");
     return freeBytesOn(node) < diskSpaceForDatabase(step.databaseBytes)
       ? refused(world, "refused: not enough disk space for the restored data")
       : happened(world);
@@ -104,7 +107,7 @@ export const restoringSnapshot: EtcdStepKind<
 function install(
   world: EtcdWorld,
   step: EtcdRestoreSnapshotStep,
-  savedRevision: number,
+  snapshot: WorldSnapshot,
   isWal: boolean,
 ): EtcdEffectResult {
   const node = worldNode(world, step.node);
@@ -118,8 +121,9 @@ function install(
   const clusterId = clusterIdOf(members.map(({ id }) => id));
   const own = members.find((member) => member.peerUrls.includes(node.peerUrl));
   if (own === undefined) return refused(world, `couldn't find local name "${node.memberName}" in the initial cluster`);
-  const revision = savedRevision + (step.canBumpRevision ? bumpOf(step) : 0);
-  const group = world.groups[clusterId] ?? newGroup(clusterId, members, revision, "restored");
+  const revision = snapshot.revision + (step.canBumpRevision ? bumpOf(step) : 0);
+  const namespace = knownFields({ kubeSystemUid: kubeSystemUidOf(world, snapshot.group) });
+  const group = world.groups[clusterId] ?? { ...newGroup(clusterId, members, revision, "restored"), ...namespace };
   const compacted = step.canBumpRevision ? { ...group, compactRevision: revision } : group;
   const data = newData(clusterId, own.id, revision, 1, members);
   return happened(changeNode({ ...world, groups: { ...world.groups, [clusterId]: compacted } }, step.node, { data }));

@@ -149,6 +149,8 @@ export interface RaftGroup {
    */
   readonly version?: string | undefined;
   readonly origin: "adopted" | "began-empty" | "restored";
+  /** See kube-system.ts. */
+  readonly kubeSystemUid?: string;
 }
 
 /** A safety violation that the model detected, with the node that caused it. */

@@ -169,7 +169,10 @@ export const etcdSituations: Readonly<Record<string, EtcdSituation>> = {
     draw: (prng, { nodes }) => {
       const { most } = split(nodes);
       // The first recovery leaves a snapshot on the operator's machine.
-      return [...most.map(wipe), recover, ...maybe(prng, { kind: "delete-restore" }), write(3), ...nodes.map(wipe)];
+      const first = [...most.map(wipe), recover, ...maybe(prng, { kind: "delete-restore" })];
+      // If the clients fill the emptied cluster again, only the UID of kube-system shows the loss.
+      const refill = maybe(prng, { kind: "time-passes", seconds: 60 }, write(5000));
+      return [...first, write(3), ...nodes.map(wipe), ...refill];
     },
   },
   "restore-source-dies": {

@@ -9,6 +9,7 @@ import { inputError, unreachable } from "../../core/errors";
 import { type JsonObject, mapStrings, mapValues } from "../../core/json";
 import type { EtcdFault } from "../../etcd/simulated/etcd-fault";
 import { changeGroup, memberData, worldNode } from "../../etcd/world/etcd-world";
+import { withKubeSystem } from "../../etcd/world/kube-system";
 import { hasQuorum, runConsensus } from "../../etcd/world/raft";
 import type { FileDeclaration } from "../../nodes/files/declaration";
 import { addMachine } from "../add-machine";
@@ -36,7 +37,13 @@ export interface Site {
 }
 
 /** Returns the healthy site before its first `up`. */
-export function createSite({ name, title, seed, topology, spares, files = false }: Episode): Site {
+export function createSite(episode: Episode): Site {
+  const site = setUpSite(episode);
+  const { world } = site;
+  return world.etcd === undefined ? site : { ...site, world: { ...world, etcd: withKubeSystem(world.etcd) } };
+}
+
+function setUpSite({ name, title, seed, topology, spares, files = false }: Episode): Site {
   const blank = { recorded: { lastRevision: undefined }, dead: [] };
   if (topology.kind === "kubeadm") {
     const { world, controlPlane } = kubeadmSite(topology.nodes, topology.declaresEtcd, files);

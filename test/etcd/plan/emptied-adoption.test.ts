@@ -2,6 +2,7 @@
 
 import { expect } from "chai";
 import { type EtcdHistory, observedViews } from "../../../src/etcd/assessment";
+import { bootstrapClusterId } from "../../../src/etcd/cluster-id";
 import { createdBy, identityToDeclare, withDeclaredIdentity } from "../../../src/etcd/plan/emptied";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import { servingClusters } from "../../../src/etcd/plan/votes";
@@ -19,6 +20,7 @@ import {
   membership,
   noHistory,
   nowSeconds,
+  peerUrl,
   planInput,
   status,
 } from "./builders";
@@ -69,6 +71,13 @@ describe("an etcd without Kubernetes", () => {
     expect(refusals({ ...recorded, acceptedRevision: 5 }, [created(justNow)], { acceptRevision: 5 })).to.deep.equal([
       "etcd-forked",
     ]);
+  });
+
+  it("is not taken for the declared restore, whose token gives it that restore's ID", () => {
+    const restore = { name: "night", source: { kind: "snapshot", file: "a.db", sha256: "a".repeat(64), revision: 9 } };
+    const restored = status({ clusterId: bootstrapClusterId([peerUrl("cp-0")], "quorate-night") });
+    expect(plan(recorded, [restored], { restore }).assessment.quorum?.isRestored).to.equal(true);
+    expect(plan(recorded, [restored, created(justNow)], { restore }).assessment.quorum).to.equal(undefined);
   });
 
   it("is identified from init on", () => {
