@@ -67,12 +67,38 @@ describe("the file tree", () => {
 
   it("remembers an edited fingerprint across captures, and takes a key without a checksum for unedited", () => {
     const node = nodeAt(0);
-    const own = arrangeTree({ "cp-0": { "/etc/key": { kind: "key", fingerprint: "sha256:a" } } }, [node], emptyTree);
+    const own = arrangeTree(
+      { "cp-0": { "/etc/key": { kind: "key", contains: "encryption", fingerprint: "sha256:a" } } },
+      [node],
+      emptyTree,
+    );
     expect(isEntryAsCaptured(own, node, "/etc/key")).to.equal(true);
     own.index.common["/etc/key"].fingerprint = "sha256:b";
     const again = arrangeTree({ "cp-0": filesOf(own, node) }, [node], own);
     expect(isEntryAsCaptured(again, node, "/etc/key")).to.equal(false);
     expect(isEntryAsCaptured({ ...own, index: { ...own.index, checksums: {} } }, node, "/etc/key")).to.equal(true);
+  });
+
+  it("remembers an edit of a fingerprint that is a secret, and a capture keeps it", () => {
+    const [node, file] = [nodeAt(0), kubeadmPaths.auditPolicy];
+    const own = arrangeTree({ "cp-0": { [file]: { kind: "key", fingerprint: "sha256:a" } } }, [node], emptyTree);
+    expect(own.secrets).to.deep.equal([`common${file}`, `common${file} (checksum)`]);
+    const declared = declareKubeadmFiles(etcdDeclaration({}, 1));
+    const seen = observeNode(withKubeadmFiles(kubeadmWorld(1)), "cp-0", declared);
+    seen.certificates = { kind: "seen", value: { canSign: true, authorities: [], certificates: [] } };
+    const captured = (stored: typeof tree) => {
+      const withKey = mapValues(declared.nodes, (each) => ({ ...each, files: filesOf(stored, node) }));
+      const origin = {
+        isIgnored: () => false,
+        isEntryEdited: () => !isEntryAsCaptured(stored, node, file),
+        isAsCaptured: (_node, _path, text: string) => isTextAsCaptured(stored, node, file, text),
+      };
+      const { files } = updateFiles({ ...declared, nodes: withKey }, [seen], { backups: [] }, () => undefined, origin);
+      return files["cp-0"][file].fingerprint;
+    };
+    expect(captured(own)).to.match(/^sha256:\w{64}$/);
+    own.contents[`common${file}`] = "sha256:b";
+    expect(captured(arrangeTree({ "cp-0": filesOf(own, node) }, [node], own))).to.equal("sha256:b");
   });
 
   it("forgets a retired node's hosts entry", () => {

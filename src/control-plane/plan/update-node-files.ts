@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 import { mapValues } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
 import { manifestFileName, type NodeDeclaration } from "../../nodes/declaration";
-import type { DeclaredFiles, FileDeclaration } from "../../nodes/files/declaration";
+import { type DeclaredFiles, type FileDeclaration, isOpaqueKey } from "../../nodes/files/declaration";
 import { describeFileDrift, type FileDrift } from "../../nodes/files/drift";
 import { hostAddresses } from "../../nodes/files/formats/hosts";
 import { isPattern, matchesPattern } from "../../nodes/files/patterns";
@@ -153,7 +153,9 @@ export function hasUnappliedEdit(
   file: FileDeclaration,
 ): boolean {
   if (origin === undefined || appliedFile(node, path, file, comparison)?.declared === entryDigest(file)) return false;
-  const text = "content" in file ? file.content : undefined;
+  const content = "content" in file ? file.content : undefined;
+  // A fingerprint that is a secret is stored like a content.
+  const text = isOpaqueKey(file) ? file.fingerprint : content;
   return (
     origin.isEntryEdited(node.node, path) ||
     (text !== undefined && origin.isAsCaptured(node.node, path, text) === false)

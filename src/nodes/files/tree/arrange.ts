@@ -73,7 +73,6 @@ export function arrangeTree(files: NodeFiles, allNodes: readonly TreeNode[], bef
       );
       const isSecret = isFingerprint || wasSecret || (same === undefined && hasCredential);
       if (isSecret) secrets.push(name);
-      if (isFingerprint) continue;
       const edit = texts.find(
         (item) => (node ?? item.node.name) === item.node.name && keepsTextEdit(before, path, item),
       );
