@@ -9,8 +9,10 @@ import { putBackupFile, putRecord } from "../../src/backup/store/repository";
 import { directoryStore } from "../../src/backup/store/stores/directory";
 import { backupAt, chooseBackup } from "../../src/cli/restore-pki-source";
 import { planCertificates } from "../../src/control-plane/plan/certificates";
+import { noteUnusedFileConsents } from "../../src/control-plane/plan/changes/file-changes";
 import { findFaults } from "../../src/control-plane/plan/findings";
 import { holdRestartWithoutKey, planKeyFiles } from "../../src/control-plane/plan/key-files";
+import { isRepaired } from "../../src/control-plane/plan/repaired-causes";
 import { objectToUpdate, rotatedOnPeers } from "../../src/control-plane/plan/update-credentials";
 import { renderStep } from "../../src/control-plane/text/step-command";
 import { BackupKeySearch } from "../../src/provider/backup-keys";
@@ -101,6 +103,28 @@ describe("declared key material", () => {
       const { writes, steps, blockers } = await plan();
       expect([writes.map(({ source }) => source.text), steps, blockers]).to.deep.equal([[before], [], []]);
     }
+  });
+
+  it("keeps the issuer of a certificate while its CA is overwritten [guard: capture-without-issuer]", async () => {
+    expect(objectToUpdate((await plan()).facts, "cp-0", `${pki}/apiserver.crt`)).to.equal(undefined);
+    node.change("cp $P/apiserver.crt $P/ca.crt");
+    const { facts } = await plan();
+    expect(objectToUpdate(facts, "cp-0", `${pki}/apiserver.crt`)).to.contain("ca.crt is missing or damaged");
+  });
+
+  it("still needs the consent for a key that the plan does not list as a drift", async () => {
+    settings = { allowRollback: [{ file: `${pki}/ca.key`, from: "sha256:0" }] };
+    expect(noteUnusedFileConsents((await plan()).facts, [])).to.have.length(1);
+    node.change(regenerate);
+    expect(noteUnusedFileConsents((await plan()).facts, [])).to.deep.equal([]);
+  });
+
+  it("leaves a damaged key of a certificate to up", async () => {
+    node.change(": > $P/apiserver.key");
+    const { facts, ...planned } = await plan();
+    const repairs = (path: string) =>
+      isRepaired({ where: "cp-0", code: "key-other", path }, planned, facts.observations[0]);
+    expect([`${pki}/apiserver.key`, `${pki}/other.key`].map(repairs)).to.deep.equal([true, false]);
   });
 
   it("issues nothing with a renamed CA of which there is no copy", async () => {

@@ -37,7 +37,7 @@ export function isRepaired(cause: Finding, { drifts, steps }: Plan, node: Observ
   const { where, path, code = "" } = cause;
   const own = drifts.filter((drift) => drift.node === where || drift.kind === "etcd-alarm");
   if (own.some((drift) => drift.kind === "certificate" && drift.path === path)) return true;
-  if (steps.some((step) => archivesCause(step, cause))) return true;
+  if (steps.some((step) => archivesCause(step, cause) || replacesKey(step, cause))) return true;
   const endsOldPod = (step: Step) => step.kind === "restartPod" && isAboutPod(step, where, cause.about ?? "");
   if (code === "port-taken" && steps.some(endsOldPod)) return true;
   // A drift alone is no repair: its steps may be held back.
@@ -45,6 +45,11 @@ export function isRepaired(cause: Finding, { drifts, steps }: Plan, node: Observ
   const changed = steps.flatMap((step) => (step.node === where && "path" in step ? [step.path] : []));
   const written = own.filter(isFileDrift).filter((drift) => changed.includes(drift.path));
   return changed.includes(findDisposableFile(node, cause)?.path ?? "") || isRepairedByFile(cause, written);
+}
+
+function replacesKey(step: Step, { where, path }: Finding): boolean {
+  if (step.kind !== "renewCertificates" || step.node !== where) return false;
+  return step.certificates.some(({ keyPath }) => keyPath === path);
 }
 
 /** Checks whether the step archives the copy of a manifest that has the fault. */

@@ -26,6 +26,10 @@ export function objectToUpdate(facts: KeyFacts, node: string, path: string): str
   if (identity !== undefined)
     return `${identity.path} was replaced; \`quorate preview\` shows how to undo or accept that`;
   if (entry?.kind === "issued") {
+    // Without its CA, the new entry would name no issuer, and `up` could never issue the file again.
+    // guard: capture-without-issuer
+    if (entry.authority !== undefined && !seen.authorities.some((ca) => ca.path === entry.authority))
+      return `its CA ${entry.authority} is missing or damaged`;
     const fault = issuedFault(path, entry, issuedFactsOf(controlPlane, node, seen));
     // The owner may have changed the endpoint or renamed the node.
     const isDamage = fault !== undefined && !["kubeconfig-wrong-server", "wrong-subject"].includes(fault.kind);

@@ -22,7 +22,7 @@ import { type ObservedNode, observedNode, valueIn } from "../../../nodes/observa
 import { diffFiles } from "../../../nodes/plan/file-drift";
 import { podEvidence } from "../../../nodes/plan/pod-health";
 import { IgnoredParts } from "../ignored-parts";
-import { consentOf, keyStatesOf } from "../key-states";
+import { allKeyStates, consentOf, keyStatesOf } from "../key-states";
 import { appliedVersions, consentValue, entryPath, liveDigest } from "./applied-files";
 import { isNewer, liveVersions, unknownVersion, unknownVersions } from "./file-versions";
 import type { Comparison } from "./live-changes";
@@ -182,10 +182,17 @@ function isPatch({ from, to }: ReaderUpgrade): boolean {
 }
 
 /** Reports the `allowRollback` entries for files that differ on no node. `drifts` are those of the whole plan. */
-export function noteUnusedFileConsents({ controlPlane }: Comparison, drifts: readonly object[]): readonly Finding[] {
+export function noteUnusedFileConsents(
+  { controlPlane, observations }: Comparison,
+  drifts: readonly object[],
+): readonly Finding[] {
   const [node = ""] = Object.keys(controlPlane.nodes).sort();
+  // The keys of a replaced CA are one drift, which names only the certificate.
+  const differs = (file: string) =>
+    drifts.some((drift) => "path" in drift && drift.path === file) ||
+    allKeyStates(controlPlane, observations).some(({ path, state }) => path === file && state === "changed");
   return (controlPlane.allowRollback ?? [])
-    .filter(({ file }) => file !== undefined && !drifts.some((drift) => "path" in drift && drift.path === file))
+    .filter(({ file }) => file !== undefined && !differs(file))
     .map(({ file, from }) =>
       note(
         "rollback-consent-unused",
