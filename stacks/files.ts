@@ -5,7 +5,7 @@ import { isRecoveryError } from "../src/core/errors";
 import { mapValues } from "../src/core/json";
 import { isOpaqueKey } from "../src/nodes/files/declaration";
 import { loadBalancerUnits } from "../src/nodes/files/known-readers";
-import { findTreeMistakes, readTree } from "../src/nodes/files/tree/read";
+import { findTreeMistakes, findUnusedParts, readTree } from "../src/nodes/files/tree/read";
 import { contentNameFor, type FileTree, filesOf, treeNodesOf } from "../src/nodes/files/tree/tree";
 import type { ControlPlaneNodeArgs } from "../src/resources";
 import { configError, isSecretSetting, stackSettings } from "./stack-config";
@@ -30,6 +30,7 @@ export function readNodeFiles(
   }
   const mistakes = findTreeMistakes(folder, tree, nodes);
   if (mistakes.length > 0) throw configError(mistakes);
+  for (const warning of findUnusedParts(folder, tree, nodes)) void pulumi.log.warn(warning);
   const args: Record<string, FileArgs> = {};
   for (const node of nodes) {
     const declared = filesOf(tree, node);

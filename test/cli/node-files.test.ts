@@ -195,6 +195,22 @@ describe("a stack with files, on simulated nodes", function () {
     expect(read("files/index.yaml")).to.contain("# Reviewed.");
   });
 
+  it("warns of a text without an entry and of an unknown node, and refuses a misspelled placeholder", async () => {
+    const preview = () => site.project.run("preview", "-s", "prod");
+    expect(expectExit(await preview(), 0)).not.to.contain("warning");
+    for (const name of ["extra.toml", "config.toml~"])
+      fs.writeFileSync(place(`files/common/etc/containerd/${name}`), "");
+    fs.writeFileSync(place("files/index.yaml"), read("files/index.yaml").replace("  cp-1:", "  cp1:"));
+    expect(expectExit(await preview(), 0))
+      .to.contain("extra.toml is not used")
+      .and.to.contain("cp1 is not a declared node")
+      .and.not.to.contain("config.toml~");
+    fs.appendFileSync(place(`files/common${runtime}`), 'a = "{{adress}} {{other}}"\n');
+    const { exitCode, output } = await preview();
+    expect(exitCode).not.to.equal(0);
+    expect(output).to.contain("did you mean {{address}}?").and.not.to.contain("{{other}}");
+  });
+
   it("keeps an edited entry before the first up, and other nodes' texts without a passphrase", async () => {
     const index = read("files/index.yaml");
     fs.writeFileSync(place("files/index.yaml"), index.replace(`${config}:\n`, "$&    absent: true\n"));

@@ -1,7 +1,8 @@
 // Reads a project's file tree from its directory.
 
 import * as fs from "node:fs";
-import { join } from "node:path";
+import { join, relative } from "node:path";
+import { editDistance } from "../../../core/edit-distance";
 import { inputError } from "../../../core/errors";
 import { plainMessages } from "../../../core/mistake";
 import { readUserBytes, readUserText } from "../../../core/user-file";
@@ -19,6 +20,8 @@ import {
   needsFingerprint,
   type TreeNode,
 } from "./tree";
+
+const editorFile = /^[.#]|(~|\.(bak|orig))$/;
 
 /** @throws RecoveryError "input" if the index is missing or invalid. */
 function readIndex(folder: string): FileIndex {
@@ -55,6 +58,7 @@ function readContent(file: string): string {
 /** Returns a message for each content that is missing, is stored twice, or lacks a value on some node. */
 export function findTreeMistakes(folder: string, tree: FileTree, nodes: readonly TreeNode[]): readonly string[] {
   const keys = new Set(["address", ...nodes.flatMap(({ values }) => Object.keys(values))]);
+  const known = ["name", ...keys];
   const mistakes = new Set<string>();
   for (const node of nodes) {
     for (const [path, entry] of Object.entries(entriesOf(tree.index, node) ?? {})) {
@@ -73,8 +77,34 @@ export function findTreeMistakes(folder: string, tree: FileTree, nodes: readonly
           mistakes.add(
             `${file}: node ${node.name} has no value for {{${key}}}; set it under nodes.${node.name}.values`,
           );
+        const meant = known.includes(key) ? undefined : known.find((other) => editDistance(key, other) <= 1);
+        if (meant !== undefined)
+          mistakes.add(
+            `${file}: {{${key}}} has no value; did you mean {{${meant}}}? To keep it as it is, write {{"{{"}}${key}}}`,
+          );
       }
     }
   }
   return [...mistakes];
+}
+
+/** Returns a message for each node in the index and each text in the directory that has no effect. An interrupted edit can leave both. */
+export function findUnusedParts(folder: string, { index }: FileTree, nodes: readonly TreeNode[]): readonly string[] {
+  const unknown = Object.keys(index.nodes).filter((name) => !nodes.some((node) => node.name === name));
+  const listed = new Set(
+    Object.entries(index.nodes).flatMap(([node, own]) =>
+      Object.keys({ ...index.common, ...own }).flatMap((path) => [contentName(path), contentName(path, node)]),
+    ),
+  );
+  const unlisted = fs
+    .readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile() && !editorFile.test(entry.name))
+    .map(({ parentPath, name }) => relative(folder, join(parentPath, name)))
+    .filter((name) => /^(common|nodes)\//.test(name) && !listed.has(name));
+  return [
+    ...unknown.map(
+      (name) => `${join(folder, indexName)}: ${name} is not a declared node: correct the name, or remove it`,
+    ),
+    ...unlisted.sort().map((name) => `${join(folder, name)} is not used: add its entry to ${indexName}, or remove it`),
+  ];
 }
