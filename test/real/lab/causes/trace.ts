@@ -8,7 +8,7 @@ for path in /etc/kubernetes /etc/containerd /etc/systemd/system/kubelet.service.
 stat -c '%n %A' /usr/bin/kubelet /var/lib/kubelet/device-plugins
 for unit in kubelet containerd haproxy; do
   echo "$unit $(systemctl is-enabled $unit)"
-  [ "$(systemctl is-active $unit)" != inactive ] || echo "$unit stopped"
+  case $(systemctl is-active $unit) in inactive | failed) echo "$unit stopped" ;; esac
 done`;
 
 /** Returns each line of the node's settings and certificates, some modes, and the states of its units. */
