@@ -17,6 +17,10 @@ export const changedFileSchema = z.object({
   after: versionSchema.optional().describe("Absent if the step moved the file to the archive."),
   archived: z.string().optional().describe("The path of the old file on the node."),
   isTakenBack: z.boolean().optional().describe("The step reverted a change that had failed."),
+  isRewrite: z
+    .boolean()
+    .optional()
+    .describe("etcd's restart has rewritten the membership settings. This only updates `after` of an earlier step."),
 });
 
 export type ChangedFile = Readonly<z.infer<typeof changedFileSchema>>;

@@ -191,7 +191,7 @@ export const etcdReasons = {
   "etcd-node-unready": {
     meaning: "The member is not replaced, because a new member could not start on this node.",
     cause:
-      "A disk that the repair writes to is full, read-only or not mounted, the data or the WAL is not in the declared directory, or etcd is started in a way that Quorate cannot change.",
+      "A disk that the repair writes to is full, read-only or not mounted, the data or the WAL is not in the declared directory, or etcd is started in a way that Quorate cannot change. Or the declared Pod has too small a quota, or another name or URL than the declared member.",
     act: "Follow the next step in the message. Then run `quorate preview` again.",
   },
   "etcd-settings-differ": {

@@ -13,6 +13,32 @@ export function quotaOf(member: EtcdObservation | undefined): number {
   return answered(member?.status)?.dbQuotaBytes || member?.service.quotaBytes || defaultQuotaBytes;
 }
 
+export interface QuotaShortfall {
+  readonly detail: string;
+  /** The smallest quota that the database fits. */
+  readonly leastBytes: number;
+}
+
+/**
+ * Returns why a member must not get this quota. One member over its quota stops the writes of all, so the largest database counts. A
+ * member may keep the quota that it runs with, and one that is down may start with a quota that a peer runs with.
+ */
+export function quotaShortfall(
+  quotaBytes: number,
+  own: EtcdObservation | undefined,
+  members: readonly EtcdObservation[],
+): QuotaShortfall | undefined {
+  const sizeBytes = Math.max(0, ...members.map(({ status }) => answered(status)?.dbSizeBytes ?? 0));
+  const isInUse =
+    answered(own?.status) === undefined
+      ? members.some((member) => answered(member.status) !== undefined && quotaOf(member) <= quotaBytes)
+      : quotaOf(own) === quotaBytes;
+  const leastBytes = Math.ceil(sizeBytes / usedShareMax);
+  if (isInUse || quotaBytes >= leastBytes) return undefined;
+  const detail = `etcd's database has ${sizeBytes} bytes, and would refuse writes with a quota of ${quotaBytes} bytes`;
+  return { detail, leastBytes };
+}
+
 /**
  * Bytes that must stay free after a database is copied to a disk. The etcd member on that node keeps writing, so it needs space for two
  * WAL files of 64 MiB each, and for new writes from its clients. Source: etcd server/storage/wal SegmentSizeBytes.

@@ -22,9 +22,8 @@ export function findDisagreements(
   const source = runner.kind === "systemd" ? runner.unit : `etcd's ${runner.kind === "monit" ? "job" : "manifest"}`;
   const found = comparisons.flatMap(({ field, flag, compare }) => {
     const check = (own: EffectiveSettings | undefined, subject: string) => {
-      const isKnown =
-        own !== undefined && (flag === "data-dir" ? own.dataDirectory !== undefined : !own.unresolved?.includes(flag));
-      return { isKnown, obstacle: isKnown ? compare(own, member, subject) : undefined };
+      const isSeen = own !== undefined && isKnown(own, flag);
+      return { isKnown: isSeen, obstacle: isSeen ? compare(own, member, subject) : undefined };
     };
     const now = check(running, "the running process");
     const next = check(configured, source);
@@ -55,6 +54,45 @@ export function directoryObstacle(
     settings &&
     findDisagreements(member, { settings }).find(({ field }) => field === "runner" || field.endsWith("Directory"))
   );
+}
+
+/** The flags that decide which member starts, where it is reached, and on which data. */
+export const identityFlags: readonly string[] = [
+  "data-dir",
+  "wal-dir",
+  "name",
+  "initial-advertise-peer-urls",
+  "listen-peer-urls",
+  "listen-client-urls",
+];
+
+/** How to change one of these settings on purpose. */
+export const changeByHand =
+  "make it by hand on one node at a time: stop etcd, edit its settings, move its data if a directory changes, and start etcd; then update `quorate:etcd`, and run `quorate capture --update`";
+
+/**
+ * Returns the first of these settings that a change makes contradict the declaration. `subject` names what starts etcd. The next step is
+ * for an operator who wants the change.
+ */
+export function findNewDisagreement(
+  member: EtcdMemberSettings,
+  before: EffectiveSettings,
+  after: EffectiveSettings,
+  subject: string,
+): EtcdObstacle | undefined {
+  const all = [...comparisons, ...listenerComparisons];
+  for (const { field, flag, compare } of identityFlags.flatMap((name) => all.filter((own) => own.flag === name))) {
+    const check = (own: EffectiveSettings): string | undefined =>
+      isKnown(own, flag) ? compare(own, member, subject)?.detail : undefined;
+    const detail = check(after);
+    if (detail !== undefined && detail !== check(before))
+      return { detail, nextStep: field === "peerUrl" ? "run `quorate readdress`" : changeByHand };
+  }
+  return undefined;
+}
+
+function isKnown(own: EffectiveSettings, flag: string): boolean {
+  return flag === "data-dir" ? own.dataDirectory !== undefined : !own.unresolved?.includes(flag);
 }
 
 interface Comparison {
@@ -117,6 +155,30 @@ const comparisons: readonly Comparison[] = [
   certificateComparison("peer", "peer-cert-file", ({ peerTls }) => peerTls.certificate),
   certificateComparison("peer-ca", "peer-trusted-ca-file", ({ peerTls }) => peerTls.ca),
 ];
+
+/** An advertised URL may be forwarded to another listener, so these are compared only before and after a change. */
+const listenerComparisons: readonly Comparison[] = [
+  listenerComparison("peerUrl", "listen-peer-urls", ({ listenPeerUrls }) => listenPeerUrls),
+  listenerComparison("clientUrl", "listen-client-urls", ({ listenClientUrls }) => listenClientUrls),
+];
+
+function listenerComparison(
+  field: "peerUrl" | "clientUrl",
+  flag: string,
+  urlsOf: (own: EffectiveSettings) => readonly string[],
+): Comparison {
+  return {
+    field,
+    flag,
+    compare: (own, member, subject) => {
+      if (urlsOf(own).some((url) => mayServe(url, member[field]))) return undefined;
+      return {
+        detail: `${subject} does not listen on the declared ${member[field]} (${flag})`,
+        nextStep: `set etcd.members.${member.node}.${field} to a URL in ${flag}`,
+      };
+    },
+  };
+}
 
 /** A role without a declared file is not compared. Neither is `ca`: the CA of the servers need not be the one that etcd trusts. */
 function certificateComparison(

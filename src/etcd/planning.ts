@@ -37,6 +37,8 @@ export interface EtcdPlanInput {
   readonly pods: Readonly<Record<string, JsonObject>>;
   /** Node -> how its etcd manifest differs from the declaration. Contains only drifted nodes. */
   readonly definitionDrifts: Readonly<Record<string, string>>;
+  /** Node -> the quota that its member gets from declared files that it has not loaded yet. */
+  readonly comingQuotas?: Readonly<Record<string, number>>;
   /** Node -> why its member must not be started as declared. For example, the declared etcd is older than the etcd that wrote the data. */
   readonly heldStarts?: Readonly<Record<string, GivenBlocker>>;
   /** Set while an upgrade of etcd or Kubernetes is declared. `members`: the nodes whose member gets a newer version. */

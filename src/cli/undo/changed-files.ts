@@ -28,8 +28,9 @@ export function changedFilesOf(record: readonly RunEntry[]): readonly RecordedFi
   for (const entry of record) {
     if (entry.kind === "began") resource = `${entry.type} ${entry.name}`;
     if (entry.kind !== "step-ended" || entry.changedFile === undefined) continue;
-    const { node, path, after, isTakenBack } = entry.changedFile;
+    const { node, path, after, isTakenBack, isRewrite } = entry.changedFile;
     const key = `${node} ${path}`;
+    if (isRewrite === true && !found.has(key)) continue;
     const { before, archived = entry.changedFile.archived } = found.get(key) ?? entry.changedFile;
     if (isTakenBack === true) found.delete(key);
     else found.set(key, { resource, node, path, ...knownFields({ before, after, archived: before && archived }) });

@@ -14,6 +14,7 @@ import { isRetired } from "../retired";
 import { podNameOf } from "../runners";
 import { isListedAt } from "../settings";
 import { expiredOn } from "./certificates";
+import { declaredPodBlocker } from "./declared-settings";
 import { runsAnotherMember } from "./emptied";
 import { missingLists } from "./listing";
 import { certificateAdvice } from "./member-blockers";
@@ -74,6 +75,7 @@ export function startBlocker(
     expiredCertificateBlocker(planning, node) ??
     undeclaredPod(planning, node) ??
     invalidPeerUrlBlocker(planning, node) ??
+    declaredPodBlocker(planning, node) ??
     (elsewhere && unready(node, elsewhere)) ??
     (isForced && definition.obstacle !== undefined ? unready(node, definition.obstacle) : undefined)
   );

@@ -1,5 +1,6 @@
 // Recovers a database that has reached its quota: compact, defragment each member (leader last), then disarm the alarm. No data is lost,
-// so no restore is needed. Progress is read from the members, so the plan can resume after a crash.
+// so no restore is needed. Progress is read from the members, so the plan can resume after a crash. A declared larger quota is
+// loaded first, because the repair may not succeed under the old one.
 
 import { quotaOf, usedShareMax } from "../database-size";
 import type { EtcdBlocker } from "../etcd-plan";
@@ -9,8 +10,11 @@ import { compact } from "../steps/compact";
 import { defragment } from "../steps/defragment";
 import { disarmAlarms } from "../steps/disarm-alarms";
 import { isAtLeast } from "../version";
+import { comingPodQuota } from "./declared-settings";
 import { databaseSpaceBlocker } from "./disk-space";
-import { blocker, nothing, type PlanPart, refuse } from "./plan-part";
+import { isRefused } from "./member-blockers";
+import { act, blocker, nothing, type PlanPart, refuse } from "./plan-part";
+import { startBlocker } from "./preflight";
 import { withSnapshotFirst } from "./preserve";
 
 /** Below this fraction of free pages, defragmenting is not worth blocking a member's writes. */
@@ -18,8 +22,33 @@ const freeShareMax = 0.2;
 /** If a file at its quota has more than this fraction of free pages, it has not been defragmented since the last compaction. */
 const freeShareLeft = 0.05;
 
+/** The repair of a full database. At most one of the two parts has steps. */
+interface SpaceRepair {
+  readonly now: PlanPart;
+  /** The steps that follow once every member has loaded its larger quota. They are only shown. */
+  readonly afterRestarts: PlanPart;
+}
+
+export function planSpaceRepair(planning: QuorumPlanning): SpaceRepair {
+  const repair = freeSpace(planning);
+  // guard: compact-before-larger-quota
+  if (repair.steps.length > 0 && healthyVoters(planning).some(({ node }) => raisedQuota(planning, node) !== undefined))
+    return { now: nothing, afterRestarts: act(repair.steps.map((step) => ({ ...step, isForecast: true }))) };
+  return { now: repair, afterRestarts: nothing };
+}
+
+/** Returns the larger quota that a restart will give a member. No member restarts while another has to be replaced. */
+function raisedQuota(planning: Planning, node: string): number | undefined {
+  const quota = planning.input.comingQuotas?.[node] ?? comingPodQuota(planning, node);
+  if (quota === undefined || quota <= quotaOf(etcdOf(planning, node))) return undefined;
+  const needsNoReplacement = planning.assessment.members.every(
+    ({ state }) => ["voting", "starting", "stopped"].includes(state) || isRefused(state),
+  );
+  return needsNoReplacement && startBlocker(planning, node) === undefined ? quota : undefined;
+}
+
 /** Plans the steps that free space in a full database. */
-export function freeSpace(planning: QuorumPlanning): PlanPart {
+function freeSpace(planning: QuorumPlanning): PlanPart {
   const { quorum } = planning;
   const voters = healthyVoters(planning);
   const [first] = voters;
@@ -67,7 +96,8 @@ function sizesOf(planning: Planning, node: string) {
   const etcd = etcdOf(planning, node);
   const status = answered(etcd?.status);
   if (status === undefined) return undefined;
-  return { size: status.dbSizeBytes, inUse: status.dbSizeInUseBytes, quota: quotaOf(etcd), version: status.version };
+  const quota = raisedQuota(planning, node) ?? quotaOf(etcd);
+  return { size: status.dbSizeBytes, inUse: status.dbSizeInUseBytes, quota, version: status.version };
 }
 
 function isFragmented(planning: Planning, node: string): boolean {

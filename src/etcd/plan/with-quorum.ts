@@ -29,7 +29,7 @@ import { isRefused, memberBlockers, timeoutBlocker } from "./member-blockers";
 import { act, blocker, firstNode, nothing, type PlanPart, refuse } from "./plan-part";
 import { expiredCertificateBlocker, startBlocker } from "./preflight";
 import { keepEndangeredData } from "./preserve";
-import { freeSpace } from "./quota";
+import { planSpaceRepair } from "./quota";
 import {
   clearUnlisted,
   finishLearner,
@@ -61,8 +61,9 @@ export function planWithQuorum(planning: QuorumPlanning): PlanPart {
   const retiring = retireInactive(planning);
   // A retired member that is down and cannot be removed would make `member add` fail.
   const canAdd = retiring.every((part) => part.blockers.length === 0);
+  const space = planSpaceRepair(planning);
   const parts = [
-    freeSpace(planning),
+    space.now,
     stopForks(planning),
     clearUnlisted(planning),
     reportUndeclaredMembers(planning),
@@ -76,6 +77,7 @@ export function planWithQuorum(planning: QuorumPlanning): PlanPart {
     ...targets.filter((member) => rank(member) > 0 && canAdd).map((member) => repairMember(planning, member)),
     rewriteDefinitions(planning),
     clearCorruptAlarm(planning, isProvenEqual),
+    space.afterRestarts,
   ];
   const start: Chain = { steps: resumed, blockers: refusals, ballot: voteCountOf(quorum, planning.assessment.members) };
   const repaired = extendChain(planning, start, parts);

@@ -9,10 +9,10 @@ import type { ClientFiles, EtcdInstallation } from "../installation";
 import { type EtcdLaunch, hasOwnUrls, known, type LaunchSettings, parseFlags, readLaunch } from "../launch";
 import { mainEtcdPod, podLaunch } from "../pod-launch";
 import { jobScriptOf, monitSchema } from "../runners/monit";
+import { readUnitText, textsOf, type UnitText, unitLaunch } from "../unit-text";
 import { jobLaunch } from "./runners/monit";
 import { type EtcdProcess, processLaunch, readProcesses } from "./runners/process";
 import { environmentFileOf } from "./runners/unit-membership";
-import { readUnitText, textsOf, type UnitText, unitLaunch } from "./runners/unit-text";
 
 const { peersFile } = monitSchema.parse({ kind: "monit" });
 

@@ -1,7 +1,7 @@
 // Repairs and changes the environment file of a real etcd under systemd.
 
-import { appendFileSync, readdirSync } from "node:fs";
-import { join } from "node:path";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
 import { expect } from "chai";
 import { kubesprayClient, QuorumWatch } from "./etcd-sampler";
 import { type LabHost, labOrSkip, openSystemdEtcdLab, openTimeoutMs, type SystemdEtcdLab } from "./lab";
@@ -18,13 +18,18 @@ describe("etcd's environment file", function () {
   const environmentOf = (own: LabHost) => own.run("tr '\\0' '\\n' </proc/$(pidof etcd)/environ");
   const processes = () => Promise.all(lab.hosts.map((own) => own.run("pidof etcd")));
 
-  function declare(setting: string): void {
+  /** Appends a setting to the declared files. Returns a function that removes it again. */
+  function declare(setting: string): () => void {
     const directory = join(project.folder, "stacks");
     const files = readdirSync(directory, { recursive: true, encoding: "utf8" }).filter((file) =>
       file.endsWith("/etc/etcd.env"),
     );
     expect(files).not.to.deep.equal([]);
-    for (const file of files) appendFileSync(join(directory, file), `\n${setting}\n`);
+    const texts = files.map((file) => [join(directory, file), readFileSync(join(directory, file), "utf8")] as const);
+    for (const [path, text] of texts) writeFileSync(path, `${text}\n${setting}\n`);
+    return () => {
+      for (const [path, text] of texts) writeFileSync(path, text);
+    };
   }
 
   before(async function () {
@@ -81,6 +86,44 @@ describe("etcd's environment file", function () {
     watch.start();
     await up(0).finally(async () => expect(Math.min(...(await watch.stop()))).to.be.within(2, 3));
     for (const own of lab.hosts) expect(await environmentOf(own)).to.include("ETCD_MAX_WALS=7");
+  });
+
+  for (const setting of ["ETCD_QUOTA_BACKEND_BYTES=8192", "ETCD_DATA_DIR=/var/lib/etcd2", "ETCD_WAL_DIR=/var/lib/wal"])
+    it(`refuses ${setting} before any write`, async () => {
+      const state = () => Promise.all(lab.hosts.map((own) => own.run("pidof etcd; cat /etc/etcd.env")));
+      const before = await state();
+      const revert = declare(setting);
+      expect(await up(3).finally(revert))
+        .to.include("file-not-loadable")
+        .and.include("the declared /etc/etcd.env");
+      expect(await state()).to.deep.equal(before);
+      await up(0);
+    });
+
+  it("undoes an edit, although the restart has rewritten the membership settings", async () => {
+    const revert = declare("ETCD_SNAPSHOT_COUNT=20000");
+    await up(0).finally(revert);
+    const runs = readdirSync(join(project.folder, "state/.quorate/runs/quorate/site")).sort();
+    expectExit(await project.run("undo", basename(runs.at(-1) ?? "", ".json"), "--stack", "site", "--yes"), 0);
+    for (const own of lab.hosts) expect(await environmentOf(own)).to.include("ETCD_SNAPSHOT_COUNT=10000");
+    await up(0);
+  });
+
+  it("loads a larger quota before it repairs a database that is full of live data", async () => {
+    declare("ETCD_QUOTA_BACKEND_BYTES=2000000");
+    await up(0);
+    const put = (key: string) => lab.etcdctl(`put ${key} ${"x".repeat(100_000)}`, host);
+    const fill = async () => {
+      for (let index = 0; index < 60; index += 1) await put(`filler-${index}`);
+    };
+    expect(await fill().catch(String)).to.include("database space exceeded");
+    declare("ETCD_QUOTA_BACKEND_BYTES=100000000");
+    const watch = new QuorumWatch(lab.hosts, kubesprayClient);
+    watch.start();
+    const output = await up(0).finally(async () => expect(Math.min(...(await watch.stop()))).to.be.within(2, 3));
+    expect(output.indexOf("compact the history")).to.be.above(output.lastIndexOf("restart etcd"));
+    for (const own of lab.hosts) expect(await environmentOf(own)).to.include("ETCD_QUOTA_BACKEND_BYTES=100000000");
+    expect(await put("after")).to.include("OK");
   });
 
   it("takes back a setting with which etcd exits, and tries no other member", async () => {

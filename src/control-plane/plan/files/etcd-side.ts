@@ -9,10 +9,14 @@ export function withFileChanges(files: FilePlans, makePlan: EtcdPlanner = planEt
   const drifts = Object.entries(files).flatMap(([node, own]) =>
     own?.memberDrift === undefined ? [] : [[node, own.memberDrift] as const],
   );
-  if (drifts.length === 0) return makePlan;
+  const quotas = Object.entries(files).flatMap(([node, own]) =>
+    own?.memberQuotaBytes === undefined ? [] : [[node, own.memberQuotaBytes] as const],
+  );
+  if (drifts.length + quotas.length === 0) return makePlan;
   const isRepaired = (node: string) => files[node]?.memberDrift !== undefined && files[node].writes.length > 0;
   return (input) => {
-    const plan = makePlan({ ...input, definitionDrifts: { ...Object.fromEntries(drifts), ...input.definitionDrifts } });
+    const definitionDrifts = { ...Object.fromEntries(drifts), ...input.definitionDrifts };
+    const plan = makePlan({ ...input, definitionDrifts, comingQuotas: Object.fromEntries(quotas) });
     const blockers = plan.blockers.filter(({ reason, where }) => !isRepaired(where) || !causedByFiles.includes(reason));
     return { ...plan, blockers };
   };

@@ -9,7 +9,7 @@ import { type NodeObservation, observedNode, valueIn } from "../../../nodes/obse
 import type { NodeStep } from "../../../nodes/steps";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
-import { isForecast } from "../../step";
+import { isForecast, type Step } from "../../step";
 import { IgnoredParts } from "../ignored-parts";
 import { ignoredStepBlocker } from "../leave-alone";
 import { declaredAt, type FileChange, type FileWrite, openRecords, valuable, wantedChanges } from "./changes";
@@ -17,6 +17,7 @@ import { affectedBy, type FileNode, hasManifestDrift, isWorking, memberOf, statu
 import { awaitsRestore } from "./during-restore";
 import { noteNewerFiles } from "./loaded";
 import { awaitsApiServers } from "./manifests";
+import { changesOfMember, comingQuota, refuseMemberSettings } from "./member-settings";
 import { forecastChanges, type NodeFileSteps, planNodeFiles } from "./node-plan";
 import {
   packageBlockers,
@@ -66,6 +67,8 @@ export interface NodeFilePlan extends NodeFileSteps {
   readonly deferred: { readonly steps: readonly NodeStep[]; readonly blockers: readonly Blocker[] };
   /** The working readers that must not restart, because a file that they would load is not repaired yet. */
   readonly keptRunning: readonly string[];
+  /** The quota that the node's etcd member gets from files that it has not loaded yet. */
+  readonly memberQuotaBytes?: number | undefined;
 }
 
 export type FilePlans = Readonly<Record<string, NodeFilePlan | undefined>>;
@@ -97,6 +100,8 @@ export function planFiles(controlPlane: ControlPlaneDeclaration, facts: FileFact
   );
 }
 
+const freesSpace: readonly Step["kind"][] = ["etcdCompact", "etcdDefragment", "etcdDisarmAlarms"];
+
 /** Adds what the plan only shows. If nothing is left to run, a change that waits for another node is refused instead. */
 export function withDeferredFiles(plan: Plan, files: FilePlans): Plan {
   const plans = Object.values(files).filter((own) => own !== undefined);
@@ -110,9 +115,12 @@ export function withDeferredFiles(plan: Plan, files: FilePlans): Plan {
   const later = isBusy
     ? [...plans.flatMap(({ forecasts }) => forecasts), ...plans.flatMap(({ deferred }) => deferred.steps)]
     : [];
+  // The repair of a full database may wait for the quota in these files.
+  const isRaising = plans.some(({ memberQuotaBytes }) => memberQuotaBytes !== undefined);
+  const isLast = (step: Step): boolean => isRaising && isForecast(step) && freesSpace.includes(step.kind);
   return {
     ...plan,
-    steps: [...plan.steps, ...later],
+    steps: [...plan.steps, ...later].sort((a, b) => Number(isLast(a)) - Number(isLast(b))),
     blockers: [...plan.blockers, ...distinct],
     ...(plans.some(({ needsApiChecks }) => needsApiChecks) && { needsApiChecks: true }),
   };
@@ -164,10 +172,12 @@ function candidateOf(at: FileNode, nodes: readonly FileNode[], facts: FileFacts,
   const refused: FileChange[] = [];
   const keptPods: string[] = [];
   const untested: Blocker[] = [];
+  const harm = refuseMemberSettings(at, wanted, facts);
   for (const change of isUnknown ? [] : wanted) {
     const rejection = facts.retriesRejected === true ? undefined : refuseRejected(change, nodes);
     const refusal =
       rejection ??
+      (changesOfMember(at, [change]).length > 0 ? harm : undefined) ??
       refuseUnloadable(at, change, isRepaired) ??
       refuseWithoutKeys(at, change, faulty) ??
       refuseMemberEntry(at, change.path, facts) ??
@@ -253,10 +263,12 @@ function planOf(candidate: Candidate, isTurn: boolean, { lastApplied, certificat
   if (!isTurn || unmet.length > 0) waiting = [...risky, ...waiting];
   const unloaded = unmet.length === 0 ? [] : dueRestarts(at).flatMap(({ restart }) => restart);
   const now = allowed.filter((change) => !waiting.includes(change));
+  const steps: NodeFileSteps = candidate.isUnknown
+    ? { writes: [], loads: [], endings: [], forecasts: [], pending: [] }
+    : planNodeFiles(at, now, (certificates[at.node.node]?.steps.length ?? 0) > 0);
   return {
-    ...(candidate.isUnknown
-      ? { writes: [], loads: [], endings: [], forecasts: [], pending: [] }
-      : planNodeFiles(at, now, (certificates[at.node.node]?.steps.length ?? 0) > 0)),
+    ...steps,
+    memberQuotaBytes: comingQuota(at, allowed, steps.memberDrift !== undefined),
     blockers,
     notes: [...noteNewerFiles(at.node, at.declared, lastApplied), ...trial.notes],
     deferred: { steps: forecastChanges(at, waiting), blockers: [...unmet, ...trial.blockers] },

@@ -3,12 +3,12 @@
 import { decodeText, valuesOf } from "../../../core/probe-output";
 import type { EtcdLaunch } from "../../launch";
 import { jobScriptOf } from "../../runners/monit";
+import { type Texts, textsOf } from "../../unit-text";
 import { followCommand } from "../../wrapper-script";
 import { fileObstacle } from "../disks";
 import { definitionOf } from "./definition";
 import { readManaged } from "./managed-service";
 import type { RunnerOf, RunnerReader } from "./runner-reader";
-import { type Texts, textsOf } from "./unit-text";
 
 /** Returns how the job's script starts etcd. bpm mounts the job's directories at their own paths. */
 export function jobLaunch(script: string, texts: Texts): EtcdLaunch | undefined {

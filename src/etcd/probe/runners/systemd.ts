@@ -5,12 +5,12 @@ import { unknownWalObstacle } from "../../declared-pod";
 import { findDisagreements } from "../../disagreements";
 import { hasOwnUrls, readLaunch } from "../../launch";
 import type { EtcdDefinition, EtcdObstacle } from "../../observation";
+import { readUnitText, textsOf, type UnitText, unitLaunch, withoutComments } from "../../unit-text";
 import { fileObstacle } from "../disks";
 import { definitionOf } from "./definition";
 import { readManaged } from "./managed-service";
 import type { MemberProbe, RunnerOf, RunnerReader, ServiceState } from "./runner-reader";
 import { findMembershipPlace, missingFile } from "./unit-membership";
-import { readUnitText, textsOf, type UnitText, unitLaunch, withoutComments } from "./unit-text";
 
 export function systemdReader(runner: RunnerOf<"systemd">): RunnerReader {
   return {

@@ -11,8 +11,8 @@ import {
   variableOf,
 } from "../../launch";
 import type { EtcdDefinition, EtcdObstacle } from "../../observation";
+import { type UnitText, unitLaunch, withoutComments } from "../../unit-text";
 import type { RunnerOf } from "./runner-reader";
-import { type UnitText, unitLaunch, withoutComments } from "./unit-text";
 
 /** Empty if the initial cluster belongs in the declared environment file. */
 type MembershipPlace = Pick<EtcdDefinition, "obstacle" | "configurationFile" | "inlineMembership">;

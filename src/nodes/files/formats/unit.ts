@@ -5,23 +5,37 @@ import { trimBlanks } from "./environment";
 import { append, flagSettings, singlesOrLists, variableSetting, wordsOf } from "./flags";
 import { invalid, type ParsedSettings, settings } from "./settings";
 
+interface UnitLine {
+  readonly line: string;
+  /** The index of its last physical line. */
+  readonly index: number;
+  /** Set for a comment that old versions of systemd read differently. Its `line` is empty. */
+  readonly isDoubtful?: boolean;
+}
+
+/** Returns the lines without comments, with continued lines joined. */
+export function unitLines(text: string): readonly UnitLine[] {
+  const lines: UnitLine[] = [];
+  let continued = "";
+  for (const [index, physical] of [...text.split(/\r\n?|\n/), ""].entries()) {
+    if (/^[ \t]*[#;]/.test(physical)) {
+      if (continued !== "" || physical.endsWith("\\")) lines.push({ line: "", index, isDoubtful: true });
+    } else if (physical.replaceAll("\\\\", "").endsWith("\\")) {
+      continued += `${physical.slice(0, -1)} `;
+    } else {
+      lines.push({ line: trimBlanks(continued + physical), index });
+      continued = "";
+    }
+  }
+  return lines;
+}
+
 export function parseUnit(text: string): ParsedSettings {
   const sections = new Map<string, Map<string, JsonValue[]>>();
   const doubts: string[] = [];
   let section: Map<string, JsonValue[]> | undefined;
-  let continued = "";
-  for (const [index, physical] of [...text.split(/\r\n?|\n/), ""].entries()) {
-    if (/^[ \t]*[#;]/.test(physical)) {
-      // Old versions of systemd read these two differently.
-      if (continued !== "" || physical.endsWith("\\")) doubts.push("a comment in a continued line");
-      continue;
-    }
-    if (physical.replaceAll("\\\\", "").endsWith("\\")) {
-      continued += `${physical.slice(0, -1)} `;
-      continue;
-    }
-    const line = trimBlanks(continued + physical);
-    continued = "";
+  for (const { line, index, isDoubtful } of unitLines(text)) {
+    if (isDoubtful === true) doubts.push("a comment in a continued line");
     const equals = line.indexOf("=");
     if (line.startsWith("[")) {
       if (!line.endsWith("]")) return invalid(`the section header at line ${index + 1} is not closed`);

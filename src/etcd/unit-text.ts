@@ -1,18 +1,18 @@
 // Parses the output of `systemctl show` and the unit's files, and describes how the unit starts etcd. An environment file overrides
 // Environment=, and a later file overrides an earlier one. Source: systemd.exec(5) and systemd.service(5).
 
-import { decodeText, type ProbeRecord, valuesOf } from "../../../core/probe-output";
-import { quotePattern } from "../../../core/quote";
-import { expandWord, splitCommands } from "../../../core/shell-words";
-import { environmentVariables, unquote } from "../../../nodes/files/formats/environment";
-import { isEtcdBinary, isRuntimeClient, parseBind, throughMounts } from "../../container-launch";
-import { computed, type EtcdLaunch, type Variable } from "../../launch";
-import { followCommand } from "../../wrapper-script";
+import { decodeText, type ProbeRecord, valuesOf } from "../core/probe-output";
+import { quotePattern } from "../core/quote";
+import { expandWord, splitCommands } from "../core/shell-words";
+import { environmentVariables, unquote } from "../nodes/files/formats/environment";
+import { isEtcdBinary, isRuntimeClient, parseBind, throughMounts } from "./container-launch";
+import { computed, type EtcdLaunch, type Variable } from "./launch";
+import { followCommand } from "./wrapper-script";
 
 export type Texts = ReadonlyMap<string, string>;
 
 /** A unit's properties, and the files that it reads. */
-export type UnitText = Readonly<NonNullable<ReturnType<typeof readUnitText>>>;
+export type UnitText = Readonly<ReturnType<typeof unitTextFrom>>;
 
 /** Returns the files that a section printed, by path. */
 export function textsOf(records: readonly ProbeRecord[]): Texts {
@@ -20,12 +20,16 @@ export function textsOf(records: readonly ProbeRecord[]): Texts {
 }
 
 /** Parses the values of a `unit` record. Returns undefined if systemctl failed. */
-export function readUnitText([exitCode, shown]: readonly string[], texts: Texts) {
-  const lines = (exitCode === "0" ? decodeText(shown) : "").split("\n");
+export function readUnitText([exitCode, shown]: readonly string[], texts: Texts): UnitText | undefined {
+  const unit = unitTextFrom((exitCode === "0" ? decodeText(shown) : "").split("\n"), texts);
+  return unit.property("LoadState") === "" ? undefined : unit;
+}
+
+/** `lines` are properties as `systemctl show` prints them. */
+export function unitTextFrom(lines: readonly string[], texts: Texts) {
   const all = (name: string) =>
     lines.filter((line) => line.startsWith(`${name}=`)).map((line) => line.slice(name.length + 1));
   const property = (name: string) => all(name).at(-1) ?? "";
-  if (property("LoadState") === "") return undefined;
   const named = [...all("EnvironmentFile"), ...all("EnvironmentFiles")].map((line) => line.split(" (ignore_errors="));
   const matching = (pattern = "") => {
     const [start = "", end] = pattern.split("*");
