@@ -185,7 +185,7 @@ describe("a larger quota for a full database", () => {
       const { steps, blockers } = planOf(full(siteWith(2 * databaseBytes)));
       const kinds = steps
         .map(({ kind }) => kind)
-        .filter((kind) => /restartService|StartMember|Compact|Defrag|Disarm/.test(kind));
+        .filter((kind) => /restartService|StartMember|Snapshot|Compact|Defrag|Disarm/.test(kind));
       expect(blockers).to.deep.equal([]);
       expect(kinds.slice(0, 3)).to.deep.equal(Array(3).fill(place === "file" ? "restartService" : "etcdStartMember"));
       expect(kinds.at(-1)).to.equal("etcdDisarmAlarms");

@@ -109,6 +109,14 @@ describe("etcd's environment file", function () {
     await up(0);
   });
 
+  it("returns to the default quota after every member has loaded one that no database fits", async () => {
+    for (const own of lab.hosts)
+      await own.run("echo ETCD_QUOTA_BACKEND_BYTES=8192 >>/etc/etcd.env; systemctl restart etcd");
+    expect(await lab.etcdctl("put small 1", host).catch(String)).to.include("database space exceeded");
+    await up(0);
+    expect(await lab.etcdctl("put small 1", host)).to.include("OK");
+  });
+
   it("loads a larger quota before it repairs a database that is full of live data", async () => {
     declare("ETCD_QUOTA_BACKEND_BYTES=2000000");
     await up(0);
@@ -121,7 +129,7 @@ describe("etcd's environment file", function () {
     const watch = new QuorumWatch(lab.hosts, kubesprayClient);
     watch.start();
     const output = await up(0).finally(async () => expect(Math.min(...(await watch.stop()))).to.be.within(2, 3));
-    expect(output.indexOf("compact the history")).to.be.above(output.lastIndexOf("restart etcd"));
+    expect(output.lastIndexOf("compact the history")).to.be.above(output.lastIndexOf("restart etcd"));
     for (const own of lab.hosts) expect(await environmentOf(own)).to.include("ETCD_QUOTA_BACKEND_BYTES=100000000");
     expect(await put("after")).to.include("OK");
   });

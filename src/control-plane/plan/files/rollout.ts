@@ -100,7 +100,8 @@ export function planFiles(controlPlane: ControlPlaneDeclaration, facts: FileFact
   );
 }
 
-const freesSpace: readonly Step["kind"][] = ["etcdCompact", "etcdDefragment", "etcdDisarmAlarms"];
+const freesSpace: readonly Step["kind"][] = ["etcdSaveSnapshot", "etcdCompact", "etcdDefragment", "etcdDisarmAlarms"];
+const restartsMember: readonly Step["kind"][] = ["etcdMoveLeader", "etcdStartMember", "etcdWaitForMember"];
 
 /** Adds what the plan only shows. If nothing is left to run, a change that waits for another node is refused instead. */
 export function withDeferredFiles(plan: Plan, files: FilePlans): Plan {
@@ -116,7 +117,11 @@ export function withDeferredFiles(plan: Plan, files: FilePlans): Plan {
     ? [...plans.flatMap(({ forecasts }) => forecasts), ...plans.flatMap(({ deferred }) => deferred.steps)]
     : [];
   // The repair of a full database may wait for the quota in these files.
-  const isRaising = plans.some(({ memberQuotaBytes }) => memberQuotaBytes !== undefined);
+  const chain: readonly Step[] = plan.etcd?.chain ?? [];
+  const isRaising =
+    plans.some(({ memberQuotaBytes }) => memberQuotaBytes !== undefined) &&
+    chain.every(({ kind }) => freesSpace.includes(kind) || restartsMember.includes(kind)) &&
+    chain.some(({ kind }) => kind === "etcdDisarmAlarms");
   const isLast = (step: Step): boolean => isRaising && isForecast(step) && freesSpace.includes(step.kind);
   return {
     ...plan,
