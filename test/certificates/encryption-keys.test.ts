@@ -207,6 +207,13 @@ describe("encryption keys", () => {
       expect(rotatedOnPeers(factsOf([lost, serving(changed, afterBackup)]), "cp-0")).to.deep.equal({});
     });
 
+    it("are not adopted while /readyz fails, although the kubelet calls the API server ready", () => {
+      const withKms = serving(observeAfter(addKms), afterChange);
+      expect(capture([withKms]).isAdopted).to.equal(true);
+      withKms.api.value.responses.find(({ check }) => check === "readyz").status = 500;
+      expect(capture([withKms]).isAdopted).to.equal(false);
+    });
+
     it("are adopted after a restart, and after a rotation that was reloaded, also for a node that has lost the file", () => {
       expect(capture([serving(observeAfter(newSecret), afterChange)]).isAdopted).to.equal(true);
       const rotated = serving(observeAfter("encryption key2; store key2"), afterBackup);

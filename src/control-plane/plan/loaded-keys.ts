@@ -3,7 +3,7 @@
 import { apiResultsOf, secretsError } from "../../nodes/api-failures";
 import { encryptionFlag } from "../../nodes/encryption";
 import { observedFile, readerStart, readersOlderThan } from "../../nodes/files/readers";
-import { containersOf, type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
+import { containersOf, type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
 import { manifestOf } from "../../nodes/plan/drift";
 import { mayPodRun } from "../../nodes/plan/pod-stability";
 import { commandLineOf, containersIn } from "../../nodes/pod";
@@ -51,6 +51,7 @@ export function readsStoredData(file: Pick<KeyState, "node" | "path">, facts: Fa
   const node = observedNode(facts.observations, file.node);
   const { state, ready } = (node && containersOf(node, apiServer)?.[0]) ?? {};
   if (node === undefined || state !== "running" || ready === false || node.api?.kind === "unknown") return false;
+  if (!isReady(node)) return false;
   if (isNewerThan(apiServer, file, facts) && !reloads(file.node, facts)) return false;
   const response = apiResultsOf(node)?.responses.find(({ check }) => check === "secrets");
   return (response === undefined || response.status === 200) && secretsError(node) === undefined;
@@ -71,10 +72,13 @@ export function failsToDecrypt(name: string, { observations }: Facts): boolean {
 export function hasNeverReadStoredData(file: KeyState, facts: Facts): boolean {
   const node = observedNode(facts.observations, file.node);
   if (node === undefined || isNewerThan(apiServer, file, facts)) return false;
+  return !isReady(node) && failsToDecrypt(file.node, facts);
+}
+
+/** Prefers the API server's own answer. A kubelet that has just started reports every running container as ready. */
+function isReady(node: ObservedNode): boolean {
   const readyz = apiResultsOf(node)?.responses.find(({ check }) => check === "readyz");
-  const isReady =
-    readyz?.status === undefined ? containersOf(node, apiServer)?.[0]?.ready !== false : readyz.status === 200;
-  return !isReady && failsToDecrypt(file.node, facts);
+  return readyz?.status === undefined ? containersOf(node, apiServer)?.[0]?.ready !== false : readyz.status === 200;
 }
 
 /** Checks whether the file was changed after the pod had started. */

@@ -54,7 +54,7 @@ export function objectToEncryption(facts: KeyFacts, node: string, path: string):
     if (doubt !== undefined) return { kind: "unloaded", reason: doubt, nextStep };
   }
   if (readsStoredData({ node, path }, facts)) return undefined;
-  return { kind: "faulty", reason: `${apiServer} has not shown that it reads the stored Secrets with it` };
+  return { kind: "faulty", reason: `${apiServer} has not shown that it is ready and reads the stored Secrets with it` };
 }
 
 /** After a reload, the API server still serves the Secrets in its cache, so a successful read does not prove the new file. */
