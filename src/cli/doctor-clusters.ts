@@ -102,10 +102,12 @@ async function examineDeclared(
 async function observeDeclared(declared: ControlPlaneDeclaration, wish: ObserveOptions, sign?: WaitingIndicator) {
   const hasKubelet = Object.values(declared.nodes).some(({ services }) => Object.keys(services).some(isKubelet));
   const more = hasKubelet ? { [eventsUnit]: { manager: "systemd", state: "running" } as const } : servicesToProbe({});
+  // A monit process of the same name would hide etcd's unit from the check of the declared files.
+  const isUseful = ([name]: [string, unknown]): boolean => name !== "etcd" || declared.etcd?.runner.kind !== "systemd";
   const probed = mapValues(declared.nodes, (node) => ({
     ...node,
     staticPods: {},
-    services: { ...more, ...node.services },
+    services: { ...Object.fromEntries(Object.entries(more).filter(isUseful)), ...node.services },
   }));
   const all = await nodeObserver(sign)({ ...declared, nodes: probed }, wish);
   if (hasKubelet) return { watched: declared, observed: all };

@@ -189,9 +189,9 @@ export const etcdReasons = {
     act: "Run `quorate capture` to copy the manifest from a healthy node.",
   },
   "etcd-node-unready": {
-    meaning: "The member is not replaced, because a new member could not start on this node.",
+    meaning: "The member is not restarted or replaced, because etcd could not start correctly on this node.",
     cause:
-      "A disk that the repair writes to is full, read-only or not mounted, the data or the WAL is not in the declared directory, or etcd is started in a way that Quorate cannot change. Or the declared Pod has too small a quota, or another name or URL than the declared member.",
+      "A disk that the repair writes to is full, read-only or not mounted, the data or the WAL is not in the declared directory, or etcd is started in a way that Quorate cannot change. Or the declared Pod has too small a quota, or another name or URL than the declared member. Or etcd has `--force-new-cluster`, an invalid `--initial-cluster-state`, a masked unit or a damaged program.",
     act: "Follow the next step in the message. Then run `quorate preview` again.",
   },
   "etcd-settings-differ": {

@@ -137,6 +137,7 @@ const serviceSchema = z.object({
       "True if etcd cannot start automatically: it is masked at run time or unmonitored, or its manifest was moved out.",
     ),
   isDisabled: z.boolean().optional().describe("True if a retired member's unit does not start even after a reboot."),
+  atBoot: z.enum(["disabled", "masked", "unknown"]).optional().describe("Set if its systemd unit is not enabled."),
   restarts: count.optional(),
   hasProcess: z.boolean(),
   isRestarting: z.boolean().optional().describe("True: no process runs, and monit is about to start one."),
@@ -153,6 +154,7 @@ const definitionSchema = z.object({
   initialClusterState: z.enum(["new", "existing"]).optional(),
   token: z.string().optional(),
   isForcingNewCluster: z.boolean(),
+  rejectedSetting: z.enum(["initial-cluster-state", "force-new-cluster"]).optional().describe("Its value is invalid."),
   pausedImage: z
     .string()
     .optional()

@@ -47,8 +47,8 @@ type OtherDrift = { readonly node: string } & (
     }
   | { readonly kind: "node-unregistered"; readonly reason: string }
   | { readonly kind: "service-not-running"; readonly service: string; readonly state: string; readonly detail: string }
-  /** The service would not start after a reboot. It may be running now. */
-  | { readonly kind: "service-not-enabled"; readonly service: string }
+  /** The service would not start after a reboot. It may be running now. `isOfMember`: it is the unit of an etcd member. */
+  | { readonly kind: "service-not-enabled"; readonly service: string; readonly isOfMember?: true }
 );
 
 /** One difference between the declaration and a node's files, containers or services. */

@@ -1,11 +1,12 @@
 // Recognizes a Pod that runs etcd, and reads or replaces its cluster membership flags.
 
 import { isJsonList, isJsonObject, type JsonObject, type JsonValue, mapValues } from "../core/json";
+import { isHarmfulMembership } from "./etcd-membership";
 import { commandLineOf, containersIn } from "./pod";
 
 /**
  * The flags that the etcd planner computes when it creates a member. etcd ignores them once data exists, so they are
- * neither declared nor compared. Source: etcd server/etcdmain/help.go, "clustering flags".
+ * not declared, and only a harmful value is drift. Source: etcd server/etcdmain/help.go, "clustering flags".
  */
 const membershipFlags = [
   "--initial-cluster",
@@ -38,6 +39,22 @@ export function etcdCommand(pod: JsonObject): readonly string[] {
 /** Returns the membership flags of an observed etcd Pod in order, or an empty list for any other Pod. */
 export function observedMembershipFlags(pod: JsonObject): readonly string[] {
   return splitMembership(etcdCommand(pod)).membership.map(String);
+}
+
+/** Returns the membership flags with which an observed etcd Pod would exit or drop its peers, and the other ones. */
+export function judgeMembershipFlags(pod: JsonObject): Readonly<Record<"harmful" | "harmless", readonly string[]>> {
+  const harmful: string[] = [];
+  const harmless: string[] = [];
+  const args = observedMembershipFlags(pod);
+  for (const [index, arg] of args.entries()) {
+    if (!arg.startsWith("-")) continue;
+    const next = args[index + 1];
+    const words = next === undefined || next.startsWith("-") ? [arg] : [arg, next];
+    const [flag = "", ...value] = words.join("=").split("=");
+    if (isHarmfulMembership(flag, value.length === 0 ? true : value.join("="))) harmful.push(words.join(" "));
+    else harmless.push(...words);
+  }
+  return { harmful, harmless };
 }
 
 /** Returns the Pod with its etcd container's membership flags replaced by `flags`, which go after the other arguments. */

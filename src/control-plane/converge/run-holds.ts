@@ -168,7 +168,10 @@ function holdRepeatedJoin(step: Step, { joiners, observations, plan }: RunFacts)
 function holdRepeatedStep(step: Step, { applied }: RunFacts): RunHold | undefined {
   if (isWait(step)) return undefined;
   const since = applied.findLastIndex((earlier) => earlier.node === step.node && isReasonToRepeat(earlier, step)) + 1;
-  const isSame = (earlier: Step) => stepKey(earlier) === stepKey(step) && isTakeBack(earlier) === isTakeBack(step);
+  const isSame = (earlier: Step) =>
+    stepKey(earlier) === stepKey(step) &&
+    isTakeBack(earlier) === isTakeBack(step) &&
+    isInterim(earlier) === isInterim(step);
   const count = applied.slice(since).filter(isSame).length;
   // A reader that still fails keeps its load in the plan. Its wait reports the failure.
   if (count > 0 && isFileLoad(step)) return skipped;
@@ -176,6 +179,10 @@ function holdRepeatedStep(step: Step, { applied }: RunFacts): RunHold | undefine
   const problem = `a step that this run already applied is needed again (${step.reason})`;
   const message = `node ${step.node}: ${problem}; something else on the node is reverting the change`;
   return { kind: "step-repeated", node: step.node, message };
+}
+
+function isInterim(step: Step): boolean {
+  return step.kind === "writeFile" && step.isInterim === true;
 }
 
 /** Checks whether `step` may be needed again to load what `earlier` changed on its node. */

@@ -26,12 +26,14 @@ import { revivesKubelet } from "./harmless-steps";
 import type { History } from "./history";
 import { applyLockRules, applyNodeRules, applyQuorumRules, applyRenewalRules } from "./holds/apply";
 import { type Admit, withKnownCauses } from "./known-causes";
+import { checkMemberUnit } from "./member-unit";
 import { moveBlockers } from "./moved-machine";
 import { checkNewMachine, type NewMachine, nameBlockers } from "./new-machine";
 import { lockBlockers, unknownBlockers, unknownServices, unreachableBlocker, withoutEtcdData } from "./node-blockers";
 import { resetBlockers } from "./reset-node";
 import { retiredClientNotes, withoutRetired } from "./retirement";
 import { undeclaredEtcdNotes } from "./undeclared-etcd";
+import { unsafeStartBlockers, withUnsafeStarts } from "./unsafe-starts";
 
 type NodePlan = Omit<Plan, "etcd"> & { readonly node: string; readonly admit?: Admit };
 
@@ -52,9 +54,10 @@ export function planControlPlane(
   const drifts = mapValues(controlPlane.nodes, (declared, name) => {
     const node = observedNode(observations, name);
     if (node === undefined) return [];
-    return diffNode(node, declared, controlPlane.containerStartTimeoutSeconds).map((drift) =>
+    const own = diffNode(node, declared, controlPlane.containerStartTimeoutSeconds).map((drift) =>
       withEarlierReaders(drift, node, declared, history.lastApplied),
     );
+    return [...own, ...checkMemberUnit(controlPlane, node).drifts];
   });
   const renewals = mapValues(controlPlane.nodes, (_declared, name) =>
     planCertificates(controlPlane, name, observations, history),
@@ -127,7 +130,8 @@ export function planControlPlane(
   if (guard === undefined)
     return diagnosed({ ...plan, notes: [...plan.notes, ...undeclaredEtcdNotes(controlPlane, observations, plan)] });
   const chain = applyLockRules(guard.plan.steps, { etcd: guard.etcd, blockers: plan.blockers }).steps;
-  return diagnosed(applyQuorumRules(joinEtcd(plan, guard, chain)));
+  const joined = diagnosed(applyQuorumRules(joinEtcd(plan, guard, chain)));
+  return withUnsafeStarts(joined, unsafeStartBlockers(controlPlane, observations));
 }
 
 function waitForNodes(guard: EtcdGuard, nodes: readonly string[]): EtcdGuard {
@@ -192,7 +196,12 @@ function planOne(
     steps,
     blockers: [...blockers, ...(renewal?.blockers ?? []), ...allowed.blockers],
     problems: failingPods(controlPlane, declared, observation, steps),
-    notes: [...(machine?.notes ?? []), ...noteNode(observation, declared), ...notes],
+    notes: [
+      ...(machine?.notes ?? []),
+      ...noteNode(observation, declared),
+      ...checkMemberUnit(controlPlane, observation).notes,
+      ...notes,
+    ],
   };
 }
 

@@ -39,7 +39,8 @@ export function etcdFileContent(
   let text = hasState || statePattern.test(declaredContent) ? declaredContent : withState(declaredContent);
   for (const [flag, value] of Object.entries(settings)) text = withValue(text, flag, value);
   return text
-    .replace(/^((?:export +)?ETCD_FORCE_NEW_CLUSTER=|force-new-cluster: *).*/gm, "$1false")
+    .replace(/^([ \t]*(?:export +)?ETCD_FORCE_NEW_CLUSTER[ \t]*=|force-new-cluster: *).*/gm, "$1false")
+    .replace(/^([ \t]*Environment=.*\bETCD_FORCE_NEW_CLUSTER=)\w+/gm, "$1false")
     .replace(/(?<=\s)--force-new-cluster(=\w+)?(?=\s|$)/g, "--force-new-cluster=false");
 }
 

@@ -8,6 +8,7 @@ import { quoteWord } from "../../core/quote";
 import type { EtcdHistory } from "../../etcd/assessment";
 import { unrecordedRevisionKind } from "../../etcd/etcd-plan";
 import { timeFaults } from "../../etcd/plan/certificates";
+import { forcesNewClusterKind } from "../../etcd/plan/unsafe-start";
 import { isKubelet } from "../../nodes/declaration";
 import { describeUnreadable, podUnprobedKind } from "../../nodes/drift";
 import { isEtcdPod } from "../../nodes/etcd-pod";
@@ -30,6 +31,7 @@ import { isAboutReplacedCa } from "./replaced-cas";
 import { isReset, resetFinding } from "./reset-node";
 import { reportSudoFailures } from "./sudo-failures";
 import { reportInconclusive } from "./timeouts";
+import { mergeBlockers, unsafeStartBlockers } from "./unsafe-starts";
 
 const declareFirst =
   "run `quorate init` to create a project for this cluster, then run `quorate preview` in it to see the repair plan";
@@ -47,14 +49,16 @@ export function findFaults(
   const plan = reportDeniedShells(reportSudoFailures(timed, observations), observations);
   const observed = observations.filter((observation) => observation.kind === "observed");
   const notes = plan.notes
-    .filter(({ nextStep }) => nextStep !== undefined)
+    .filter(({ kind, nextStep }) => nextStep !== undefined && kind !== forcesNewClusterKind)
     // Without a stack, there is no revision to record.
     .filter(({ kind }) => history !== undefined || kind !== unrecordedRevisionKind)
     .map((finding) => ({ ...finding, about: "host" }));
   const loadBalancers = observed.flatMap((node) => diffLoadBalancers(node, controlPlane.containerStartTimeoutSeconds));
+  // Doctor runs no step, so it also reports the settings that the plan would correct.
+  const blockers = mergeBlockers(plan.blockers, unsafeStartBlockers(declared, observations));
   const findings = [
     // `findFileFaults` reports the files. They are no symptom, because their readers may still work.
-    ...plan.blockers.filter(({ reason }) => !reason.startsWith("file-")).map(blockerFinding),
+    ...blockers.filter(({ reason }) => !reason.startsWith("file-")).map(blockerFinding),
     ...lostQuorum(plan, etcdNextStep),
     ...observed.flatMap(unreadableFiles),
     ...missingPods(controlPlane, observations),

@@ -44,6 +44,7 @@ function stateOf(node: string, condition: EtcdMemberState, plan: Plan): string {
   const more = plan.drifts.flatMap((drift) => {
     if (drift.node !== node) return [];
     if (drift.kind === "etcd-peer-url") return [`listed at ${drift.observed}`];
+    if (drift.kind === "service-not-enabled" && drift.isOfMember === true) return ["not enabled"];
     return drift.kind === "etcd-paused" && condition === "voting" ? ["not watched"] : [];
   });
   return [condition, ...more].join(", ");

@@ -4,6 +4,7 @@
 import { isJsonObject, type JsonObject, type JsonValue, mapValues, objectAt, valueAt } from "../../core/json";
 import type { NodeDeclaration } from "../../nodes/declaration";
 import { describeUnreadable } from "../../nodes/drift";
+import { judgeMembershipFlags } from "../../nodes/etcd-pod";
 import { type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
 import { alignPod, canonicalPod } from "../../nodes/plan/canonical-pod";
 import { effectiveServiceState, manifestOf, strayFiles } from "../../nodes/plan/drift";
@@ -64,6 +65,9 @@ function livePods(recorded: JsonObject, podNames: readonly string[], node: Obser
     const content = manifestOf(node, name)?.content;
     if (content === undefined) return [];
     if (content.kind !== "pod") return [[name, `(${describeUnreadable(content)})`]];
+    // An aligned Pod has no membership flags, so it would look unchanged.
+    const { harmful } = judgeMembershipFlags(content.pod);
+    if (harmful.length > 0) return [[name, `(it has ${harmful.join(" and ")})`]];
     return [[name, alignTo(content.pod, valueAt(recorded, "staticPods", name))]];
   });
   return Object.fromEntries(pods);

@@ -13,6 +13,7 @@ import { firstNode } from "./plan-part";
 import { retirementDrifts, retirementNotes } from "./retired-state";
 import { isTimedOut } from "./timeouts";
 import { etcdctlNotes } from "./tools";
+import { forcesNewClusterKind } from "./unsafe-start";
 import { startedEmptyNotes } from "./unused-data";
 
 /** Returns the differences from the declaration, by node. */
@@ -118,7 +119,9 @@ function definitionNotes(planning: Planning): readonly Finding[] {
   const forcing = planning.settings.filter(({ node }) => etcdOf(planning, node)?.definition.isForcingNewCluster);
   return forcing.map(({ node }) => {
     const text = `etcd on ${node} is configured with --force-new-cluster: its next start would remove all other members`;
-    return note("etcd-force-new-cluster", node, text);
+    const nextStep =
+      "remove that setting before etcd restarts; `quorate up` removes it from a declared file or manifest";
+    return note(forcesNewClusterKind, node, text, { nextStep });
   });
 }
 

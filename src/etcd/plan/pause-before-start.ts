@@ -19,6 +19,8 @@ import { withPrecondition } from "./step-condition";
 function isSafeToStart(planning: Planning, member: AssessedMember): boolean {
   const etcd = etcdOf(planning, member.node);
   if (etcd === undefined || etcd.data.isQuarantined) return false;
+  // guard: boot-with-force-new-cluster
+  if (etcd.definition.isForcingNewCluster && !etcd.service.hasProcess) return false;
   if (["forked", "stale", "corrupt", "behind", "damaged", "quarantined", "moved"].includes(member.state)) return false;
   const { quorum } = planning.assessment;
   // Whatever its state, never start a copy of a member that is running elsewhere.

@@ -4,7 +4,7 @@
 import type { EtcdRestore } from "../declaration";
 import type { EtcdBlocker, EtcdPlan } from "../etcd-plan";
 import { mayRun } from "../observation";
-import { type EtcdPlanInput, etcdOf, type Planning, planningOf } from "../planning";
+import { type EtcdPlanInput, etcdOf, type Planning, planningOf, settingsOf } from "../planning";
 import { requireAccess } from "./access";
 import { assessEtcd } from "./assess";
 import { isRejoinAccepted } from "./cluster-identity";
@@ -20,6 +20,7 @@ import { restoreQuorum } from "./restore-quorum";
 import { withRetiredVoters } from "./retired-voters";
 import { asChain } from "./step-condition";
 import { requireRestoreTools, requireTools } from "./tools";
+import { unsafeStartBlocker } from "./unsafe-start";
 import { afterUpgradeSnapshot } from "./upgrade";
 import { planWithQuorum } from "./with-quorum";
 import { type MembersPlan, planWithoutQuorum } from "./without-quorum";
@@ -96,7 +97,10 @@ function irreplaceable(planning: Planning, pauses: EtcdPlan["pauses"]): EtcdPlan
     const { node } = member;
     const etcd = etcdOf(planning, node);
     if (etcd === undefined || !mayRun(etcd)) return [];
-    const why = expiredCertificateBlocker(planning, node) ?? (pauses[node] && pauseBlocker(planning, member));
+    const why =
+      expiredCertificateBlocker(planning, node) ??
+      unsafeStartBlocker(settingsOf(planning, node), etcd) ??
+      (pauses[node] && pauseBlocker(planning, member));
     return why === undefined ? [] : [[node, why] as const];
   });
   return Object.fromEntries(found);

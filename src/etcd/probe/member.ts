@@ -117,12 +117,13 @@ function readService(probe: MemberProbe, definition: EtcdDefinition, output: Too
   if (output?.exitCode !== 0)
     return { state: "unknown", isPaused: false, hasProcess: false, detail: whyUnknown(output) };
   const reader = runnerReaderOf(probe.settings.runner);
-  const { state, isPaused, isDisabled, detail, restarts, isRestarting } = reader.readService(probe, definition);
+  const { state, isPaused, isDisabled, atBoot, detail, restarts, isRestarting } = reader.readService(probe, definition);
   const [[age = ""] = []] = valuesOf(recordsOf(probe.service), "age");
   return {
     state,
     isPaused,
     ...(isDisabled === true ? { isDisabled } : {}),
+    ...knownFields({ atBoot }),
     // If the process could not be checked, assume that it is running.
     hasProcess: probe.hasProcess !== false,
     detail: detail.replace(/[\r\n]+/g, " ").trim(),

@@ -14,6 +14,7 @@ const observedFileSchema = z.object({
   changedAtSeconds: seconds.optional(),
   sha256: z.string().optional().describe("Of the bytes. Absent for a program."),
   text: z.string().optional().describe("Only for configuration and shared files. It may contain credentials."),
+  damage: z.string().optional().describe("Why a program evidently cannot be executed."),
   holdsKey: z.literal(true).optional().describe("Set if the text stayed on the node because it contains a key."),
 });
 

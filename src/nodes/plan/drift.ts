@@ -9,6 +9,7 @@ import { quoteWord } from "../../core/quote";
 import { manifestFileName, type NodeDeclaration } from "../declaration";
 import type { NodeDrift } from "../drift";
 import { describeUnreadable } from "../drift";
+import { judgeMembershipFlags } from "../etcd-pod";
 import {
   type ManifestFile,
   type NodeLeftover,
@@ -152,9 +153,16 @@ function podDrift(
   if (file.content.kind !== "pod") {
     return [{ kind: "manifest-unreadable", ...subject, reason: describeUnreadable(file.content), evidence }, ...owner];
   }
-  const changes = podChanges(file.content.pod, pod);
+  const changes = [...podChanges(file.content.pod, pod), ...harmfulFlags(file.content.pod)];
   if (changes.length > 0) return [{ kind: "manifest-differs", ...subject, changes, evidence }, ...owner];
   return [...owner, ...podHealthDrift(node, pod, file, timeoutSeconds)];
+}
+
+function harmfulFlags(observed: JsonObject): readonly PropertyChange[] {
+  return judgeMembershipFlags(observed).harmful.map((arg) => {
+    const flag = arg.replace(/[= ].*/s, "");
+    return { path: flag, flag, observed: arg, desired: undefined };
+  });
 }
 
 /** Returns the drift of a pod whose manifest is correct. */

@@ -24,7 +24,8 @@ export function diffFiles(node: ObservedNode, { files = {} }: NodeDeclaration): 
       const detail = live.state === "not-a-file" ? live.detail : undefined;
       return [{ kind: "file-missing", ...subject, ...knownFields({ detail }) }];
     }
-    const notLoadedBy = () => (file.kind === "shared" ? [] : readersOlderThan(node, subject.readers, live));
+    const notLoadedBy = () =>
+      file.kind === "shared" || file.kind === "packaged" ? [] : readersOlderThan(node, subject.readers, live);
     if (mustBeAbsent(file)) return [{ kind: "file-stray", ...subject, pattern, notLoadedBy: notLoadedBy() }];
     const changes = attributeChanges(live, file);
     const attributes = changes.length === 0 ? [] : [{ kind: "file-attributes", ...subject, changes } as const];
@@ -65,7 +66,10 @@ function isMissed(file: FileDeclaration): boolean {
   return file.kind === "packaged" || (file.kind === "configuration" && !mustBeAbsent(file));
 }
 
-function diffContent({ path, text, detail }: ObservedFile, file: FileDeclaration): FileDifference {
+function diffContent({ path, text, detail, damage }: ObservedFile, file: FileDeclaration): FileDifference {
+  // guard: damaged-program
+  if (file.kind === "packaged" && damage !== undefined)
+    return { kind: "invalid", reason: `it cannot be executed: ${damage}` };
   if (file.kind === "configuration") {
     if (text === undefined) return { kind: "invalid", reason: detail ?? "its content was not read" };
     return diffFile(path, text, file.content ?? "");

@@ -11,7 +11,7 @@ import {
   type NodeDeclaration,
 } from "../declaration";
 import { describeManifestDrift, isManifestDrift, type NodeDrift } from "../drift";
-import { isEtcdPod, observedMembershipFlags, withMembershipFlags } from "../etcd-pod";
+import { isEtcdPod, judgeMembershipFlags, withMembershipFlags } from "../etcd-pod";
 import { observedUnit, withoutUnitSuffix } from "../files/readers";
 import { managers } from "../managers";
 import { intendedPod, type ObservedNode, type ServiceObservation, valueIn } from "../observation";
@@ -29,6 +29,8 @@ const restartablePods: readonly string[] = ["kube-apiserver", ...leaderElectedPo
 
 /** Seconds that a service may take to start. Matches systemd's default (DefaultTimeoutStartSec). */
 const serviceStartTimeoutSeconds = 90;
+
+const joiningState = "--initial-cluster-state=existing";
 
 /** Restrictions on a node's repair, set by the planner. */
 export interface NodeLimits {
@@ -216,14 +218,17 @@ function planPods(
   return [{ kind: "restartService", node: node.node, service, manager, reason: ignoredReason }, ...restarts, ...waits];
 }
 
-/** Returns the declared Pod. For etcd, keeps the node's membership flags, which are not part of the declaration. */
+/** Returns the declared Pod. For etcd, keeps the node's harmless membership flags, which are not part of the declaration. */
 function manifestToWrite(pod: JsonObject, node: ObservedNode): JsonObject {
   if (!isEtcdPod(pod)) return pod;
   const name = (pod.metadata as { readonly name: string }).name;
   const file = manifestOf(node, name);
   const intended = file === undefined ? undefined : intendedPod(file.content);
-  const flags = intended === undefined ? [] : observedMembershipFlags(intended);
-  return withMembershipFlags(pod, flags.length > 0 ? flags : joiningFlags(pod));
+  const { harmful = [], harmless = [] } = intended === undefined ? {} : judgeMembershipFlags(intended);
+  if (harmless.length === 0) return withMembershipFlags(pod, joiningFlags(pod));
+  // Without the flag, the state would be `new`.
+  const state = harmful.some((flag) => flag.startsWith("--initial-cluster-state")) ? [joiningState] : [];
+  return withMembershipFlags(pod, [...harmless, ...state]);
 }
 
 // Returns the membership flags to use if the node's manifest has none. They are safe: `--initial-cluster-state=existing` never starts a
@@ -232,5 +237,5 @@ function joiningFlags(pod: JsonObject): readonly string[] {
   const [name, urls] = [containerFlag(pod, "--name"), containerFlag(pod, "--initial-advertise-peer-urls")];
   const entries = urls?.split(",").map((url) => `${name}=${url}`);
   const cluster = name === undefined || entries === undefined ? [] : [`--initial-cluster=${entries.join(",")}`];
-  return [...cluster, "--initial-cluster-state=existing"];
+  return [...cluster, joiningState];
 }

@@ -60,6 +60,7 @@ function indexOutput(text: string, records: readonly ProbeRecord[]) {
     missing: new Set(pathsAfter("missing")),
     keys: new Set(pathsAfter("key")),
     targets: pairs("link"),
+    damages: pairs("damaged"),
     problems: pairs("unknown"),
   };
 }
@@ -90,7 +91,8 @@ function describeFile(
   if (isMask(path, output.targets.get(path), declared)) return { state: "missing" };
   if (type !== regularFile) return { state: "not-a-file", detail: fileTypes[type] ?? "a device", ...attributes };
   const depth = request.depths.get(path) ?? "text";
-  if (depth === "attributes") return { state: "present", ...attributes };
+  if (depth === "attributes")
+    return { state: "present", ...attributes, ...knownFields({ damage: output.damages.get(path) }) };
   if (bytes > hashedBytesMax) return unknown(`it is too large to read: ${bytes} bytes`);
   const sha256 = output.hashes.get(path);
   if (sha256 === undefined) return unknown("it could not be read");

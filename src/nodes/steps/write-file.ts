@@ -33,6 +33,8 @@ export interface WriteFileStep extends FileChangeStep<"writeFile"> {
   readonly owner?: string;
   /** Default: that of the old file. A new file is private unless it is text without credentials. */
   readonly mode?: string;
+  /** Set if the step only corrects etcd's membership settings. A second write with the declared content follows. */
+  readonly isInterim?: true;
 }
 
 type Effect = "stageFile" | "archiveOldFile" | "recordFileChange" | "installFile";
@@ -45,6 +47,8 @@ export const writeFile: NodeStepKind<WriteFileStep, Effect> = {
   reach: reachOfFileStep,
   describe(step) {
     const archived = step.expected.state === "present" ? ` (the old file is archived in ${archiveOf(step)})` : "";
+    if (step.isInterim === true)
+      return `correct etcd's membership settings in ${step.path}; then write its other changes, and restart etcd`;
     return `write ${step.path}${origin(step.source)}${archived}`;
   },
   variables(step) {

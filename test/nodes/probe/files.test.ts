@@ -183,6 +183,24 @@ describe("the probe's files section", function () {
       expect(existsSync(node.path("started"))).to.equal(false);
     });
 
+    it("is damaged if its program is truncated, empty or not a program", () => {
+      expect(probe(declared).files["bin/kubelet"]).not.to.have.property("damage");
+      const whole = readFileSync("/bin/bash");
+      for (const content of [whole.subarray(0, 100_000), whole.subarray(0, 20), "", Buffer.alloc(4096)]) {
+        node.write("bin/kubelet", content, 0o755);
+        expect(probe(declared).files["bin/kubelet"], `${content.length} bytes`).to.have.property("damage");
+      }
+    });
+
+    it("is not damaged if its version check times out, is killed or lacks memory", () => {
+      for (const end of ["exit 124", "exit 137", "echo Cannot allocate memory; exit 126"]) {
+        node.write("tools/timeout", `#!/bin/sh\n[ "$3" != --version ] || { ${end}; }\nshift\nexec "$@"\n`, 0o755);
+        const { files, readers } = probe(declared);
+        expect(readers?.[0]).not.to.have.property("version");
+        expect(files["bin/kubelet"], end).not.to.have.property("damage");
+      }
+    });
+
     it("makes the section unknown if systemd does not answer", () => {
       node.write("tools/systemctl", "#!/bin/sh\nexit 1\n", 0o755);
       expect(probe(declared).section?.kind).to.equal("unknown");

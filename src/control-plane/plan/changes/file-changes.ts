@@ -64,8 +64,9 @@ export function appliedFile({ node }: ObservedNode, path: string, file: FileDecl
 
 /** Returns why a live file cannot be a deliberate change. */
 export function describeDamage(node: ObservedNode, path: string): string | undefined {
-  const { state, text } = observedFile(node, path) ?? {};
+  const { state, text, damage } = observedFile(node, path) ?? {};
   if (state !== "present") return "it is missing";
+  if (damage !== undefined) return `it cannot be executed: ${damage}`;
   if (text?.trim() === "") return "it is empty";
   const parsed = text === undefined ? undefined : parseFile(path, text);
   return parsed?.kind === "invalid" ? parsed.reason : undefined;

@@ -5,6 +5,7 @@ import { leaderElectedPods } from "../../../nodes/api-checks";
 import { mayHoldCredential } from "../../../nodes/files/credentials";
 import type { FileDeclaration } from "../../../nodes/files/declaration";
 import { describeFileDrift, type FileDrift } from "../../../nodes/files/drift";
+import { diffFile, isMembershipChange } from "../../../nodes/files/formats";
 import { mergeHosts } from "../../../nodes/files/formats/hosts";
 import { isUnitFile, observedFile, readersOf } from "../../../nodes/files/readers";
 import type { FileRecord } from "../../../nodes/files/record";
@@ -28,6 +29,7 @@ export interface FileWrite {
   readonly reason: string;
   /** True if the readers that work already have this content, so that they need no restart. */
   readonly sparesWorkingReaders?: boolean;
+  readonly isInterim?: true;
 }
 
 export interface FileChange {
@@ -94,7 +96,7 @@ function sideEffectOf(at: FileNode, readers: readonly string[]): { readonly wake
   return mayNeedFile && !isWorking(at, member) ? { wakes: "etcd" } : {};
 }
 
-function writeFor(at: FileNode, drift: FileDrift, { observations }: ChangeSources): FileWrite | undefined {
+function writeFor(at: FileNode, drift: FileDrift, sources: ChangeSources): FileWrite | undefined {
   const { node, path } = drift;
   const reason = describeFileDrift(drift);
   const file = declaredAt(at, path);
@@ -105,8 +107,22 @@ function writeFor(at: FileNode, drift: FileDrift, { observations }: ChangeSource
     return { path, reason, source: { kind: "text", text }, sparesWorkingReaders: true };
   }
   if (file?.kind !== "configuration" || file.content === undefined) return undefined;
-  const text = etcdFileContent(at.controlPlane, observations, node, path, file.content);
-  return { path, reason, source: { kind: "text", text } };
+  const correct = (content: string): string =>
+    etcdFileContent(at.controlPlane, sources.observations, node, path, content);
+  const write = { path, reason, source: { kind: "text", text: correct(file.content) } } as const;
+  if (drift.kind !== "file-differs" || !drift.changes.some(isMembershipChange)) return write;
+  // etcd reads these settings only when it starts.
+  if (drift.changes.every(isMembershipChange)) return { ...write, sparesWorkingReaders: true };
+  const restarts = drift.readers.some(
+    (reader) => isWorking(at, reader) && !runsDeclaredFiles(at.node, at.declared, reader, sources.lastApplied),
+  );
+  // A failed restart puts the live file back, and systemd starts etcd with it. So that file is first made harmless.
+  const text = correct(observedFile(at.node, path)?.text ?? "");
+  const left = diffFile(path, text, file.content);
+  // guard: take-back-to-harmful-setting
+  if (restarts && left.kind === "differs" && !left.changes.some(isMembershipChange))
+    return { path, reason, source: { kind: "text", text }, sparesWorkingReaders: true, isInterim: true };
+  return write;
 }
 
 function changeFor(at: FileNode, write: FileWrite, sources: ChangeSources): FileChange {
@@ -143,7 +159,14 @@ function changeFor(at: FileNode, write: FileWrite, sources: ChangeSources): File
   const step: NodeStep =
     source === undefined
       ? { kind: "archiveFile", ...fields }
-      : { kind: "writeFile", ...fields, source, ...(isNewSecret && { mode: "0600" }), ...attributesOf(file) };
+      : {
+          kind: "writeFile",
+          ...fields,
+          source,
+          ...knownFields({ isInterim: write.isInterim }),
+          ...(isNewSecret && { mode: "0600" }),
+          ...attributesOf(file),
+        };
   return { path, step, readers, restart, atRisk: valuable(at, working) };
 }
 

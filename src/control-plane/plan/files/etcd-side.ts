@@ -1,6 +1,8 @@
 // Connects the file changes with the etcd plan, which starts and restarts the members.
 
+import type { EtcdBlocker } from "../../../etcd/etcd-plan";
 import { planEtcd } from "../../../etcd/plan/plan";
+import { blocker } from "../../../etcd/plan/plan-part";
 import type { EtcdPlanner } from "../etcd";
 import type { FilePlans } from "./rollout";
 
@@ -9,17 +11,26 @@ export function withFileChanges(files: FilePlans, makePlan: EtcdPlanner = planEt
   const drifts = Object.entries(files).flatMap(([node, own]) =>
     own?.memberDrift === undefined ? [] : [[node, own.memberDrift] as const],
   );
+  const held = Object.entries(files).flatMap(([node, own]) =>
+    own?.lostMemberProgram === undefined ? [] : [[node, lostProgramBlocker(node, own.lostMemberProgram)] as const],
+  );
   const quotas = Object.entries(files).flatMap(([node, own]) =>
     own?.memberQuotaBytes === undefined ? [] : [[node, own.memberQuotaBytes] as const],
   );
-  if (drifts.length + quotas.length === 0) return makePlan;
+  if (drifts.length + quotas.length + held.length === 0) return makePlan;
   const isRepaired = (node: string) => files[node]?.memberDrift !== undefined && files[node].writes.length > 0;
   return (input) => {
     const definitionDrifts = { ...Object.fromEntries(drifts), ...input.definitionDrifts };
-    const plan = makePlan({ ...input, definitionDrifts, comingQuotas: Object.fromEntries(quotas) });
+    const heldStarts = { ...Object.fromEntries(held), ...input.heldStarts };
+    const plan = makePlan({ ...input, definitionDrifts, heldStarts, comingQuotas: Object.fromEntries(quotas) });
     const blockers = plan.blockers.filter(({ reason, where }) => !isRepaired(where) || !causedByFiles.includes(reason));
     return { ...plan, blockers };
   };
+}
+
+function lostProgramBlocker(node: string, path: string): EtcdBlocker {
+  const what = `cannot restart or replace the member on ${node}: it could not start without a working ${path}`;
+  return blocker("etcd-node-unready", node, what, `reinstall the package that has ${path}, then run \`quorate up\``);
 }
 
 const causedByFiles: readonly string[] = [

@@ -3,6 +3,7 @@
 import type { Finding } from "../../../core/finding";
 import { mentionsFile } from "../../../core/finding-text";
 import { describeFileDrift, type FileDrift } from "../../../nodes/files/drift";
+import { isMembershipChange } from "../../../nodes/files/formats";
 import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
 import { diffFiles } from "../../../nodes/plan/file-drift";
 import type { ControlPlaneDeclaration } from "../../declaration";
@@ -44,8 +45,9 @@ export function findFileFaults(
         .some(({ path, cause }) => path === drift.path || (isDamaged && mentionsFile(cause, drift.path)));
       if (isNamed) return [];
       const keys = drift.kind === "file-differs" ? drift.changes.slice(0, 5).map(({ path }) => path) : [];
+      const isHarmful = drift.kind === "file-differs" && drift.changes.some(isMembershipChange);
       const cause = `${describeFileDrift(drift)}${keys.length === 0 ? "" : ` at ${keys.join(", ")}`}`;
-      return [{ ...driftFinding(drift), cause, nextStep: nextStepFor(drift, isDamaged) }];
+      return [{ ...driftFinding(drift), cause, nextStep: nextStepFor(drift, isDamaged || isHarmful) }];
     });
   return withoutResetEffects(faults, observations);
 }

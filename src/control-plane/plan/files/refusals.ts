@@ -23,14 +23,32 @@ export function unreadBlockers({ node, declared }: Pick<FileNode, "node" | "decl
 
 export function packageBlockers(at: FileNode, drifts: readonly FileDrift[]): readonly Blocker[] {
   return drifts
-    .filter(({ kind, path }) => kind === "file-missing" && declaredAt(at, path)?.kind === "packaged")
+    .filter(({ kind, path }) => kind !== "file-attributes" && declaredAt(at, path)?.kind === "packaged")
     .map((drift) => ({
       reason: "file-not-restorable",
       where: drift.node,
       message: `node ${drift.node}: ${describeFileDrift(drift)}, and the project has no copy of it`,
-      nextStep: `reinstall the package that has ${drift.path}, then run \`quorate up\`; if the file was removed on purpose, run \`quorate capture --update\``,
-      nextActions: [{ kind: "fix-node", node: drift.node, problem: "tools" }, { kind: "update-declaration" }],
+      nextStep: `reinstall the package that has ${drift.path}, then run \`quorate up\`${drift.kind === "file-missing" ? ifRemoved : ""}`,
+      nextActions: [
+        { kind: "fix-node", node: drift.node, problem: "tools" },
+        ...(drift.kind === "file-missing" ? [{ kind: "update-declaration" } as const] : []),
+      ],
     }));
+}
+
+const ifRemoved = "; if the file was removed on purpose, run `quorate capture --update`";
+
+/** Returns the drift of the programs that are damaged or gone. Their readers would not come back from a restart. */
+// guard: restart-onto-lost-program
+export function lostPrograms(at: FileNode): readonly FileDrift[] {
+  return at.drifts
+    .filter(isFileDrift)
+    .filter(({ kind, path }) => kind === "file-differs" || (kind === "file-missing" && isProgram(path)))
+    .filter(({ path }) => declaredAt(at, path)?.kind === "packaged");
+}
+
+function isProgram(path: string): boolean {
+  return /\/s?bin\/|\/libexec\//.test(path);
 }
 
 /** Refuses a file that was taken back on any node, until that node's declared files change. Contents may differ between nodes. */
@@ -69,8 +87,7 @@ export function refuseUnloadable(
     nextActions: [{ kind: "fix-node", node: where, problem: "settings" }],
   });
   const mode = step.kind === "setFileAttributes" && declaredAt(at, path)?.kind === "packaged" ? step.mode : undefined;
-  const isProgram = /\/s?bin\/|\/libexec\//.test(path);
-  if (isProgram && mode !== undefined && !/[1357]/.test(mode.slice(1)))
+  if (isProgram(path) && mode !== undefined && !/[1357]/.test(mode.slice(1)))
     return refuse(`the program could not start with mode ${mode}`, "correct the declared mode, then run `quorate up`");
   const moved = restart.some((reader) => reader === memberOf(at)) ? movedDataOf(at) : undefined;
   if (moved !== undefined)
@@ -179,5 +196,5 @@ function lostFilesOf({ declared, node }: FileNode, reader: string): readonly str
   return Object.entries(declared.files ?? {})
     .filter(([, file]) => file.kind !== "configuration" && file.kind !== "shared" && readersOf(file).includes(reader))
     .map(([path]) => path)
-    .filter((path) => observedFile(node, path)?.state !== "present");
+    .filter((path) => observedFile(node, path)?.state !== "present" || observedFile(node, path)?.damage !== undefined);
 }

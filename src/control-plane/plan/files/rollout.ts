@@ -20,6 +20,7 @@ import { awaitsApiServers } from "./manifests";
 import { changesOfMember, comingQuota, refuseMemberSettings } from "./member-settings";
 import { forecastChanges, type NodeFileSteps, planNodeFiles } from "./node-plan";
 import {
+  lostPrograms,
   packageBlockers,
   type Restart,
   refuseRejected,
@@ -69,6 +70,8 @@ export interface NodeFilePlan extends NodeFileSteps {
   readonly keptRunning: readonly string[];
   /** The quota that the node's etcd member gets from files that it has not loaded yet. */
   readonly memberQuotaBytes?: number | undefined;
+  /** The damaged or missing program of a working etcd member. */
+  readonly lostMemberProgram?: string | undefined;
 }
 
 export type FilePlans = Readonly<Record<string, NodeFilePlan | undefined>>;
@@ -267,6 +270,8 @@ function planOf(candidate: Candidate, isTurn: boolean, { lastApplied, certificat
   // guard: change-files-on-two-nodes
   if (!isTurn || unmet.length > 0) waiting = [...risky, ...waiting];
   const unloaded = unmet.length === 0 ? [] : dueRestarts(at).flatMap(({ restart }) => restart);
+  const lost = lostPrograms(at).filter((drift) => !new IgnoredParts(at.controlPlane).hasDrift(drift));
+  const member = memberOf(at) ?? "";
   const now = allowed.filter((change) => !waiting.includes(change));
   const steps: NodeFileSteps = candidate.isUnknown
     ? { writes: [], loads: [], endings: [], forecasts: [], pending: [] }
@@ -277,7 +282,8 @@ function planOf(candidate: Candidate, isTurn: boolean, { lastApplied, certificat
     blockers,
     notes: [...noteNewerFiles(at.node, at.declared, lastApplied), ...trial.notes],
     deferred: { steps: forecastChanges(at, waiting), blockers: [...unmet, ...trial.blockers] },
-    keptRunning: [...waiting, ...refused]
+    lostMemberProgram: lost.find(({ readers }) => readers.includes(member) && isWorking(at, member))?.path,
+    keptRunning: [...waiting, ...refused, ...lost]
       .flatMap(({ readers }) => readers)
       .concat(unloaded)
       .filter((reader) => isWorking(at, reader))

@@ -81,11 +81,12 @@ export function holdUnsafeEnables(steps: readonly NodeStep[], { canBootEtcd, gua
   const { node } = observation;
   const mayBoot = canBootEtcd && guard?.plan.pauses[node] === undefined && guard?.plan.mustHoldWriters !== true;
   const isVoting = guard?.plan.assessment.members.find((member) => member.node === node)?.state === "voting";
+  const isForcing = valueIn(observation.etcd)?.definition.isForcingNewCluster === true;
   const isUnsafe = (service: string): boolean => {
     if (guard !== undefined) {
       const { runner } = resolveMember(guard.etcd, node) ?? guard.etcd;
       const kind = etcdRunnerKinds[runner.kind];
-      if (kind.isMember(runner, service) || kind.isStartedBy(service)) return !mayBoot || !isVoting;
+      if (kind.isMember(runner, service) || kind.isStartedBy(service)) return !mayBoot || !isVoting || isForcing;
     }
     return !mayBoot && canBootEtcdMember(service);
   };

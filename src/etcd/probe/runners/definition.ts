@@ -2,6 +2,7 @@
 
 import { knownFields } from "../../../core/known-fields";
 import { oneLine } from "../../../core/printable";
+import { isHarmfulMembership } from "../../../nodes/etcd-membership";
 import { isTrue } from "../../launch";
 import type { EtcdDefinition } from "../../observation";
 
@@ -15,6 +16,8 @@ export function definitionOf(
   { obstacle, ...place }: Pick<EtcdDefinition, "obstacle" | "configurationFile" | "inlineMembership"> = {},
 ): EtcdDefinition {
   const textOf = (flag: string) => oneLine(read(flag) ?? "") || undefined;
+  const isRejected = (flag: string): boolean =>
+    isHarmfulMembership(flag, textOf(flag) ?? "") && !(flag === "force-new-cluster" && isTrue(textOf(flag)));
   return {
     state,
     isForcingNewCluster: isTrue(textOf("force-new-cluster")),
@@ -23,6 +26,7 @@ export function definitionOf(
       initialCluster: textOf("initial-cluster")?.split(",").flatMap(readMember),
       initialClusterState: (["new", "existing"] as const).find((known) => known === textOf("initial-cluster-state")),
       token: textOf("initial-cluster-token"),
+      rejectedSetting: (["initial-cluster-state", "force-new-cluster"] as const).find(isRejected),
       ...place,
       obstacle: obstacle && { detail: oneLine(obstacle.detail), nextStep: oneLine(obstacle.nextStep) },
     }),

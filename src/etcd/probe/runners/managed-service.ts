@@ -9,7 +9,7 @@ export function readManaged(
   section: string,
   manager: ServiceObservation["manager"],
   name: string,
-): Pick<ServiceObservation, "state" | "paused" | "detail" | "restarts"> {
+): Pick<ServiceObservation, "state" | "paused" | "detail" | "restarts" | "atBoot" | "isMasked"> {
   const unseen = (detail: string) => ({ state: "unknown", paused: false, detail }) as const;
   try {
     return parseServices(section, { [name]: { manager, state: "running" } })[0] ?? unseen("");

@@ -30,7 +30,7 @@ export type RunnerOf<K extends EtcdMemberSettings["runner"]["kind"]> = Extract<
 /** The member's state according to its runner. */
 export type ServiceState = Pick<
   EtcdService,
-  "state" | "isPaused" | "isDisabled" | "detail" | "restarts" | "isRestarting"
+  "state" | "isPaused" | "isDisabled" | "atBoot" | "detail" | "restarts" | "isRestarting"
 >;
 
 /** Reads probe output for one kind of runner. */

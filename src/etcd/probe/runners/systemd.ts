@@ -1,5 +1,6 @@
 // Reads probe output for etcd as a systemd unit, as installed by kubespray or a distribution package.
 
+import { knownFields } from "../../../core/known-fields";
 import { recordsOf, valuesOf } from "../../../core/probe-output";
 import { unknownWalObstacle } from "../../declared-pod";
 import { findDisagreements } from "../../disagreements";
@@ -94,8 +95,9 @@ function readDefinition(runner: RunnerOf<"systemd">, probe: MemberProbe): EtcdDe
 }
 
 function readService(unit: string, { service }: MemberProbe): ServiceState {
-  const { state, paused, detail, restarts = 0 } = readManaged(service, "systemd", unit);
+  const { state, paused, detail, restarts = 0, atBoot, isMasked } = readManaged(service, "systemd", unit);
   const has = (record: string) => valuesOf(recordsOf(service), record).length > 0;
   if (has("disabled")) return { state, isPaused: true, isDisabled: true, detail, restarts };
-  return { state, isPaused: paused || has("paused"), detail, restarts };
+  const boot = knownFields({ atBoot: isMasked === true ? ("masked" as const) : atBoot });
+  return { state, isPaused: paused || has("paused"), detail, restarts, ...boot };
 }

@@ -1,9 +1,19 @@
 // Compares two versions of a configuration file by meaning. Comments, layout and the order of keys do not count. Anything that makes the
 // file's program fail or behave differently does.
 
-import { isJsonList, isJsonObject, type JsonObject, type JsonValue, mapValues } from "../../../core/json";
+import {
+  isEqualJson,
+  isJsonList,
+  isJsonObject,
+  type JsonObject,
+  type JsonValue,
+  mapValues,
+  ownValue,
+} from "../../../core/json";
 import { diffProperties, type PropertyChange } from "../../../core/property-diff";
+import { parsePath } from "../../../core/property-path";
 import { positionIn } from "../../../core/yaml-text";
+import { isHarmfulMembership, isMembershipKey } from "../../etcd-membership";
 import { maskChange, mayHoldCredential } from "../credentials";
 import { parseEnvironment } from "./environment";
 import { diffLines } from "./lines";
@@ -20,7 +30,7 @@ export type FileDifference =
 
 /**
  * Compares a file's text with the declared one. The result is safe to print: if either text may hold a credential, its values are
- * masked. etcd's membership settings are left out, because the etcd plan owns them.
+ * masked. etcd's membership settings are left out, because the etcd plan owns them, unless a value would break etcd's next start.
  */
 export function diffFile(path: string, observed: string, declared: string): FileDifference {
   if (observed === declared) return { kind: "equal" };
@@ -29,7 +39,7 @@ export function diffFile(path: string, observed: string, declared: string): File
   const live = wanted?.kind === "invalid" ? undefined : parseWith(parser, observed);
   const changes =
     wanted?.kind === "settings" && live?.kind === "settings"
-      ? diffProperties(comparable(live.value), comparable(wanted.value))
+      ? diffProperties(comparable(live.value, wanted.value), comparable(wanted.value)).map(withJoiningState)
       : diffLines(observed, declared);
   if (changes.length === 0) return { kind: "equal" };
   if (observed.trim() === "") return { kind: "invalid", reason: "it is empty" };
@@ -68,12 +78,29 @@ function parseWith(parser: Parser | undefined, text: string): ParsedSettings | u
   return parser(text);
 }
 
-/** As a variable, a flag or a key of etcd's configuration file. */
-const membershipKey = /^(ETCD_|--)?(initial.cluster(.state|.token)?|force.new.cluster)$/i;
-
-function comparable(value: JsonValue): JsonValue {
-  if (isJsonList(value)) return value.map(comparable);
+/** Leaves out the membership settings. A harmful one stays if `declared` is given and has another value. */
+function comparable(value: JsonValue, declared?: JsonValue): JsonValue {
+  const inner = (key: string | number): JsonValue | undefined =>
+    declared === undefined ? undefined : (childOf(declared, key) ?? null);
+  if (isJsonList(value)) return value.map((each, index) => comparable(each, inner(index)));
   if (!isJsonObject(value)) return value;
-  const kept: JsonObject = Object.fromEntries(Object.entries(value).filter(([key]) => !membershipKey.test(key)));
-  return mapValues(kept, comparable);
+  const counts = ([key, own]: [string, JsonValue]): boolean =>
+    !isMembershipKey(key) || (declared !== undefined && isHarmfulMembership(key, own) && !isEqualJson(own, inner(key)));
+  const kept: JsonObject = Object.fromEntries(Object.entries(value).filter(counts));
+  return mapValues(kept, (each, key) => comparable(each, inner(key)));
+}
+
+/** An invalid state is replaced, and not removed. */
+function withJoiningState(change: PropertyChange): PropertyChange {
+  return isMembershipChange(change) && /state\W*$/i.test(change.path) ? { ...change, desired: "existing" } : change;
+}
+
+function childOf(value: JsonValue, key: string | number): JsonValue | undefined {
+  if (isJsonList(value)) return value[Number(key)];
+  return isJsonObject(value) ? ownValue(value, String(key)) : undefined;
+}
+
+/** Checks whether a change is to one of etcd's membership settings. */
+export function isMembershipChange({ path }: PropertyChange): boolean {
+  return isMembershipKey(String(parsePath(path).at(-1)));
 }
