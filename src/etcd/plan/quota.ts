@@ -21,6 +21,8 @@ import { withSnapshotFirst } from "./preserve";
 const freeShareMax = 0.2;
 /** If a file at its quota has more than this fraction of free pages, it has not been defragmented since the last compaction. */
 const freeShareLeft = 0.05;
+/** A defragmented file still has a few free pages, which are a large fraction of a nearly empty database. */
+const freeBytesLeft = 256 * 1024;
 
 /** The repair of a full database. At most one of the two parts has steps. */
 interface SpaceRepair {
@@ -105,7 +107,8 @@ function isFragmented(planning: Planning, node: string): boolean {
   if (sizes === undefined) return false;
   const isAtQuota = sizes.size > sizes.quota * usedShareMax;
   if (!reportsSizeInUse(sizes)) return isAtQuota;
-  return sizes.size - sizes.inUse > sizes.size * (isAtQuota ? freeShareLeft : freeShareMax);
+  const freeBytesMax = isAtQuota ? sizes.size * freeShareLeft : Math.max(sizes.size * freeShareMax, freeBytesLeft);
+  return sizes.size - sizes.inUse > freeBytesMax;
 }
 
 /** Returns the size limit to check after defragmenting, for etcd versions that do not reliably report the size in use. */

@@ -199,6 +199,13 @@ describe("planEtcd with a full database and a lagging member", () => {
     expect(blockers.map(({ reason }) => reason)).not.to.include("etcd-still-full");
   });
 
+  it("does not defragment a nearly empty database again for its few free pages", () => {
+    const tiny = status({ dbSizeBytes: 24_576, dbSizeInUseBytes: 16_384 });
+    const views = nodeNames(3).reduce((all, node) => change(all, node, alarm, compactedAt(999), tiny), leader("cp-1"));
+    const kinds = plan(declare(3), views).steps.map(({ kind }) => kind);
+    expect(kinds).to.deep.equal(["etcdSaveSnapshot", "etcdDisarmAlarms"]);
+  });
+
   it("sets a size limit for defragmentation if the version does not report the size in use", () => {
     const old = (version: string) => status({ version, dbSizeBytes: 100, dbSizeInUseBytes: 99, dbQuotaBytes: 100 });
     const bounds = (version: string) => {
