@@ -8,6 +8,7 @@ import { knownFields } from "../../core/known-fields";
 import { manifestFileName, type NodeDeclaration } from "../../nodes/declaration";
 import { type DeclaredFiles, type FileDeclaration, isOpaqueKey } from "../../nodes/files/declaration";
 import { describeFileDrift, type FileDrift } from "../../nodes/files/drift";
+import { isMembershipChange } from "../../nodes/files/formats";
 import { hostAddresses } from "../../nodes/files/formats/hosts";
 import { isPattern, matchesPattern } from "../../nodes/files/patterns";
 import { observedFile, observedService, readerStart, withoutUnitSuffix } from "../../nodes/files/readers";
@@ -170,6 +171,9 @@ function changeObjection(update: NodeUpdate, drift: FileDrift, old: FileDeclarat
   if (valueIn(node.files)?.records?.some((record) => record.path === path && record.state === "pending"))
     return { kind: "faulty", reason: "`up` has not finished changing it" };
   if (drift.kind === "file-attributes") return { kind: "faulty", reason: describeFileDrift(drift) };
+  // A membership setting differs only if it would break etcd's next start.
+  if ("changes" in drift && drift.changes.some(isMembershipChange))
+    return { kind: "faulty", reason: "one of its membership settings would break etcd's next start" };
   const applied = appliedFile(node, path, old, comparison);
   const isCaptured = (text: string | undefined) =>
     text === undefined ? undefined : origin?.isAsCaptured(node.node, path, text);

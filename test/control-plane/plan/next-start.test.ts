@@ -7,6 +7,7 @@ import { planControlPlane } from "../../../src/control-plane/plan/control-plane"
 import { findFaults } from "../../../src/control-plane/plan/findings";
 import { liveEtcd } from "../../../src/control-plane/plan/live-etcd";
 import { liveInputs } from "../../../src/control-plane/plan/live-inputs";
+import { updateFiles } from "../../../src/control-plane/plan/update-files";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import { definitionOf } from "../../../src/etcd/probe/runners/definition";
 import { observedMembershipFlags } from "../../../src/nodes/etcd-pod";
@@ -70,7 +71,8 @@ function cluster({
     });
   });
   const faults = () => findFaults(declared, observations, "", history).filter(({ severity }) => severity === "fault");
-  return { ...planControlPlane(declared, observations, history), faults };
+  const capture = () => updateFiles(declared, observations, history, () => undefined);
+  return { ...planControlPlane(declared, observations, history), faults, capture };
 }
 
 describe("a membership setting", () => {
@@ -94,6 +96,12 @@ describe("a membership setting", () => {
       ["name: a\nforce-new-cluster: no\n", "name: a\ninitial-cluster-state: new\n"],
     ],
   };
+  it("is not adopted if it would break the next start", () => {
+    const adopted = (text: string) => cluster({ text }).capture().files["cp-1"][env].content;
+    const longer = content.replace("WALS=5", "WALS=9");
+    expect([longer, forced].map(adopted)).to.deep.equal([longer, content]);
+  });
+
   for (const [path, [declared, harmful, harmless]] of Object.entries(files))
     it(`is drift in ${path} only if it would break the next start`, () => {
       for (const text of harmful) expect(diffFile(path, text, declared).kind, text).to.equal("differs");
