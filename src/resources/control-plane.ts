@@ -3,7 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { mapValues } from "../core/json";
 import * as generated from "./generated";
-import { mapInput, type UnionInput } from "./inputs";
+import { mapInput, type UnionInput, type WithInputKind } from "./inputs";
 import type { Pod } from "./pod";
 
 /** The per-node values that the template of a Pod or a file receives. */
@@ -21,7 +21,10 @@ export type PodTemplate = Pod | ((node: NodeValues) => Pod);
 export type PodTemplateArgs = Pod | ((node: NodeValues) => pulumi.Input<Pod>);
 
 /** A file that is the same on every node, or a function that builds its entry from each node's resolved values. */
-export type FileTemplateArgs = generated.NodeFileArgs | ((node: NodeValues) => UnionInput<generated.NodeFileArgs>);
+export type FileTemplateArgs =
+  | generated.NodeFileArgs
+  | WithInputKind<generated.NodeFileArgs>
+  | ((node: NodeValues) => UnionInput<generated.NodeFileArgs>);
 
 /** Returns the Pod that a template makes for a node. */
 export function podFor(template: PodTemplate, node: NodeValues): Pod {

@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 
 /** An input of a union that is tagged with `kind`. The tag may be a promise or an Output too. */
 export type UnionInput<T> = pulumi.Input<T | WithInputKind<T>>;
-type WithInputKind<T> = { [Name in keyof T]: Name extends "kind" ? pulumi.Input<T[Name]> : T[Name] };
+export type WithInputKind<T> = { [Name in keyof T]: Name extends "kind" ? pulumi.Input<T[Name]> : T[Name] };
 
 export function isPlain<T>(input: pulumi.Input<T>): input is T {
   return !pulumi.Output.isInstance(input) && !(input instanceof Promise);
