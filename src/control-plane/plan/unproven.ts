@@ -72,10 +72,12 @@ export function describeHeldPod(node: string, pod: string, failedOn: string): st
 }
 
 /** Groups the nodes that already have the declared manifest by the state of their pod: failing, unchecked or running. */
-function trialsOf(pod: string, { drifts, problems }: Plan, observations: readonly NodeObservation[]) {
+function trialsOf(pod: string, { drifts, problems, obstacles = [] }: Plan, observations: readonly NodeObservation[]) {
   const driftsOn = (node: string) =>
     drifts.flatMap((drift) => (drift.node === node && "pod" in drift && drift.pod === pod ? [drift] : []));
-  const failing = problems.flatMap(({ where, about }) =>
+  // A run stops at a known cause, long before the pod's timeout makes it a problem.
+  const causes = obstacles.filter(({ component }) => component === pod).map(({ cause }) => cause);
+  const failing = [...problems, ...causes].flatMap(({ where, about }) =>
     about === pod && !driftsOn(where).some(isManifestDrift) ? [where] : [],
   );
   const running = observations
