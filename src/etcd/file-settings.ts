@@ -36,7 +36,7 @@ export function settingsOfUnit(unit: string, environmentFile: string, files: Mem
   return settingsOf({ ...launch, isPartial: launch.isPartial === true || isUnknown }, text.missingFile);
 }
 
-/** Checks whether the path is the unit's own file, or that of its template. */
+/** Checks whether the path is the unit's own file, or its template. */
 export function isUnitOf(unit: string, path: string): boolean {
   const name = fullUnitName(unit);
   return isUnitFile(path) && [name, name.replace(/@.*\./, "@.")].includes(posix.basename(path));

@@ -51,14 +51,14 @@ function materialsOf({ certificates, kubeconfigs, keys, publicKeys = [] }: Certi
     .filter(({ ca }) => !ca);
   const all: readonly KeyMaterial[] = [
     ...certificates.map(({ path, pem }): KeyMaterial => {
-      const all = readCertificates(pem);
-      const [first] = all;
+      const inFile = readCertificates(pem);
+      const [first] = inFile;
       return {
         path,
         contains: "certificate",
         ids: keyIdsIn("certificate", pem),
         ...knownFields({ commonName: first && commonNameOf(first) }),
-        ...(first?.ca === true && isRenamedCa(all, issued) && { isRenamed: true }),
+        ...(first?.ca === true && isRenamedCa(inFile, issued) && { isRenamed: true }),
       };
     }),
     ...keys.map(({ path, publicKey }): KeyMaterial => {

@@ -51,7 +51,7 @@ function isKnownToBeStopped(name: string, { observations }: KeyFacts): boolean {
   return valueIn(node.etcd)?.writers.every(({ isRunning }) => !isRunning) === true;
 }
 
-/** Detects an API server without any key, such as that of a mistaken `kubeadm init`. */
+/** Detects an API server without any key, for example after a mistaken `kubeadm init`. */
 function runsWithoutEncryption(name: string, { observations }: KeyFacts): boolean {
   const node = observedNode(observations, name);
   const manifest = node && manifestOf(node, apiServer);

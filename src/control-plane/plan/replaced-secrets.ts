@@ -43,7 +43,7 @@ export function findSecretsInUse(
     .find(({ names }) => names.length > 0);
 }
 
-/** A key without a digest, such as that of a KMS, cannot be compared. */
+/** A key without a digest, such as a KMS key, cannot be compared. */
 function isKept(name: string, { keyDigests = [] }: KeyVersion, kept: readonly string[]): boolean {
   const digests = keyDigests.filter((digest) => keyNameOf(digest) === name);
   return digests.length > 0 && digests.every((digest) => kept.includes(digest));
