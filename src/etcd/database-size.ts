@@ -15,28 +15,54 @@ export function quotaOf(member: EtcdObservation | undefined): number {
 
 export interface QuotaShortfall {
   readonly detail: string;
-  /** The smallest quota that the database fits. */
+  /** The smallest quota that the database fits, or the present quota if its size is unknown. */
   readonly leastBytes: number;
+  readonly isSizeKnown: boolean;
 }
 
 /**
  * Returns why a member must not get this quota. One member over its quota stops the writes of all, so the largest database counts. A
- * member may keep the quota that it runs with, and one that is down may start with a quota that a peer runs with.
+ * member may keep the quota that it runs with, and one that is down may start with a quota that a peer runs with. `members` has undefined
+ * for a member that was not observed. `presentBytes` is the quota in the member's present settings, if they are known.
  */
 export function quotaShortfall(
   quotaBytes: number,
   own: EtcdObservation | undefined,
-  members: readonly EtcdObservation[],
+  members: readonly (EtcdObservation | undefined)[],
+  presentBytes: number | undefined,
 ): QuotaShortfall | undefined {
-  const sizeBytes = Math.max(0, ...members.map(({ status }) => answered(status)?.dbSizeBytes ?? 0));
-  const isInUse =
-    answered(own?.status) === undefined
-      ? members.some((member) => answered(member.status) !== undefined && quotaOf(member) <= quotaBytes)
-      : quotaOf(own) === quotaBytes;
+  const sizeBytes = Math.max(0, ...members.map((member) => sizeOf(member) ?? 0));
+  const answering = members.filter((member) => answered(member?.status) !== undefined);
+  const isInUse = answered(own?.status)
+    ? quotaOf(own) === quotaBytes
+    : answering.some((member) => quotaOf(member) <= quotaBytes);
+  if (isInUse) return undefined;
+  // An outage must not last longer for a quota that is no worse than the present one.
+  const isNoWorse = quotaBytes === presentBytes || quotaBytes >= Math.max(presentBytes ?? Infinity, sizeBytes);
+  if (answering.length === 0 && isNoWorse) return undefined;
   const leastBytes = Math.ceil(sizeBytes / usedShareMax);
-  if (isInUse || quotaBytes >= leastBytes) return undefined;
-  const detail = `etcd's database has ${sizeBytes} bytes, and would refuse writes with a quota of ${quotaBytes} bytes`;
-  return { detail, leastBytes };
+  if (quotaBytes < leastBytes) {
+    const detail = `etcd's database has ${sizeBytes} bytes, and would refuse writes with a quota of ${quotaBytes} bytes`;
+    return { detail, leastBytes, isSizeKnown: true };
+  }
+  // guard: lower-quota-of-unknown-database
+  if (presentBytes !== undefined && quotaBytes < presentBytes && !isSizeKnown(members)) {
+    const detail = `the size of etcd's database is unknown, so it may not fit a quota lowered to ${quotaBytes} bytes`;
+    return { detail, leastBytes: presentBytes, isSizeKnown: false };
+  }
+  return undefined;
+}
+
+// guard: quota-of-stopped-database
+function sizeOf(member: EtcdObservation | undefined): number | undefined {
+  return answered(member?.status)?.dbSizeBytes ?? member?.data.databaseBytes;
+}
+
+/** A member with a leader has the current data. Without one, any member that was not measured may have more. */
+function isSizeKnown(members: readonly (EtcdObservation | undefined)[]): boolean {
+  if (members.some((member) => answered(member?.status)?.leaderId !== undefined)) return true;
+  const withData = members.filter((member) => member?.data.state !== "empty" && member?.data.state !== "missing");
+  return withData.length > 0 && withData.every((member) => sizeOf(member) !== undefined);
 }
 
 /**

@@ -13,6 +13,12 @@ export function mainEtcdPod(pods: readonly JsonObject[]): JsonObject | undefined
   return all.findLast((pod) => podName(pod) === "etcd") ?? all.findLast((pod) => !podName(pod).includes("events"));
 }
 
+/** Checks that no shell or script comes between the manifest and etcd. */
+export function startsEtcdDirectly(pod: JsonObject): boolean {
+  const container = etcdContainer(pod, podName(pod)) ?? {};
+  return container.command === undefined || isEtcdProgram(commandLineOf(container)[0]);
+}
+
 export function podLaunch(pod: JsonObject): EtcdLaunch {
   const container = etcdContainer(pod, podName(pod)) ?? {};
   const environment = new Map<string, Variable>();
@@ -25,7 +31,7 @@ export function podLaunch(pod: JsonObject): EtcdLaunch {
   }
   const words = commandLineOf(container).map(expand);
   const start = { environment, workingDirectory: textAt(container, "workingDir") };
-  const isDirect = container.command === undefined || isEtcdProgram(words[0]);
+  const isDirect = startsEtcdDirectly(pod);
   const wrapped = isDirect ? undefined : followCommand(words, start, new Map());
   return {
     ...(wrapped ?? { ...start, args: words, isPartial: !isDirect || words.length === 0 }),

@@ -25,6 +25,7 @@ export const storageFields = {
     .object({ userId: z.number().int(), directories: z.array(z.enum(["data", "wal"])) })
     .optional()
     .describe("The directories of a new member that are missing, or that etcd's user cannot write to."),
+  databaseBytes: z.number().optional().describe("The size of the database file. Absent while etcd uses the data."),
   writtenAtSeconds: z.number().optional().describe("When the WAL was last written. Absent while etcd uses the data."),
   createdAtSeconds,
   others: z

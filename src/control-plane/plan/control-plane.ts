@@ -51,13 +51,17 @@ export function planControlPlane(
 ): Plan {
   const observations = withoutRetired(controlPlane, observed);
   const byName = new Map(observations.map((observation) => [observation.node, observation]));
+  const units = mapValues(controlPlane.nodes, (_declared, name) => {
+    const node = observedNode(observations, name);
+    return node && checkMemberUnit(controlPlane, node);
+  });
   const drifts = mapValues(controlPlane.nodes, (declared, name) => {
     const node = observedNode(observations, name);
     if (node === undefined) return [];
     const own = diffNode(node, declared, controlPlane.containerStartTimeoutSeconds).map((drift) =>
       withEarlierReaders(drift, node, declared, history.lastApplied),
     );
-    return [...own, ...checkMemberUnit(controlPlane, node).drifts];
+    return [...own, ...(units[name]?.drifts ?? [])];
   });
   const renewals = mapValues(controlPlane.nodes, (_declared, name) =>
     planCertificates(controlPlane, name, observations, history),
@@ -98,6 +102,7 @@ export function planControlPlane(
         byName.get(name),
         {
           drifts: drifts[name] ?? [],
+          unitNotes: units[name]?.notes ?? [],
           renewal: renewals[name],
           files: files[name],
           machine: machines[name],
@@ -141,6 +146,7 @@ function waitForNodes(guard: EtcdGuard, nodes: readonly string[]): EtcdGuard {
 
 interface NodeAssessment {
   readonly drifts: readonly NodeDrift[];
+  readonly unitNotes: readonly Finding[];
   readonly renewal: CertificatePlan | undefined;
   readonly files: NodeFilePlan | undefined;
   readonly machine: NewMachine | undefined;
@@ -153,7 +159,7 @@ function planOne(
   name: string,
   declared: NodeDeclaration,
   observation: NodeObservation | undefined,
-  { drifts, renewal, files, machine, machineBlockers }: NodeAssessment,
+  { drifts, unitNotes, renewal, files, machine, machineBlockers }: NodeAssessment,
   guard: EtcdGuard | undefined,
 ): NodePlan {
   if (observation === undefined || observation.kind === "unreachable") {
@@ -196,12 +202,7 @@ function planOne(
     steps,
     blockers: [...blockers, ...(renewal?.blockers ?? []), ...allowed.blockers],
     problems: failingPods(controlPlane, declared, observation, steps),
-    notes: [
-      ...(machine?.notes ?? []),
-      ...noteNode(observation, declared),
-      ...checkMemberUnit(controlPlane, observation).notes,
-      ...notes,
-    ],
+    notes: [...(machine?.notes ?? []), ...noteNode(observation, declared), ...unitNotes, ...notes],
   };
 }
 

@@ -40,8 +40,11 @@ export function declaredPodBlocker(planning: Planning, node: string): EtcdBlocke
   if (changed !== undefined)
     return refuse(changed.detail, `correct the declared Pod; if the change is intended, ${changed.nextStep}`);
   const quota = comingPodQuota(planning, node);
-  const members = planning.settings.flatMap((member) => etcdOf(planning, member.node) ?? []);
-  const shortfall = quota === undefined ? undefined : quotaShortfall(quota, own, members);
+  const members = planning.settings.map((member) => etcdOf(planning, member.node));
+  const present = own?.settings?.configured ?? running;
+  const isKnown = present !== undefined && !present.unresolved?.includes("quota-backend-bytes");
+  const presentBytes = isKnown ? (present.quotaBytes ?? defaultQuotaBytes) : undefined;
+  const shortfall = quota === undefined ? undefined : quotaShortfall(quota, own, members, presentBytes);
   return (
     shortfall &&
     refuse(

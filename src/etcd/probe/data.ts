@@ -103,6 +103,7 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
       disks,
       ...parseUser(records),
       writtenAtSeconds: positive(valuesOf(records, "written")[0]?.[0]),
+      databaseBytes: positive(valuesOf(records, "database-bytes")[0]?.[0]),
       createdAtSeconds: parseCreationTime(valuesOf(records, "wal-start")[0]?.[0] ?? ""),
       lockedOutUserId: positive(valuesOf(records, "locked-out")[0]?.[0]),
       others: parseOtherData(records),
@@ -132,7 +133,7 @@ function parseUser(records: readonly ProbeRecord[]): Pick<EtcdData, "unprepared"
 }
 
 function positive(digits = ""): number | undefined {
-  return /^[1-9]\d{0,10}$/.test(digits) ? Number(digits) : undefined;
+  return /^[1-9]\d{0,14}$/.test(digits) ? Number(digits) : undefined;
 }
 
 /** Parses the output of templates/etcd/parts/other-data.hbs. */

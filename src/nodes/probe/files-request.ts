@@ -8,6 +8,7 @@ import { issuedKeysOf } from "../files/issued-keys";
 import type { FoundFile } from "../files/observation";
 import { isPattern } from "../files/patterns";
 import { recordDirectory } from "../files/record";
+import { headerBytes } from "./program-damage";
 
 export const textBytesMax = limits.manifestBytes.max;
 /** Hashing a larger file could make the whole section time out. */
@@ -73,8 +74,13 @@ export function filesVariables(request: FilesRequest, archiveDirectory: string) 
     .filter(({ path }) => isPattern(path))
     .map(({ path }) => ({ path, literals: path.split("*"), directory: posix.dirname(path.replace(/\*.*/, "*")) }));
   const paths = all.filter(({ path }) => !isPattern(path));
+  const packaged = paths
+    .filter(({ depth }) => depth === "attributes")
+    .map(({ path }) => ({ path, hasReader: request.readers.some(({ programs }) => programs.includes(path)) }));
   return {
     paths,
+    packaged,
+    headerBytes,
     patterns,
     readers: request.readers,
     textBytesMax,

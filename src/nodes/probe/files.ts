@@ -11,6 +11,7 @@ import { parseTimestamp } from "../managers/systemd";
 import { ownerName } from "../names";
 import { parseFileRecords } from "./file-records";
 import { type FilesRequest, hashedBytesMax, textBytesMax } from "./files-request";
+import { findProgramDamage } from "./program-damage";
 
 /** By the type bits of the mode. Source: inode(7). */
 const fileTypes: Readonly<Record<number, string>> = { 1: "a named pipe", 4: "a directory", 12: "a socket" };
@@ -60,6 +61,12 @@ function indexOutput(text: string, records: readonly ProbeRecord[]) {
     missing: new Set(pathsAfter("missing")),
     keys: new Set(pathsAfter("key")),
     targets: pairs("link"),
+    starts: new Map(
+      valuesOf(records, "start").map(([path, form, header = ""]) => [
+        decodeText(path),
+        { form: decodeText(form), header: Buffer.from(decodeText(header), "base64") },
+      ]),
+    ),
     damages: pairs("damaged"),
     problems: pairs("unknown"),
   };
@@ -91,8 +98,13 @@ function describeFile(
   if (isMask(path, output.targets.get(path), declared)) return { state: "missing" };
   if (type !== regularFile) return { state: "not-a-file", detail: fileTypes[type] ?? "a device", ...attributes };
   const depth = request.depths.get(path) ?? "text";
-  if (depth === "attributes")
-    return { state: "present", ...attributes, ...knownFields({ damage: output.damages.get(path) }) };
+  if (depth === "attributes") {
+    const start = output.starts.get(path);
+    if (start === undefined) return unknown("it could not be read");
+    const file = { path, bytes, mode: stat.mode, hasDeclaredMode: declared !== undefined && "mode" in declared };
+    const damage = output.damages.get(path) ?? findProgramDamage(file, start);
+    return { state: "present", ...attributes, ...knownFields({ damage }) };
+  }
   if (bytes > hashedBytesMax) return unknown(`it is too large to read: ${bytes} bytes`);
   const sha256 = output.hashes.get(path);
   if (sha256 === undefined) return unknown("it could not be read");

@@ -4,11 +4,13 @@ import { expect } from "chai";
 import { changedFilesOf } from "../../../src/cli/undo/changed-files";
 import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
 import { noHistory } from "../../../src/control-plane/plan/etcd";
+import { flagsInDoubt } from "../../../src/control-plane/plan/files/unknown-effect";
 import { refuseOnNode } from "../../../src/control-plane/plan/undo-files";
 import { isForecast } from "../../../src/control-plane/step";
 import { mapValues } from "../../../src/core/json";
 import { podSettings } from "../../../src/etcd/pod-launch";
 import { sha256Of } from "../../../src/nodes/files/record";
+import { entryDigest } from "../../../src/nodes/files/tree/checksums";
 import { seen } from "../../../src/nodes/observation";
 import { changedFileOf } from "../../../src/provider/changed-file";
 import { shownSecrets } from "../../../src/provider/plan-secrets";
@@ -153,6 +155,87 @@ describe("an edit of the files of etcd's unit", () => {
     const { steps, blockers } = planOf(site);
     expect(steps).to.deep.equal([]);
     expect(blockers.filter(({ reason }) => reason === "file-not-loadable")).to.have.length(3);
+  });
+});
+
+describe("an edit whose effect cannot be worked out", () => {
+  const script = "/usr/local/bin/start-etcd";
+  const scriptText = (name: string) => `#!/bin/sh\nexec /usr/local/bin/etcd --data-dir="$(cat /etc/${name})"\n`;
+  const wrapped = (name: string) => ({
+    [unit]: unitText.replace("/usr/local/bin/etcd", script),
+    [script]: scriptText(name),
+  });
+  const edited = () =>
+    unitSite(
+      () => wrapped("new"),
+      () => wrapped("old"),
+    );
+
+  it("is refused [guard: edit-etcd-file-with-unknown-effect]", () => {
+    expectRefusal(edited(), "file-not-loadable");
+    expect(planOf(edited()).blockers[0].nextStep).to.include("quorate capture --update");
+    expectRefusal(
+      unitSite(() => ({ [dropIn]: "[Service]\nEnvironment=ETCD_WAL_DIR=/%H\n" })),
+      "file-not-loadable",
+    );
+  });
+
+  it("is made if it puts back the last applied file", () => {
+    const { controlPlane, observations } = edited();
+    const lastApplied = mapValues(controlPlane.nodes, ({ files }) =>
+      mapValues(files, (file) => ({ declared: entryDigest(file) })),
+    );
+    const { steps } = planControlPlane(controlPlane, observations, { ...noHistory, lastRevision: 1, lastApplied });
+    expect(steps.map(({ kind }) => kind)).to.include("writeFile");
+  });
+
+  it("is made if it only sets another variable", () => {
+    const site = unitSite(
+      (texts) => ({ ...wrapped("old"), ...adding("ETCD_MAX_WALS=7")(texts) }),
+      () => wrapped("old"),
+    );
+    expect(nextSteps(site)).to.deep.equal(["cp-0 writeFile"]);
+  });
+
+  it("is possible in a Pod that a script starts, but not in kubeadm's", () => {
+    const pod = podSite().controlPlane.nodes["cp-0"].staticPods.etcd;
+    const flagsOf = (own: typeof pod) =>
+      flagsInDoubt({ path: script, oldText: "a", newText: "b" }, { before: undefined, after: undefined, pod: own });
+    expect(flagsOf(pod)).to.deep.equal([]);
+    const started = structuredClone(pod);
+    started.spec.containers[0].command = [script];
+    expect(flagsOf(started)).to.include("data-dir");
+    expect(flagsOf(undefined)).to.include("data-dir");
+  });
+});
+
+describe("a quota while no member answers", () => {
+  function refusals(site: Site, sizes: readonly (number | undefined)[]): string {
+    for (const [index, { etcd }] of site.observations.entries()) {
+      etcd.value.status = { kind: "unknown", detail: "no answer" };
+      etcd.value.data.databaseBytes = sizes[index];
+    }
+    return planOf(site)
+      .blockers.map(({ message }) => message)
+      .filter((message) => message.includes("quota"))
+      .join();
+  }
+  const withQuota = (bytes: number) => unitSite(adding(`ETCD_QUOTA_BACKEND_BYTES=${bytes}`));
+  const measured = Array(3).fill(databaseBytes);
+
+  it("must fit the database files [guard: quota-of-stopped-database]", () => {
+    expect(refusals(withQuota(8192), measured)).to.include(`has ${databaseBytes} bytes`);
+    expect(refusals(withQuota(2 * databaseBytes), measured)).to.equal("");
+  });
+
+  it("is not lowered if a size is unknown [guard: lower-quota-of-unknown-database]", () => {
+    for (const sizes of [[], [databaseBytes]])
+      expect(refusals(withQuota(2 * databaseBytes), sizes)).to.include("is unknown");
+  });
+
+  it("may be raised, or kept even if the database is full", () => {
+    expect(refusals(withQuota(2 ** 32), [])).to.equal("");
+    expect(refusals(unitSite(adding("ETCD_MAX_WALS=7")), Array(3).fill(2 ** 31 + 1))).to.equal("");
   });
 });
 

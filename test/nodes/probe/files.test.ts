@@ -138,6 +138,54 @@ describe("the probe's files section", function () {
     expect(callsFor(40)).to.deep.equal(callsFor(2)).and.to.include("stat");
   });
 
+  describe("a packaged program", () => {
+    const whole = readFileSync("/bin/bash");
+    function damageOf(name: string, content: string | Buffer, mode = 0o755, more = {}) {
+      node.write(name, content, mode);
+      const file = probe({ [name]: { kind: "packaged", ...more } }).files[name];
+      expect(file.state).to.equal("present");
+      return file.damage;
+    }
+
+    it("is damaged if it is truncated, empty or not a program [guard: damaged-packaged-program]", () => {
+      const cut = [whole.subarray(0, -1), whole.subarray(0, 100_000), whole.subarray(0, 20)];
+      for (const name of ["sbin/runc", "libexec/other", "opt/other"]) {
+        expect(damageOf(name, whole)).to.equal(undefined);
+        for (const content of [...cut, "", Buffer.alloc(4096), "#!/no/such/shell\n"])
+          expect(damageOf(name, content), `${name}, ${content.length} bytes`).to.be.a("string");
+      }
+      expect(damageOf("bin/other", "<html>")).to.be.a("string");
+      expect(damageOf("bin/plain", whole, 0o644)).to.equal("it has mode 0644");
+    });
+
+    it("is truncated if a segment ends after the file, even without a section table", () => {
+      expect(damageOf("bin/other", Buffer.from(whole.subarray(0, 100_000)).fill(0, 40, 48))).to.match(/truncated/);
+    });
+
+    it("is not damaged if it is a script, a unit, or only lacks its declared mode", () => {
+      expect(damageOf("bin/etcdctl", "#! /bin/sh -e\n")).to.equal(undefined);
+      expect(damageOf("lib/a.service", "[Unit]\n")).to.equal(undefined);
+      expect(damageOf("bin/runc", whole, 0o644, { mode: "0755" })).to.equal(undefined);
+    });
+
+    it("is run only if it is known and no other user can modify it", () => {
+      node.write("tools/timeout", '#!/bin/sh\ncase $3 in *version | -v) exit 127 ;; esac\nshift\nexec "$@"\n', 0o755);
+      for (const name of ["runc", "etcdctl", "containerd-shim-runc-v2", "etcd"])
+        expect(damageOf(`bin/${name}`, whole), name).to.equal("the system cannot load it");
+      expect(damageOf("bin/other", whole)).to.equal(undefined);
+      chmodSync(node.path("bin/runc"), 0o777);
+      expect(probe({ "bin/runc": { kind: "packaged" } }).files["bin/runc"]).not.to.have.property("damage");
+    });
+
+    it("is unknown if it cannot be read, and a script's text stays on the node", () => {
+      node.write("bin/other", "#!/bin/sh\nhunter2\n", 0o755);
+      const declared = { "bin/other": { kind: "packaged" } };
+      expect(probe(declared).output.stdout).not.to.match(/hunter2|IyEv|volatile/);
+      wrap("head", "exit 1");
+      expect(probe(declared).files["bin/other"].state).to.equal("unknown");
+    });
+  });
+
   describe("a reader", () => {
     const declared = { "bin/kubelet": { kind: "packaged", services: ["kubelet"] } };
     beforeEach(() => {

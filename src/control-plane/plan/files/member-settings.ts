@@ -1,6 +1,7 @@
 // Judges the settings that a node's etcd member would have once its files are changed. A restart cannot test these: etcd starts well
 // with a quota that is too small, and a start in another directory must never be tried.
 
+import type { JsonObject } from "../../../core/json";
 import { defaultQuotaBytes, type QuotaShortfall, quotaShortfall } from "../../../etcd/database-size";
 import { directoryMismatch } from "../../../etcd/directories";
 import { changeByHand, findNewDisagreement, identityFlags } from "../../../etcd/disagreements";
@@ -8,11 +9,14 @@ import { type FileSettings, isUnitOf, settingsOfPod, settingsOfUnit } from "../.
 import { type EtcdMemberSettings, resolveMember } from "../../../etcd/settings";
 import { mustBeAbsent, observedFile } from "../../../nodes/files/readers";
 import type { LastApplied } from "../../../nodes/live-change";
-import { type NodeObservation, valueIn } from "../../../nodes/observation";
+import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
 import type { Blocker } from "../../control-plane-plan";
 import { declaredAt, type FileChange } from "./changes";
 import { type FileNode, isWorking, memberOf } from "./components";
+import { flagsInDoubt, type Launches } from "./unknown-effect";
 import { isEdited } from "./without-restart";
+
+const quotaFlag = "quota-backend-bytes";
 
 interface Facts {
   readonly observations: readonly NodeObservation[];
@@ -84,7 +88,8 @@ function findProblem(at: FileNode, changes: readonly FileChange[], facts: Facts)
   const member = settingsOfMember(at);
   if (member === undefined || changes.length === 0) return undefined;
   const [before, after] = [settingsAfter(at, []), settingsAfter(at, changes)];
-  if (before === undefined || after === undefined) return undefined;
+  const unknownEffect = findUnknownEffect(at, changes, { before, after, pod: podOfMember(at) }, facts);
+  if (before === undefined || after === undefined) return unknownEffect;
   const removed = changes.filter(({ step }) => step.kind === "archiveFile").map(({ path }) => path);
   if (removed.some((path) => path === after.missingFile || isOnlyUnit(at, member, path))) {
     const intent = "first run `quorate retire` for this node, or make etcd start from another file";
@@ -100,7 +105,37 @@ function findProblem(at: FileNode, changes: readonly FileChange[], facts: Facts)
   const isRepair = findNewDisagreement(member, after.effective, before.effective, "etcd") !== undefined;
   if (isEdit && !isRepair && dropped !== undefined)
     return { detail: `after this change, no declared file sets etcd's ${dropped}`, intent: changeByHand };
-  return findStrandedData(at, member) ?? findShortfall(at, quotaAfter(before, after), facts);
+  // A damaged file may have lost its quota, so etcd's default counts as the present quota only for an edit.
+  const present = isEdit || before.given.get(quotaFlag) ? presentQuota(before) : undefined;
+  const quota = quotaAfter(before, after);
+  const isKept = quota === presentQuota(before);
+  return (
+    findStrandedData(at, member) ??
+    findShortfall(at, quota, isKept ? quota : present, facts) ??
+    (isRepair ? undefined : unknownEffect)
+  );
+}
+
+/** Finds an edit that cannot be judged. Putting back the last applied file, or removing a stray one, is not an edit. */
+// guard: edit-etcd-file-with-unknown-effect
+function findUnknownEffect(
+  at: FileNode,
+  changes: readonly FileChange[],
+  launches: Launches,
+  facts: Facts,
+): Problem | undefined {
+  // Before the first `up`, nothing tells an edit from a repair. A stopped member still gets its lost files back.
+  const mayBeLost = facts.lastApplied?.[at.node.node] === undefined && !isWorking(at, memberOf(at) ?? "");
+  for (const { path, step } of changes) {
+    const live = observedFile(at.node, path);
+    if (!at.declared.files?.[path] || isEdited(at, path, facts) === false) continue;
+    if (mayBeLost && (live?.state === "missing" || live?.text === "")) continue;
+    const newText = step.kind === "writeFile" && step.source.kind === "text" ? step.source.text : "";
+    const flags = flagsInDoubt({ path, oldText: live?.text ?? "", newText }, launches);
+    if (flags.length > 0)
+      return { detail: `could not work out etcd's ${flags.join(", ")} after this change`, intent: changeByHand };
+  }
+  return undefined;
 }
 
 /** Finds a working member whose data has not been moved to the declared directories. */
@@ -120,21 +155,34 @@ function findStrandedData(at: FileNode, member: EtcdMemberSettings): Problem | u
   );
 }
 
-function findShortfall({ node }: FileNode, quota: number | undefined, { observations }: Facts): Problem | undefined {
-  const members = observations.flatMap((other) => (other.kind === "observed" && valueIn(other.etcd)) || []);
-  const shortfall = quota === undefined ? undefined : quotaShortfall(quota, valueIn(node.etcd), members);
-  const intent = "first delete data, then compact and defragment the database";
+function findShortfall(
+  { node, controlPlane }: FileNode,
+  quota: number | undefined,
+  present: number | undefined,
+  { observations }: Facts,
+): Problem | undefined {
+  const names = Object.keys(controlPlane.etcd?.members ?? {});
+  const members = names.map((name) => valueIn(observedNode(observations, name)?.etcd));
+  const shortfall = quota === undefined ? undefined : quotaShortfall(quota, valueIn(node.etcd), members, present);
+  const intent = shortfall?.isSizeKnown
+    ? "first delete data, then compact and defragment the database"
+    : "make it once etcd works again";
   return shortfall && { detail: shortfall.detail, intent, shortfall };
+}
+
+/** Returns the quota that the live files give. A quota that is turned off is larger than any other. */
+function presentQuota({ read }: FileSettings): number {
+  const bytes = Number(read(quotaFlag));
+  return bytes < 0 ? Number.MAX_SAFE_INTEGER : bytes || defaultQuotaBytes;
 }
 
 /** A quota that only an unknown file could set is unknown, unless the change removes the known one. */
 function quotaAfter(before: FileSettings | undefined, after: FileSettings | undefined): number | undefined {
-  const flag = "quota-backend-bytes";
-  const given = after?.given.get(flag);
+  const given = after?.given.get(quotaFlag);
   // etcd has no quota with a negative value, and exits with one that is not a number.
   if (given) return Number(given) >= 0 ? Number(given) || defaultQuotaBytes : undefined;
-  const isKnown = after !== undefined && !after.effective.unresolved?.includes(flag);
-  return isKnown || before?.given.get(flag) ? defaultQuotaBytes : undefined;
+  const isKnown = after !== undefined && !after.effective.unresolved?.includes(quotaFlag);
+  return isKnown || before?.given.get(quotaFlag) ? defaultQuotaBytes : undefined;
 }
 
 function isOnlyUnit({ declared }: FileNode, { runner }: EtcdMemberSettings, path: string): boolean {
@@ -157,10 +205,15 @@ function settingsAfter(at: FileNode, changes: readonly FileChange[]): FileSettin
   const files = { texts, unread: usedFiles(at).filter(isUnread), configurationFile };
   const runner = settingsOfMember(at)?.runner;
   if (runner?.kind === "systemd") return settingsOfUnit(runner.unit, runner.environmentFile, files);
-  const pod = runner?.kind === "static-pod" ? at.declared.staticPods[runner.pod] : undefined;
+  const pod = podOfMember(at);
   const settings = pod && settingsOfPod(pod, files);
   // Without a configuration file, a Pod has its settings in its manifest, which the etcd plan judges.
   return settings?.configuration === undefined ? undefined : settings;
+}
+
+function podOfMember(at: FileNode): JsonObject | undefined {
+  const runner = settingsOfMember(at)?.runner;
+  return runner?.kind === "static-pod" ? at.declared.staticPods[runner.pod] : undefined;
 }
 
 function settingsOfMember({ controlPlane: { etcd }, node }: FileNode): EtcdMemberSettings | undefined {
