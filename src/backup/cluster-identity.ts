@@ -22,6 +22,10 @@ export const clusterIdentitySchema = z.object({
     .number()
     .optional()
     .describe("When the cluster started empty. Absent if it was restored, or if etcd has purged the start of its WAL."),
+  oldestDataSeconds: z
+    .number()
+    .optional()
+    .describe("Only if etcd has purged the start of its WAL: when the oldest member directory was created."),
   etcdCas: z.array(z.string()).describe("SHA-256 of each etcd CA certificate. Empty if unknown."),
   etcdCaKeyIds: z
     .record(z.string(), z.array(z.string()))

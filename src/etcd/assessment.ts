@@ -187,6 +187,10 @@ export interface EtcdQuorum {
   readonly kubeSystem?: KubeSystem;
   /** When the cluster started empty. Absent if no counted node has the start of the write-ahead log. */
   readonly createdAtSeconds?: number;
+  /** When the oldest member directory on the counted nodes was created. Absent if none of them reports that time. */
+  readonly oldestDataSeconds?: number;
+  /** True if a counted node has purged the start of its write-ahead log. */
+  readonly isLogPurged?: boolean;
 }
 
 export interface EtcdEvidence {

@@ -28,6 +28,11 @@ export const storageFields = {
   databaseBytes: z.number().optional().describe("The size of the database file. Absent while etcd uses the data."),
   writtenAtSeconds: z.number().optional().describe("When the WAL was last written. Absent while etcd uses the data."),
   createdAtSeconds,
+  directoryCreatedAtSeconds: z
+    .number()
+    .optional()
+    .describe("When the member directory was created. Absent if the file system does not report it."),
+  isLogPurged: z.boolean().optional().describe("True if etcd has purged the first file of its WAL."),
   others: z
     .array(z.object({ path: z.string(), writtenAtSeconds: z.number(), clusterId: z.string(), createdAtSeconds }))
     .optional()

@@ -65,10 +65,12 @@ for (const format of ["policy", "stack"] as const) {
         .sort();
     let nowMs: number;
     let createdAtSeconds: number | undefined;
+    let directoryCreatedAtSeconds: number | undefined;
     const clock = { nowMs: () => nowMs, sleep: async () => undefined };
     beforeEach(() => {
       nowMs = startMs;
       createdAtSeconds = undefined;
+      directoryCreatedAtSeconds = undefined;
     });
 
     /** Backs up a single member a day after the last backup. The retention is one backup. */
@@ -87,7 +89,11 @@ for (const format of ["policy", "stack"] as const) {
         "cp-0",
         status({ revision }),
         fields({ snapshots }),
-        memberData({ createdAtSeconds }),
+        memberData({
+          createdAtSeconds,
+          directoryCreatedAtSeconds,
+          isLogPurged: directoryCreatedAtSeconds !== undefined,
+        }),
       );
       nodes.entries = entries;
       if (format === "stack") return runStack(nodes.access, data, extra);
@@ -154,6 +160,15 @@ for (const format of ["policy", "stack"] as const) {
         createdAtSeconds = nowMs / 1000 + 60;
         await expectRefused(1, 5000, keys("app"));
       }
+    });
+
+    it("refuses it also after it has purged its log [guard: back-up-cluster-of-new-directories]", async () => {
+      directoryCreatedAtSeconds = startMs / 1000;
+      await backUp(1, 1000, keys("app"));
+      await backUp(1, 2000, keys("app"));
+      expect(stored()).to.have.length(1);
+      directoryCreatedAtSeconds = nowMs / 1000 + 60;
+      await expectRefused(1, 5000, keys("app"));
     });
 
     it("refuses an emptied member with the same cluster ID and a higher revision", async () => {

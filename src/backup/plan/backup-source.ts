@@ -6,6 +6,7 @@ import { type EtcdNodeView, observedViews } from "../../etcd/assessment";
 import { restoredClusterIds } from "../../etcd/cluster-id";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import { isEmptyStore } from "../../etcd/plan/adopt";
+import { ageOfDirectories } from "../../etcd/plan/cluster-identity";
 import { servingClusters } from "../../etcd/plan/votes";
 import type { Planning } from "../../etcd/planning";
 import type { ClusterIdentity } from "../cluster-identity";
@@ -37,7 +38,8 @@ export function withCreationTime(
   views: readonly EtcdNodeView[],
 ): ClusterIdentity {
   const quorum = servingClusters(etcd, observedViews(views)).find((cluster) => cluster.clusterId === clusterId);
-  return { ...identity, ...knownFields({ createdAtSeconds: quorum?.createdAtSeconds }) };
+  const oldestDataSeconds = quorum && ageOfDirectories(quorum);
+  return { ...identity, ...knownFields({ createdAtSeconds: quorum?.createdAtSeconds, oldestDataSeconds }) };
 }
 
 const olderDataNextStep =

@@ -115,11 +115,28 @@ function ownerOf(backup: Backup, cluster: Cluster, all: readonly Backup[]): Owne
     const isReplaced = hasSameId && byData.kind === "own" && live.kubeSystem !== undefined;
     return isReplaced ? unknown : foreign("etcd has a different CA");
   }
+  const since = live.kubeSystem === undefined ? existsSince(cluster, all) : 0;
+  // guard: back-up-cluster-of-new-directories
+  if (byData.kind !== "foreign" && since > Date.parse(backup.takenAt) / 1000)
+    return {
+      ...foreign(`etcd may have started empty: it has no directory from before ${toMinute(since)} UTC`),
+      mayBeRollback: true,
+    };
   // A CA that was not read may be another one.
   const isCaUnread = (stored.etcdCas.length === 0) !== (live.etcdCas.length === 0);
   if (byData.kind === "own" && isCaUnread && !(hasSameId && live.kubeSystem !== undefined)) return unknown;
   // A copy that was restored on other machines may run next to the original.
   return byData.kind === "own" && !hasSameId && hasMoved(stored, live) ? unknown : byData;
+}
+
+/** Returns how far back a cluster with a purged log can be traced: to its oldest directory, and on through the backups taken since. */
+function existsSince({ clusterId, identity }: Cluster, newestFirst: readonly Backup[]): number {
+  return newestFirst
+    .filter((backup) => backup.clusterId === clusterId)
+    .reduce((since, { takenAt, identity: then }) => {
+      const traced = then?.oldestDataSeconds ?? then?.createdAtSeconds ?? 0;
+      return Date.parse(takenAt) / 1000 >= since ? Math.min(since, traced) : since;
+    }, identity?.oldestDataSeconds ?? 0);
 }
 
 function hasMoved(stored: ClusterIdentity, live: ClusterIdentity): boolean {

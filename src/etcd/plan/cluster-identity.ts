@@ -107,17 +107,19 @@ function acceptedCluster(etcd: EtcdDeclaration, history: EtcdHistory, held: read
   return held.find((id) => id === etcd.acceptCluster);
 }
 
+type Age = { readonly [Key in "createdAtSeconds" | "oldestDataSeconds" | "isLogPurged"]?: EtcdQuorum[Key] | undefined };
+
+/** Returns the age of the data if only its directories show it. A restored cluster has new directories, but has not purged its log yet. */
+export function ageOfDirectories({ createdAtSeconds, oldestDataSeconds, isLogPurged }: Age): number | undefined {
+  return createdAtSeconds === undefined && isLogPurged === true ? oldestDataSeconds : undefined;
+}
+
 /** Returns the name that no emptied cluster shares: the UID of kube-system or, without one, the cluster ID and the creation time. */
-export function uniqueNameOf({
-  clusterId,
-  kubeSystem,
-  createdAtSeconds,
-}: {
-  readonly clusterId: MemberId | undefined;
-  readonly kubeSystem?: KubeSystem | undefined;
-  readonly createdAtSeconds?: number | undefined;
-}): string | undefined {
-  return kubeSystem?.uid ?? (createdAtSeconds === undefined ? undefined : `${clusterId}@${createdAtSeconds}`);
+export function uniqueNameOf(
+  cluster: Age & { readonly clusterId: MemberId | undefined; readonly kubeSystem?: KubeSystem | undefined },
+): string | undefined {
+  const seconds = cluster.createdAtSeconds ?? ageOfDirectories(cluster);
+  return cluster.kubeSystem?.uid ?? (seconds === undefined ? undefined : `${cluster.clusterId}@${seconds}`);
 }
 
 export function isAcceptedByName({ acceptCluster }: EtcdDeclaration, quorum: EtcdQuorum): boolean {
@@ -136,7 +138,9 @@ export function acceptedByName(
   if (acceptCluster === undefined || acceptCluster === recorded || acceptCluster === used) return undefined;
   const isNamed = ({ etcd }: ObservedView): boolean =>
     etcd.kubeSystem?.uid === acceptCluster ||
-    uniqueNameOf({ clusterId: clusterHeldBy(etcd), createdAtSeconds: etcd.data.createdAtSeconds }) === acceptCluster;
+    [etcd.data.createdAtSeconds, etcd.data.directoryCreatedAtSeconds].some(
+      (createdAtSeconds) => uniqueNameOf({ clusterId: clusterHeldBy(etcd), createdAtSeconds }) === acceptCluster,
+    );
   return heldClusters(views.filter(isNamed))[0];
 }
 

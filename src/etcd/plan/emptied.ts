@@ -1,7 +1,9 @@
 // Recognizes an etcd that was emptied and then filled again by its clients. It keeps its cluster ID, and in time passes the recorded
-// revision. The UID of kube-system shows that it is a new cluster. Without Kubernetes, the creation time in its write-ahead log does.
+// revision. The UID of kube-system shows that it is a new cluster. Without Kubernetes, the creation time in its write-ahead log does,
+// and once that is purged, the age of its directories.
 
 import { toMinute } from "../../certificates/fault-text";
+import { type Finding, note } from "../../core/finding";
 import { knownFields } from "../../core/known-fields";
 import type { EtcdHistory, EtcdQuorum, ObservedView } from "../assessment";
 import type { EtcdDeclaration } from "../declaration";
@@ -11,6 +13,7 @@ import { answered, type EtcdObservation } from "../observation";
 import { isEmptyStore } from "./adopt";
 import {
   acceptedRevision,
+  ageOfDirectories,
   identifyCluster,
   isAcceptedByName,
   isRestoreLeftOver,
@@ -46,18 +49,19 @@ export function identityToDeclare(views: readonly ObservedView[], quorum: EtcdQu
 
 /**
  * Returns the time to record for a cluster without kube-system: its creation time or, if the log no longer has that, the time of the first
- * observation. Returns undefined if the cluster may have kube-system.
+ * observation. The time moves on as members are replaced, so that one directory always proves it. Returns undefined if the cluster may have kube-system.
  */
 export function createdBy(
   views: readonly ObservedView[],
-  { clusterId, kubeSystem, createdAtSeconds, nodes }: EtcdQuorum,
+  { clusterId, kubeSystem, createdAtSeconds, oldestDataSeconds = 0, nodes }: EtcdQuorum,
   known: Pick<EtcdHistory, "lastClusterId" | "lastCreatedBySeconds">,
 ): number | undefined {
   if (kubeSystem?.uid !== undefined) return undefined;
   const recorded = known.lastClusterId === clusterId ? known.lastCreatedBySeconds : undefined;
   if (recorded === undefined && kubeSystem === undefined) return undefined;
   const clocks = views.filter(({ node }) => nodes.includes(node)).map(({ timeSeconds }) => Math.floor(timeSeconds));
-  return createdAtSeconds ?? recorded ?? Math.max(0, ...clocks);
+  const nowSeconds = Math.max(0, ...clocks);
+  return Math.max(createdAtSeconds ?? recorded ?? nowSeconds, Math.min(oldestDataSeconds, nowSeconds));
 }
 
 /** Checks whether the unit runs an etcd that is not this member, as it does with default settings after its own were lost. */
@@ -102,11 +106,31 @@ function describeNamespace({ uid, createdAtSeconds }: KubeSystem): string {
 }
 
 function compareCreation({ history }: Facts, quorum: EtcdQuorum, recordedSeconds: number): string | undefined {
-  const { clusterId, createdAtSeconds = 0 } = quorum;
+  if (quorum.clusterId !== history.lastClusterId && !quorum.isRestored) return undefined;
+  const isLater = (seconds: number | undefined): seconds is number =>
+    seconds !== undefined && seconds > recordedSeconds;
+  const existed = `the stack's cluster already existed at ${toMinute(recordedSeconds)} UTC`;
   // guard: trust-cluster-created-again
-  if ((clusterId === history.lastClusterId || quorum.isRestored) && createdAtSeconds > recordedSeconds)
-    return `it started empty at ${toMinute(createdAtSeconds)} UTC, but the stack's cluster already existed at ${toMinute(recordedSeconds)} UTC`;
+  if (isLater(quorum.createdAtSeconds))
+    return `it started empty at ${toMinute(quorum.createdAtSeconds)} UTC, but ${existed}`;
+  const oldest = ageOfDirectories(quorum);
+  // guard: trust-cluster-of-new-directories
+  if (isLater(oldest))
+    return `it may have started empty: no member's directory is older than ${toMinute(oldest)} UTC, but ${existed}`;
   return undefined;
+}
+
+/** Says so if nothing would show that a cluster without Kubernetes was emptied. */
+export function unknownAgeNotes(
+  { history }: Pick<Facts, "history">,
+  quorum: EtcdQuorum | undefined,
+): readonly Finding[] {
+  const [node] = quorum?.nodes ?? [];
+  if (node === undefined || history.lastCreatedBySeconds === undefined || quorum?.isLogPurged !== true) return [];
+  if ((quorum.createdAtSeconds ?? quorum.oldestDataSeconds) !== undefined) return [];
+  const message =
+    "cannot check that etcd was never emptied: its log is purged, and `stat` reports no creation time for its member directory";
+  return [note("etcd-age-unknown", node, message, { nextStep: "check that an old key of yours is still in etcd" })];
 }
 
 /** Judges a cluster whose identity is not recorded. */

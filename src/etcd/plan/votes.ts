@@ -67,7 +67,7 @@ function quorumOfGroup(etcd: EtcdDeclaration, group: readonly Vote[]): EtcdQuoru
         alarms.findIndex((other) => other.alarm === alarm.alarm && isSameId(other.memberId, alarm.memberId)) === index,
     ),
     isRestored: restoredClusterIds(etcd).some((id) => isSameId(id, first.status.clusterId)),
-    ...knownFields({ kubeSystem: kubeSystemIn(group), createdAtSeconds: creationTimeIn(group) }),
+    ...knownFields({ kubeSystem: kubeSystemIn(group), ...ageOf(group) }),
   };
 }
 
@@ -86,12 +86,17 @@ function onePerMember(etcd: EtcdDeclaration, group: readonly Vote[]): readonly V
 }
 
 /** Reads only the directories that the members use. The declared directory may hold other data. */
-function creationTimeIn(group: readonly Vote[]): number | undefined {
-  const times = group
+function ageOf(group: readonly Vote[]) {
+  const used = group
     .filter(({ etcd, status }) => isSameId(etcd.data.identity?.memberId, status.memberId))
-    .filter(({ etcd }) => etcd.data.writtenAtSeconds === undefined)
-    .flatMap(({ etcd }) => etcd.data.createdAtSeconds ?? []);
-  return times.length === 0 ? undefined : Math.min(...times);
+    .map(({ etcd }) => etcd.data)
+    .filter(({ writtenAtSeconds }) => writtenAtSeconds === undefined);
+  const earliest = (times: readonly number[]) => (times.length === 0 ? undefined : Math.min(...times));
+  return {
+    createdAtSeconds: earliest(used.flatMap((data) => data.createdAtSeconds ?? [])),
+    oldestDataSeconds: earliest(used.flatMap((data) => data.directoryCreatedAtSeconds ?? [])),
+    isLogPurged: used.some((data) => data.isLogPurged) || undefined,
+  };
 }
 
 /** A member that is still catching up may lack the namespace, so only the newest member can show that it is absent. */

@@ -105,6 +105,8 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
       writtenAtSeconds: positive(valuesOf(records, "written")[0]?.[0]),
       databaseBytes: positive(valuesOf(records, "database-bytes")[0]?.[0]),
       createdAtSeconds: parseCreationTime(valuesOf(records, "wal-start")[0]?.[0] ?? ""),
+      directoryCreatedAtSeconds: positive(valuesOf(records, "member-created")[0]?.[0]),
+      isLogPurged: valuesOf(records, "wal-purged").length > 0 || undefined,
       lockedOutUserId: positive(valuesOf(records, "locked-out")[0]?.[0]),
       others: parseOtherData(records),
       identity,

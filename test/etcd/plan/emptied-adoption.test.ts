@@ -62,6 +62,32 @@ describe("an etcd without Kubernetes", () => {
       expect(plan(recorded, changes).assessment.clusterState.kind).to.equal("healthy");
   });
 
+  describe("whose log is purged", () => {
+    const purged = (directoryCreatedAtSeconds?: number) => data({ isLogPurged: true, directoryCreatedAtSeconds });
+
+    it("needs consent if all directories are new [guard: trust-cluster-of-new-directories]", () => {
+      expect(refusals(recorded, [purged(longAgo)])).to.deep.equal([]);
+      const { blockers } = plan(recorded, [purged(justNow)]);
+      const acceptCluster = `${clusterId}@${justNow}`;
+      expect(blockers[0]?.message).to.contain("may have started empty");
+      expect(blockers[0]?.nextStep).to.contain(`acceptCluster ${acceptCluster}`);
+      expect(refusals(recorded, [purged(justNow), status({ revision: 5 })], { acceptCluster })).to.deep.equal([]);
+    });
+
+    it("is still proven after its members were replaced or restored", () => {
+      const replaced = data({ directoryCreatedAtSeconds: justNow });
+      expect(refusals(recorded, [replaced])).to.deep.equal([]);
+      const lastCreatedBySeconds = createdBy(...serving(replaced, created(longAgo)), recorded) ?? 0;
+      expect(refusals({ ...recorded, lastCreatedBySeconds }, [purged(justNow)])).to.deep.equal([]);
+    });
+
+    it("gets a note if its directories have no creation time", () => {
+      const isNoted = (time?: number) =>
+        plan(recorded, [purged(time)]).notes.some(({ kind }) => kind === "etcd-age-unknown");
+      expect([isNoted(), isNoted(longAgo)]).to.deep.equal([true, false]);
+    });
+  });
+
   it("is kept by its own name at any revision, or by an unused acceptRevision", () => {
     const emptied = [created(justNow), status({ revision: 5 })];
     for (const consent of [{ acceptCluster: `${clusterId}@${justNow}` }, { acceptRevision: 5 }])

@@ -128,6 +128,20 @@ describe("an emptied etcd on a real host", function () {
       }
     });
 
+    it("is refused also after it has purged the start of its log", async () => {
+      const purge = async () => {
+        await host.run(
+          "cd /var/lib/etcd/member/wal && mv 0000000000000000-0*.wal 0000000000000001-0000000000000000.wal",
+        );
+      };
+      await purge();
+      expectExit(await project.up(), 0);
+      await startEmpty("sleep 1; rm -r /var/lib/etcd/member", false);
+      await purge();
+      await project.succeed(...(await printedCommand("config")));
+      expectExit(await project.up(), 0);
+    });
+
     it("is not suspected after maintenance, a copy of its directory, or a restore by hand", async () => {
       expectExit(await project.up(), 0);
       await lab.etcdctl("compact 2", host);
