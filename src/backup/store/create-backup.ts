@@ -141,8 +141,10 @@ async function scanOwnSnapshot(
   const problem = foreignStoreProblem({ clusterId, identity }, records, acceptsOlder);
   const etcdCaKeyIds = keyIdsByPath(etcdCaFiles(observations));
   if (problem === undefined) return { ...scan, identity: { ...identity, etcdCaKeyIds } };
+  const mayAccept = foreignStoreProblem({ clusterId, identity }, records, true) === undefined;
+  const accept = mayAccept ? "; if its data is correct, run `quorate backup create --accept-older`" : "";
   throw blockedError(`cannot back up to ${store.location}: ${problem}`, [], {
-    hint: "if etcd has lost its data, run `quorate restore`; if this is another cluster or a rebuilt one, give it its own store in quorate:backupPolicy",
+    hint: `if etcd has lost its data, run \`quorate restore\`${accept}; if this is another cluster or a rebuilt one, give it its own store in quorate:backupPolicy`,
   });
 }
 
