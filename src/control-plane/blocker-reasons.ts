@@ -68,10 +68,11 @@ export const controlPlaneReasons = {
     act: "Repair or retire the other node. To restart a component other than etcd anyway, select its node with `--node`.",
   },
   "file-needs-test": {
-    meaning: "One node has an edit that can break image pulls or the pod network. The other nodes wait for your test.",
+    meaning:
+      "One node has an edit of a kubelet or runtime file that can break ordinary pods. The other nodes wait for your test.",
     cause:
-      "Static pods use the host network and already have their images, so no check of `up` can show such a mistake.",
-    act: "Start a pod with a new image on that node, and check its network. Then select the other nodes with `--node`, or add the printed entry to `allowRollback`.",
+      "Static pods use the host network and already have their images, so no check of `up` can show such a mistake. Only a few settings, such as logging and `maxPods`, need no test.",
+    act: "Start a pod with a new image on that node, and check that it reaches a Service. Then select the other nodes with `--node`, or add the printed entry to `allowRollback`.",
   },
   "file-not-loadable": {
     meaning: "A file is not changed, because its reader cannot be restarted safely.",

@@ -1,4 +1,4 @@
-// An edit of a registry, proxy or pod network setting stays on one node until its owner has tested it.
+// An edit of a kubelet or runtime file stays on one node until its owner has tested it.
 
 import { expect } from "chai";
 import { planOnce } from "../../../src/control-plane/plan/planner";
@@ -53,6 +53,51 @@ describe("an edit that no check of up can test", function () {
     await cluster.repair();
     expect(nodesWith(cluster)).to.deep.equal(names);
     expect(JSON.stringify(cluster.recorded.lastApplied)).not.to.contain("isAhead");
+  });
+
+  const general = "start a new pod with an image that the node does not have, and check that it reaches a Service";
+  for (const [path, added, advice] of [
+    [runtime, '[plugins.cri]\nsandbox_image = "typo"', general],
+    [runtime, '[plugins.cri.containerd]\nsnapshotter = "typo"', general],
+    [config, "hairpinMode: typo\nlogging: { verbosity: 4 }", general],
+    [config, "hairpinMode: typo\nclusterDomain: a", general],
+    [config, "clusterDomain: typo\nlogging: { verbosity: 4 }", "on cp-0, check that a new pod resolves"],
+    [kubeadmPaths.kubeletFlags, "GODEBUG=typo", general],
+    [kubeadmPaths.kubeletFlags, "KUBELET_EXTRA_ARGS=--vmodule=typo=4", general],
+  ] as const)
+    it(`includes ${added.replace("\n", " ")}`, async () => {
+      const cluster = (await applied()).declare(path, ({ content }) => ({ content: `${content}${added}\n` }));
+      const { nextStep } = await expectStop(cluster);
+      expect(nextStep).to.contain(advice);
+      expect(nodesWith(cluster, path)).to.deep.equal(["cp-0"]);
+    });
+
+  it("includes a file that a static pod reads too, and a file without a reader", async () => {
+    for (const readers of [{ services: ["kubelet"], pods: ["kube-scheduler"] }, {}]) {
+      const entry = { kind: "configuration", content: "typo\n", ...readers };
+      const cluster = (await applied()).declare("/etc/site/settings", () => entry);
+      await expectStop(cluster);
+      expect(nodesWith(cluster, "/etc/site/settings")).to.deep.equal(["cp-0"]);
+    }
+  });
+
+  it("does not include logging settings", async () => {
+    const cluster = (await applied()).edit(kubeadmPaths.kubeletFlags, "--v=2", "--v=4");
+    cluster.declare(runtime, ({ content }) => ({ content: `${content}[debug]\nlevel = "warn"\n` }));
+    await cluster.repair();
+    expect([nodesWith(cluster, runtime, "warn"), nodesWith(cluster, kubeadmPaths.kubeletFlags, "=4")]).to.deep.equal([
+      names,
+      names,
+    ]);
+  });
+
+  it("stays on the tested node if a harmless edit of the same file follows", async () => {
+    const cluster = withMirror(await applied());
+    cluster.onlyNodes = ["cp-1"];
+    await cluster.up();
+    cluster.onlyNodes = undefined;
+    await expectStop(cluster.edit(runtime, "oom_score = 0", "oom_score = -9"));
+    expect(nodesWith(cluster)).to.deep.equal(["cp-1"]);
   });
 
   it("goes on with the consent in its next action, which does not cover the next edit", async () => {

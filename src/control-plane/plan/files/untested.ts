@@ -1,19 +1,31 @@
-// Keeps an edit on one node if no check of `up` can show a mistake in it: static pods use the host network, and already have their images.
+// Keeps an edit of a kubelet or runtime file on one node until the owner has tested it. The checks of `up` cannot show that ordinary pods
+// work: static pods use the host network, and already have their images.
 
 import { type Finding, note } from "../../../core/finding";
 import { quoteWord } from "../../../core/quote";
 import { type FileDrift, isFileDrift } from "../../../nodes/files/drift";
-import { observedFile, readerStart } from "../../../nodes/files/readers";
+import { observedFile, observedService, readerStart } from "../../../nodes/files/readers";
 import { allowsFileRollback, type LastApplied, type Rollback, rollbackCommand } from "../../../nodes/live-change";
 import { unreadFiles } from "../../../nodes/plan/file-drift";
 import type { Blocker } from "../../control-plane-plan";
 import { consentValue, liveDigest } from "../changes/applied-files";
 import { declaredAt } from "./changes";
 import { type FileNode, runsPods, statusOf } from "./components";
+import { isHarmlessChange } from "./harmless-settings";
 import { isEdited } from "./without-restart";
 
-/** Each pattern matches a file's path, a changed key, or the text of a file that is not compared by key. */
-const untested = [
+interface Risk {
+  readonly part: string;
+  readonly test: string;
+}
+
+const generalRisk: Risk = {
+  part: "ordinary pods",
+  test: "start a new pod with an image that the node does not have, and check that it reaches a Service",
+};
+
+/** The patterns only choose the advice. Each matches a file's path, a changed key, or the text of a file that is not compared by key. */
+const knownRisks = [
   {
     part: "image pulls",
     pattern: /registr|mirror|auths|certs\.d|containers\/policy|credential-?provider|proxy/i,
@@ -29,7 +41,7 @@ const untested = [
 interface Edit {
   readonly at: FileNode;
   readonly path: string;
-  readonly risks: readonly (typeof untested)[number][];
+  readonly risks: readonly Risk[];
   readonly consent: Rollback & { readonly file: string };
 }
 
@@ -86,27 +98,46 @@ function contentDrifts({ drifts }: FileNode): readonly FileDrift[] {
   return drifts.filter(isFileDrift).filter(({ kind }) => kind !== "file-attributes" && kind !== "file-pending");
 }
 
-/** Leaves out repairs, the edits that the owner has allowed, and nodes that have nothing to lose. */
+/** Leaves out repairs, harmless edits, the edits that the owner has allowed, and nodes that have nothing to lose. */
 function findEdits(at: FileNode, lastApplied: LastApplied | undefined): readonly Edit[] {
   return contentDrifts(at).flatMap((drift): readonly Edit[] => {
     const { path, readers } = drift;
     const file = declaredAt(at, path);
-    if (file?.kind !== "configuration" || !readers.every(runsPods) || isRepair(at, drift, lastApplied)) return [];
+    if (file?.kind !== "configuration" || !mayAffectPods(at, readers) || isRepair(at, drift, lastApplied)) return [];
     const isDown = (name: string): boolean => ["stopped", "failed"].includes(statusOf(at, name).state);
     const consent = { file: path, from: consentValue(at.node, path, file) };
-    if (["kubelet", ...readers].some(isDown) || allowsFileRollback(at.controlPlane.allowRollback, path, consent.from))
-      return [];
-    const keys = "changes" in drift ? drift.changes.map((change) => change.path) : [];
-    const isByKey = keys.length > 0 && !keys.some((key) => key.startsWith("line["));
-    const texts = [file.content ?? "", observedFile(at.node, path)?.text ?? ""];
-    // A key may stand for a whole section that is new.
-    const sections = "changes" in drift ? drift.changes.flatMap(({ observed, desired }) => [observed, desired]) : [];
-    const names = isByKey
-      ? [...keys, ...sections.filter((value) => typeof value === "object").map((value) => JSON.stringify(value))]
-      : texts.map((text) => text.replace(/^[ \t]*#.*/gm, ""));
-    const risks = untested.filter(({ pattern }) => [path, ...names].some((name) => pattern.test(name)));
+    const isAllowed = allowsFileRollback(at.controlPlane.allowRollback, path, consent.from);
+    if (isAllowed || ["kubelet", ...readers.filter(runsPods)].some(isDown)) return [];
+    const risks = risksOf(drift, [file.content ?? "", observedFile(at.node, path)?.text ?? ""]);
     return risks.length === 0 ? [] : [{ at, path, risks, consent }];
   });
+}
+
+/** A file that a runtime reads for each pull or pod, such as a CNI configuration, is declared without a reader. */
+function mayAffectPods({ node }: FileNode, readers: readonly string[]): boolean {
+  if (readers.length > 0) return readers.some(runsPods);
+  return observedService(node, "kubelet") !== undefined || readerStart(node, "kubelet") !== undefined;
+}
+
+/** Returns no risk only if the file is compared by key, and every changed key is harmless. */
+function risksOf(drift: FileDrift, texts: readonly string[]): readonly Risk[] {
+  const changes = "changes" in drift ? drift.changes : [];
+  const isByKey = changes.length > 0 && !changes.some(({ path }) => path.startsWith("line["));
+  if (!isByKey) return risksNamedIn([drift.path, ...texts.map((text) => text.replace(/^[ \t]*#.*/gm, ""))]);
+  const risks = changes
+    .filter((change) => !isHarmlessChange(change))
+    .flatMap(({ path, observed, desired }) => {
+      // A key may stand for a whole section that is new.
+      const sections = [observed, desired].filter((value) => typeof value === "object");
+      return risksNamedIn([drift.path, path, ...sections.map((value) => JSON.stringify(value))]);
+    });
+  // The general test includes the others.
+  return risks.includes(generalRisk) ? [generalRisk] : knownRisks.filter((risk) => risks.includes(risk));
+}
+
+function risksNamedIn(names: readonly string[]): readonly Risk[] {
+  const named = knownRisks.filter(({ pattern }) => names.some((name) => pattern.test(name)));
+  return named.length === 0 ? [generalRisk] : named;
 }
 
 /** A stray file is an edit only if it was declared before. */
@@ -148,10 +179,9 @@ function findTriedNode(
   lastApplied: LastApplied | undefined,
 ): string | undefined {
   const hasEdit = (peer: FileNode): boolean =>
-    hasDeclaredFile(peer, path) &&
-    (isAhead(peer, path, lastApplied) ||
-      isEdited(peer, path, { lastApplied }) !== false ||
-      lastApplied?.[nameOf(at)]?.[path] === undefined);
+    isAhead(peer, path, lastApplied) ||
+    (hasDeclaredFile(peer, path) &&
+      (isEdited(peer, path, { lastApplied }) !== false || lastApplied?.[nameOf(at)]?.[path] === undefined));
   const seen = nodes.filter((peer) => unreadFiles(peer.node, peer.declared).length === 0);
   const tried = seen.find((peer) => peer !== at && hasEdit(peer));
   if (tried !== undefined) return nameOf(tried);
