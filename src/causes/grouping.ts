@@ -1,7 +1,7 @@
 // Orders the findings of a diagnosis, and lists each symptom under the cause that explains it.
 
 import type { Finding } from "../core/finding";
-import { isInconclusiveCode } from "../core/probe-timeout";
+import { isInconclusiveCode } from "../core/inconclusive-codes";
 import { podUnprobedKind } from "../nodes/drift";
 import { depthOf, distanceTo } from "./dependencies";
 import { isWaitingForOthers } from "./log-search";

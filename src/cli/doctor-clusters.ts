@@ -15,9 +15,9 @@ import { type RecoveryCheck, recoveryNotChecked } from "../control-plane/plan/re
 import { withRepairAdvice } from "../control-plane/plan/repaired-causes";
 import { withoutRetired } from "../control-plane/plan/retirement";
 import { type Finding, note, shellDeniedCode } from "../core/finding";
+import { pendingCode } from "../core/inconclusive-codes";
 import { mapValues } from "../core/json";
 import { knownFields } from "../core/known-fields";
-import { pendingCode } from "../core/probe-timeout";
 import type { EtcdHistory } from "../etcd/assessment";
 import { findDisagreements } from "../etcd/disagreements";
 import { resolveMembers } from "../etcd/settings";

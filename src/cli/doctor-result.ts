@@ -6,7 +6,7 @@ import { daysUntil } from "../certificates/renewal";
 import { etcdHostsMissingKind } from "../control-plane/plan/external-etcd";
 import { countText } from "../core/count";
 import type { Finding } from "../core/finding";
-import { isInconclusiveCode, isTimeoutCode, pendingCode } from "../core/probe-timeout";
+import { isInconclusiveCode, isTimeoutCode, pendingCode } from "../core/inconclusive-codes";
 import { isShellDenied, type NodeObservation, valueIn } from "../nodes/observation";
 import { isSudoFailure } from "../nodes/sudo-failure";
 import { outdatedVerdict } from "../reports/outdated";

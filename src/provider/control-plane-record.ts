@@ -11,8 +11,8 @@ import { guideStep, type Step, subjectOf, writtenFile } from "../control-plane/s
 import { hiddenCommands, renderRunbook } from "../control-plane/text/runbook";
 import { renderStep } from "../control-plane/text/step-command";
 import { unreachable } from "../core/errors";
+import { pendingCode } from "../core/inconclusive-codes";
 import { knownFields } from "../core/known-fields";
-import { pendingCode } from "../core/probe-timeout";
 import type { EtcdClusterState } from "../etcd/assessment";
 import { isTimedOut } from "../etcd/plan/timeouts";
 import { describeManifestDrift, isManifestDrift } from "../nodes/drift";

@@ -2,8 +2,8 @@
 
 import { z } from "zod";
 import { findingSchema, shellDeniedCode } from "../core/finding";
+import { isInconclusiveCode } from "../core/inconclusive-codes";
 import { plannedStepSchema } from "../core/planned-step";
-import { isInconclusiveCode } from "../core/probe-timeout";
 import { oldFieldsOf, oldFieldsSchema } from "./old-fields";
 import { outdatedSchema } from "./outdated";
 import { healthSchema } from "./report";

@@ -2,8 +2,8 @@
 // repair does not pay for them while it still has other work.
 
 import type { Clock } from "../../core/clock";
+import { pendingCode } from "../../core/inconclusive-codes";
 import { knownFields } from "../../core/known-fields";
-import { pendingCode } from "../../core/probe-timeout";
 import { answered } from "../../etcd/observation";
 import { isEtcdStep } from "../../etcd/steps";
 import { leaderElectedPods } from "../../nodes/api-checks";

@@ -1,7 +1,8 @@
 // Tracks each node's probe timeout during a run. A node that times out is retried with twice the timeout.
 
 import type { Clock } from "../../core/clock";
-import { defaultProbeTimeoutSeconds, isTimeoutCode, retryFactorMax } from "../../core/probe-timeout";
+import { isTimeoutCode } from "../../core/inconclusive-codes";
+import { defaultProbeTimeoutSeconds, retryFactorMax } from "../../core/probe-timeout";
 import { isEtcdStep } from "../../etcd/steps";
 import type { Blocker, Plan } from "../control-plane-plan";
 import type { ChangeStep } from "../step";

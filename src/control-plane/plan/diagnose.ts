@@ -2,7 +2,7 @@
 
 import { findCauses } from "../../causes";
 import { type Finding, shellDeniedCode } from "../../core/finding";
-import { isInconclusiveCode } from "../../core/probe-timeout";
+import { isInconclusiveCode } from "../../core/inconclusive-codes";
 import type { EtcdHistory } from "../../etcd/assessment";
 import { type NodeObservation, observedNode } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";

@@ -2,8 +2,8 @@
 // not running, an unreadable manifest and a stray file each become a finding.
 
 import { type Finding, fault, note, shellDeniedCode } from "../../core/finding";
+import { isInconclusiveCode } from "../../core/inconclusive-codes";
 import { type JsonObject, mapValues } from "../../core/json";
-import { isInconclusiveCode } from "../../core/probe-timeout";
 import { quoteWord } from "../../core/quote";
 import type { EtcdHistory } from "../../etcd/assessment";
 import { unrecordedRevisionKind } from "../../etcd/etcd-plan";

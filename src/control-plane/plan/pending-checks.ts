@@ -1,6 +1,6 @@
 // Withholds the all-clear from a node until the components that have just started have shown that they work.
 
-import { pendingCode } from "../../core/probe-timeout";
+import { pendingCode } from "../../core/inconclusive-codes";
 import { apiResultsOf, lastStartFor, startOf, takeoverSeconds } from "../../nodes/api-failures";
 import { findPendingChecks } from "../../nodes/api-pending";
 import { containersOf, type NodeObservation, type ObservedNode } from "../../nodes/observation";

@@ -1,7 +1,7 @@
 // Builds the verdict of a run: its one-sentence summary and its exit code.
 
 import { countText } from "../../core/count";
-import { isInconclusiveCode, isTimeoutCode, pendingCode } from "../../core/probe-timeout";
+import { isInconclusiveCode, isTimeoutCode, pendingCode } from "../../core/inconclusive-codes";
 import { outdatedVerdict } from "../outdated";
 import type { ReportHealth } from "../report";
 import { wholeDirector } from "../run-record";

@@ -1,0 +1,14 @@
+// The codes for a node that is neither healthy nor broken.
+
+/** Checks whether a blocker or finding code reports a timeout. */
+export function isTimeoutCode(code: string | undefined): boolean {
+  return code === "observation-timeout" || code === "etcd-timeout";
+}
+
+/** The code for a node whose components have only just started, and have not shown yet that they work. */
+export const pendingCode = "observation-pending";
+
+/** Checks whether a code reports a node that timed out, or is not verified yet. */
+export function isInconclusiveCode(code: string | undefined): boolean {
+  return isTimeoutCode(code) || code === pendingCode;
+}
