@@ -111,6 +111,14 @@ describe("encryption keys", () => {
       ]).to.deep.equal(Array(4).fill("written"));
     });
 
+    it("stay if the peer has only reloaded the declared file [guard: trust-read-after-reload]", () => {
+      const peer = structuredClone(intact);
+      peer.files.value.files.find(({ path }) => path === encryptionPath).changedAtSeconds = 400;
+      const nodes = [serving(observeAfter(newSecret), afterChange), serving(peer, afterBackup)];
+      const { writes, blockers } = planKeyFiles(consenting(nodes, reloading), "cp-0");
+      expect([writes, blockers.map(({ reason }) => reason)]).to.deep.equal([[], ["key-file-lost"]]);
+    });
+
     it("go back from an added KMS provider that has written nothing", () => {
       expect(outcome(serving(observeAfter(addKms), afterChange, { ready: false }))).to.equal("written");
     });
@@ -214,9 +222,33 @@ describe("encryption keys", () => {
       expect(capture([withKms]).isAdopted).to.equal(false);
     });
 
-    it("are adopted after a restart, and after a rotation that was reloaded, also for a node that has lost the file", () => {
+    it("are not adopted after an automatic reload, until the API server has restarted [guard: capture-reloaded-encryption]", () => {
+      const edits = {
+        droppedKeyInUse: "encryption key2; store key2",
+        newFirstKey: "encryption key2 key1",
+        appendedKey: "encryption key1 key2",
+        addedKms: `encryption key1; ${addKms}`,
+        otherResources: `encryption key1; sed -i s/secrets/configmaps/ ${encryptionPath}`,
+      };
+      const lost = observeAfter(`rm ${encryptionPath}`);
+      const reasons = Object.entries(edits).map(([name, script]) => {
+        const reloaded = serving(observeAfter(script), afterBackup);
+        const { isAdopted, objections } = capture([reloaded], reloading);
+        expect([isAdopted, objections[0]?.kind], name).to.deep.equal([false, "unloaded"]);
+        expect(capture([lost, reloaded], reloading).isAdopted, name).to.equal(false);
+        return `${name}: ${objections[0].reason}`;
+      });
+      expectWording(reasons);
+    });
+
+    it("are not adopted from a peer whose API server is down [guard: capture-encryption-of-stopped-server]", () => {
+      const nodes = [observeAfter(`rm ${encryptionPath}`), observeAfter("encryption key2")];
+      expect(rotatedOnPeers(factsOf(nodes), "cp-0")).to.deep.equal({});
+    });
+
+    it("are adopted after a restart, also for a node that has lost the file", () => {
       expect(capture([serving(observeAfter(newSecret), afterChange)]).isAdopted).to.equal(true);
-      const rotated = serving(observeAfter("encryption key2; store key2"), afterBackup);
+      const rotated = serving(observeAfter("encryption key2; store key2"), afterChange);
       const { isAdopted, entry } = capture([rotated], reloading);
       expect([isAdopted, entry.keyDigests]).to.deep.equal([true, materialOf(rotated).keyDigests]);
       expect(capture([observeAfter(`rm ${encryptionPath}`), rotated], reloading).entry).to.deep.equal(entry);

@@ -239,7 +239,7 @@ describe("declared key material", () => {
       const type = { apiVersion: "apiserver.config.k8s.io/v1", kind: "EncryptionConfiguration" };
       const json = JSON.stringify({ ...type, resources: [{ resources: ["secrets"], providers }] });
       node.change(`printf %s '${json}' > ${encryptionPath}; store key1; store key2`);
-      const rotated = node.observe();
+      const rotated = { ...node.observe(), containers: running() };
       node.change(`rm ${encryptionPath}`);
       const { facts } = await plan([rotated]);
       const updated = rotatedOnPeers(facts, "cp-0");
@@ -251,7 +251,7 @@ describe("declared key material", () => {
     it("comes from the rotated node if it is lost half-way through a rotation [guard: restore-rotated-key]", async () => {
       const old = node.observe();
       node.change("encryption key1 key2");
-      const rotated = node.observe();
+      const rotated = { ...node.observe(), containers: running() };
       node.change(`rm ${encryptionPath}`);
       const { facts, ...refused } = await plan([old, rotated]);
       expectRefusal(refused, "key-file-lost");

@@ -46,13 +46,17 @@ export function isDeclaredVersionProven({ path, entry }: KeyState, facts: Facts)
     .some((peer) => peer.state === "intact" && readsStoredData(peer, facts));
 }
 
-/** Checks whether the node's API server works with this encryption configuration. Its cache then reads every Secret. */
+/**
+ * Checks whether the node's API server has started with this encryption configuration, and works. Its cache has then read every Secret.
+ * A reload keeps the cache, so it proves nothing.
+ */
 export function readsStoredData(file: Pick<KeyState, "node" | "path">, facts: Facts): boolean {
   const node = observedNode(facts.observations, file.node);
   const { state, ready } = (node && containersOf(node, apiServer)?.[0]) ?? {};
   if (node === undefined || state !== "running" || ready === false || node.api?.kind === "unknown") return false;
   if (!isReady(node)) return false;
-  if (isNewerThan(apiServer, file, facts) && !reloads(file.node, facts)) return false;
+  // guard: trust-read-after-reload
+  if (isNewerThan(apiServer, file, facts)) return false;
   const response = apiResultsOf(node)?.responses.find(({ check }) => check === "secrets");
   return (response === undefined || response.status === 200) && secretsError(node) === undefined;
 }

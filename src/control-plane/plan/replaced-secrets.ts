@@ -7,7 +7,7 @@ import type { NodeObservation } from "../../nodes/observation";
 import { isPodRunning } from "../../nodes/plan/pod-stability";
 import type { ControlPlaneDeclaration } from "../declaration";
 import type { KeyHistory } from "./history";
-import { allKeyStates, isEncryption, type KeyState, type KeyVersion } from "./key-states";
+import { allKeyStates, consentOf, isEncryption, type KeyState, type KeyVersion } from "./key-states";
 import { hasNeverReadStoredData, isDeclaredVersionProven, isNewerThan, mayHaveLoadedOther } from "./loaded-keys";
 
 interface Facts {
@@ -66,6 +66,6 @@ export function mayRollBackEncryption(
     (file) =>
       file.state === "changed" &&
       isEncryption(file, controlPlane) &&
-      allowsFileRollback(allowRollback, file.path, file.live.ids[0] ?? ""),
+      allowsFileRollback(allowRollback, file.path, consentOf(file.live)),
   );
 }

@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
+import { podStableAfterSeconds } from "../../../src/nodes/plan/pod-stability";
 import { AdoptedCluster } from "./adopted-cluster";
 import { type Built, buildUpgrade, installKubernetes } from "./binaries";
 import { runScript } from "./causes/run-script";
@@ -119,7 +120,7 @@ describe("the files of three adopted kubeadm nodes", function () {
   });
 
   it("keep a rotated encryption key, and never get the old one back", async () => {
-    const [first, , last] = lab.hosts;
+    const [first, second, last] = lab.hosts;
     // An API server reads the file once a minute.
     const rotate = async (keys: readonly object[], hosts = lab.hosts) => {
       await Promise.all(hosts.map((host) => writeKeys(host, keys)));
@@ -143,7 +144,19 @@ describe("the files of three adopted kubeadm nodes", function () {
     await last.run(`mv ${keyDirectory}/enc.yaml /root/`);
     await cluster.run("up", "--yes", "--skip-preview");
     expect((await last.ssh(`cat ${keyDirectory}/enc.yaml`)).stdout).not.to.contain(oldKey.secret);
-    await cluster.run("capture", "--update", "-s", "prod", "--yes");
+
+    // A reload does not prove the file, so the next step is to restart the API servers that have it.
+    const capture = () => cluster.run("capture", "--update", "-s", "prod", "--yes");
+    expect((await capture()).output).to.contain("restart the API server");
+    for (const host of [first, second])
+      await runScript(
+        host,
+        `crictl ps -q --name '^kube-apiserver$' | xargs crictl stop
+        wait_for 300 kubectl --server https://${host.address}:6443 get --raw /readyz
+        sleep ${podStableAfterSeconds + 15}`,
+      );
+    await lab.waitHealthy();
+    await capture();
     await cluster.expect(0, "up", "--yes", "--skip-preview");
     await last.run(`cmp ${keyDirectory}/enc.yaml /root/enc.yaml`);
     for (const file of [...cluster.files(), ...cluster.files(cluster.stateDirectory)])

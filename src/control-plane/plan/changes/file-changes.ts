@@ -188,11 +188,13 @@ export function noteUnusedFileConsents(
   drifts: readonly object[],
 ): readonly Finding[] {
   const [node = ""] = Object.keys(controlPlane.nodes).sort();
+  if (controlPlane.allowRollback === undefined) return [];
+  const keys = allKeyStates(controlPlane, observations);
   // The keys of a replaced CA are one drift, which names only the certificate.
   const differs = (file: string) =>
     drifts.some((drift) => "path" in drift && drift.path === file) ||
-    allKeyStates(controlPlane, observations).some(({ path, state }) => path === file && state === "changed");
-  return (controlPlane.allowRollback ?? [])
+    keys.some(({ path, state }) => path === file && state === "changed");
+  return controlPlane.allowRollback
     .filter(({ file }) => file !== undefined && !differs(file))
     .map(({ file, from }) =>
       note(
