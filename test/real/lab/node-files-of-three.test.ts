@@ -151,7 +151,7 @@ describe("the files of three adopted kubeadm nodes", function () {
     for (const host of [first, second])
       await runScript(
         host,
-        `crictl ps -q --name '^kube-apiserver$' | xargs crictl stop
+        `restarting kube-apiserver kill -KILL "$(pidof kube-apiserver)"
         wait_for 300 kubectl --server https://${host.address}:6443 get --raw /readyz
         sleep ${podStableAfterSeconds + 15}`,
       );
