@@ -9,7 +9,7 @@ import { directoryStore } from "../../src/backup/store/stores/directory";
 import type { RestoreOptions } from "../../src/cli/restore/options";
 import { restoreFrom } from "../../src/cli/restore/run";
 import type { RestoreSession } from "../../src/cli/restore/session";
-import { openSource } from "../../src/cli/restore/source";
+import { openSource, sourceBackup } from "../../src/cli/restore/source";
 import { writeSnapshot } from "../../src/etcd-data/write-snapshot";
 import { advance, type Fault, injectFault, observeNode } from "../../src/simulator";
 import { encryptionFile, encryptionText } from "../../src/simulator/encryption-keys";
@@ -72,7 +72,7 @@ describe("a restore", () => {
     archive.finalize();
     const file = await putBackupFile(store, empty.id, "files-cp-0.tar", Readable.from(archive), []);
     const record = { ...empty, files: [{ ...file, role: "files" as const, node: "cp-0" }] };
-    const backup = { store, identities: [], record, isLatest: true };
+    const backup = sourceBackup({ store, identities: [] }, record, true);
     const snapshot = { file: join(directory(), "s.db"), sha256: "a".repeat(64), keys: keySpaceOf([], 900) };
     writeSnapshot(snapshot.file, snapshot.keys);
     return restoreFrom(session, { kind: "snapshot", title: "a backup", key: "backup", ...snapshot, backup });

@@ -22,7 +22,6 @@ import {
   readArchive,
   withKeptFiles,
 } from "../../backup/store/file-archive";
-import { fetchBackupFile } from "../../backup/store/repository";
 import { listArchive } from "../../backup/store/restore-archive";
 import { usualKeyPaths } from "../../certificates/key-paths";
 import { keyIdOf, readCertificates } from "../../certificates/pem";
@@ -31,7 +30,7 @@ import { countText } from "../../core/count";
 import { blockedError, convergenceError } from "../../core/errors";
 import { type EncryptedValues, type EncryptionKeys, keyStatus, surveyEncryption } from "../../objects/encryption";
 import type { RestoreSession } from "./session";
-import type { SnapshotData } from "./source";
+import type { SnapshotData, SourceBackup } from "./source";
 
 export interface NodeFiles extends FilePlan {
   readonly node: string;
@@ -108,18 +107,12 @@ export async function compareFiles(
 }
 
 /** Returns undefined if the backup has no files of this node. */
-async function compareNode(
-  session: RestoreSession,
-  { store, record, identities }: NonNullable<SnapshotData["backup"]>,
-  node: string,
-  index: number,
-) {
-  const file = record.files.find((candidate) => candidate.role === "files" && candidate.node === node);
-  if (file === undefined) return undefined;
+async function compareNode(session: RestoreSession, backup: SourceBackup, node: string, index: number) {
+  if (!backup.nodes.includes(node)) return undefined;
   const { manifestDirectory, archiveDirectory } = session.site.controlPlane;
   const backupTar = join(session.directory, `backup-${index}.tar`);
-  await fetchBackupFile(store, record, file, identities, backupTar);
-  const inBackup = await listArchive(createReadStream(backupTar), `${file.name} of backup ${record.id}`);
+  await backup.fetchArchive(node, backupTar);
+  const inBackup = await listArchive(createReadStream(backupTar), `the files of ${node} in backup ${backup.id}`);
   const paths = restorablePaths(inBackup, manifestDirectory);
   const nodeTar = await collectFiles(session, node, paths, join(session.directory, `node-${index}.tar`));
   const onNode = await listArchive(createReadStream(nodeTar), `the files of ${node}`);

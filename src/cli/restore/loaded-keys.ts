@@ -14,7 +14,7 @@ import type { RestoreData } from "./source";
 
 /** Returns the encryption configurations in the backup that is restored. */
 export function keyCopiesIn(source: RestoreData, { encryptionConfigs }: FileComparison): BackupKeys {
-  const record = source.kind === "snapshot" ? source.backup?.record : undefined;
+  const record = source.kind === "snapshot" ? source.backup : undefined;
   if (record === undefined) return { copies: [] };
   const backup = { backup: record.id, takenAtSeconds: Date.parse(record.takenAt) / 1000 };
   const copies = encryptionConfigs.flatMap(({ node, path, content }) => {

@@ -239,9 +239,9 @@ function refused({ context, options }: RestoreSession, found: readonly Blocker[]
 }
 
 function requireArchiveTools({ backup }: SnapshotData, observations: readonly NodeObservation[]): void {
-  const problems = (backup?.record.files ?? []).flatMap(({ role, node = "" }) => {
+  const problems = (backup?.nodes ?? []).flatMap((node) => {
     const obstacle = archiveObstacle(valueIn(observedNode(observations, node)?.host));
-    return role === "files" && obstacle !== undefined ? [`${node}: ${obstacle.detail}`] : [];
+    return obstacle !== undefined ? [`${node}: ${obstacle.detail}`] : [];
   });
   if (problems.length === 0) return;
   throw blockedError("cannot compare the backup's files with the nodes' (archive-tool-missing)", problems, {

@@ -4,7 +4,7 @@ import { join, resolve } from "node:path";
 import type { PolicyRecord } from "../../backup/policy-record";
 import { openStore } from "../../backup/store/open-store";
 import { namedBackup, type PointRequest } from "../../backup/store/point-in-time";
-import { listPolicyBackups } from "../../backup/store/repository";
+import { fetchBackupFile, listPolicyBackups } from "../../backup/store/repository";
 import { sharedStoreWarnings } from "../../backup/store/verify-origin";
 import { blockedError, inputError, unsupportedError } from "../../core/errors";
 import { lacksUid } from "../../etcd/kube-system";
@@ -37,7 +37,31 @@ export interface SnapshotData extends Described {
   readonly sha256: string;
   readonly keys: KeySpace;
   /** The backup that has the nodes' files. Undefined for a snapshot file without --files-from. */
-  readonly backup?: OpenedStore & { readonly record: PolicyRecord; readonly isLatest: boolean };
+  readonly backup?: SourceBackup;
+}
+
+export interface SourceBackup {
+  readonly id: string;
+  readonly takenAt: string;
+  readonly isLatest: boolean;
+  /** The nodes whose files the backup has. */
+  readonly nodes: readonly string[];
+  /** Writes a node's files to `tarFile`, verified and uncompressed. */
+  fetchArchive(node: string, tarFile: string): Promise<void>;
+}
+
+export function sourceBackup(
+  { store, identities }: OpenedStore,
+  record: PolicyRecord,
+  isLatest: boolean,
+): SourceBackup {
+  const archives = record.files.filter(({ role }) => role === "files");
+  const fetchArchive = async (node: string, tarFile: string): Promise<void> => {
+    for (const file of archives.filter((archive) => archive.node === node))
+      await fetchBackupFile(store, record, file, identities, tarFile);
+  };
+  const nodes = archives.flatMap(({ node }) => node ?? []);
+  return { id: record.id, takenAt: record.takenAt, isLatest, nodes, fetchArchive };
 }
 
 export type RestoreData = SnapshotData | (Described & { readonly kind: "survivor"; readonly node: string });
@@ -90,7 +114,7 @@ async function backupWithFiles(session: RestoreSession, id: string) {
   const opened = openPolicyStore(session);
   const backups = await listPolicyBackups(opened.store);
   const record = namedBackup(opened.store, backups, id);
-  return { ...opened, record, isLatest: false, warnings: sharedStoreWarnings(record, backups.records) };
+  return { ...sourceBackup(opened, record, false), warnings: sharedStoreWarnings(record, backups.records) };
 }
 
 async function openFile(session: RestoreSession, given: string): Promise<SnapshotData> {
@@ -106,7 +130,7 @@ async function openFile(session: RestoreSession, given: string): Promise<Snapsho
       hint: "use a snapshot from before the data was lost",
     });
   }
-  const files = backup === undefined ? "" : `, with the files of backup ${backup.record.id}`;
+  const files = backup === undefined ? "" : `, with the files of backup ${backup.id}`;
   const origin = options.dataDir === undefined ? `the snapshot ${file}` : `the directory ${options.dataDir}`;
   const title = `${origin} (revision ${keys.revision})${files}`;
   return {
@@ -132,7 +156,7 @@ async function openBackup(session: RestoreSession, request: PointRequest): Promi
     title,
     key: `backup ${record.clusterId} ${revision}`,
     warnings,
-    backup: { ...opened, record, isLatest: request.kind === "latest" },
+    backup: sourceBackup(opened, record, request.kind === "latest"),
   };
 }
 
