@@ -1,6 +1,7 @@
 // A blocker's next step as data, for scripts and for the simulated operator.
 
 import { z } from "zod";
+import { quoteWord } from "./quote";
 
 const node = z.string().describe("The name of the node.");
 
@@ -8,6 +9,28 @@ const editSchema = z.object({
   path: z.array(z.string()).readonly().describe('The path of a ControlPlane property, such as ["etcd", "restore"].'),
   value: z.unknown().optional().describe("The new value. If absent, remove the property."),
 });
+
+const restoreSourceSchema = z.discriminatedUnion("kind", [
+  z.object({ kind: z.literal("newest-backup") }).describe("The newest state in the backup policy's store."),
+  z
+    .object({ kind: z.literal("snapshot"), file: z.string().describe("A file on the machine that runs Quorate.") })
+    .describe("`--snapshot FILE`."),
+  z.object({ kind: z.literal("survivor"), node }).describe("`--survivor NODE`."),
+  z
+    .object({ kind: z.literal("data-directory"), node, path: z.string().describe("The directory on the node.") })
+    .describe("`--data-dir NODE:PATH`."),
+]);
+
+const restoreSchema = z
+  .object({
+    kind: z.literal("restore"),
+    source: restoreSourceSchema.describe("The data to restore."),
+    rollBack: z.boolean().optional().describe("If true, pass `--roll-back`, which replaces the data on the nodes."),
+    files: z.enum(["missing", "replace", "none"]).optional().describe("The value of `--files`. Default: missing."),
+    filesFrom: z.string().optional().describe("The value of `--files-from`."),
+    filesOnly: z.boolean().optional().describe("If true, pass `--files-only`, which leaves etcd's data unchanged."),
+  })
+  .describe("Run `quorate restore`.");
 
 export const nextActionSchema = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("retry") }).describe("Wait, then run the command again."),
@@ -38,7 +61,23 @@ export const nextActionSchema = z.discriminatedUnion("kind", [
     .describe(
       "Determine which node has the correct data, stop etcd on every member, and declare a restore from that node.",
     ),
+  restoreSchema,
   z.object({ kind: z.literal("investigate") }).describe("An operator must decide; see `nextStep` for details."),
 ]);
 
 export type NextAction = Readonly<z.infer<typeof nextActionSchema>>;
+export type RestoreAction = Extract<NextAction, { readonly kind: "restore" }>;
+
+/** Returns the command that takes the action, in backticks. */
+export function restoreCommand({ source, rollBack, files, filesFrom, filesOnly }: RestoreAction): string {
+  const words = [
+    ...(source.kind === "snapshot" ? ["--snapshot", source.file] : []),
+    ...(source.kind === "survivor" ? ["--survivor", source.node] : []),
+    ...(source.kind === "data-directory" ? ["--data-dir", `${source.node}:${source.path}`] : []),
+    ...(rollBack === true ? ["--roll-back"] : []),
+    ...(filesOnly === true ? ["--files-only"] : []),
+    ...(files === undefined ? [] : ["--files", files]),
+    ...(filesFrom === undefined ? [] : ["--files-from", filesFrom]),
+  ];
+  return `\`${["quorate", "restore", ...words.map(quoteWord)].join(" ")}\``;
+}

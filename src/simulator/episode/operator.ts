@@ -62,6 +62,7 @@ function take(site: Site, action: NextAction): Site | undefined {
   switch (action.kind) {
     case "retry":
     case "investigate":
+    case "restore":
       return undefined;
     case "bring-back":
     case "fix-node": {
