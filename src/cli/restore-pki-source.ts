@@ -2,20 +2,18 @@
 
 import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
-import { basename, dirname, join, resolve } from "node:path";
+import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import type { PolicyFile } from "../backup/policy-record";
 import type { ArchivedFiles } from "../backup/store/file-archive";
-import { readBackupRecord } from "../backup/store/local-backup-store";
 import {
   type BackupSecrets,
-  backupsIn,
+  backupAt,
   listNodeBackups,
   type NodeBackup,
   readNodeFiles,
 } from "../backup/store/node-backups";
 import { fetchBackupFile } from "../backup/store/repository";
-import { directoryStore } from "../backup/store/stores/directory";
 import { identifyKeyFile, idsOf, keyIdsIn } from "../certificates/key-material";
 import { sharesFingerprint } from "../certificates/observation";
 import { isCaCertificatePath } from "../certificates/rules";
@@ -24,23 +22,6 @@ import { inputError, isRecoveryError } from "../core/errors";
 import type { RecordedControlPlane } from "./recorded-control-plane";
 
 type Site = Pick<RecordedControlPlane, "controlPlane" | "history">;
-
-/** Opens the directory of a backup in either format. */
-export async function backupAt(directory: string): Promise<NodeBackup> {
-  const folder = resolve(directory);
-  const id = basename(folder);
-  try {
-    return { kind: "stack", id, folder, record: readBackupRecord(folder) };
-  } catch (error) {
-    const isInStore = basename(dirname(folder)) === "snapshots";
-    const stored = isInStore ? await backupsIn(directoryStore(resolve(folder, "../.."))) : [];
-    const backup = stored.find((candidate) => candidate.id === id);
-    if (backup !== undefined) return backup;
-    throw inputError(error instanceof Error ? error.message : String(error), {
-      hint: "specify the directory that contains backup.json, such as /srv/backups/snapshots/20261121T101500Z",
-    });
-  }
-}
 
 export interface WantedBackup {
   /** The node whose archive is used. */

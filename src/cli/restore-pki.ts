@@ -9,20 +9,20 @@ import type { BackupFile, BackupRecord } from "../backup/backup";
 import { convergePki } from "../backup/converge/restore-pki";
 import { defaultPkiPaths, type PkiRestore, pathsToRestore, restorePkiStep } from "../backup/plan/restore-pki";
 import { isBackupId, type PolicyFile } from "../backup/policy-record";
-import { readSealedRecord } from "../backup/store/local-backup-store";
-import { type BackupSecrets, missingPassphrase, type NodeBackup } from "../backup/store/node-backups";
+import { authenticate, type BackupSecrets, backupAt, type NodeBackup } from "../backup/store/node-backups";
+import { missingPassphrase } from "../backup/store/stack-backup";
 import { renderPkiStep } from "../certificates/text/step-command";
 import { knownCas } from "../control-plane/plan/declared-credentials";
-import { inputError, isRecoveryError } from "../core/errors";
+import { inputError } from "../core/errors";
 import { knownFields } from "../core/known-fields";
-import { readUserBytes } from "../core/user-file";
 import { withVerboseSetting } from "../core/verbose";
 import { openNodes } from "../provider/real-nodes";
-import { type IdentityOptions, readIdentities, withIdentity } from "./backup/identity";
+import { type IdentityOptions, withIdentity } from "./backup/identity";
 import { findSite, type SiteOptions, withSite } from "./backup/site";
+import { readSecrets } from "./backup/source";
 import { type CommandContext, collect } from "./context";
 import { controlPlaneOfNodes } from "./node-option";
-import { backupAt, chooseBackup, fetchArchive, sharedCasOf } from "./restore-pki-source";
+import { chooseBackup, fetchArchive, sharedCasOf } from "./restore-pki-source";
 import { writeData } from "./screen";
 
 interface RestoreOptions extends SiteOptions, IdentityOptions {
@@ -86,8 +86,8 @@ async function restorePki(context: CommandContext, options: RestoreOptions): Pro
   const isOfStack = site !== undefined && Object.hasOwn(site.controlPlane.nodes, options.node);
   const controlPlane = isOfStack ? site.controlPlane : controlPlaneOfNodes([options.node], [], options.sshConfig);
   const [node = ""] = isOfStack ? [options.node] : Object.keys(controlPlane.nodes);
-  const passphrase = options.passphraseFile === undefined ? undefined : readPassphrase(options.passphraseFile);
-  const secrets = { identities: readIdentities(context, options), passphrase };
+  const secrets = readSecrets(context, options);
+  const { passphrase } = secrets;
   const archiveDirectory = isReplacing ? controlPlane.archiveDirectory : undefined;
   const selection = { node, paths: options.path, archiveDirectory };
   const wanted = { node: options.from ?? node, paths: pathsToRestore(selection), given: options.backup };
@@ -131,22 +131,19 @@ async function siteOf(context: CommandContext, options: RestoreOptions) {
 
 /** Returns the node's archive, after checking that the backup is intact and may be used. */
 async function openArchive(
-  backup: NodeBackup,
+  found: NodeBackup,
   node: string,
   secrets: BackupSecrets,
-  { needsSharedCas, from, unsealed, dryRun }: RestoreOptions & { readonly needsSharedCas: boolean },
+  { needsSharedCas, from, dryRun }: RestoreOptions & { readonly needsSharedCas: boolean },
   directory: string,
 ): Promise<Pick<PkiRestore, "localFile" | "sha256">> {
   const { passphrase } = secrets;
+  const backup = await authenticate(found, secrets);
   if (backup.kind === "policy") {
-    if (passphrase !== undefined)
-      throw inputError(`a passphrase was given, but backup ${backup.id} belongs to a backup policy`, {
-        hint: "check whether the backup was replaced; if it was not, use --identity instead of --passphrase-file",
-      });
     if (needsSharedCas) requireSharedCas({ authorities: await sharedCasOf(backup, secrets), files: [] });
     return fetchArchive(backup, archiveOf(backup.record.files, node, from === undefined), secrets, directory);
   }
-  const record = await verifyRecord(backup, passphrase, unsealed === true);
+  const { record } = backup;
   // guard: restore-pki-unshared-cas
   if (needsSharedCas) requireSharedCas(record);
   const file = archiveOf(record.files, node, from === undefined);
@@ -169,33 +166,6 @@ function requireSharedCas({ authorities, files }: Pick<BackupRecord, "authoritie
     });
 }
 
-// Returns the backup's metadata (backup.json). If there is a passphrase, uses it to verify that the metadata is authentic, because
-// another user with write access to the directory could have replaced the backup.
-async function verifyRecord(
-  { folder, record }: Extract<NodeBackup, { kind: "stack" }>,
-  passphrase: string | undefined,
-  isUnsealed: boolean,
-): Promise<BackupRecord> {
-  if (passphrase === undefined) return record;
-  // guard: restore-pki-unencrypted-backup
-  if (!record.isEncrypted)
-    throw inputError(`a passphrase was given, but the backup in ${folder} is not encrypted`, {
-      hint: "check whether the backup was replaced; if it was never encrypted, remove --passphrase-file",
-    });
-  const sealed = await readSealedRecord(folder, passphrase);
-  // guard: restore-pki-wrong-seal
-  if (sealed === "another's")
-    throw inputError(`the backup record in ${folder} was written with a different passphrase, or has been modified`, {
-      hint: "check the passphrase; if it is correct, do not trust this backup and use another one",
-    });
-  if (sealed !== "unsealed") return sealed;
-  if (isUnsealed) return record;
-  // guard: restore-pki-without-seal
-  throw inputError(`cannot verify the origin of the backup in ${folder}: backup.json.seal not found`, {
-    hint: "use a newer backup, or add --unsealed if an older quorate version created this one and no other user can write to the directory",
-  });
-}
-
 function archiveOf<File extends BackupFile | PolicyFile>(
   files: readonly File[],
   node: string,
@@ -210,19 +180,6 @@ function archiveOf<File extends BackupFile | PolicyFile>(
       ? "use --from to select the node whose CAs and keys to restore; certificates issued for that node's name are restored too"
       : "use --from to select one of these nodes",
   });
-}
-
-function readPassphrase(file: string): string {
-  try {
-    return readUserBytes(file)
-      .toString("utf8")
-      .replace(/\r?\n$/, "");
-  } catch (error) {
-    if (isRecoveryError(error)) throw error;
-    throw inputError(`could not read ${file}`, {
-      hint: "set --passphrase-file to a readable file that contains the passphrase",
-    });
-  }
 }
 
 // Detects a damaged archive or a wrong passphrase locally, before anything is changed on the node.

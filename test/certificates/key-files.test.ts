@@ -4,10 +4,10 @@ import { readFileSync } from "node:fs";
 import { Readable } from "node:stream";
 import { generateIdentity, identityToRecipient } from "age-encryption";
 import { expect } from "chai";
-import { localBackupStore } from "../../src/backup/store/local-backup-store";
+import { backupAt } from "../../src/backup/store/node-backups";
 import { putBackupFile, putRecord } from "../../src/backup/store/repository";
 import { directoryStore } from "../../src/backup/store/stores/directory";
-import { backupAt, chooseBackup } from "../../src/cli/restore-pki-source";
+import { chooseBackup } from "../../src/cli/restore-pki-source";
 import { planCertificates } from "../../src/control-plane/plan/certificates";
 import { noteUnusedFileConsents } from "../../src/control-plane/plan/changes/file-changes";
 import { findFaults } from "../../src/control-plane/plan/findings";
@@ -18,6 +18,7 @@ import { renderStep } from "../../src/control-plane/text/step-command";
 import { BackupKeySearch } from "../../src/provider/backup-keys";
 import { readBackupCopy } from "../../src/provider/key-copies";
 import { observeNode } from "../../src/simulator";
+import { storeStackBackup } from "../backup/store/stored-backups";
 import { kubeadmWorld } from "../simulator/worlds";
 import { expectWording } from "../wording";
 import { encryptionPath, pki, usePkiNode } from "./pki-node";
@@ -154,17 +155,9 @@ describe("declared key material", () => {
   });
 
   it("comes back from a backup stack", async () => {
-    const sum = "a".repeat(64);
-    const files = [{ name: "pki.tar.gz", role: "pki", node: "cp-0", sha256: sum, dataSha256: sum, bytes: 1 }];
-    const draft = await localBackupStore(node.path("stack")).begin();
-    const folder = await draft.store({
-      ...common,
-      version: 1,
-      takenAt: "2020-01-01T00:00:00Z",
-      isEncrypted: false,
-      files,
-    });
-    node.change(`tar -czf ${folder}/pki.tar.gz etc; rm $P/ca.key`);
+    node.change(`tar -czf ${node.path("pki.tar.gz")} etc; rm $P/ca.key`);
+    const archives = { "cp-0": readFileSync(node.path("pki.tar.gz")) };
+    await storeStackBackup(node.path("stack"), "2020-01-01", { archives });
     settings = { backups: node.path("stack") };
     expect((await plan()).writes[0].source).to.include({ kind: "backup", backup: "20200101T000000Z" });
   });

@@ -72,7 +72,7 @@ describe("a restore", () => {
     archive.finalize();
     const file = await putBackupFile(store, empty.id, "files-cp-0.tar", Readable.from(archive), []);
     const record = { ...empty, files: [{ ...file, role: "files" as const, node: "cp-0" }] };
-    const backup = sourceBackup({ store, identities: [] }, record, true);
+    const backup = sourceBackup({ kind: "policy", id: record.id, store, record }, { identities: [] }, true);
     const snapshot = { file: join(directory(), "s.db"), sha256: "a".repeat(64), keys: keySpaceOf([], 900) };
     writeSnapshot(snapshot.file, snapshot.keys);
     return restoreFrom(session, { kind: "snapshot", title: "a backup", key: "backup", ...snapshot, backup });

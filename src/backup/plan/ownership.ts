@@ -9,7 +9,7 @@ import type { BackupRecord } from "../backup";
 import { type ClusterIdentity, oldestKeysMax } from "../cluster-identity";
 
 export type Cluster = Pick<BackupRecord, "clusterId" | "identity" | "authorities">;
-type Backup = Cluster & Pick<BackupRecord, "takenAt" | "revision" | "missingNodes">;
+export type Backup = Cluster & Pick<BackupRecord, "takenAt" | "revision" | "missingNodes">;
 
 /** A backup with an "unknown" owner is never removed, and it does not prevent new backups. */
 type Owner =

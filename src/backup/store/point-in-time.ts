@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { privateDirectory } from "../../adapters/private-directory";
-import { blockedError, inputError, isRecoveryError, type RecoveryError } from "../../core/errors";
+import { inputError, isRecoveryError, type RecoveryError } from "../../core/errors";
 import { oneLine } from "../../core/printable";
 import { type KeyChanges, withChanges } from "../../etcd-data/changes";
 import type { KeySpace } from "../../etcd-data/key-space";
@@ -14,8 +14,8 @@ import type { ObjectStore } from "../object-store";
 import type { PolicyRecord } from "../policy-record";
 import { damagedLastSegment, type JournalIndex, type JournalRun, reachOf, readJournalIndex } from "./journal-reach";
 import { foldJournal, type JournalSource, revisionAt } from "./journal-replay";
+import { chooseNamed, listHint, sharedStoreWarnings } from "./named-backup";
 import { fetchBackupFile, listPolicyBackups, type PolicyBackups } from "./repository";
-import { sharedStoreAdvice, sharedStoreProblem, sharedStoreWarnings } from "./verify-origin";
 
 export type { PointRequest };
 
@@ -34,7 +34,6 @@ export interface OpenedPoint {
   close(): void;
 }
 
-const listHint = "`quorate backup list` shows the backups, and the times that the journal reaches";
 const iso = (atMs: number): string => new Date(atMs).toISOString();
 const takenAtMs = ({ takenAt }: PolicyRecord): number => Date.parse(takenAt);
 
@@ -85,24 +84,14 @@ async function openListed(
 }
 
 /** `id` may be "latest". @throws RecoveryError if there is no such backup, or if "latest" could be another cluster's. */
-export function namedBackup(store: ObjectStore, { records, unreadable }: PolicyBackups, id: string): PolicyRecord {
-  const shared = id === "latest" ? sharedStoreProblem(records) : undefined;
-  // guard: latest-backup-of-shared-store
-  if (shared !== undefined)
-    throw blockedError(`cannot choose the latest backup in ${store.location}: ${shared}`, [], {
-      hint: sharedStoreAdvice,
-    });
-  const record = records.find((candidate) => id === "latest" || candidate.id === id);
-  if (record !== undefined) return record;
-  if (id === "latest")
-    throw inputError(`${store.location} has no readable backup`, {
-      problems: unreadable.map((backup) => `${backup.id}: ${backup.reason}`),
-      hint: "check that the backup policy names the right store, and that a directory store is mounted",
-    });
-  const reason = unreadable.find((backup) => backup.id === id)?.reason;
-  const message =
-    reason === undefined ? `${store.location} has no backup ${id}` : `backup ${id} is unreadable: ${reason}`;
-  throw inputError(message, { hint: listHint });
+export function namedBackup(store: ObjectStore, backups: PolicyBackups, id: string): PolicyRecord {
+  return chooseNamed(store.location, backups, id);
+}
+
+/** Returns the last time that a backup and its journal reach, or 0. */
+export async function journalEndMs(store: ObjectStore, records: readonly PolicyRecord[]): Promise<number> {
+  const { runs } = await readJournalIndex(store, records);
+  return runs.findLast(({ bases }) => bases.length > 0)?.last.observedAtMs ?? 0;
 }
 
 /** Describes what the store holds after the latest state that can be opened. */

@@ -5,7 +5,7 @@ import { type Finding, fault, note } from "../../core/finding";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import type { MemberId } from "../../etcd/member-id";
 import { keyIdsByPath } from "../plan/ca-fingerprints";
-import { compareCas, findOtherCluster, ownBackups, possiblyOwnBackups } from "../plan/ownership";
+import { compareCas, ownBackups } from "../plan/ownership";
 import type { PolicyRecord } from "../policy-record";
 import type { ArchivedFiles } from "./file-archive";
 import { membersOf, type SnapshotMembers } from "./snapshot-members";
@@ -21,27 +21,6 @@ export interface DeclaredCluster {
   readonly isEtcdOnly?: boolean;
   /** All backups in the store, newest first. */
   readonly records: readonly PolicyRecord[];
-}
-
-/** Returns why the newest backup may be another cluster's: the store is known to have backups of two clusters. */
-export function sharedStoreProblem(records: readonly PolicyRecord[]): string | undefined {
-  const newest = records.find(({ identity }) => identity !== undefined);
-  const other = newest && findOtherCluster(newest, records);
-  return other && `backups ${newest.id} and ${other.id} are from different clusters`;
-}
-
-export const sharedStoreAdvice =
-  "name a backup by its ID from `quorate backup list`, and move the other cluster's backups to a store of their own";
-
-/** Warns if the store may belong to another cluster than the one in this backup. */
-export function sharedStoreWarnings(record: PolicyRecord, records: readonly PolicyRecord[]): readonly string[] {
-  if (record.identity === undefined) return [];
-  const possible = possiblyOwnBackups(record, records);
-  const other = records.find((backup) => backup.identity === undefined || !possible.includes(backup));
-  if (other === undefined) return [];
-  return [
-    `backups ${record.id} and ${other.id} may be from different clusters; check which is this cluster's with \`quorate backup verify --all\``,
-  ];
 }
 
 /** Returns no finding only if the backup is known to be this cluster's. `opened` and `archives` are its content, which may need the key. */

@@ -1,6 +1,5 @@
 // Runs `quorate backup diff`: opens both sides, compares them, and prints the objects that differ.
 
-import { resolve } from "node:path";
 import { countText } from "../../core/count";
 import { note } from "../../core/finding";
 import { diffKeySpaces, type ObjectDiff } from "../../objects/diff";
@@ -14,12 +13,13 @@ import { type CommandContext, renderResult } from "../context";
 import type { DeclaredControlPlane } from "../declared-control-planes";
 import { writeData } from "../screen";
 import { checkFilter, isSelected, parseFilter } from "./diff-filter";
-import { openSide, parseSide, type Side } from "./diff-side";
-import { type IdentityOptions, readIdentities } from "./identity";
+import { openSide, type Side, type SideRequest } from "./diff-side";
 import { findSite, type SiteOptions } from "./site";
+import { dataSources, located, parseSource } from "./source";
+import type { SourceOptions } from "./source-options";
 
 export type DiffOptions = SiteOptions &
-  IdentityOptions & {
+  SourceOptions & {
     readonly namespace?: readonly string[];
     readonly kind?: readonly string[];
     readonly summary?: boolean;
@@ -34,13 +34,14 @@ export async function diff(
   options: DiffOptions,
 ): Promise<number> {
   const startMs = Date.now();
-  const cwd = resolve(context.cwd, options.cwd ?? ".");
-  const fromRequest = parseSide(fromText, cwd, startMs);
-  const toRequest = parseSide(toText, cwd, startMs);
+  const parse = (text: string): SideRequest =>
+    text === "live" ? { kind: "live" } : located(context, options, parseSource(text, startMs));
+  const [fromRequest, toRequest] = [parse(fromText), parse(toText)];
   const selection = parseFilter(options.kind, options.namespace);
-  let site: Promise<DeclaredControlPlane> | undefined;
-  const identities = readIdentities(context, options);
-  const sources = { context, identities, site: () => (site ??= findSite(context, options)) };
+  let declared: Promise<DeclaredControlPlane> | undefined;
+  const site = () => (declared ??= findSite(context, options));
+  const { places, secrets } = dataSources(context, options, async () => (await site()).controlPlane);
+  const sources = { context, site, places, secrets: { ...secrets, isPassphraseOptional: true } };
   const from = await openSide(fromRequest, sources);
   let to: Side | undefined;
   try {

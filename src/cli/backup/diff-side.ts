@@ -1,23 +1,21 @@
-// Opens one side of `quorate backup diff`: a point in the store, the live cluster, or a snapshot file.
+// Opens one side of `quorate backup diff`: the live cluster, or anything that the reader of backups opens.
 
-import { existsSync, statSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { privateDirectory } from "../../adapters/private-directory";
-import { keysOfBackup } from "../../backup/store/backup-files";
 import { realEtcdOf, saveLiveSnapshot } from "../../backup/store/live-snapshot";
-import { openStore } from "../../backup/store/open-store";
-import { openPoint, type PointRequest } from "../../backup/store/point-in-time";
+import { readEncryptionKeys } from "../../backup/store/node-backups";
+import { type DataRequest, type DataSources, openData } from "../../backup/store/open-data";
 import { isRecoveryError } from "../../core/errors";
 import type { KeySpace } from "../../etcd-data/key-space";
-import { openSnapshot, verifySnapshotHash } from "../../etcd-data/snapshot";
+import { openSnapshot } from "../../etcd-data/snapshot";
 import type { EncryptionKeys } from "../../objects/encryption";
 import { openNodes } from "../../provider/open-nodes";
 import type { CommandContext } from "../context";
 import type { DeclaredControlPlane } from "../declared-control-planes";
-import { parsePoint, zonedTimeText } from "./point-option";
-import { policyOf } from "./site";
+import { zonedTimeText } from "./point-option";
+import { originText } from "./source";
 
-export type SideRequest = PointRequest | { readonly kind: "live" } | { readonly kind: "file"; readonly path: string };
+export type SideRequest = DataRequest | { readonly kind: "live" };
 
 export interface Side {
   /** Says how the argument was understood. */
@@ -28,37 +26,21 @@ export interface Side {
   close(): void;
 }
 
-export interface SideSources {
+export interface SideSources extends DataSources {
   readonly context: CommandContext;
-  readonly identities: readonly string[];
-  /** Not called for a file, so that two files can be compared without a project. */
+  /** Called only for the live cluster. */
   site(): Promise<DeclaredControlPlane>;
-}
-
-export function parseSide(text: string, cwd: string, nowMs: number): SideRequest {
-  if (text === "live") return { kind: "live" };
-  const path = resolve(cwd, text);
-  const isFile = text.includes("/") || (text.includes(".") && existsSync(path));
-  return isFile ? { kind: "file", path } : parsePoint(text, nowMs);
 }
 
 export async function openSide(request: SideRequest, sources: SideSources): Promise<Side> {
   if (request.kind === "live") return openLive(sources);
-  if (request.kind !== "file") return openStored(request, sources);
-  // A copy of a member's snap/db has only whole pages, and no hash.
-  if (statSync(request.path).size % 4096 !== 0) verifySnapshotHash(request.path);
-  const keySpace = openSnapshot(request.path);
-  return { label: request.path, keySpace, encryptionKeys: [], warnings: [], close: () => keySpace.close() };
-}
-
-async function openStored(request: PointRequest, { context, identities, site }: SideSources): Promise<Side> {
-  const store = openStore(policyOf(await site()).store, context.env);
-  const { record, keys: keySpace, atMs, warnings, close } = await openPoint(store, request, identities);
-  const source = keySpace.revision === record.revision ? `backup ${record.id}` : `backup ${record.id} and the journal`;
-  const side = { label: `${zonedTimeText(atMs)}, from ${source}`, keySpace, encryptionKeys: [], warnings, close };
-  if (record.encryption.length === 0) return side;
+  const data = await openData(request, sources);
+  const { origin, keys: keySpace, warnings, close } = data;
+  const label = origin.kind === "file" ? origin.path : `${zonedTimeText(origin.atMs)}, from ${originText(data)}`;
+  const side = { label, keySpace, encryptionKeys: [], warnings, close };
+  if (origin.kind === "file" || origin.backup.record.encryption?.length === 0) return side;
   try {
-    return { ...side, encryptionKeys: await keysOfBackup(store, record, identities) };
+    return { ...side, encryptionKeys: await readEncryptionKeys(origin.backup, sources.secrets) };
   } catch (error) {
     if (isRecoveryError(error) && error.code === "input")
       return { ...side, warnings: [...warnings, `encrypted objects are compared as stored: ${error.message}`] };

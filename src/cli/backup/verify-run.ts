@@ -2,11 +2,11 @@
 
 import { resolve } from "node:path";
 import { verifyJournal } from "../../backup/store/journal-verify";
+import { sharedStoreAdvice, sharedStoreProblem } from "../../backup/store/named-backup";
 import { openStore } from "../../backup/store/open-store";
 import { findScratchPrograms, type ScratchPrograms } from "../../backup/store/rehearse-restore-programs";
 import { listPolicyBackups, type PolicyBackups } from "../../backup/store/repository";
 import { type Verification, verifyBackup } from "../../backup/store/verify-backup";
-import { sharedStoreAdvice, sharedStoreProblem } from "../../backup/store/verify-origin";
 import { inputError } from "../../core/errors";
 import { fault, hasFault } from "../../core/finding";
 import { runResult } from "../../reports/run-result";

@@ -6,9 +6,8 @@ import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { newestResponder } from "../../backup/plan/restore-request";
 import { saveLiveSnapshot } from "../../backup/store/live-snapshot";
-import { openStore } from "../../backup/store/open-store";
-import { openPoint } from "../../backup/store/point-in-time";
-import { listPolicyBackups } from "../../backup/store/repository";
+import { findBackups } from "../../backup/store/node-backups";
+import { type OpenedData, openData } from "../../backup/store/open-data";
 import { isRecoveryError } from "../../core/errors";
 import { observedViews } from "../../etcd/assessment";
 import { snapshotError } from "../../etcd/connection";
@@ -19,8 +18,9 @@ import { openSnapshot, verifySnapshotHash } from "../../etcd-data/snapshot";
 import { diffKeySpaces, type ObjectDiff } from "../../objects/diff";
 import type { EncryptionKeys } from "../../objects/encryption";
 import { zonedTimeText } from "../backup/point-option";
+import { backupPlaces, dataSources } from "../backup/source";
 import type { ObservedSession } from "./session";
-import { openPolicyStore, type SnapshotData } from "./source";
+import type { SnapshotData } from "./source";
 
 export interface RestoreCost {
   /** Sentences that say what the source was compared with, and what could not be compared. */
@@ -55,12 +55,12 @@ export async function costOfSnapshot(
     });
     if (cost !== undefined) return cost;
   }
-  if (session.site.controlPlane.backupPolicy !== undefined && source.backup?.isLatest !== true) {
+  if (hasStore(session) && source.backup?.isLatest !== true) {
     const cost = await orNote(notes, "Could not read the newest backup", async () => {
-      const { store, identities } = openPolicyStore(session);
-      const { keys, atMs, close } = await openPoint(store, { kind: "latest" }, identities);
+      const { keys, origin, close } = await openLatest(session);
+      const time = origin.kind === "backup" ? ` (${zonedTimeText(origin.atMs)})` : "";
       try {
-        return compare(keys, `Compared with the newest state in the store (${zonedTimeText(atMs)}):`);
+        return compare(keys, `Compared with the newest state in the store${time}:`);
       } finally {
         close();
       }
@@ -99,16 +99,24 @@ export async function highestStoredRevision(
   { site, context, options }: ObservedSession,
   warnings: string[],
 ): Promise<number | undefined> {
-  const policy = site.controlPlane.backupPolicy;
-  if (policy === undefined) return undefined;
   // A snapshot file must be restorable without the store.
   const signal = (options.snapshot ?? options.dataDir) === undefined ? undefined : AbortSignal.timeout(optionalStoreMs);
   const problem = "Could not read the revisions of the backups, so the restored cluster may reuse revisions";
-  const backups = await orNote(warnings, problem, () =>
-    listPolicyBackups(openStore(policy.store, context.env, signal)),
+  const found = await orNote(warnings, problem, () =>
+    findBackups(backupPlaces(context, options, site.controlPlane, signal) ?? {}),
   );
-  for (const { id, reason } of backups?.unreadable ?? []) warnings.push(`${problem}: backup ${id}: ${reason}.`);
-  return backups?.records.length ? Math.max(...backups.records.map(({ revision }) => revision)) : undefined;
+  for (const { id, reason } of found?.unreadable ?? []) warnings.push(`${problem}: backup ${id}: ${reason}.`);
+  return found?.backups.length ? Math.max(...found.backups.map(({ record }) => record.revision)) : undefined;
+}
+
+function hasStore({ site: { controlPlane }, options }: ObservedSession): boolean {
+  return (options.store ?? controlPlane.backupPolicy ?? controlPlane.backups) !== undefined;
+}
+
+/** The data is only compared, so it need not be the backup that the passphrase is for. */
+function openLatest({ context, options, site }: ObservedSession): Promise<OpenedData> {
+  const { places, secrets } = dataSources(context, options, async () => site.controlPlane);
+  return openData({ kind: "latest" }, { places, secrets: { ...secrets, isPassphraseOptional: true } });
 }
 
 /** The planner refuses a survivor if another member has newer data, so only the store can show what the survivor lacks. */
@@ -116,13 +124,12 @@ export async function costOfSurvivor(session: ObservedSession, node: string): Pr
   const notes = [`Every object stays as it is on ${node}. Writes that ${node} had not received are lost.`];
   const etcd = observedViews(session.views).find((view) => view.node === node)?.etcd;
   const revision = etcd && revisionHeldBy(etcd);
-  if (etcd === undefined || revision === undefined || session.site.controlPlane.backupPolicy === undefined)
-    return { notes };
+  if (etcd === undefined || revision === undefined || !hasStore(session)) return { notes };
   const diff = await orNote(notes, "Could not compare it with the newest backup", async () => {
-    const { store, identities } = openPolicyStore(session);
-    const point = await openPoint(store, { kind: "latest" }, identities);
+    const point = await openLatest(session);
+    const clusterId = point.origin.kind === "backup" ? point.origin.backup.record.clusterId : undefined;
     try {
-      if (point.record.clusterId !== clusterHeldBy(etcd) || point.keys.revision <= revision) return undefined;
+      if (clusterId !== clusterHeldBy(etcd) || point.keys.revision <= revision) return undefined;
       notes.push(
         `The backup store has newer data: revision ${point.keys.revision}, and ${node} has ${revision}. To restore that, remove --survivor.`,
       );

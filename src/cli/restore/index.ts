@@ -2,8 +2,8 @@
 
 import { type Command, Option } from "commander";
 import { inputError } from "../../core/errors";
-import { withIdentity } from "../backup/identity";
 import { withSite } from "../backup/site";
+import { withSourceOptions } from "../backup/source-options";
 import { type CommandContext, runCommand } from "../context";
 import { probeTimeoutOption } from "../probe-timeout-option";
 import type { RestoreOptions } from "./options";
@@ -22,10 +22,10 @@ export function register(parent: Command, context: CommandContext): void {
   const command = parent
     .command("restore [backup]")
     .description("rebuild etcd from a backup, a time, a survivor or a snapshot file");
-  withIdentity(withSite(command))
+  withSourceOptions(withSite(command))
     .option("--at <time>", 'restore the state at this time, such as 14:02, "10m ago" or an ISO 8601 time')
     .option("--survivor <node>", "restore from the data that this node still has")
-    .option("--snapshot <file>", "restore this etcd snapshot file")
+    .option("--snapshot <file>", "restore this etcd snapshot, gzipped snapshot or copy of member/snap/db")
     .option("--data-dir <node:dir>", "restore an unused etcd data directory on a node, such as member.bak")
     .option("--roll-back", "replace the data on the nodes even if it is newer or etcd has a quorum")
     .option("--other-cluster", "accept a snapshot whose members are not the declared ones")
@@ -37,7 +37,7 @@ export function register(parent: Command, context: CommandContext): void {
     )
     .option(
       "--files-from <backup>",
-      'with --snapshot or --data-dir, take these files from a backup: its ID, or "latest"',
+      'with --snapshot or --data-dir, take these files from a backup: its ID, its directory or "latest"',
     )
     .option("--preview-only", "show what the restore would do and exit")
     .option("-y, --yes", "skip the confirmation prompt; required without a terminal")

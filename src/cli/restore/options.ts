@@ -1,14 +1,14 @@
 // The options of `quorate restore`.
 
 import type { FileMode } from "../../backup/plan/restore-files";
-import type { IdentityOptions } from "../backup/identity";
 import type { SiteOptions } from "../backup/site";
+import type { SourceOptions } from "../backup/source-options";
 import type { ProbeTimeoutOptions } from "../probe-timeout-option";
 
 export type RestoreOptions = SiteOptions &
-  IdentityOptions &
+  SourceOptions &
   ProbeTimeoutOptions & {
-    /** The positional argument: the ID of a backup, or "latest". */
+    /** The positional argument: the ID or the directory of a backup, or "latest". */
     readonly backup?: string | undefined;
     readonly at?: string;
     readonly survivor?: string;

@@ -1,27 +1,39 @@
 // Opens and checks the data that `quorate restore` is asked to restore. Does not change a node.
 
-import { join, resolve } from "node:path";
-import type { PolicyRecord } from "../../backup/policy-record";
-import { openStore } from "../../backup/store/open-store";
-import { namedBackup, type PointRequest } from "../../backup/store/point-in-time";
-import { fetchBackupFile, listPolicyBackups } from "../../backup/store/repository";
-import { sharedStoreWarnings } from "../../backup/store/verify-origin";
+import { dirname, join } from "node:path";
+import {
+  archivedNodes,
+  type BackupSecrets,
+  type DeclaredPlaces,
+  fetchPart,
+  type NodeBackup,
+} from "../../backup/store/node-backups";
+import {
+  type DataRequest,
+  type DataSources,
+  findBackup,
+  type OpenedData,
+  openData,
+} from "../../backup/store/open-data";
 import { blockedError, inputError, unsupportedError } from "../../core/errors";
 import { lacksUid } from "../../etcd/kube-system";
 import { withDeclaredIdentity } from "../../etcd/plan/emptied";
 import { kubeSystemKey, kubeSystemOf } from "../../etcd/probe/kube-system";
 import type { KeySpace } from "../../etcd-data/key-space";
-import { openSnapshot, verifySnapshotHash } from "../../etcd-data/snapshot";
+import { openSnapshot } from "../../etcd-data/snapshot";
 import { readRootUsers, writeWithoutAuthentication } from "../../etcd-data/users";
-import { readIdentities } from "../backup/identity";
-import { zonedTimeText } from "../backup/point-option";
-import { foreignMembers, type OpenedStore, writePoint } from "../backup/point-source";
-import { policyOf } from "../backup/site";
-import { locate } from "../context";
+import { parseTime, zonedTimeText } from "../backup/point-option";
+import { foreignMembers } from "../backup/point-source";
+import { dataSources, located, originText, parseSource } from "../backup/source";
 import { snapshotOfDirectory } from "./data-directory";
+import type { RestoreOptions } from "./options";
 import type { RestoreSession } from "./session";
 
-export { requestedPoint } from "../backup/point-source";
+/** What opening a source needs. It includes neither a stack nor nodes. */
+export interface SourceSession extends Pick<RestoreSession, "context" | "options" | "directory"> {
+  /** The stack's control plane, for its backup stores. Without it, a backup's ID, "latest" or a time needs --store. */
+  readonly declared?: DeclaredPlaces | undefined;
+}
 
 interface Described {
   /** Completes "Restoring from ...". */
@@ -50,29 +62,26 @@ export interface SourceBackup {
   fetchArchive(node: string, tarFile: string): Promise<void>;
 }
 
-export function sourceBackup(
-  { store, identities }: OpenedStore,
-  record: PolicyRecord,
-  isLatest: boolean,
-): SourceBackup {
-  const archives = record.files.filter(({ role }) => role === "files");
-  const fetchArchive = async (node: string, tarFile: string): Promise<void> => {
-    for (const file of archives.filter((archive) => archive.node === node))
-      await fetchBackupFile(store, record, file, identities, tarFile);
-  };
-  const nodes = archives.flatMap(({ node }) => node ?? []);
-  return { id: record.id, takenAt: record.takenAt, isLatest, nodes, fetchArchive };
+export function sourceBackup(backup: NodeBackup, secrets: BackupSecrets, isLatest: boolean): SourceBackup {
+  const fetchArchive = (node: string, tarFile: string) => fetchPart(backup, node, secrets, tarFile);
+  return { id: backup.id, takenAt: backup.record.takenAt, isLatest, nodes: archivedNodes(backup), fetchArchive };
+}
+
+/** @throws RecoveryError if the time is invalid. */
+export function requestedPoint(options: Pick<RestoreOptions, "at" | "backup">, nowMs: number): DataRequest {
+  const { at, backup = "latest" } = options;
+  return at === undefined ? parseSource(backup, nowMs) : { kind: "time", atMs: parseTime(at, nowMs) };
 }
 
 export type RestoreData = SnapshotData | (Described & { readonly kind: "survivor"; readonly node: string });
 
 /** Names the exact time, because a time such as "10m ago" means other data in the next run. */
-export function retryAdvice(point: PointRequest): string {
+export function retryAdvice(point: DataRequest): string {
   return `run the same command again${point.kind === "time" ? ` with --at ${zonedTimeText(point.atMs)}` : ""}`;
 }
 
 /** @throws RecoveryError if the source is missing, damaged or from another cluster. */
-export async function openSource(session: RestoreSession, point: PointRequest): Promise<RestoreData> {
+export async function openSource(session: RestoreSession, point: DataRequest): Promise<RestoreData> {
   const { options, etcd, site } = session;
   const node = options.survivor;
   if (node !== undefined) {
@@ -86,11 +95,9 @@ export async function openSource(session: RestoreSession, point: PointRequest): 
     throw unsupportedError("cannot restore a backup or a snapshot file: simulated nodes have no etcd data", {
       hint: "select a stack with real nodes, or practice with `quorate drill lost-all-masters`",
     });
-  const file = options.dataDir === undefined ? options.snapshot : await snapshotOfDirectory(session, options.dataDir);
-  const data = checkIdentity(
-    session,
-    file === undefined ? await openBackup(session, point) : await openFile(session, file),
-  );
+  const path = options.dataDir === undefined ? undefined : await snapshotOfDirectory(session, options.dataDir);
+  const request = path === undefined ? point : ({ kind: "path", path } as const);
+  const data = checkIdentity(session, await openSnapshotData({ ...session, declared: site.controlPlane }, request));
   // guard: restore-other-clusters-snapshot
   if (options.otherCluster !== true) requireOwnCluster(session, data);
   return options.disableEtcdAuth === true ? withoutAuthentication(session, data) : data;
@@ -106,58 +113,66 @@ function withoutAuthentication({ directory }: RestoreSession, data: SnapshotData
   return { ...data, file, sha256, key: `${data.key} without authentication`, warnings };
 }
 
-export function openPolicyStore({ context, options, site }: RestoreSession): OpenedStore {
-  return { store: openStore(policyOf(site).store, context.env), identities: readIdentities(context, options) };
-}
-
-async function backupWithFiles(session: RestoreSession, id: string) {
-  const opened = openPolicyStore(session);
-  const backups = await listPolicyBackups(opened.store);
-  const record = namedBackup(opened.store, backups, id);
-  return { ...sourceBackup(opened, record, false), warnings: sharedStoreWarnings(record, backups.records) };
-}
-
-async function openFile(session: RestoreSession, given: string): Promise<SnapshotData> {
-  const { context, options } = session;
-  const backup = options.filesFrom === undefined ? undefined : await backupWithFiles(session, options.filesFrom);
-  const file = resolve(locate(context, options).cwd, given);
-  const { sha256 } = verifySnapshotHash(file);
-  const keys = openSnapshot(file);
-  // guard: restore-empty-snapshot
-  if (keys.revision <= 1) {
-    keys.close();
-    throw inputError(`${options.dataDir ?? file} is a snapshot of an empty etcd`, {
-      hint: "use a snapshot from before the data was lost",
-    });
+/**
+ * Opens --snapshot, or else `point`, with the files of --files-from. It does not check whose data this is. The caller closes `keys`.
+ * @throws RecoveryError if the source is missing, damaged or empty.
+ */
+export async function openSnapshotData(session: SourceSession, point: DataRequest): Promise<SnapshotData> {
+  const { context, options, directory, declared } = session;
+  const sources = dataSources(context, options, async () => declared);
+  const files = options.filesFrom === undefined ? undefined : await filesFrom(session, sources, options.filesFrom);
+  const given: DataRequest = options.snapshot === undefined ? point : { kind: "path", path: options.snapshot };
+  const data = await openData(located(context, options, given), sources);
+  try {
+    const { origin } = data;
+    const { revision } = data.keys;
+    // guard: restore-empty-snapshot
+    if (revision <= 1)
+      throw inputError(`${options.dataDir ?? originText(data)} is a snapshot of an empty etcd`, {
+        hint: "use a snapshot from before the data was lost",
+      });
+    if (origin.kind === "file" && files === undefined && options.files === "replace")
+      throw inputError("--files replace needs a backup: a snapshot file has only etcd's data", {
+        hint: "pass the file with --snapshot and add --files-from, or remove --files",
+      });
+    const { file, sha256 } = data.saveSnapshot(join(directory, "restored.db"));
+    const own =
+      origin.kind === "backup" ? sourceBackup(origin.backup, sources.secrets, given.kind === "latest") : undefined;
+    const backup = files?.backup ?? own;
+    const title = `${titleOf(data, options)} (revision ${revision})${files ? `, with the files of backup ${files.backup.id}` : ""}`;
+    const key = origin.kind === "file" ? `snapshot ${sha256}` : `backup ${origin.backup.record.clusterId} ${revision}`;
+    const warnings = [...data.warnings, ...(files?.warnings ?? [])];
+    return {
+      kind: "snapshot",
+      file,
+      sha256,
+      keys: openSnapshot(file),
+      title,
+      key,
+      warnings,
+      ...(backup && { backup }),
+    };
+  } finally {
+    data.close();
   }
-  const files = backup === undefined ? "" : `, with the files of backup ${backup.id}`;
-  const origin = options.dataDir === undefined ? `the snapshot ${file}` : `the directory ${options.dataDir}`;
-  const title = `${origin} (revision ${keys.revision})${files}`;
-  return {
-    kind: "snapshot",
-    file,
-    sha256,
-    keys,
-    title,
-    key: `snapshot ${sha256}`,
-    ...(backup && { backup, warnings: backup.warnings }),
-  };
 }
 
-async function openBackup(session: RestoreSession, request: PointRequest): Promise<SnapshotData> {
-  const opened = openPolicyStore(session);
-  const file = join(session.directory, "snapshot.db");
-  const { record, sha256, revision, title, warnings } = await writePoint(opened, request, file);
-  return {
-    kind: "snapshot",
-    file,
-    sha256,
-    keys: openSnapshot(file),
-    title,
-    key: `backup ${record.clusterId} ${revision}`,
-    warnings,
-    backup: sourceBackup(opened, record, request.kind === "latest"),
-  };
+function titleOf(data: OpenedData, { dataDir }: RestoreOptions): string {
+  const { origin } = data;
+  if (origin.kind === "file") return dataDir === undefined ? `the snapshot ${origin.path}` : `the directory ${dataDir}`;
+  const { backup, atMs } = origin;
+  const place = backup.kind === "policy" ? backup.store.location : dirname(backup.folder);
+  return `${originText(data)} in ${place}: the state at ${zonedTimeText(atMs)}`;
+}
+
+async function filesFrom({ context, options }: SourceSession, sources: DataSources, text: string) {
+  const request = parseSource(text, Date.now());
+  if (request.kind === "time")
+    throw inputError("--files-from needs a backup, not a time", {
+      hint: `pass a backup's ID or directory, or "latest"`,
+    });
+  const { backup, warnings } = await findBackup(located(context, options, request), sources);
+  return { backup: sourceBackup(backup, sources.secrets, false), warnings };
 }
 
 function compareUids({ etcd, site }: RestoreSession, keys: KeySpace) {

@@ -1,8 +1,8 @@
 // Defines `quorate salvage`, which builds a snapshot from a copy of a damaged etcd member's files.
 
 import type { Command } from "commander";
-import { withIdentity } from "../backup/identity";
 import { withSite } from "../backup/site";
+import { withSourceOptions } from "../backup/source-options";
 import { type CommandContext, runCommand } from "../context";
 import type { SalvageOptions } from "./options";
 
@@ -11,15 +11,15 @@ export function register(program: Command, context: CommandContext): void {
     .command("salvage <data-dir>")
     .description("build a snapshot from a copy of a damaged etcd data directory")
     .option("-o, --out <file>", "the snapshot to write; without it, only the report is printed")
-    .option("--backup <backup>", 'fill gaps from a snapshot file, a backup ID or "latest"')
+    .option("--backup <backup>", 'fill gaps from a snapshot file, or a backup: its ID, its directory or "latest"')
     .option("--wal-dir <dir>", "a copy of the WAL directory, if etcd ran with --wal-dir")
     .option("--keep-missing", "keep the backup's value of keys that were either deleted or lost")
     .option("-j, --json", "print output as JSON");
-  withSite(withIdentity(command))
+  withSite(withSourceOptions(command))
     .addHelpText(
       "after",
       "\nReads the database pages, the write-ahead log (WAL) and the backup. It never changes them and" +
-        '\ncontacts no node. A stack is only needed for a backup ID or "latest".' +
+        '\ncontacts no node. A stack is only needed for a backup ID or "latest" without --store.' +
         "\nExits with code 2 if data is lost or uncertain; the snapshot is still written." +
         "\n\nExample:\n  quorate salvage ./etcd-copy --backup latest --identity key.txt --stack prod --out salvaged.db",
     )

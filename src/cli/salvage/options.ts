@@ -1,9 +1,9 @@
 // The options of `quorate salvage`.
 
-import type { IdentityOptions } from "../backup/identity";
 import type { SiteOptions } from "../backup/site";
+import type { SourceOptions } from "../backup/source-options";
 
-export interface SalvageOptions extends SiteOptions, Pick<IdentityOptions, "identity"> {
+export interface SalvageOptions extends SiteOptions, Omit<SourceOptions, "cwd"> {
   readonly out?: string;
   readonly backup?: string;
   readonly walDir?: string;

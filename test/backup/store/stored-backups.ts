@@ -4,9 +4,13 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
+import { pipeline } from "node:stream/promises";
 import { generateIdentity, identityToRecipient } from "age-encryption";
+import { localFiles } from "../../../src/adapters/local-files";
+import type { BackupFile, BackupRecord } from "../../../src/backup/backup";
 import type { ObjectStore } from "../../../src/backup/object-store";
 import type { PolicyRecord } from "../../../src/backup/policy-record";
+import { localBackupStore } from "../../../src/backup/store/local-backup-store";
 import { putBackupFile, putRecord } from "../../../src/backup/store/repository";
 
 export async function newKey(): Promise<{ identity: string; recipient: string }> {
@@ -44,4 +48,40 @@ export async function storeBackup(
   const record: PolicyRecord = { ...empty, files: [{ ...file, role: "snapshot", node: "cp-0" }] };
   await putRecord(store, record);
   return record;
+}
+
+interface StackContent {
+  readonly snapshot?: Buffer;
+  /** Node -> its tar.gz. */
+  readonly archives?: Readonly<Record<string, Buffer>>;
+  readonly passphrase?: string;
+  readonly fields?: Partial<BackupRecord>;
+}
+
+/** Stores a backup in the backup stack's format, and returns its directory. */
+export async function storeStackBackup(
+  directory: string,
+  time: string | number,
+  content: StackContent,
+): Promise<string> {
+  const { snapshot = Buffer.from("snapshot"), archives = {}, passphrase, fields } = content;
+  const draft = await localBackupStore(directory).begin();
+  const write = async (plain: string, data: Buffer, role: BackupFile["role"], node: string): Promise<BackupFile> => {
+    const name = passphrase === undefined ? plain : `${plain}.enc`;
+    const written = await localFiles.write(
+      { path: draft.pathOf(name), passphrase },
+      (sink) => pipeline([data], sink),
+      () => true,
+    );
+    if (written.kind !== "kept") throw new Error(`could not write ${name}`);
+    return { name, role, node, sha256: written.sums.fileSha256, dataSha256: written.sums.sha256, bytes: data.length };
+  };
+  const files = [await write("snapshot.db", snapshot, "snapshot", "cp-0")];
+  for (const [node, data] of Object.entries(archives)) files.push(await write(`pki-${node}.tar.gz`, data, "pki", node));
+  const { takenAt, clusterId, revision } = recordAt(time);
+  const isEncrypted = passphrase !== undefined;
+  return draft.store(
+    { version: 1, takenAt, clusterId, revision, isEncrypted, files, missingNodes: [], ...fields },
+    passphrase,
+  );
 }

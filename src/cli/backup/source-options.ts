@@ -1,0 +1,17 @@
+// The options of every command that reads a backup: where it is, and what opens it.
+
+import type { Command } from "commander";
+import { type IdentityOptions, withIdentity } from "./identity";
+
+export interface SourceOptions extends IdentityOptions {
+  readonly store?: string | undefined;
+  readonly passphraseFile?: string | undefined;
+  readonly unsealed?: boolean | undefined;
+}
+
+export function withSourceOptions(command: Command): Command {
+  return withIdentity(command)
+    .option("--store <location>", "look for backups in this directory or s3://bucket/prefix, not in the stack's store")
+    .option("--passphrase-file <file>", "file with the passphrase of a backup stack's encrypted backup")
+    .option("--unsealed", "accept an encrypted backup of the first release, whose origin cannot be verified");
+}
