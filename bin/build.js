@@ -15,7 +15,7 @@
 // dist/templates.json        the compiled form of each template, used as long as the template is unchanged
 // dist/LICENSES.txt          licenses of the bundled packages
 //
-// dist/{age-encryption,minio,rehearsal-thread,report-charts,selfsigned,socks}.js   modules that are loaded on demand
+// dist/{age-encryption,aws-providers,minio,rehearsal-thread,report-charts,selfsigned,socks}.js   modules that are loaded on demand
 //
 //   build.js [--if-changed]             builds under a lock; --if-changed skips the build if dist/ is up to date
 //   build.js --package                  also writes the library's type declarations to dist/types
@@ -41,6 +41,7 @@ const external = ["esbuild", "source-map-support", "@pulumi/pulumi/package.json"
 /** Modules that most commands never load. Each is compiled into a separate file. */
 const late = {
   "report-charts": "src/reports/text/report-charts.ts",
+  "aws-providers": "src/backup/store/stores/aws-providers.ts",
   "age-encryption": require.resolve("age-encryption"),
   minio: require.resolve("minio"),
   selfsigned: require.resolve("selfsigned"),
@@ -49,10 +50,13 @@ const late = {
 const lateModules = {
   name: "late-modules",
   setup: ({ onResolve }) =>
-    onResolve({ filter: /^(\.\/report-charts|age-encryption|minio|selfsigned|socks)$/ }, ({ path: wanted }) => ({
-      path: `./${path.basename(wanted)}.js`,
-      external: true,
-    })),
+    onResolve(
+      { filter: /^(\.\/report-charts|\.\/aws-providers|age-encryption|minio|selfsigned|socks)$/ },
+      ({ path: wanted }) => ({
+        path: `./${path.basename(wanted)}.js`,
+        external: true,
+      }),
+    ),
 };
 
 /** Entry points, with arguments that make each one load its most used code. */

@@ -26,6 +26,12 @@ const { dependencies, devDependencies } = JSON.parse(fs.readFileSync(path.join(r
 
 /** The purpose of each direct dependency. */
 const purposes: Readonly<Record<string, string>> = {
+  "@aws-sdk/credential-provider-http": "S3 credentials from a container's role.",
+  "@aws-sdk/credential-provider-ini":
+    "S3 credentials from an AWS profile. AWS maintains these providers, so profiles mean the same as in its tools. They are loaded only for a store in S3 without an access key.",
+  "@aws-sdk/credential-provider-web-identity": "S3 credentials for a web identity token.",
+  "@smithy/core": "Reads the region of an AWS profile, and renews an instance's credentials.",
+  "@smithy/credential-provider-imds": "S3 credentials from an EC2 instance's role; used only if it is declared.",
   "@grpc/grpc-js": "gRPC between the program, the engine and the plugin.",
   "@noble/ciphers": "Decrypts Secrets that the API server encrypted with secretbox.",
   "age-encryption": "Encrypts and decrypts backups in the age format.",

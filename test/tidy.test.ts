@@ -299,9 +299,9 @@ describe("source files", () => {
     const own = ["ANSWERS", "CALLS", "EVENTS", "HOLD", "KEYS", "LIVE"];
     // System and product variables.
     const others =
-      /^(CI|HOME|PATH|XDG_CACHE_HOME|PULUMI_HOME|QUORATE_GZIP_DETAILS|QUORATE_LOCK_FOLDER|PULUMI_NODEJS_TYPESCRIPT|NODE_TLS_REJECT_UNAUTHORIZED)$/;
+      /^(AWS_ENDPOINT_URL_STS|AWS_EC2_METADATA_(DISABLED|SERVICE_ENDPOINT)|CI|HOME|PATH|XDG_CACHE_HOME|PULUMI_HOME|QUORATE_GZIP_DETAILS|QUORATE_LOCK_FOLDER|PULUMI_NODEJS_TYPESCRIPT|NODE_TLS_REJECT_UNAUTHORIZED)$/;
     const read = sourceFiles("test").flatMap(({ text }) =>
-      [...text.matchAll(/process\.env(?:\.|\[")([A-Za-z_]+)/g)].map(([, name = ""]) => name),
+      [...text.matchAll(/process\.env(?:\.|\[")(\w+)/g)].map(([, name = ""]) => name),
     );
     const documented = fs.readFileSync(path.join(root, "CONTRIBUTING.md"), "utf8");
     const undocumented = [...new Set(read)].filter(

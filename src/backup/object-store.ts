@@ -9,8 +9,13 @@ export interface StoredObject {
 }
 
 export interface PutOptions {
-  /** Only one of several writers succeeds, and the others get "exists". */
+  /**
+   * Only one of several writers succeeds, and the others get "exists". A store without conditional writes checks first and then writes,
+   * so two writers at the same moment can both succeed.
+   */
   readonly onlyIfAbsent?: boolean;
+  /** With `onlyIfAbsent`: a store that rejects conditional writes throws an "unsupported" error instead, and writes nothing. */
+  readonly mustBeAtomic?: boolean;
 }
 
 /** Methods retry temporary failures, and then throw a RecoveryError that names the store and a next step. */

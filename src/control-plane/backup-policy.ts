@@ -17,6 +17,21 @@ const objectLock = z
   })
   .meta({ id: "ObjectLock", description: "S3 object lock. The bucket must have it enabled." });
 
+const serverSideEncryption = z
+  .strictObject({
+    algorithm: z.enum(["AES256", "aws:kms"]).describe("AES256 uses the server's own keys, and aws:kms a key in a KMS."),
+    kmsKeyId: z
+      .string()
+      .regex(/^[!-~]+$/, "must be the ID, alias or ARN of a key")
+      .optional()
+      .describe("The ID, alias or ARN of the key for aws:kms. Default: the server's default key."),
+  })
+  .refine(({ algorithm, kmsKeyId }) => kmsKeyId === undefined || algorithm === "aws:kms", {
+    path: ["kmsKeyId"],
+    message: "needs the algorithm aws:kms",
+  })
+  .meta({ id: "ServerSideEncryption", description: "Encryption by the S3 server, in addition to `recipients`." });
+
 const s3Store = z
   .strictObject({
     kind: z.literal("s3"),
@@ -31,7 +46,15 @@ const s3Store = z
       .optional()
       .describe("The path in the bucket. Use one for each control plane. Default: none."),
     endpoint: z.url().optional().describe("The URL of an S3-compatible server. Default: AWS S3."),
-    region: z.string().min(1).optional().describe("The bucket's region. Default: us-east-1."),
+    addressing: z
+      .enum(["path", "virtual-host"])
+      .optional()
+      .describe("Whether the bucket is in the URL's path or host name. Default: virtual-host for AWS S3, else path."),
+    region: z
+      .string()
+      .min(1)
+      .optional()
+      .describe("The bucket's region. Default: AWS_REGION, the profile's region, or us-east-1."),
     caFile: absolutePath.optional().describe("The CA certificate of the endpoint. Default: the CAs of Node.js."),
     accessKeyId: z.string().min(1).optional().describe("The ID of the access key. Default: AWS_ACCESS_KEY_ID."),
     secretAccessKey: z
@@ -39,8 +62,21 @@ const s3Store = z
       .min(1)
       .optional()
       .meta({ description: "The secret of the access key. Default: AWS_SECRET_ACCESS_KEY.", secret: true }),
+    profile: z.string().min(1).optional().describe("The AWS profile to take credentials from. Default: AWS_PROFILE."),
+    instanceRole: z
+      .boolean()
+      .optional()
+      .describe("Takes credentials from the EC2 instance metadata service. Default: false."),
+    serverSideEncryption: serverSideEncryption
+      .optional()
+      .describe("Makes the server encrypt each file. Default: the bucket's own setting."),
     objectLock: objectLock.optional().describe("Protects backups from deletion. Default: the bucket's own setting."),
   })
+  .refine(
+    ({ accessKeyId, secretAccessKey, profile, instanceRole }) =>
+      [accessKeyId ?? secretAccessKey, profile, instanceRole].filter(Boolean).length <= 1,
+    "must have only one source of credentials: an access key, `profile` or `instanceRole`",
+  )
   .meta({ id: "S3Store", description: "Backups in S3 or a compatible store." });
 
 const count = (unit: string, usual: number) =>
@@ -70,6 +106,7 @@ export const backupPolicySchema = z
 
 export type BackupPolicy = Readonly<z.infer<typeof backupPolicySchema>>;
 export type StoreDeclaration = BackupPolicy["store"];
+export type S3Declaration = Extract<StoreDeclaration, { kind: "s3" }>;
 export type Retention = Readonly<z.infer<typeof retention>>;
 
 export const defaultRetention: Retention = retention.parse({});

@@ -846,7 +846,9 @@ export interface S3StoreArgs {
   readonly prefix?: pulumi.Input<string>;
   /** The URL of an S3-compatible server. Default: AWS S3. */
   readonly endpoint?: pulumi.Input<string>;
-  /** The bucket's region. Default: us-east-1. */
+  /** Whether the bucket is in the URL's path or host name. Default: virtual-host for AWS S3, else path. */
+  readonly addressing?: pulumi.Input<"path" | "virtual-host">;
+  /** The bucket's region. Default: AWS_REGION, the profile's region, or us-east-1. */
   readonly region?: pulumi.Input<string>;
   /** The CA certificate of the endpoint. Default: the CAs of Node.js. */
   readonly caFile?: pulumi.Input<string>;
@@ -854,8 +856,22 @@ export interface S3StoreArgs {
   readonly accessKeyId?: pulumi.Input<string>;
   /** The secret of the access key. Default: AWS_SECRET_ACCESS_KEY. */
   readonly secretAccessKey?: pulumi.Input<string>;
+  /** The AWS profile to take credentials from. Default: AWS_PROFILE. */
+  readonly profile?: pulumi.Input<string>;
+  /** Takes credentials from the EC2 instance metadata service. Default: false. */
+  readonly instanceRole?: pulumi.Input<boolean>;
+  /** Makes the server encrypt each file. Default: the bucket's own setting. */
+  readonly serverSideEncryption?: pulumi.Input<ServerSideEncryptionArgs>;
   /** Protects backups from deletion. Default: the bucket's own setting. */
   readonly objectLock?: pulumi.Input<ObjectLockArgs>;
+}
+
+/** Encryption by the S3 server, in addition to `recipients`. */
+export interface ServerSideEncryptionArgs {
+  /** AES256 uses the server's own keys, and aws:kms a key in a KMS. */
+  readonly algorithm: pulumi.Input<"AES256" | "aws:kms">;
+  /** The ID, alias or ARN of the key for aws:kms. Default: the server's default key. */
+  readonly kmsKeyId?: pulumi.Input<string>;
 }
 
 /** S3 object lock. The bucket must have it enabled. */

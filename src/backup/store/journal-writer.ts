@@ -69,12 +69,13 @@ export class SegmentWriter {
   private async put(sequence: number, bytes: Buffer): Promise<void> {
     const { store } = this;
     const key = segmentKey(sequence);
-    if ((await store.put(key, bytes, { onlyIfAbsent: true })) === "exists") {
+    const options = { onlyIfAbsent: true, mustBeAtomic: true };
+    if ((await store.put(key, bytes, options)) === "exists") {
       const existing = await store.get(key);
       const isOwn = existing !== undefined && bytes.equals(await buffer(existing));
       // guard: second-journal-writer
       if (!isOwn) throw otherWriterError(store, await readHeader(store, sequence));
-    } else if (!this.isStoreChecked && (await store.put(key, bytes, { onlyIfAbsent: true })) === "stored") {
+    } else if (!this.isStoreChecked && (await store.put(key, bytes, options)) === "stored") {
       // guard: journal-without-conditional-writes
       throw unsupportedError(`${store.location} ignores If-None-Match, so two streams could overwrite each other`, {
         hint: "use a store that supports conditional writes, or schedule `quorate backup create` instead",

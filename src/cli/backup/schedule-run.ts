@@ -82,7 +82,8 @@ function preparations({ environment, environmentFile, user }: Schedule, store: S
     const what = url === undefined ? "PULUMI_BACKEND_URL" : "the state backend's credentials";
     steps.push(`Set ${what} in ${environmentFile}, with mode 0600.`);
   }
-  if (store.kind === "s3" && (store.accessKeyId === undefined || store.secretAccessKey === undefined))
+  const hasRole = store.kind === "s3" && (store.profile !== undefined || store.instanceRole === true);
+  if (store.kind === "s3" && !hasRole && (store.accessKeyId === undefined || store.secretAccessKey === undefined))
     steps.push(`Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in ${environmentFile}, with mode 0600.`);
   return [...steps, `Check that ${user} can reach the nodes without an ssh agent or a prompt.`];
 }

@@ -9,11 +9,14 @@ import { join } from "node:path";
 import { expect } from "chai";
 import * as fc from "fast-check";
 import { generate } from "selfsigned";
+import { JournalRecorder } from "../../../src/backup/store/journal-recorder";
+import { SegmentWriter } from "../../../src/backup/store/journal-writer";
 import { s3Store } from "../../../src/backup/store/stores/s3";
 import { backupPolicySchema } from "../../../src/control-plane/backup-policy";
 import { isRecoveryError } from "../../../src/core/errors";
 import { propertyParameters } from "../../property/parameters";
 import { expectError, expectRejection } from "../../wording";
+import { remoteWriter } from "./journal-fixtures";
 import { mebibyte, streamOf } from "./store-contract";
 import { useDirectory } from "./stored-backups";
 
@@ -59,6 +62,9 @@ describe("the S3 store on a failing server", () => {
     [403, "QuotaExceeded", "input", 1],
     [403, "AccessDenied", "input", 1],
     [301, "PermanentRedirect", "input", 1],
+    [501, "NotImplemented", "input", 1],
+    [400, "KMS.NotFoundException", "input", 1],
+    [403, "SecondLevelDomainForbidden", "input", 1],
     [500, "InternalError", "host-unreachable", 3],
   ] as const) {
     it(`explains ${s3Code} after ${attempts} attempts`, async () => {
@@ -84,6 +90,39 @@ describe("the S3 store on a failing server", () => {
     });
     await expectRejection(store.put("a", streamOf(Buffer.alloc(9 * mebibyte))), "host-unreachable");
     expect(requests.at(-1)).to.include({ method: "DELETE", url: "/backups/a?uploadId=u" });
+  });
+
+  /** Answers 501 to conditional writes. `written` lists the paths of the other writes. */
+  async function serveWithoutConditions() {
+    const written: string[] = [];
+    const { store } = await serve(({ method, url = "", headers }) => {
+      if (headers["if-none-match"] !== undefined) return refusal(501, "NotImplemented");
+      if (method === "PUT") written.push(url);
+      return [written.includes(url) ? 200 : 404, ""];
+    });
+    return { store, written };
+  }
+
+  it("checks before it writes if the server has no conditional writes [guard: overwrite-without-condition]", async () => {
+    const { store, written } = await serveWithoutConditions();
+    expect(await store.put("a", Buffer.from("1"), { onlyIfAbsent: true })).to.equal("stored");
+    expect(await store.put("a", Buffer.from("2"), { onlyIfAbsent: true })).to.equal("exists");
+    expect(written).to.deep.equal(["/backups/a"]);
+  });
+
+  it("writes no journal segment without conditional writes [guard: atomic-write-without-condition]", async () => {
+    const { store, written } = await serveWithoutConditions();
+    const recorder = new JournalRecorder({ writer: remoteWriter, isEncrypted: false }, 1, undefined);
+    recorder.startChain("c1", 1, 0, "first");
+    recorder.cut();
+    await expectRejection(new SegmentWriter(store, []).drain(recorder.queue), "unsupported");
+    expect(written).to.deep.equal([]);
+  });
+
+  it("fails if the server ignores server-side encryption [guard: ignored-server-side-encryption]", async () => {
+    const { declaration } = await serve(() => [200, ""]);
+    const store = s3Store({ ...declaration, serverSideEncryption: { algorithm: "AES256" } }, env, {});
+    await expectRejection(store.put("a", Buffer.from(".")), "unsupported");
   });
 
   it("lists without versions if the server has none", async () => {
@@ -121,7 +160,8 @@ describe("the S3 store on a failing server", () => {
 
   it("rejects missing credentials and invalid settings before any request", async () => {
     const { declaration } = await serve(() => undefined);
-    expectError(() => s3Store(declaration, {}, {}), "input");
+    await expectRejection(s3Store(declaration, {}, {}).list(""), "input");
+    expectError(() => s3Store({ ...declaration, addressing: "virtual-host" }, env, {}), "input");
     expectError(() => s3Store({ ...declaration, endpoint: `${declaration.endpoint}/backups` }, env, {}), "input");
     const isValid = (fields: object) =>
       backupPolicySchema.safeParse({ store: { ...declaration, ...fields }, recipients: [] }).success;

@@ -1,6 +1,6 @@
 // The built CLI and plugin with a policy on a real S3 server. The nodes are simulated.
 
-import { appendFileSync, readFileSync } from "node:fs";
+import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
 import { openStore } from "../../../src/backup/store/open-store";
@@ -36,6 +36,27 @@ describe("commands with a backup policy on S3", function () {
       expect(JSON.parse(expectExit(await run(command, "--json"), 0)).backup, command).to.include({ takenAtSeconds });
     expectExit(await run("watch", "--once", "--metrics", "prod.prom"), 0);
     expect(readFileSync(join(site.project.folder, "prod.prom"), "utf8")).to.contain(` ${takenAtSeconds}\n`);
+  });
+
+  it("take credentials from a profile that assumes a role at the server", async () => {
+    const file = join(site.project.folder, "aws-config");
+    const key = `aws_access_key_id=${credentials.AWS_ACCESS_KEY_ID}\naws_secret_access_key=${credentials.AWS_SECRET_ACCESS_KEY}`;
+    writeFileSync(
+      file,
+      `[profile key]\n${key}\n[profile site]\nsource_profile=key\nrole_arn=arn:aws:iam::1:role/backup\n`,
+    );
+    const env = {
+      AWS_CONFIG_FILE: file,
+      AWS_PROFILE: "site",
+      AWS_ENDPOINT_URL_STS: `http://127.0.0.1:${server().port}`,
+    };
+    const result = await site.project.start(["backup", "list", "--stack", "prod"], env).ended;
+    expect(expectExit(result, 0)).to.include("1 backup in s3://").and.not.include("Warning");
+  });
+
+  it("say at once that there are no credentials", async () => {
+    const result = await site.project.start(["backup", "list", "--stack", "prod"], {}).ended;
+    expect(expectExit(result, 1)).to.include("no credentials for the S3 bucket");
   });
 
   it("fail only in backup list while the store is down", async () => {

@@ -6,7 +6,7 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Client } from "minio";
-import type { S3Declaration } from "../../../src/backup/store/stores/s3-bucket";
+import type { S3Declaration } from "../../../src/control-plane/backup-policy";
 import { freePort } from "../free-port";
 import { installBackupTool } from "../lab/binaries";
 import { labOrSkip, openTimeoutMs } from "../lab/lab";
@@ -16,6 +16,8 @@ export type S3ServerKind = "seaweedfs" | "minio";
 
 const accessKeyId = "quorate-test";
 const secretAccessKey = "quorate-test-secret";
+/** The key of MinIO's built-in KMS. */
+export const kmsKeyId = "backups";
 
 async function seaweedArguments(directory: string, port: number): Promise<readonly string[]> {
   const actions = ["Admin", "Read", "Write", "List", "Tagging"];
@@ -64,7 +66,11 @@ export class S3Server {
         ? await seaweedArguments(directory, port)
         : ["server", "--quiet", "--address", `127.0.0.1:${port}`, join(directory, "data")];
     const minio = { MINIO_ROOT_USER: accessKeyId, MINIO_ROOT_PASSWORD: secretAccessKey };
-    const env = { HOME: directory, ...minio, MINIO_UPDATE: "off", MINIO_BROWSER: "off" };
+    const features = {
+      MINIO_DOMAIN: "localhost",
+      MINIO_KMS_SECRET_KEY: `${kmsKeyId}:${Buffer.alloc(32, 1).toString("base64")}`,
+    };
+    const env = { HOME: directory, ...minio, ...features, MINIO_UPDATE: "off", MINIO_BROWSER: "off" };
     const log = fs.openSync(join(directory, "log"), "a");
     const program = join(this.installed, "bin", kind === "seaweedfs" ? "weed" : "minio");
     this.child = spawn(program, this.args, {

@@ -1,6 +1,7 @@
 // The S3 store on real SeaweedFS and MinIO servers.
 
 import { randomBytes } from "node:crypto";
+import dns from "node:dns";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import * as http from "node:http";
@@ -16,7 +17,7 @@ import { fetchBackupFile, findStoredDamage, listPolicyBackups } from "../../../s
 import { contentOf, itIsAnObjectStore, mebibyte, streamOf } from "../../backup/store/store-contract";
 import { recordAt, storeBackup, useDirectory } from "../../backup/store/stored-backups";
 import { expectRejection } from "../../wording";
-import { useS3 } from "./s3-server";
+import { kmsKeyId, useS3 } from "./s3-server";
 
 /** Forwards requests, but drops the connection during the first response to each kind of request. The server has acted by then. */
 async function startLossyProxy(port: number) {
@@ -38,6 +39,87 @@ async function startLossyProxy(port: number) {
   const close = () => proxy.close().closeAllConnections();
   return { endpoint: `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`, dropped, close };
 }
+
+/** Forwards requests, but answers 501 to conditional writes. */
+async function startProxyWithoutConditions(port: number) {
+  const proxy = http.createServer((request, response) => {
+    const { method, url: path, headers } = request;
+    if (headers["if-none-match"] !== undefined)
+      return void request.resume().on("end", () => response.writeHead(501).end("<Code>NotImplemented</Code>"));
+    const forwarded = http.request({ host: "127.0.0.1", port, method, path, headers }, (answer) =>
+      answer.pipe(response.writeHead(answer.statusCode ?? 500, answer.headers)),
+    );
+    request.pipe(forwarded.on("error", () => response.destroy()));
+  });
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  const close = () => proxy.close().closeAllConnections();
+  return { endpoint: `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`, close };
+}
+
+describe("the S3 store with a site's settings, on minio", function () {
+  this.timeout(240_000);
+  const server = useS3("minio");
+  const large = randomBytes(9 * mebibyte);
+
+  it("stores backups, whole and in parts, without conditional writes", async () => {
+    const proxy = await startProxyWithoutConditions(server().port);
+    try {
+      const store = openStore({ ...(await server().newBucket()), endpoint: proxy.endpoint }, {});
+      await storeBackup(store, Date.now());
+      expect((await listPolicyBackups(store)).records).to.have.length(1);
+      expect(await store.put("a", streamOf(large), { onlyIfAbsent: true })).to.equal("stored");
+      expect(await store.put("a", streamOf(Buffer.alloc(large.length)), { onlyIfAbsent: true })).to.equal("exists");
+      expect((await contentOf(store, "a"))?.equals(large)).to.equal(true);
+    } finally {
+      proxy.close();
+    }
+  });
+
+  for (const serverSideEncryption of [{ algorithm: "AES256" }, { algorithm: "aws:kms", kmsKeyId }] as const)
+    it(`encrypts whole objects and parts with ${serverSideEncryption.algorithm}`, async () => {
+      const bucket = await server().newBucket();
+      const store = openStore({ ...bucket, serverSideEncryption }, {});
+      for (const [key, data] of Object.entries({ large, small: Buffer.from(".") })) {
+        await store.put(key, streamOf(data), { onlyIfAbsent: true });
+        const { metaData } = await server().admin.statObject(bucket.bucket, key);
+        expect(metaData["x-amz-server-side-encryption"]).to.equal(serverSideEncryption.algorithm);
+        expect((await contentOf(store, key))?.equals(data)).to.equal(true);
+      }
+    });
+
+  it("stores nothing with an unknown KMS key", async () => {
+    const serverSideEncryption = { algorithm: "aws:kms", kmsKeyId: "unknown" } as const;
+    const store = openStore({ ...(await server().newBucket()), serverSideEncryption }, {});
+    const error = await store.put("a", Buffer.from(".")).catch((thrown) => thrown);
+    expect(error.hint, error.message).to.include("kmsKeyId");
+    expect(await store.list("")).to.deep.equal([]);
+  });
+
+  it("puts the bucket in the host name with virtual-host addressing", async () => {
+    const bucket = await server().newBucket();
+    const { lookup } = dns;
+    const hosts = new Set<string>();
+    // Not every resolver knows the names under localhost.
+    const toLoopback = (host: string, ...rest: readonly unknown[]): void => {
+      hosts.add(host);
+      Reflect.apply(lookup, dns, ["127.0.0.1", ...rest]);
+    };
+    Object.assign(dns, { lookup: toLoopback });
+    try {
+      const store = openStore(
+        { ...bucket, endpoint: `http://localhost:${server().port}`, addressing: "virtual-host" },
+        {},
+      );
+      await store.put("snapshots/a", streamOf(large));
+      await store.removeUnfinished?.(Date.now());
+      expect(await store.list("")).to.deep.equal([{ key: "snapshots/a", bytes: large.length }]);
+      expect(await store.remove("snapshots/a")).to.equal("removed");
+    } finally {
+      Object.assign(dns, { lookup });
+    }
+    expect([...hosts]).to.deep.equal([`${bucket.bucket}.localhost`]);
+  });
+});
 
 for (const kind of ["seaweedfs", "minio"] as const) {
   describe(`the S3 store on ${kind}`, function () {

@@ -4,7 +4,7 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { generateIdentity, identityToRecipient } from "age-encryption";
 import { stringify } from "yaml";
-import type { S3Declaration } from "../../../src/backup/store/stores/s3-bucket";
+import type { S3Declaration } from "../../../src/control-plane/backup-policy";
 import { freePort } from "../free-port";
 import { Authority } from "../lab/certificates";
 import { Project } from "../lab/project";

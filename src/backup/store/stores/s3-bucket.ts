@@ -2,14 +2,14 @@
 
 import * as http from "node:http";
 import * as https from "node:https";
+import { isIP } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Client } from "minio";
-import type { StoreDeclaration } from "../../../control-plane/backup-policy";
+import type { S3Declaration } from "../../../control-plane/backup-policy";
 import { inputError } from "../../../core/errors";
 import { readUserText } from "../../../core/user-file";
+import { findAccount, type S3Account } from "./s3-credentials";
 import { isTemporary, S3Refusal } from "./s3-failure";
-
-export type S3Declaration = Extract<StoreDeclaration, { kind: "s3" }>;
 
 export interface S3Timing {
   /** Ends all requests and retries. */
@@ -32,7 +32,8 @@ interface S3Request {
 
 export interface Bucket {
   readonly name: string;
-  readonly client: Client;
+  /** Returns a client with the current credentials. Use it for one request. */
+  client(): Promise<Client>;
   /** Sends one request. Throws an S3Refusal for an error response. The caller must consume the response. */
   send(request: S3Request, body?: Buffer | string): Promise<http.IncomingMessage>;
   /** Repeats an action while it fails temporarily. */
@@ -64,51 +65,72 @@ function transportOf(
   return { request: request as typeof http.request };
 }
 
-/** Credentials come only from the declaration or the environment. No metadata service is ever contacted. */
-function credentialsOf({ accessKeyId, secretAccessKey, bucket }: S3Declaration, env: NodeJS.ProcessEnv) {
-  const accessKey = accessKeyId ?? env.AWS_ACCESS_KEY_ID;
-  const secretKey = secretAccessKey ?? env.AWS_SECRET_ACCESS_KEY;
-  if (!accessKey || !secretKey)
-    throw inputError(`no credentials for the S3 bucket ${bucket}`, {
-      hint: "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or `accessKeyId` and `secretAccessKey` in the backup policy",
+function parseEndpoint(endpoint: string, { addressing }: S3Declaration): URL {
+  const url = new URL(endpoint);
+  // The URL is not shown, because it may contain a password.
+  if (!/^https?:$/.test(url.protocol) || url.href !== `${url.origin}/`)
+    throw inputError("the S3 endpoint must be an http or https URL without a user, path or query", {
+      hint: "set `endpoint` to a URL such as https://s3.example.com:9000, and put the bucket and path in `bucket` and `prefix`",
     });
-  // A session token belongs to the access key of the environment.
-  const sessionToken = accessKey === env.AWS_ACCESS_KEY_ID ? env.AWS_SESSION_TOKEN : undefined;
-  return { accessKey, secretKey, ...(sessionToken ? { sessionToken } : {}) };
+  if (addressing === "virtual-host" && isIP(hostOf(url)) !== 0)
+    throw inputError("virtual-host addressing needs a host name, but the S3 endpoint is an IP address", {
+      hint: "set `endpoint` to the server's host name, or remove `addressing`",
+    });
+  return url;
 }
 
-function endpointOf({ endpoint = "https://s3.amazonaws.com" }: S3Declaration): URL {
-  const url = new URL(endpoint);
-  if (/^https?:$/.test(url.protocol) && url.href === `${url.origin}/`) return url;
-  // The URL is not shown, because it may contain a password.
-  throw inputError("the S3 endpoint must be an http or https URL without a user, path or query", {
-    hint: "set `endpoint` to a URL such as https://s3.example.com:9000, and put the bucket and path in `bucket` and `prefix`",
-  });
+const hostOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, "");
+
+/** The client's own table of regions lacks the newer ones. */
+export function awsEndpoint(region: string): URL {
+  if (!/^[a-z0-9-]+$/.test(region))
+    throw inputError(`${JSON.stringify(region)} is not an AWS region`, {
+      hint: "set `region` in the backup policy, or AWS_REGION, to a name such as eu-west-1",
+    });
+  return new URL(`https://s3.${region}.amazonaws.com${region.startsWith("cn-") ? ".cn" : ""}`);
 }
 
 export function openBucket(declaration: S3Declaration, env: NodeJS.ProcessEnv, given: Partial<S3Timing>): Bucket {
   const timing = { ...usualTiming, ...given };
-  const url = endpointOf(declaration);
-  const useSSL = url.protocol === "https:";
+  const { endpoint, addressing = endpoint === undefined ? "virtual-host" : "path" } = declaration;
+  const declaredUrl = endpoint === undefined ? undefined : parseEndpoint(endpoint, declaration);
+  const useSSL = declaredUrl?.protocol !== "http:";
   const protocol = useSSL ? https : http;
   const ca = declaration.caFile === undefined ? {} : { ca: readUserText(declaration.caFile) };
-  const client = new Client({
-    ...credentialsOf(declaration, env),
-    endPoint: url.hostname.replace(/^\[|\]$/g, ""),
-    port: Number(url.port),
-    useSSL,
-    region: declaration.region ?? "us-east-1",
-    transport: transportOf(protocol, timing),
-    transportAgent: new protocol.Agent({ keepAlive: true, ...ca }),
-    // The client retries neither lost connections nor reads of a body.
-    retryOptions: { disableRetry: true },
-  });
+  const agent = new protocol.Agent({ keepAlive: true, ...ca });
+  const isOwnSts = useSSL && declaredUrl?.href === `${env.AWS_ENDPOINT_URL_STS?.replace(/\/$/, "")}/`;
+  let account: S3Account | undefined;
+
+  async function client(): Promise<Client> {
+    account ??= await findAccount(declaration, env, isOwnSts ? agent : undefined);
+    const url = declaredUrl ?? awsEndpoint(account.region);
+    const { accessKeyId, secretAccessKey, sessionToken } = await account.credentials();
+    return new Client({
+      accessKey: accessKeyId,
+      secretKey: secretAccessKey,
+      ...(sessionToken ? { sessionToken } : {}),
+      endPoint: hostOf(url),
+      port: Number(url.port),
+      useSSL,
+      pathStyle: addressing === "path",
+      region: account.region,
+      transport: transportOf(protocol, timing),
+      transportAgent: agent,
+      // The client retries neither lost connections nor reads of a body.
+      retryOptions: { disableRetry: true },
+    });
+  }
+
   const bucketName = declaration.bucket;
   return {
     name: bucketName,
     client,
-    send: (request, body) =>
-      client.makeRequestAsync({ ...request, bucketName, headers: { ...request.headers } }, body, [200, 204, 206]),
+    send: async (request, body) =>
+      (await client()).makeRequestAsync(
+        { ...request, bucketName, headers: { ...request.headers } },
+        body,
+        [200, 204, 206],
+      ),
     async retrying(action) {
       for (const delayMs of timing.retryDelaysMs) {
         try {

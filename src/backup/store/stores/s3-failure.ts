@@ -36,14 +36,21 @@ export function isTemporary(error: unknown): boolean {
 function hintFor({ status, s3Code }: S3Refusal): string {
   if (s3Code === "NoSuchBucket") return "create the bucket, or correct `bucket` in the backup policy";
   if (s3Code === "RequestTimeTooSkewed") return "correct the clock of this machine";
+  if (s3Code === "ExpiredToken") return "renew the temporary credentials, or use a profile or role, which renews them";
   if (/InvalidAccessKeyId|SignatureDoesNotMatch|Token/.test(s3Code))
     return "correct the access key and the secret key, in the backup policy or in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
+  if (/^KMS|^kms:/.test(s3Code))
+    return "check `serverSideEncryption.kmsKeyId` in the backup policy, and that the credentials may use that key";
+  if (/SecondLevelDomainForbidden|PathStyleDomainForbidden|VirtualHostDomainRequired|NoSuchKey/.test(s3Code))
+    return "set `addressing: virtual-host` in the backup policy, and leave the bucket's name out of `endpoint`";
   if (status < 400 || s3Code === "AuthorizationHeaderMalformed")
     return "correct `region` and `endpoint` in the backup policy";
   if (status === 403) return "grant the access key the permissions that docs/how-to/backup-stores.md lists";
   // SeaweedFS gives no reason.
   if (s3Code === "InvalidRequest")
     return "if the backup policy has `objectLock`, enable object lock on the bucket or remove that setting";
+  if (status === 501)
+    return "the server lacks a feature: if the backup policy has `serverSideEncryption` or `objectLock`, enable it on the server or remove that setting";
   if (status >= 500) return "check the server's log and free space, then run the command again";
   return "check that `endpoint` in the backup policy is the URL of an S3 API";
 }
@@ -71,4 +78,18 @@ export function s3Error(location: string, action: string, cause: unknown): Recov
     ? "set `caFile` in the backup policy to the server's CA certificate, and use a host name that its certificate lists"
     : "check that `endpoint` in the backup policy is the URL of an S3 API, with the right scheme";
   return inputError(message, { cause, hint });
+}
+
+/** `source` names the provider that failed, such as "the web identity". */
+export function credentialsError(bucket: string, source: string, cause: unknown): RecoveryError {
+  const { name, message, $metadata } = cause as Error & { readonly $metadata?: { readonly httpStatusCode?: number } };
+  const text = `could not get credentials for the S3 bucket ${bucket} from ${source}: ${oneLine(message) || systemCodeOf(cause)}`;
+  // Some providers keep only the text of a network error.
+  const isDown =
+    isNetworkFailure(cause) ||
+    /TimeoutError|\bE(CONN|HOST|NET)[A-Z]+/.test(`${name} ${message}`) ||
+    ($metadata?.httpStatusCode ?? 0) >= 500;
+  if (!isDown) return inputError(text, { cause, hint: `correct ${source}, or provide an access key instead` });
+  const hint = "check that this machine can reach the service that issues them, or provide an access key instead";
+  return hostUnreachableError("connect", text, { cause, hint });
 }

@@ -1,7 +1,10 @@
 // Uploads an object of unknown size to S3 with bounded memory: in one request if it is small, otherwise in parts.
 
 import { createHash, randomUUID } from "node:crypto";
+import type { IncomingHttpHeaders } from "node:http";
 import { text } from "node:stream/consumers";
+import { unsupportedError } from "../../../core/errors";
+import type { PutOptions } from "../../object-store";
 import type { Bucket } from "./s3-bucket";
 import { hasStatus, S3Refusal } from "./s3-failure";
 
@@ -65,29 +68,56 @@ async function uploadParts(bucket: Bucket, objectName: string, upload: string, p
   }
 }
 
+/** Sends the request that creates the object. Throws an S3Refusal with the status 412 if the object must be new and is not. */
+async function create(
+  bucket: Bucket,
+  objectName: string,
+  { onlyIfAbsent, mustBeAtomic }: PutOptions,
+  send: (condition: Headers) => Promise<void>,
+): Promise<void> {
+  try {
+    return await bucket.retrying(() => send(onlyIfAbsent === true ? { "if-none-match": "*" } : {}));
+  } catch (error) {
+    if (onlyIfAbsent !== true || !hasStatus(error, 501)) throw error;
+    // guard: atomic-write-without-condition
+    if (mustBeAtomic === true)
+      throw unsupportedError(
+        `the S3 bucket ${bucket.name} rejects a write with If-None-Match, which keeps two streams from overwriting each other: ${error.message}`,
+        { hint: "use a store that supports conditional writes, or schedule `quorate backup create` instead" },
+      );
+  }
+  // guard: overwrite-without-condition
+  if ((await headersOf(bucket, objectName)) !== undefined) throw new S3Refusal(412, "");
+  await bucket.retrying(() => send({}));
+}
+
 async function uploadInParts(
   bucket: Bucket,
   objectName: string,
   parts: AsyncIterable<Part>,
   headers: Headers,
-  condition: Headers,
+  options: PutOptions,
 ): Promise<void> {
   const { client, name } = bucket;
-  const uploadId = await bucket.retrying(() => client.initiateNewMultipartUpload(name, objectName, { ...headers }));
+  const uploadId = await bucket.retrying(async () =>
+    (await client()).initiateNewMultipartUpload(name, objectName, { ...headers }),
+  );
   const query = `uploadId=${encodeURIComponent(uploadId)}`;
   try {
     const etags = await uploadParts(bucket, objectName, query, parts);
     const list = etags.map((etag, index) => `<Part><PartNumber>${index + 1}</PartNumber><ETag>${etag}</ETag></Part>`);
     const body = `<CompleteMultipartUpload>${list.join("")}</CompleteMultipartUpload>`;
     // The client's own method cannot send a condition.
-    await bucket.retrying(async () => {
+    await create(bucket, objectName, options, async (condition) => {
       const result = await text(await bucket.send({ method: "POST", objectName, query, headers: condition }, body));
       // S3 sends the status before it joins the parts, so a failure can have the status 200.
       if (!result.includes("<CompleteMultipartUploadResult")) throw new S3Refusal(500, result);
     });
   } catch (error) {
     // If this fails too, the next prune removes the parts.
-    await client.abortMultipartUpload(name, objectName, encodeURIComponent(uploadId)).catch(() => undefined);
+    await client()
+      .then((own) => own.abortMultipartUpload(name, objectName, encodeURIComponent(uploadId)))
+      .catch(() => undefined);
     throw error;
   }
 }
@@ -96,13 +126,13 @@ export async function upload(
   bucket: Bucket,
   objectName: string,
   data: AsyncIterable<Buffer> | Buffer,
-  options: { readonly headers: Headers; readonly onlyIfAbsent: boolean },
+  given: Headers,
+  options: PutOptions,
 ): Promise<"stored" | "exists"> {
   const token = randomUUID();
-  const headers = { ...options.headers, [uploadHeader]: token, "content-type": "application/octet-stream" };
-  const condition: Headers = options.onlyIfAbsent ? { "if-none-match": "*" } : {};
+  const headers = { ...given, [uploadHeader]: token, "content-type": "application/octet-stream" };
   const uploadWhole = (body: Buffer) =>
-    bucket.retrying(async () => {
+    create(bucket, objectName, options, async (condition) => {
       const all = { ...headers, ...condition, ...checksumOf(body) };
       await text(await bucket.send({ method: "PUT", objectName, headers: all }, body));
     });
@@ -112,14 +142,14 @@ export async function upload(
       const rest = partsOf(data);
       const first = (await rest.next()).value as Part;
       if (first.isLast) await uploadWhole(first.data);
-      else await uploadInParts(bucket, objectName, startingWith(first, rest), headers, condition);
+      else await uploadInParts(bucket, objectName, startingWith(first, rest), headers, options);
     }
     return "stored";
   } catch (error) {
     const isUploadGone = hasStatus(error, 404) && error.s3Code === "NoSuchUpload";
     if (!hasStatus(error, 412) && !isUploadGone) throw error;
     // If the response to a successful request was lost, the retry is refused because of this upload's own object.
-    if ((await uploadTokenOf(bucket, objectName)) === token) return "stored";
+    if ((await headersOf(bucket, objectName))?.[uploadHeader] === token) return "stored";
     if (isUploadGone) throw error;
     return "exists";
   }
@@ -130,10 +160,11 @@ async function* startingWith(first: Part, rest: AsyncIterable<Part>): AsyncItera
   yield* rest;
 }
 
-async function uploadTokenOf(bucket: Bucket, objectName: string): Promise<unknown> {
+/** Returns undefined if there is no such object. */
+async function headersOf(bucket: Bucket, objectName: string): Promise<IncomingHttpHeaders | undefined> {
   try {
     const response = await bucket.retrying(() => bucket.send({ method: "HEAD", objectName }));
-    return response.resume().headers[uploadHeader];
+    return response.resume().headers;
   } catch (error) {
     if (hasStatus(error, 404)) return undefined;
     throw error;

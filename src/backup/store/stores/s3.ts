@@ -2,10 +2,11 @@
 
 import type { IncomingMessage } from "node:http";
 import { Readable } from "node:stream";
-import { isRecoveryError } from "../../../core/errors";
+import type { S3Declaration } from "../../../control-plane/backup-policy";
+import { isRecoveryError, unsupportedError } from "../../../core/errors";
 import type { ObjectStore, PutOptions, StoredObject } from "../../object-store";
 import { timeOfBackupId } from "../../policy-record";
-import { type Bucket, openBucket, type S3Declaration, type S3Timing } from "./s3-bucket";
+import { type Bucket, openBucket, type S3Timing } from "./s3-bucket";
 import { hasStatus, isTemporary, s3Error } from "./s3-failure";
 import { upload } from "./s3-upload";
 import { listVersions, removeVersions, versionQuery, versionsOf } from "./s3-versions";
@@ -20,6 +21,15 @@ function lockHeaders({ objectLock }: S3Declaration): Record<string, string> {
     "x-amz-object-lock-mode": objectLock.mode,
     "x-amz-object-lock-retain-until-date": new Date(Date.now() + objectLock.days * dayMs).toISOString(),
   };
+}
+
+const encryptionHeader = "x-amz-server-side-encryption";
+
+function encryptionHeaders({ serverSideEncryption }: S3Declaration): Record<string, string> {
+  if (serverSideEncryption === undefined) return {};
+  const { algorithm, kmsKeyId } = serverSideEncryption;
+  const key = kmsKeyId === undefined ? {} : { [`${encryptionHeader}-aws-kms-key-id`]: kmsKeyId };
+  return { [encryptionHeader]: algorithm, ...key };
 }
 
 /** Yields the body of a response. If the connection is lost, it requests the rest of the same object. */
@@ -50,12 +60,14 @@ async function* resumed(bucket: Bucket, objectName: string, query: string, first
 async function abortUploads(bucket: Bucket, prefix: string, beforeMs: number): Promise<void> {
   // One page is enough: the next prune handles the rest.
   const { client, name } = bucket;
-  const { uploads } = await bucket.retrying(() => client.listIncompleteUploadsQuery(name, prefix, "", "", ""));
+  const { uploads } = await bucket.retrying(async () =>
+    (await client()).listIncompleteUploadsQuery(name, prefix, "", "", ""),
+  );
   for (const { key, uploadId, initiated } of uploads) {
     // SeaweedFS does not report when an upload started.
     const startedAtMs = initiated.getTime() || timeOfBackupId(key.split("/").at(-2) ?? "");
     if (startedAtMs < beforeMs)
-      await bucket.retrying(() => client.abortMultipartUpload(name, key, encodeURIComponent(uploadId)));
+      await bucket.retrying(async () => (await client()).abortMultipartUpload(name, key, encodeURIComponent(uploadId)));
   }
 }
 
@@ -70,15 +82,32 @@ export function s3Store(declaration: S3Declaration, env: NodeJS.ProcessEnv, timi
   const guarded = <T>(action: string, result: Promise<T>): Promise<T> =>
     result.catch((cause: unknown) => Promise.reject(failure(action, cause)));
 
+  let unconfirmedAlgorithm = declaration.serverSideEncryption?.algorithm;
+
+  /** Some servers ignore the headers that they do not know. */
+  async function confirmEncryption(key: string): Promise<void> {
+    const algorithm = unconfirmedAlgorithm;
+    if (algorithm === undefined) return;
+    const response = await bucket.retrying(() => bucket.send({ method: "HEAD", objectName: root + key }));
+    // guard: ignored-server-side-encryption
+    if (response.resume().headers[encryptionHeader] !== algorithm)
+      throw unsupportedError(`${location} stored ${key} without the server-side encryption ${algorithm}`, {
+        hint: "enable that encryption on the server, or remove `serverSideEncryption` from the backup policy",
+      });
+    unconfirmedAlgorithm = undefined;
+  }
+
   async function put(key: string, data: Readable | Buffer, options: PutOptions = {}) {
-    const headers = lockHeaders(declaration);
+    const headers = { ...lockHeaders(declaration), ...encryptionHeaders(declaration) };
     let sourceError: unknown;
     if (!Buffer.isBuffer(data))
       data.on("error", (error) => {
         sourceError = error;
       });
     try {
-      return await upload(bucket, root + key, data, { headers, onlyIfAbsent: options.onlyIfAbsent === true });
+      const outcome = await upload(bucket, root + key, data, headers, options);
+      if (outcome === "stored") await confirmEncryption(key);
+      return outcome;
     } catch (error) {
       const isSourceError = !Buffer.isBuffer(data) && (error === sourceError || error === data.errored);
       throw isSourceError ? error : failure(`write ${key} to`, error);
