@@ -2,6 +2,7 @@
 
 import { type ControlPlaneDeclaration, probeTimeoutOf } from "../control-plane/declaration";
 import type { NodeAccess } from "../control-plane/node-access";
+import type { LockOutcome } from "../core/step";
 import { withEtcdctlLogin } from "./etcd-client/etcdctl-login";
 import { StoppedMembers } from "./etcd-client/stopped-members";
 import { type NodeObserver, openObserver } from "./node-observer";
@@ -14,6 +15,9 @@ import { watchNode } from "./watch-node";
 export interface NodeLink extends NodeShell {
   /** Runs the script of a step. Never retries. */
   readonly run: RunScript;
+  /** See `NodeAccess.lock`. */
+  lock(): Promise<LockOutcome>;
+  unlock(): void;
   close(): Promise<void>;
 }
 
@@ -44,6 +48,8 @@ export function accessByLinks(controlPlane: ControlPlaneDeclaration, linkTo: (no
       (require("./api-client") as typeof import("./api-client")).openApiClient(open(node).link, kubeconfigs),
     copyWal: async (node, ...paths) =>
       (require("./wal-download") as typeof import("./wal-download")).downloadWal(open(node).link, ...paths),
+    lock: async (node) => open(node).link.lock(),
+    unlock: async (node) => opened.get(node)?.link.unlock(),
     apply: async (step) => applyThrough(open(step.node).link.run, step).finally(afterStep(step)),
     collect: async (step, into) => collectThrough(open(step.node).link.run, step, into),
     deliver: async (step, from) => deliverThrough(open(step.node).link.run, step, from).finally(afterStep(step)),

@@ -4,7 +4,12 @@ import { randomBytes } from "node:crypto";
 import { hostname, userInfo } from "node:os";
 import type { Readable, Writable } from "node:stream";
 import type { AppliedStep, CollectStep, DeliverStep } from "../control-plane/step";
-import { renderCollectScript, renderDeliverScript, renderStepScript } from "../control-plane/text/step-script";
+import {
+  type Operator,
+  renderCollectScript,
+  renderDeliverScript,
+  renderStepScript,
+} from "../control-plane/text/step-script";
 import { knownFields } from "../core/known-fields";
 import { oneLine } from "../core/printable";
 import type { LocalFile, ReplacedFile, StepOutcome, TransferOutcome } from "../core/step";
@@ -124,7 +129,7 @@ function parseReplaced(output: string): ReplacedFile | undefined {
 /** Describes the holder of a node lock. */
 function describeLock(node: string, text: string): string {
   const lock = parseLock(text);
-  if (lock === undefined) return `${node} is locked by another operator whose step is just starting`;
+  if (lock === undefined) return `${node} is locked by another operator whose run is just starting`;
   return `${node} is locked by ${lock.holder} on ${lock.host} since ${lock.since} (${lock.step})`;
 }
 
@@ -150,7 +155,7 @@ export function newBoundary(): string {
 }
 
 /** Returns the user and host that quorate runs as. */
-function thisOperator() {
+export function thisOperator(): Operator {
   let user: string;
   try {
     user = userInfo().username;

@@ -22,7 +22,7 @@ export function withVerboseLog(nodes: NodeAccess): NodeAccess {
         describeObservation,
       ),
     ...knownFields({ watch: nodes.watch, checkApi: nodes.checkApi, openEtcd: nodes.openEtcd }),
-    ...knownFields({ openApi: nodes.openApi, copyWal: nodes.copyWal }),
+    ...knownFields({ openApi: nodes.openApi, copyWal: nodes.copyWal, lock: nodes.lock, unlock: nodes.unlock }),
     apply: (step) =>
       logged(
         step.node,

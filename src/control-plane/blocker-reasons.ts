@@ -33,9 +33,9 @@ export const controlPlaneReasons = {
     act: "Use a client with `bosh.admin` or the admin scope of the deployment's team to check or repair etcd.",
   },
   "node-locked": {
-    meaning: "Another run holds the node's lock while one of its steps is running.",
-    cause: "Another operator is changing the node, or the last script of an interrupted run is still running.",
-    act: "Wait for that script to finish, which releases the lock. The message shows who holds the lock.",
+    meaning: "Another run holds the node's lock, so this run changes no node.",
+    cause: "Another operator is changing the cluster, or the last script of an interrupted run is still running.",
+    act: "Wait for that run or script to finish, which releases the lock. The message shows who holds the lock.",
   },
   "plan-changed": {
     meaning: "`quorate up` made no changes, because the plan now has steps that you did not approve.",

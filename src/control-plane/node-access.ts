@@ -1,7 +1,7 @@
 // The interface through which the core observes and changes nodes. For real nodes, an adapter implements it by rendering scripts and
 // parsing their output. The simulator implements it without scripts.
 
-import type { LocalFile, StepOutcome, TransferOutcome } from "../core/step";
+import type { LocalFile, LockOutcome, StepOutcome, TransferOutcome } from "../core/step";
 import type { EtcdConnection } from "../etcd/connection";
 import type { FailedAnswer } from "../etcd/observation";
 import type { ApiCheckRequest } from "../nodes/api-checks";
@@ -56,6 +56,13 @@ export interface NodeAccess {
    * from there, which must not be in use. Never throws for a faulty node.
    */
   copyWal?(node: string, directory: string, into: string, snapDirectory?: string): Promise<StepOutcome | undefined>;
+  /**
+   * Takes the node's lock, and keeps it until `unlock` or the end of the connection. Costs nothing while the lock is held. Until `unlock`,
+   * the node refuses a step if the lock was lost. Never throws for a faulty node.
+   */
+  lock?(node: string): Promise<LockOutcome>;
+  /** Releases the node's lock without waiting for the node. */
+  unlock?(node: string): Promise<void>;
   /** Applies one step and returns its outcome. Never throws for a faulty node. */
   apply(step: AppliedStep): Promise<StepOutcome>;
   /**

@@ -15,8 +15,16 @@ export type StepOutcome =
   | { readonly kind: "interrupted"; readonly message: string }
   /** Nothing was done because the step's precondition was no longer true. */
   | { readonly kind: "changed"; readonly message: string }
-  /** Another operator's script is running on the node. */
+  /** Another operator's run or script holds the node's lock. */
   | { readonly kind: "locked"; readonly message: string };
+
+/** The result of asking for a node's lock. "failed" means that no run can lock the node, and "interrupted" that it did not answer. */
+export type LockOutcome =
+  /** The run has held the lock without a break since it last asked. */
+  | { readonly kind: "held" }
+  /** The run holds the lock now. Another run may have changed the node until then. */
+  | { readonly kind: "taken" }
+  | Extract<StepOutcome, { readonly kind: "locked" | "failed" | "interrupted" }>;
 
 /** A file on the machine that quorate runs on. */
 export interface LocalFile {

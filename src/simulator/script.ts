@@ -49,15 +49,21 @@ export interface Scripts {
   readonly applyEtcd?: typeof applyEtcdEffect | undefined;
 }
 
+/** Returns the refusal of a node whose lock is held by a script. */
+export function findLock(world: World, node: string): Extract<StepOutcome, { kind: "locked" }> | undefined {
+  const { script } = nodeOf(world, node);
+  if (script === undefined) return undefined;
+  const since = new Date(script.sinceMs).toISOString();
+  const message = `${node} is locked by ${script.holder} on ${script.host} since ${since} (${script.title})`;
+  return { kind: "locked", message };
+}
+
 export function runStep(world: World, step: ChangeStep, operator: Operator, scripts: Scripts = {}): ScriptResult {
   const node = nodeOf(world, step.node);
   const away = unreachableReason(node);
   if (away !== undefined) return { world, outcome: { kind: "interrupted", message: away.message } };
-  if (node.script !== undefined) {
-    const { holder, host, title, sinceMs } = node.script;
-    const message = `${step.node} is locked by ${holder} on ${host} since ${new Date(sinceMs).toISOString()} (${title})`;
-    return { world, outcome: { kind: "locked", message } };
-  }
+  const locked = findLock(world, step.node);
+  if (locked !== undefined) return { world, outcome: locked };
   const etcd = memberOn(world, step.node) && etcdNow(world, step.node);
   const ownChange = isEtcdStep(step) ? undefined : nodeStepKind(step).findChange?.(world, step);
   const change = (etcd && findUnmetEtcdPrecondition(etcd, step)) ?? ownChange;

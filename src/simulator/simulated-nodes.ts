@@ -16,7 +16,7 @@ import { withDiagnostics } from "./diagnostics";
 import { withPreflight } from "./diagnostics/preflight";
 import { observeNode } from "./observe-node";
 import { partialObservations } from "./partial-observations";
-import { type Operator, runStep, type Scripts } from "./script";
+import { findLock, type Operator, runStep, type Scripts } from "./script";
 import { collectFrom, deliverTo } from "./transfers";
 import type { World, WorldHolder } from "./world";
 
@@ -86,6 +86,8 @@ export function simulatedNodes(holder: WorldHolder, options: SimulatedNodesOptio
       const results = checkSimulatedApi(holder.read(), node);
       return results && { api: seen(results), isTimedOut: false };
     },
+    // A world has one run at a time, so it stores only the locks of others: a fault, or a script that has lost its operator.
+    lock: async (node) => findLock(holder.read(), node) ?? { kind: "held" },
     apply: run,
     collect: (step, into) => runTransfer(step, (files) => collectFrom(holder, step, into, files)),
     deliver: (step, from) => runTransfer(step, (files) => deliverTo(holder, step, from, files)),

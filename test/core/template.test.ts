@@ -106,7 +106,7 @@ describe("renderTemplate", () => {
   });
 
   it("refuses text as a script unless a template rendered it", () => {
-    const script = { boundary: "b", holder: "h", host: "h", title: "t", hasInput: false };
+    const script = { boundary: "b", holder: "h", host: "h", title: "t", hasInput: false, isBackup: false };
     expectWording(thrown("core/parts/script", { ...script, step: "rm -rf /" }));
     expect(renderTemplate("core/parts/script", { ...script, step: shellText("true\n") })).to.contain("\ntrue\n}");
   });

@@ -1,13 +1,19 @@
 // Passes the etcd login to the scripts that run etcdctl (templates/etcd/parts/tools.hbs), on standard input and never as an argument.
 
 import { quoteWord } from "../../core/quote";
+import type { LockOutcome } from "../../core/step";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import { etcdLoginOf } from "../../etcd/login";
 import { resolveMember } from "../../etcd/settings";
 import type { NodeShell } from "../node-shell";
 import type { RunScript } from "../script-run";
 
-type Link = NodeShell & { readonly run: RunScript; close(): Promise<void> };
+type Link = NodeShell & {
+  readonly run: RunScript;
+  lock(): Promise<LockOutcome>;
+  unlock(): void;
+  close(): Promise<void>;
+};
 
 export function withEtcdctlLogin(etcd: EtcdDeclaration | undefined, node: string, link: Link): Link {
   const login = etcdLoginOf(etcd, process.env);
@@ -20,6 +26,8 @@ export function withEtcdctlLogin(etcd: EtcdDeclaration | undefined, node: string
   const assignments = Object.entries(environment).map(([name, value]) => `${name}=${quoteWord(value)}\n`);
   return {
     close: () => link.close(),
+    lock: () => link.lock(),
+    unlock: () => link.unlock(),
     openChannel: (...args) => link.openChannel(...args),
     run: (script, ...rest) => link.run(readsLogin(script) ? `${assignments.join("")}${script}` : script, ...rest),
     runSections: (request) =>

@@ -30,6 +30,8 @@ export class SshLinkPool {
     const { link } = entry;
     return {
       run: link.run,
+      lock: () => link.lock(),
+      unlock: () => link.unlock(),
       runSections: (request) => link.runSections(request),
       openChannel: (script, secondsMax) => link.openChannel(script, secondsMax),
       close: async () => {

@@ -3,16 +3,18 @@
 
 import { renderSessionStart, stepCommands } from "../../control-plane/probe/session-script";
 import { quoteWord } from "../../core/quote";
+import type { LockOutcome } from "../../core/step";
 import type { UnreachableNode } from "../../nodes/observation";
 import type { Command } from "../channel";
 import type { NodeLink } from "../node-link";
 import type { Channel, SectionsAnswer, SectionsRequest } from "../node-shell";
 import { runToEnd, textOf } from "../run-process";
-import { type DataStreams, type ScriptRun, slowNode, unreachableNode } from "../script-run";
+import { type DataStreams, type RunScript, type ScriptRun, slowNode, unreachableNode } from "../script-run";
 import { logProbeSections } from "../verbose-nodes";
 import { type Account, type Launch, Launcher } from "./launcher";
 import { failedShell, refusedRun, sectionsOf, stepRunOf } from "./replies";
-import { type Reply, ShellSession } from "./shell-session";
+import { RunLock } from "./run-lock";
+import { type Reply, ShellSession, sessionSecondsMax } from "./shell-session";
 
 /** How shell commands reach a node. */
 export interface Transport extends Account {
@@ -37,6 +39,8 @@ export interface LinkOptions {
   readonly timeoutSeconds: number;
   /** The session on the node ends when it has not heard from this process for so long. Default: 60. */
   readonly silenceSeconds?: number | undefined;
+  /** Links with the same ID share the node's lock. Letters and digits. Default: one for the whole process. */
+  readonly runId?: string;
 }
 
 /** The first session, which also carries the connection, and the sessions that were opened while it was busy. */
@@ -53,8 +57,6 @@ interface Failure {
   readonly isReached?: boolean;
 }
 
-/** sudo may only run `timeout`, so a session has a limit. The session's own watchdog ends it long before. */
-const sessionSecondsMax = 7 * 24 * 3600;
 /** Time for a script to be killed after its timeout, and for its output to arrive. */
 const marginSeconds = 15;
 
@@ -65,6 +67,7 @@ export class SessionLink implements NodeLink {
   private timeoutSeconds: number;
   private readonly silenceSeconds: number;
   private readonly launcher: Launcher;
+  private readonly runLock: RunLock;
 
   constructor(
     private readonly node: string,
@@ -74,6 +77,7 @@ export class SessionLink implements NodeLink {
     this.timeoutSeconds = options.timeoutSeconds;
     this.silenceSeconds = options.silenceSeconds ?? 60;
     this.launcher = new Launcher(node, transport);
+    this.runLock = new RunLock(node, options.runId);
   }
 
   async runSections(request: SectionsRequest, retries = 1): Promise<SectionsAnswer | UnreachableNode> {
@@ -98,12 +102,28 @@ export class SessionLink implements NodeLink {
     return (await this.transport.explainLoss(reply)) ?? failedShell(this.node, reply);
   }
 
-  readonly run = async (
-    script: string,
-    secondsMax: number,
-    streams?: DataStreams,
-  ): Promise<ScriptRun | UnreachableNode> => {
+  async lock(retries = 1): Promise<LockOutcome> {
+    if (this.runLock.isHeld) return { kind: "held" };
+    const taken = await this.take();
+    if ("failure" in taken) return { kind: "interrupted", message: taken.failure.message };
+    const outcome = await this.runLock.take(taken.session, this.patienceSeconds(0));
+    taken.session.isTaken = false;
+    return outcome.kind === "interrupted" && retries > 0 ? this.lock(retries - 1) : outcome;
+  }
+
+  unlock(): void {
+    this.runLock.release();
+  }
+
+  readonly run: RunScript = async (script, secondsMax, streams) => {
+    const result = await this.runStep(script, secondsMax, streams);
+    if (!("kind" in result)) this.runLock.noteStep(result);
+    return result;
+  };
+
+  private async runStep(text: string, secondsMax: number, streams?: DataStreams): ReturnType<RunScript> {
     const taken = await this.takeAnswering();
+    const script = this.runLock.cover(text);
     if ("failure" in taken) {
       if (taken.failure.level === "sudo") return refusedRun(taken.failure.message);
       // A step needs no temporary directory, so it may work where a session does not. Otherwise it reports its own error.
@@ -120,7 +140,7 @@ export class SessionLink implements NodeLink {
     const run = stepRunOf(reply);
     // The shell reports SIGKILL as 137, which is also how a timeout can end.
     return run.exitCode === 137 && performance.now() < deadlineMs ? { ...run, exitCode: undefined } : run;
-  };
+  }
 
   async openChannel(script: string, secondsMax: number): Promise<Channel | UnreachableNode> {
     const connection = await this.connect();
@@ -209,7 +229,7 @@ export class SessionLink implements NodeLink {
     const session = new ShellSession(this.node, launch.start(renderSessionStart(), command), this.silenceSeconds);
     // sudo alone can take half a minute when DNS is down.
     const reply = session.ask(
-      [`start_watchdog ${this.silenceSeconds}`, "print_directory"],
+      [`start_watchdog ${this.silenceSeconds}`, this.runLock.sessionCommand, "print_directory"],
       this.patienceSeconds(3 * this.timeoutSeconds),
     );
     return { session, reply };

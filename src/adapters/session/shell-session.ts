@@ -19,6 +19,9 @@ const overlapCharacters = 64;
 
 const justNowMs = 100;
 
+/** sudo may only run `timeout`, so a session has a limit. The session's own watchdog ends it long before. */
+export const sessionSecondsMax = 7 * 24 * 3600;
+
 export class ShellSession {
   readonly texts = new SentTexts();
   /** True while a probe or a step is using the session. `SessionLink` sets and clears it. */
@@ -41,7 +44,7 @@ export class ShellSession {
     // The output ends first if ssh keeps running for other channels.
     channel.output.once("close", () => this.end("ended"));
     void channel.ended.then(() => this.end("ended"));
-    this.heartbeat = setInterval(() => channel.input.write(`renew ${silenceSeconds}\n`), silenceSeconds * 250).unref();
+    this.heartbeat = setInterval(() => this.tell(`renew ${silenceSeconds}`), silenceSeconds * 250).unref();
   }
 
   get isOpen(): boolean {
@@ -79,6 +82,11 @@ export class ShellSession {
         ? tooMuchOutput
         : { ...(await this.channel.ended), stdout, isTimedOut: ending === "timed-out" };
     return { ...run, boundary, isAnswered: false };
+  }
+
+  /** Sends a command that prints nothing. It runs after any pending request. */
+  tell(command: string): void {
+    if (!this.hasEnded) this.channel.input.write(`${command}\n`);
   }
 
   /** Gives up on the pending request, as if it had timed out. */

@@ -101,6 +101,10 @@ export function openNodesByShells(
       return "kind" in connection ? undefined : connection.openApi?.(node, kubeconfigs);
     },
     copyWal: (node, ...paths) => withConnection(node, async (nodes) => nodes.copyWal?.(node, ...paths)),
+    lock: (node) => withConnection(node, async (nodes) => (await nodes.lock?.(node)) ?? ({ kind: "held" } as const)),
+    unlock: async (node) => {
+      if (connections.has(node)) await withConnection(node, async (nodes) => nodes.unlock?.(node));
+    },
     apply: (step) => withConnection(step.node, (nodes) => nodes.apply(step)),
     collect: (step, into) => withConnection(step.node, (nodes) => nodes.collect(step, into)),
     deliver: (step, from) => withConnection(step.node, (nodes) => nodes.deliver(step, from)),

@@ -95,6 +95,11 @@ export class Freshness {
     this.isHashDue = (hashes !== undefined && !areEqual) || this.callsForHashes(observations);
   }
 
+  /** Records that the round was discarded to take a lock. The next round requests the same sections. */
+  noteLock(): void {
+    this.isHashDue ||= this.wasHashRequested;
+  }
+
   /** Records a step that ran, whatever its outcome. */
   noteStep({ kind, node }: ChangeStep): void {
     // A member can restart between two rounds, and may come back with other data.

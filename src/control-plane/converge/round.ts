@@ -23,6 +23,7 @@ import type { ConvergeOptions } from "./options";
 import { Pauses } from "./pauses";
 import { Run } from "./run";
 import { stepKey } from "./run-holds";
+import { RunLocks } from "./run-locks";
 import { Settling } from "./settling";
 import type { TransientWait } from "./transient-waits";
 import { withoutRepeatedWaits } from "./wait-events";
@@ -90,6 +91,15 @@ type Action = Step | TransientWait | { readonly kind: "observe-again" } | { read
 
 /** Brings the control plane as close to the declaration as possible, one step at a time. */
 export async function converge(options: ConvergeOptions): Promise<ConvergeResult> {
+  const locks = new RunLocks(options.nodes, options.clock);
+  try {
+    return await runRounds(options, locks);
+  } finally {
+    await locks.release();
+  }
+}
+
+async function runRounds(options: ConvergeOptions, locks: RunLocks): Promise<ConvergeResult> {
   const { controlPlane, nodes, clock, planner } = options;
   const onEvent = withoutRepeatedWaits(options.onEvent);
   const run = new Run({ ...options, onEvent });
@@ -108,10 +118,16 @@ export async function converge(options: ConvergeOptions): Promise<ConvergeResult
   let lastOfEtcd: EndedStep | undefined;
   const refused = new Set<string>();
   const change = async (step: ChangeStep, from: Plan, seen: readonly NodeObservation[]) => {
+    const clearance = await locks.clear(step.node, seen);
+    if (clearance.kind === "observe-again") return freshness.noteLock();
+    if (clearance.kind === "waiting-for-node") {
+      onEvent(clearance);
+      return pauses.transient(seen);
+    }
     obstacles.noteChange(step.node);
     diagnostics.forget(step.node);
     onEvent({ kind: "step-started", step });
-    const outcome = await applyStep(nodes, run.retries.allowTime(step));
+    const outcome = clearance.kind === "go" ? await applyStep(nodes, run.retries.allowTime(step)) : clearance.outcome;
     onEvent({ kind: "step-ended", step, outcome, observations: seen });
     run.record(step, outcome);
     freshness.noteStep(step);
@@ -136,7 +152,7 @@ export async function converge(options: ConvergeOptions): Promise<ConvergeResult
     },
     choose: (made: Plan, seen): Action | undefined => {
       if (!run.isCancelled() && settling.isTooEarly(made)) return { kind: "settle" };
-      const next = run.choose(made, seen);
+      const next = locks.isRefused(made) ? undefined : run.choose(made, seen);
       if (next?.kind === "waiting-for-node") return next;
       return !run.isCancelled() && freshness.requestMissing(next, seen) ? { kind: "observe-again" } : next;
     },
@@ -151,6 +167,7 @@ export async function converge(options: ConvergeOptions): Promise<ConvergeResult
       const obstacle = obstacles.check(action, made);
       if (obstacle !== undefined) return run.giveUpWait(action, obstacle);
       run.beginWait(action);
+      await locks.renew(seen);
       return pauses.during(action, seen);
     },
   });

@@ -168,12 +168,11 @@ export class Run {
 
   /** Returns the wait for a locked node, unless that wait has timed out. */
   private findLock(plan: Plan): TransientWait | undefined {
-    for (const { reason, where: node, message } of plan.blockers) {
-      if (reason !== "node-locked" || this.givenUp.has(node)) continue;
-      const waitedSeconds = this.locks.waitedSeconds(node);
-      if (waitedSeconds <= lockWaitSeconds) return { kind: "waiting-for-node", message, waitedSeconds };
-    }
-    return undefined;
+    const wait = plan.blockers
+      .filter(({ reason, where }) => reason === "node-locked" && !this.givenUp.has(where))
+      .map(({ where, message }) => ({ message, waitedSeconds: this.locks.waitedSeconds(where) }))
+      .find(({ waitedSeconds }) => waitedSeconds <= lockWaitSeconds);
+    return wait && { kind: "waiting-for-node", ...wait };
   }
 
   /** Returns a wait for a busy node or a starting member, so that one missed response does not leave a repair half done. */

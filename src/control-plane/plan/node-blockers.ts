@@ -68,7 +68,7 @@ export function lockBlockers(node: ObservedNode): readonly Blocker[] {
       reason: "node-locked",
       where: node.node,
       message: `node ${node.node} is locked: ${lock.holder} on ${lock.host} has been running ${lock.step} since ${lock.since}`,
-      nextStep: "wait for that step to finish, then run `quorate preview` again",
+      nextStep: "wait for that run to finish, then run `quorate preview` again",
     },
   ];
 }

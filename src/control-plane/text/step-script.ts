@@ -18,7 +18,17 @@ export interface Operator {
 
 /** Renders the script for one step. `boundary` must be random for every run. */
 export function renderStepScript(step: AppliedStep, operator: Operator, boundary: string): string {
-  return renderLocked(renderStep(step), `${step.kind} ${subjectOf(step)}`, operator, boundary, false);
+  return renderTemplate("core/parts/script", {
+    ...lockVariables(`${step.kind} ${subjectOf(step)}`, operator, boundary),
+    step: shellText(renderStep(step)),
+    hasInput: false,
+    isBackup: step.kind === "etcdSaveSnapshot",
+  });
+}
+
+/** Renders the commands with which a session takes the node's lock for a run, for at most `secondsMax`. They print a status line. */
+export function renderLockCommands(operator: Operator, boundary: string, secondsMax: number): string {
+  return renderTemplate("core/parts/hold-lock", { ...lockVariables("a repair", operator, boundary), secondsMax });
 }
 
 /** Renders the script for a step that prints data. The status line goes to standard error. */
@@ -29,7 +39,12 @@ export function renderCollectScript(step: CollectStep, boundary: string): string
 /** Renders the script for a step that reads data from its standard input. */
 export function renderDeliverScript(step: DeliverStep, operator: Operator, boundary: string): string {
   const subject = "paths" in step ? step.paths.join(" ") : subjectOf(step);
-  return renderLocked(renderTransfer(step), `${step.kind} ${subject}`, operator, boundary, true);
+  return renderTemplate("core/parts/script", {
+    ...lockVariables(`${step.kind} ${subject}`, operator, boundary),
+    step: shellText(renderTransfer(step)),
+    hasInput: true,
+    isBackup: false,
+  });
 }
 
 function renderTransfer(step: CollectStep | DeliverStep): string {
@@ -47,14 +62,7 @@ function renderTransfer(step: CollectStep | DeliverStep): string {
   }
 }
 
-function renderLocked(step: string, title: string, operator: Operator, boundary: string, hasInput: boolean): string {
+function lockVariables(title: string, operator: Operator, boundary: string) {
   const lockField = (text: string) => oneLine(text).slice(0, 300);
-  return renderTemplate("core/parts/script", {
-    step: shellText(step),
-    boundary,
-    holder: lockField(operator.user),
-    host: lockField(operator.host),
-    title: lockField(title),
-    hasInput,
-  });
+  return { boundary, holder: lockField(operator.user), host: lockField(operator.host), title: lockField(title) };
 }

@@ -14,7 +14,7 @@ const manifest = "kubernetes/manifests/kube-scheduler.yaml";
 describe("the node lock", () => {
   const node = useScratchNode();
   // The holder lets go in the end, so that a step that never gives up fails the test instead of hanging.
-  const hold = (file: string) => `exec 5>${file}; flock 5; echo bob >&5; sleep() { [ "$n" -lt 9 ] || flock -u 5; }`;
+  const hold = (file: string) => `exec 5>${file}; flock 5; echo bob >&5; sleep() { [ "$n" -lt 20 ] || flock -u 5; }`;
 
   for (const [when, setup, code, reason, guard] of [
     ["flock is missing", "command() { return 1; }", 69, "not installed", "step-without-flock"],
