@@ -59,6 +59,12 @@ export const kubeadmConfig = z.strictObject({
           .record(z.string(), z.string())
           .default({})
           .describe("Values for the `{{key}}` placeholders in the manifests. `{{name}}` is the node's name."),
+        unverified: z
+          .string()
+          .optional()
+          .describe(
+            "Written by `quorate init` for a broken cluster, and removed by `quorate capture --update` once it is healthy. While it is set, `up` does not replace the manifest of a running pod on the node.",
+          ),
       }),
     )
     .refine((nodes) => Object.keys(nodes).length > 0, "must contain at least one node")
@@ -102,13 +108,14 @@ export function declareKubeadm(stacks = __dirname): void {
   const mistakes = [...common.mistakes];
   const fileArgs = files === undefined ? {} : readNodeFiles(path.resolve(stacks, files), secretFiles);
   const nodeArgs: Record<string, ControlPlaneNodeArgs> = {};
-  for (const [name, { access, role, values }] of Object.entries(nodes)) {
+  for (const [name, { access, role, values, unverified }] of Object.entries(nodes)) {
     const own = readManifests(path.join(folder, name), [valuesOf(name, values)], true);
     mistakes.push(...own.mistakes);
     const staticPods = { ...(isControlPlaneRole(role) && common.pods), ...own.pods };
     nodeArgs[name] = {
       access,
       values,
+      ...withoutUndefined({ unverified }),
       staticPods,
       services: { ...loadBalancersOf(fileArgs[name]), ...servicesOfRole(servicesOf(services), role) },
       ...fileArgs[name],

@@ -15,8 +15,8 @@ import { nodeObserver } from "./node-option";
 export interface ProtectionOptions {
   /** If false, no files are declared. */
   readonly files?: boolean;
-  /** If true, certificate renewal is declared where it can work. */
-  readonly certificates?: boolean;
+  /** If true, certificate renewal is declared where it can work. `always` is for nodes that will get their CA from a backup. */
+  readonly certificates?: boolean | "always";
   readonly passphrase?: PassphraseSource;
 }
 
@@ -49,7 +49,7 @@ export async function captureProtection(
   const tree = files ? await captureTree(options, searched, declared, passphrase) : undefined;
   const notes = tree?.notes ?? [];
   if (!certificates) return { settings: {}, tree, notes };
-  const obstacle = findRenewalObstacle(searched);
+  const obstacle = certificates === "always" ? undefined : findRenewalObstacle(searched);
   if (obstacle !== undefined)
     return { settings: {}, tree, notes: [...notes, `certificates: renewal not declared: ${obstacle}`] };
   const renews = `certificates: \`up\` renews those that expire within ${renewal.renewBeforeDays} days`;

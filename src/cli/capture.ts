@@ -3,23 +3,21 @@
 import * as path from "node:path";
 import type { Command } from "commander";
 import type { DiscoveredControlPlane } from "../control-plane/converge/discover";
-import { type Captured, captureNodes } from "../control-plane/plan/capture";
-import { discoverIdentity } from "../control-plane/plan/discover-etcd";
 import { findMissingEtcdHosts } from "../control-plane/plan/external-etcd";
 import { countText } from "../core/count";
 import { inputError } from "../core/errors";
 import { findingSentence, nextStepLine } from "../core/finding-text";
-import type { JsonObject, JsonValue } from "../core/json";
+import { type JsonObject, mapValues } from "../core/json";
 import { quoteWord } from "../core/quote";
 import { withVerboseSetting } from "../core/verbose";
 import { findUnsupportedNodes } from "../nodes/distribution";
 import { isShellDenied } from "../nodes/observation";
-import { isControlPlaneRole } from "../nodes/role";
 import type { CapturedDeployment } from "./capture-deployment";
-import { etcdLoginNotes, refuseDeniedEtcd, withEtcdUser } from "./capture-etcd-login";
+import { etcdLoginNotes, refuseDeniedEtcd } from "./capture-etcd-login";
 import type { FoundationCaptureOptions } from "./capture-foundation";
-import { earlierDataLines, partitionByHealth } from "./capture-health";
+import { type BrokenClusterMode, captureByHealth, earlierDataLines } from "./capture-health";
 import { captureProtection, type ProtectionOptions } from "./capture-protection";
+import { settingsOf } from "./capture-settings";
 import { refuseSudoFailures, sudoPasswordNotes } from "./capture-sudo";
 import { type CapturedFiles, declaredMasters, writeCaptured } from "./captured-files";
 import { type CommandContext, commandName, locate, renderResult, requireConsent, runCommand } from "./context";
@@ -27,7 +25,7 @@ import { checkDiscoveredRecovery, recoveryFields, recoveryLines } from "./discov
 import { refuseFoundationOptions, withFoundationOptions } from "./foundation-options";
 import type { BackupChoice } from "./init-backup";
 import { hasNodeOptions, type NodeOptions, nodesOf, observeUndeclaredNodes, withNodes } from "./node-option";
-import { absolutePathNotes, portableAccess } from "./project/portable-access";
+import { absolutePathNotes } from "./project/portable-access";
 
 /** The nodes to capture, and where to write the declaration. */
 export interface CaptureOptions extends NodeOptions, FoundationCaptureOptions, ProtectionOptions {
@@ -36,6 +34,10 @@ export interface CaptureOptions extends NodeOptions, FoundationCaptureOptions, P
   /** If false, etcd is not declared. */
   readonly etcd: boolean;
   readonly json?: boolean;
+  /** Default: refuse. */
+  readonly ifBroken?: BrokenClusterMode;
+  /** Default: the nodes that the options name are observed. */
+  readonly seen?: DiscoveredControlPlane;
 }
 
 interface CommandOptions extends Omit<CaptureOptions, "stack"> {
@@ -48,6 +50,8 @@ interface CommandOptions extends Omit<CaptureOptions, "stack"> {
 interface CaptureResult {
   readonly written: CapturedFiles;
   readonly text: string;
+  /** The lines of `text` that say what could not be verified. */
+  readonly doubts: readonly string[];
 }
 
 export function register(program: Command, context: CommandContext): void {
@@ -115,36 +119,36 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
   const deployment = await deploymentOf(options);
   if (deployment === undefined) refuseFoundationOptions(options);
   if (deployment?.isCloudFoundry === true) return () => writeDeployment(options, deployment, []);
-  const seen = await observeUndeclaredNodes(await nodesOf(options, { knownNames: declaredMasters(options) }));
+  const seen =
+    options.seen ?? (await observeUndeclaredNodes(await nodesOf(options, { knownNames: declaredMasters(options) })));
   refuseSudoFailures(seen.observations);
   refuseUnsupportedNodes(seen);
   const sudoNotes = await sudoPasswordNotes();
   if (deployment !== undefined && seen.observations.every(isShellDenied)) return withoutMasters(options, deployment);
   refuseDeniedEtcd(seen.observations);
-  if (options.etcd) refuseUnknownEtcd(seen);
-  const { healthy, broken, faults } = partitionByHealth(seen);
-  const captured = captureNodes(healthy, broken, seen.controlPlane.roles);
-  const marks = Object.fromEntries(
-    broken.map(({ node }) => {
-      const causes = faults.filter((fault) => fault.where === node).map(({ cause }) => cause);
-      return [node, `Broken at capture time (${causes.join("; ")}). Derived from the healthy nodes: review it.`];
-    }),
-  );
+  if (options.etcd) refuseUnknownEtcd(seen, options.ifBroken === "restore");
+  const health = captureByHealth(seen, options.ifBroken);
+  const isVerified = Object.keys(health.unverified).length === 0;
   const recovery = options.etcd && seen.etcd.kind === "seen" ? checkDiscoveredRecovery(seen) : undefined;
-  const found = { ...settingsOf(options, seen, captured), ...deployment?.settings };
+  const found = { ...settingsOf(options, seen, health), ...deployment?.settings };
   const protection = await captureProtection(
-    options,
+    isVerified ? options : { ...options, files: false },
     seen,
-    healthy.map(({ node }) => node),
+    isVerified ? health.healthy : seen.observations.filter(({ kind }) => kind === "observed").map(({ node }) => node),
     found as JsonObject,
   );
+  // A PKS stack declares no manifests, so a comment is enough.
+  const marks =
+    found["quorate:topology"] === "pks" && !isVerified
+      ? mapValues(health.unverified, (reason) => `Not verified at capture time: ${reason}`)
+      : health.marks;
   const backup = "quorate:etcd" in found ? await options.chooseBackup?.() : undefined;
   return () => {
     const settings = { ...protection.settings, "quorate:backupPolicy": backup?.policy };
     const written = writeCaptured(
       options,
       { ...found, ...settings },
-      { ...captured, tree: protection.tree },
+      { ...health.captured, tree: protection.tree },
       marks,
       deployment,
     );
@@ -161,19 +165,20 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
       ...sudoNotes,
       ...(options.etcd && seen.etcd.kind === "seen" ? etcdLoginNotes(options.stack) : []),
       ...seen.events.map(({ where, cause }) => findingSentence({ where, cause })),
-      ...Object.keys(marks).map(
-        (node) =>
-          `${node} is broken, so its declaration was derived from the healthy nodes; review it before you run up`,
-      ),
+      ...health.notes,
+      ...(isVerified
+        ? []
+        : ["once the cluster is healthy, run `quorate capture --update` to verify and complete the declaration"]),
     ];
-    return { written: { ...written, ...recoveryFields(recovery) }, text: describe(written, options, notes) };
+    const text = describe(written, options, notes);
+    return { written: { ...written, ...recoveryFields(recovery) }, text, doubts: health.notes };
   };
 }
 
-function refuseUnknownEtcd({ etcd, controlPlane, observations }: DiscoveredControlPlane): void {
+function refuseUnknownEtcd({ etcd, controlPlane, observations }: DiscoveredControlPlane, isNeeded: boolean): void {
   const refusal = (reason: string, nextStep = "") =>
     inputError(`cannot declare etcd: ${reason}`, {
-      hint: `${nextStep}; or use --no-etcd, which leaves etcd unprotected`,
+      hint: isNeeded ? nextStep : `${nextStep}; or use --no-etcd, which leaves etcd unprotected`,
     });
   const missing = etcd.kind === "seen" ? undefined : findMissingEtcdHosts(controlPlane, observations);
   if (missing !== undefined) throw refusal(missing.cause, missing.nextStep);
@@ -220,53 +225,7 @@ function writeDeployment(
 ): CaptureResult {
   const nothing = { common: {}, own: {}, values: {}, skipped: [] };
   const written = writeCaptured(options, deployment.settings, nothing, {}, deployment);
-  return { written, text: describe(written, options, [...deployment.notes, ...notes]) };
-}
-
-function settingsOf(
-  { stack, cwd, etcd: wantsEtcd, deployment }: CaptureOptions,
-  seen: DiscoveredControlPlane,
-  captured: Captured,
-) {
-  const { controlPlane, etcd } = seen;
-  const services = Object.fromEntries(
-    Object.values(controlPlane.nodes).flatMap((node) => Object.entries(node.services)),
-  );
-  const runner = controlPlane.etcd?.runner.kind;
-  const isMonit =
-    deployment !== undefined ||
-    runner === "monit" ||
-    Object.values(services).some(({ manager }) => manager === "monit");
-  const hasPods = [captured.common, ...Object.values(captured.own)].some((pods) => Object.keys(pods).length > 0);
-  const nodes = Object.entries(controlPlane.nodes).map(([name, node]) => {
-    const access = portableAccess(node.access, cwd);
-    // BOSH instances are reached through the deployment, so they need no access settings.
-    const [, instance] = access.kind === "bosh" ? access.instance.split("/") : [];
-    if (isMonit) return [name, instance === undefined ? { access } : { instance }] as const;
-    const role = controlPlane.roles?.[name];
-    return [
-      name,
-      { access, ...(isControlPlaneRole(role) ? {} : { role }), values: captured.values[name] ?? {} },
-    ] as const;
-  });
-  return {
-    "quorate:topology": isMonit ? "pks" : runner === "systemd" ? "kubespray" : "kubeadm",
-    "quorate:nodes": Object.fromEntries(nodes),
-    ...(isMonit
-      ? { "quorate:processes": Object.keys(services).filter((name) => services[name]?.manager === "monit") }
-      : {
-          ...(hasPods ? { "quorate:manifests": `${stack}/manifests` } : {}),
-          "quorate:services": Object.fromEntries(Object.keys(services).map((name) => [name, {}])),
-        }),
-    ...(wantsEtcd && etcd.kind === "seen"
-      ? {
-          "quorate:etcd": withEtcdUser({
-            ...etcd.etcd,
-            ...discoverIdentity(controlPlane, seen.observations),
-          }) as JsonValue,
-        }
-      : {}),
-  };
+  return { written, text: describe(written, options, [...deployment.notes, ...notes]), doubts: [] };
 }
 
 function describeEtcd({ etcd: wantsEtcd }: CaptureOptions, { controlPlane, etcd }: DiscoveredControlPlane): string {

@@ -87,6 +87,8 @@ export function processContext(args: readonly string[]): CommandContext {
 export interface LocationOptions {
   readonly stack?: string;
   readonly cwd?: string;
+  /** Set by a command that makes its own project. Paths in other options stay relative to `cwd`. */
+  readonly projectDirectory?: string;
 }
 
 export function withLocation(command: Command): Command {
@@ -109,7 +111,8 @@ export function locate(context: CommandContext, options: LocationOptions, stack 
     },
   };
   dialogs.set(context, dialog);
-  const location = { cwd: resolve(context.cwd, options.cwd ?? "."), stack, env: context.env, ...dialog };
+  const cwd = options.projectDirectory ?? resolve(context.cwd, options.cwd ?? ".");
+  const location = { cwd, stack, env: context.env, ...dialog };
   lastLocations.set(context.stderr, location);
   return location;
 }

@@ -25,6 +25,7 @@ import { isKubelet } from "../nodes/declaration";
 import { type NodeObservation, observedNode, seen, valueIn } from "../nodes/observation";
 import { checkDiscoveredRecovery } from "./discovered-recovery";
 import type { NodesToExamine } from "./doctor-nodes";
+import { findRestoreOffers, type RestoreOffer } from "./doctor-restore";
 import { isFault } from "./doctor-result";
 import { nodeObserver, observeUndeclaredNodes } from "./node-option";
 import type { RecordedControlPlane } from "./recorded-control-plane";
@@ -39,6 +40,8 @@ export interface ExaminedCluster {
   readonly remarks: readonly Finding[];
   /** The etcd settings that a stack would need to repair the cluster. */
   readonly declarable?: object | undefined;
+  /** Only without a stack: the sources from which the cluster can be restored, if it needs that. */
+  readonly offers?: readonly RestoreOffer[];
   checkRecovery(): RecoveryCheck;
 }
 
@@ -144,13 +147,16 @@ async function examineUndeclared(
   const discovered = await observeUndeclaredNodes(nodes, wish, sign);
   const { controlPlane, observations, etcd, events } = discovered;
   const undeclared = "this stack does not declare etcd; run `quorate preview` to see the setting to add";
-  const { symptoms, causes } = findCauses(controlPlane, observations, isOfStack ? undeclared : undefined, history);
+  const offers = isOfStack ? [] : findRestoreOffers(discovered);
+  const restoring = offers.length > 0 ? "restore etcd; the complete commands are at the end of this report" : undefined;
+  const { symptoms, causes } = findCauses(controlPlane, observations, isOfStack ? undeclared : restoring, history);
   return {
     observations,
     manifestDirectory: controlPlane.manifestDirectory,
     hasEtcd: etcd.kind !== "none",
     causes: [...causes, ...findFileFaults(controlPlane, observations, causes)],
     remarks: [...events, ...(areAllBare(observations) ? [] : etcdNotAssessed(etcd))],
+    offers,
     declarable: needsEtcdRepair(symptoms, causes) && etcd.kind === "seen" ? etcd.etcd : undefined,
     checkRecovery: () =>
       isOfStack && etcd.kind !== "none" ? recoveryNotChecked(undeclared) : checkDiscoveredRecovery(discovered),

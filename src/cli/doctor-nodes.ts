@@ -9,6 +9,7 @@ import { type ControlPlaneWithRoles, rolesOf } from "../control-plane/plan/disco
 import { noHistory } from "../control-plane/plan/etcd";
 import { inputError } from "../core/errors";
 import { isJsonObject, type JsonObject, mapValues, objectsAt, parsedJson, textAt } from "../core/json";
+import { quoteWord } from "../core/quote";
 import { renderWireValue } from "../engine/property-value";
 import { findStack } from "../engine/stack";
 import { parseUrn } from "../engine/urn";
@@ -85,6 +86,25 @@ export async function nodesToExamine(
   const nodes = await nodesOf(options, { isMasterless: options.masters === undefined });
   if (options.deployment === undefined) return undeclared(nodes);
   return { ...undeclared(nodes), deployment: { deployment: options.deployment, director: {}, answers } };
+}
+
+/** Returns the node options as they would be typed, for a command that the user can paste. */
+export function nodeArguments(options: DoctorNodeOptions, { nodes }: ControlPlaneDeclaration): string {
+  const { inventory = [], service, deployment, masters, kubeconfig, sshConfig, local } = options;
+  // A restore stops the API server, so it cannot get its nodes from there.
+  const listed = Object.entries(kubeconfig === undefined ? {} : nodes).flatMap(([name, { access }]) =>
+    access.kind === "ssh" ? [`${name}=${access.host.includes(":") ? `[${access.host}]` : access.host}`] : [],
+  );
+  const pairs = [
+    ...[...options.node, ...listed].map((value) => ["-n", value]),
+    ...inventory.map((value) => ["--inventory", value]),
+    ["--deployment", deployment],
+    ["--masters", masters],
+    ...service.map((value) => ["--service", value]),
+    ["--ssh-config", sshConfig],
+  ];
+  const words = pairs.flatMap(([flag, value]) => (value === undefined ? [] : [`${flag} ${quoteWord(value)}`]));
+  return [...(local === true ? ["--local"] : []), ...words].join(" ");
 }
 
 /** Checks whether a stack is selected in this directory. Always false outside a project. */

@@ -18,10 +18,11 @@ import { oldestBackup } from "../reports/run-record";
 import type { RunResult } from "../reports/run-result";
 import { renderResultBody, renderVerdict } from "../reports/text/result-text";
 import { exitCodes } from "../reports/text/verdict";
-import { type CommandContext, locate, renderResult, runCommand, screenOf, withLocation } from "./context";
+import { type CommandContext, commandName, locate, renderResult, runCommand, screenOf, withLocation } from "./context";
 import { examineClusters } from "./doctor-clusters";
 import type { NamedDeployment } from "./doctor-deployment";
-import { type DoctorNodeOptions, type NodesToExamine, nodesToExamine } from "./doctor-nodes";
+import { type DoctorNodeOptions, type NodesToExamine, nodeArguments, nodesToExamine } from "./doctor-nodes";
+import { howToRestore, restoreCommandOf } from "./doctor-restore";
 import { type DeploymentDiagnosis, doctorResult } from "./doctor-result";
 import { checkWritable } from "./file-errors";
 import { refuseFoundationOptions, withFoundationOptions } from "./foundation-options";
@@ -79,6 +80,7 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
     result: found,
     observations,
     declarable,
+    offers,
   } = await diagnose(
     { ...examined, nodes: overrideProbeTimeout(examined.nodes, options.probeTimeout) },
     new WaitingIndicator(context.stderr),
@@ -86,10 +88,15 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
   );
   const result = examined.isOfStack ? { ...found, findings: adviceFor(location, found.findings) } : found;
   writeOutputFiles(context, options, result, observations);
+  const quorate = commandName(context.env);
   if (options.json === true) {
     // `node` is an alias of `where`, kept for compatibility with the first release.
     const findings = result.findings.map((finding) => ({ ...finding, node: finding.where }));
-    context.stdout.write(renderResult({ ...result, findings }));
+    const restoreCommands = offers.map((offer) =>
+      restoreCommandOf(offer, quorate, nodeArguments(options, examined.nodes)),
+    );
+    const details = offers.length > 0 && { details: { ...result.details, restoreCommands } };
+    context.stdout.write(renderResult({ ...result, findings, ...details }));
     return result.exitCode;
   }
   const screen = screenOf(context);
@@ -98,7 +105,8 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
     ...(result.details?.recoverability === "recoverable"
       ? ["No obstacle to a repair or a restore of etcd was found.\n"]
       : []),
-    ...howToDeclare(declarable, examined.isOfStack && hasHandWrittenProgram(location)),
+    ...howToRestore(offers, quorate, nodeArguments(options, examined.nodes)).map(printable),
+    ...(offers.length > 0 ? [] : howToDeclare(declarable, examined.isOfStack && hasHandWrittenProgram(location))),
     ...(examined.isOfStack && result.exitCode === exitCodes.findings ? [howToRepair] : []),
     ...renderVerdict(result, screen),
   ];
@@ -143,7 +151,8 @@ export async function diagnose(
     ...knownFields({ backup: oldestBackup(stored) }),
     ...(Object.keys(details).length > 0 && { details }),
   };
-  return { result, observations, declarable };
+  const offers = isSupported ? clusters.flatMap((cluster) => cluster.offers ?? []) : [];
+  return { result, observations, declarable, offers };
 }
 
 const howToRepair =

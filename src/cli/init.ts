@@ -41,7 +41,7 @@ export function register(program: Command, context: CommandContext): void {
   withBackupOptions(command)
     .addHelpText(
       "after",
-      "\nPrompts for the nodes if you specify none, for a backup policy, and for the facts about a Cloud Foundry that its director does not show.\nNothing is changed on the nodes." +
+      "\nPrompts for the nodes if you specify none, for a backup policy, and for the facts about a Cloud Foundry that its director does not show.\nNothing is changed on the nodes. A broken cluster is adopted as it is found, and its nodes are marked as unverified." +
         "\n\nExamples:\n  quorate init site -n cp-0=root@10.0.0.10 -n cp-1=root@10.0.0.11 -n cp-2=root@10.0.0.12" +
         "\n  quorate init site --inventory inventory/prod/hosts.ini\n  quorate init site --deployment service-instance_0f1e2d3c",
     )
@@ -63,6 +63,7 @@ async function init(context: CommandContext, folder: string, options: InitOption
     ...options,
     node,
     cwd: folder,
+    ifBroken: "adopt",
     terminal: hasTerminal(context) ? context : undefined,
     passphrase: locate(context, { cwd: folder }),
     chooseBackup: async () => {
@@ -88,7 +89,7 @@ async function init(context: CommandContext, folder: string, options: InitOption
 /** Entries that may already exist: files from `npm install`, and the usual files of a new repository. */
 const allowed = /^(package(-lock)?\.json|node_modules|\.git(ignore)?|\.npmrc|vendor|README\.md|LICENSE|.*\.tgz)$/;
 
-function requireEmptyDirectory(folder: string): void {
+export function requireEmptyDirectory(folder: string): void {
   const other = fs.existsSync(folder) ? fs.readdirSync(folder).find((name) => !allowed.test(name)) : undefined;
   if (other === undefined) return;
   const isProject = fs.existsSync(path.join(folder, "Pulumi.yaml"));
@@ -118,9 +119,9 @@ interface WrittenProject {
 }
 
 /** Writes everything a project needs besides its stacks. An existing program or Pulumi.yaml is kept. */
-export function writeProject(folder: string): WrittenProject {
+export function writeProject(folder: string, settings: object = {}): WrittenProject {
   const description = "Desired state of our control plane";
-  const project = { name: projectName(folder), description, ...projectSettings, stackConfigDir: "stacks" };
+  const project = { name: projectName(folder), description, ...projectSettings, stackConfigDir: "stacks", ...settings };
   const files: string[] = [];
   for (const [name, text] of Object.entries({ "Pulumi.yaml": stringify(project), [programFile]: programText })) {
     const file = path.join(folder, name);

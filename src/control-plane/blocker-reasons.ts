@@ -54,6 +54,12 @@ export const controlPlaneReasons = {
     cause: "The declared manifest has a mistake, or the other node has a local problem, such as a missing image.",
     act: "Correct the declared manifest. If it is already correct, fix the other node, or select the nodes to change with `--node`.",
   },
+  "manifest-unverified": {
+    meaning: "Quorate does not replace the manifest of a running pod with one that was captured from a broken cluster.",
+    cause:
+      "`quorate init` adopted the cluster while it was broken, and the manifest has changed since, on the node or in the project.",
+    act: "Run `quorate capture --update` to adopt the node's manifest. To apply the declared one, remove `unverified` from the node in the stack config file.",
+  },
   "file-rejected": {
     meaning:
       "A declared file broke a working component on one node. Quorate put the old file back, and writes it to no other node.",

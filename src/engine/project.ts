@@ -21,14 +21,16 @@ export type Project = Readonly<ReturnType<typeof readProject>>;
 
 const fileNames = ["Pulumi.yaml", "Pulumi.yml"];
 
-function findProjectFile(start: string): string {
+/** @throws RecoveryError "input" if the directory is not in a project. */
+export function findProjectFile(
+  start: string,
+  hint = "run the command in the project directory, or specify that directory with --cwd",
+): string {
   for (let directory = resolve(start); ; directory = dirname(directory)) {
     for (const name of fileNames) if (existsSync(join(directory, name))) return join(directory, name);
     if (dirname(directory) === directory) break;
   }
-  throw inputError(`Pulumi.yaml not found in ${resolve(start)} or any parent directory`, {
-    hint: "run the command in the project directory, or specify that directory with --cwd",
-  });
+  throw inputError(`Pulumi.yaml not found in ${resolve(start)} or any parent directory`, { hint });
 }
 
 /** Returns the runtime name from Pulumi.yaml or PulumiPlugin.yaml, where `runtime` is a string or a map with a `name`. */

@@ -161,6 +161,12 @@ export const nodeSchema = z
       .strictObject({})
       .optional()
       .meta({ description: "How each drifted file differs. Never declared.", previewOnly: true }),
+    unverified: z
+      .string()
+      .optional()
+      .describe(
+        "Why the node's manifests are not known to work. While this is set, `up` does not replace the manifest of a running pod on the node. Default: verified.",
+      ),
     manifestOwner: ownerName.default(kubeadmManifestOwner).describe("user:group of the manifests."),
     strayManifests: z
       .array(z.string())

@@ -609,6 +609,8 @@ export interface ControlPlaneNodeArgs {
   readonly services?: pulumi.Input<Readonly<Record<string, pulumi.Input<ServiceArgs>>>>;
   /** The other files that the control plane needs, by path. Default: none. */
   readonly files?: pulumi.Input<Readonly<Record<string, UnionInput<NodeFileArgs>>>>;
+  /** Why the node's manifests are not known to work. While this is set, `up` does not replace the manifest of a running pod on the node. Default: verified. */
+  readonly unverified?: pulumi.Input<string>;
   /** user:group of the manifests. Default: "root:root". */
   readonly manifestOwner?: pulumi.Input<string>;
 }

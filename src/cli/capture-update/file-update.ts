@@ -26,6 +26,8 @@ export interface FileUpdate {
   readonly edits: readonly FileEdit[];
   /** Written last, to the stack config file. */
   readonly settings: readonly SettingEdit[];
+  /** The nodes that lose their `unverified` mark. */
+  readonly verified?: readonly string[];
   /** Set if the manifest directory may be shared with another cluster. The stack then gets its own copy of the directory. */
   readonly copied?: { readonly from: string; readonly to: string; readonly reason: string };
   /** The change to the nodes' other files. */
@@ -102,15 +104,17 @@ function editsOf(
 }
 
 /** Writes each file atomically. @throws RecoveryError "input", before any write, if the files have changed since the diff. */
-export async function writeFileUpdate(stack: Stack, { edits, settings, basis, tree }: FileUpdate): Promise<void> {
+export async function writeFileUpdate(stack: Stack, update: FileUpdate): Promise<void> {
+  const { edits, settings, basis, tree, verified = [] } = update;
   await StackConfig.change(stack.project, stack.name, async (config) => {
     if (!isEqualJson(readDeclaration(stack).basis, basis))
       throw inputError("the declaration changed after the diff was computed; nothing was written", {
         hint: "run the command again",
       });
     for (const { key, path: inner, value } of settings) config.set(key, value, undefined, inner);
+    for (const node of verified) config.remove("quorate:nodes", [node, "unverified"]);
     tree?.prepare(config);
     applyEdits([...edits, ...(tree?.edits ?? [])]);
-    if (settings.length > 0 || tree?.changesSettings) config.write();
+    if (settings.length + verified.length > 0 || tree?.changesSettings) config.write();
   });
 }

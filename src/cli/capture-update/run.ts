@@ -4,6 +4,7 @@
 import * as path from "node:path";
 import { withApiChecks } from "../../control-plane/converge/api-checks";
 import { observeAll } from "../../control-plane/converge/round";
+import { findVerifiedNodes } from "../../control-plane/plan/discover-verified";
 import { updateDeclaration } from "../../control-plane/plan/update-declaration";
 import { hasNewEncryption } from "../../control-plane/plan/update-encryption";
 import { listAdoptedFiles } from "../../control-plane/plan/update-files";
@@ -20,6 +21,7 @@ import { runResult } from "../../reports/run-result";
 import { exitCodes, sentence } from "../../reports/text/verdict";
 import { type CommandContext, commandName, confirm, type LocationOptions, locate, renderResult } from "../context";
 import { type DeclaredControlPlane, declaredControlPlanes } from "../declared-control-planes";
+import { hasHandWrittenProgram } from "../hand-written";
 import { type FileUpdate, planFileUpdate, writeFileUpdate } from "./file-update";
 import { openNodeFiles } from "./node-files";
 import { countFileChanges, keptFileFindings, keptFindings, renderDiff, renderFinding } from "./text";
@@ -56,7 +58,8 @@ export async function captureUpdate(context: CommandContext, options: UpdateOpti
   const print = (...lines: readonly string[]) => {
     if (options.json !== true) context.stdout.write(lines.map((line) => `${line}\n`).join(""));
   };
-  for (const diff of changed) print(`Live changes to ${diff.resource} (- declared, + live):`, ...renderDiff(diff), "");
+  for (const diff of changed.filter(({ count, files }) => count > (files?.verified.length ?? 0)))
+    print(`Live changes to ${diff.resource} (- declared, + live):`, ...renderDiff(diff), "");
   for (const [title, severity] of [
     ["Not adopted:", "fault"],
     ["Notes:", "note"],
@@ -117,10 +120,14 @@ async function compare(
   );
   const liveFiles = tree?.adopted ?? inProgram;
   const keptFiles = withFiles ? update.nodeFiles.kept : [];
-  const count = update.adopted.length + countFileChanges(liveFiles) + (update.etcdVersion === undefined ? 0 : 1);
+  const verified = hasHandWrittenProgram(locate(context, options))
+    ? []
+    : findVerifiedNodes(update, observations, history());
+  const count =
+    verified.length + update.adopted.length + countFileChanges(liveFiles) + (update.etcdVersion === undefined ? 0 : 1);
   const isWritable = count > 0 && resource.startsWith("ControlPlane ") && inProgram.length === 0;
   const manifests = isWritable ? planFileUpdate(stack, controlPlane, update) : undefined;
-  const files = manifests && { ...manifests, tree: tree?.change };
+  const files = manifests && { ...manifests, tree: tree?.change, verified };
   const adoptedFiles = liveFiles.map((file) => {
     const drifts = [{ ...file, kind: "file-differs", readers: [] } as const];
     const [masked] = secrets.mask({ drifts, steps: [], blockers: [], problems: [], notes: [] }).drifts;
@@ -134,6 +141,14 @@ async function compare(
     .filter((drift) => drift.kind === "manifest-differs")
     .map(({ node, pod, changes }) => ({ node, pod, changes }));
   const notes: Finding[] = [...keptFileFindings(keptFiles), ...(tree?.notes ?? [])];
+  for (const [node, { unverified }] of Object.entries(controlPlane.nodes)) {
+    if (verified.includes(node))
+      notes.push(note("node-verified", node, "the cluster is healthy, so this node is no longer marked as unverified"));
+    else if (unverified !== undefined)
+      notes.push(
+        note("node-unverified", node, "this node stays marked as unverified until the whole cluster is healthy"),
+      );
+  }
   for (const { node, pod, manifest } of files === undefined ? [] : update.adopted) {
     if (isEqualJson(manifest, withoutPasswords(manifest))) continue;
     const cause = `the ${pod} manifest appears to contain a password, which is stored in the file in plain text`;
@@ -176,16 +191,18 @@ function editByHand(resource: string): Finding {
 
 function listEdits(
   { project, name }: FoundStack,
-  { edits, settings, tree }: FileUpdate,
+  { edits, settings, tree, verified = [] }: FileUpdate,
   relative: (file: string) => string,
 ) {
   const stackFile = { action: "update", file: path.join(project.stackConfigDirectory, `Pulumi.${name}.yaml`) };
-  return [...edits, ...(tree?.edits ?? []), ...(settings.length > 0 || tree?.changesSettings ? [stackFile] : [])].map(
-    ({ action, file }) => ({
-      action,
-      file: relative(file),
-    }),
-  );
+  return [
+    ...edits,
+    ...(tree?.edits ?? []),
+    ...(settings.length + verified.length > 0 || tree?.changesSettings ? [stackFile] : []),
+  ].map(({ action, file }) => ({
+    action,
+    file: relative(file),
+  }));
 }
 
 function verdictOf(count: number, isWritten: boolean, hasRest: boolean): string {

@@ -2,27 +2,33 @@
 
 import { type Command, Option } from "commander";
 import { inputError } from "../../core/errors";
+import { knownFields } from "../../core/known-fields";
 import { withSite } from "../backup/site";
 import { withSourceOptions } from "../backup/source-options";
-import { type CommandContext, runCommand } from "../context";
+import { type CommandContext, locate, runCommand } from "../context";
+import { hasNodeOptions, withNodes } from "../node-option";
 import { probeTimeoutOption } from "../probe-timeout-option";
-import type { RestoreOptions } from "./options";
+import type { ProjectlessOptions, RestoreOptions } from "./options";
 
 const help = `
 Without a source, restores the newest state in the backup policy's store. Nothing is deleted:
 the old data is archived on each node. If a restore is interrupted, run the same command again.
 Exits with code 3 if the restore is refused, and with code 4 if a node is unreachable.
+With the node options of \`doctor\`, it needs no project: the declaration is derived from the nodes.
 
 Example:
   quorate restore --stack prod --identity key.txt
   quorate restore --stack prod --identity key.txt --at 14:02 --roll-back
-  quorate restore --stack prod --survivor cp-0`;
+  quorate restore --stack prod --survivor cp-0
+  quorate restore --snapshot etcd.db.gz -n cp-0=root@10.0.0.10`;
 
 export function register(parent: Command, context: CommandContext): void {
   const command = parent
     .command("restore [backup]")
     .description("rebuild etcd from a backup, a time, a survivor or a snapshot file");
-  withSourceOptions(withSite(command))
+  withNodes(withSourceOptions(withSite(command)))
+    .option("--local", "restore this machine, which must be the only control-plane node")
+    .option("--keep-project <dir>", "with node options: save the derived declaration as a project")
     .option("--at <time>", 'restore the state at this time, such as 14:02, "10m ago" or an ISO 8601 time')
     .option("--survivor <node>", "restore from the data that this node still has")
     .option("--snapshot <file>", "restore this etcd snapshot, gzipped snapshot or copy of member/snap/db")
@@ -45,14 +51,39 @@ export function register(parent: Command, context: CommandContext): void {
     .option("--report <file>", "also write an HTML report with the topology, timeline and steps (mode 0600)")
     .addOption(probeTimeoutOption())
     .addHelpText("after", help)
-    .action((backup: string | undefined, given: RestoreOptions) =>
+    .action((backup: string | undefined, all: RestoreOptions & ProjectlessOptions) =>
       runCommand(context, async () => {
+        const { node, service, sshConfig, inventory, deployment, masters, local, keepProject, ...given } = all;
+        const projectless = {
+          node,
+          service,
+          ...knownFields({ sshConfig, inventory, deployment, masters, local, keepProject }),
+        };
         const options = { ...given, backup };
         checkCombination(options);
+        if (hasNodeOptions(projectless) || local === true) {
+          const { restoreWithoutProject } = require("./without-project") as typeof import("./without-project");
+          return restoreWithoutProject(context, options, projectless);
+        }
+        if ((sshConfig ?? masters ?? keepProject ?? service[0]) !== undefined)
+          throw inputError(
+            "--ssh-config, --service, --masters and --keep-project are for a restore without a project",
+            {
+              hint: "name the nodes with --node, --inventory, --deployment or --local, or remove these options",
+            },
+          );
+        requireProject(context, options);
         const { restore } = require("./run") as typeof import("./run");
         return restore(context, options);
       }),
     );
+}
+
+/** Without a project, the way on is to name the nodes. */
+function requireProject(context: CommandContext, options: RestoreOptions): void {
+  const { cwd } = locate(context, options);
+  const { findProjectFile } = require("../../engine/project") as typeof import("../../engine/project");
+  findProjectFile(cwd, "name the nodes with -n NAME=user@host, or run the command in the cluster's project directory");
 }
 
 function checkCombination({ backup, at, survivor, ...options }: RestoreOptions): void {

@@ -3,6 +3,7 @@
 import type { FileMode } from "../../backup/plan/restore-files";
 import type { SiteOptions } from "../backup/site";
 import type { SourceOptions } from "../backup/source-options";
+import type { NodeOptions } from "../node-option";
 import type { ProbeTimeoutOptions } from "../probe-timeout-option";
 
 export type RestoreOptions = SiteOptions &
@@ -24,4 +25,12 @@ export type RestoreOptions = SiteOptions &
     readonly yes?: boolean;
     readonly json?: boolean;
     readonly report?: string;
+    /** Set if the project was derived from the nodes. `command` completes a command such as "up", so that it works in any directory. */
+    readonly derived?: { command(words: string): string };
   };
+
+/** The options for a restore without a project. They are kept apart, because the engine has a `node` option with another meaning. */
+export interface ProjectlessOptions extends NodeOptions {
+  readonly local?: boolean;
+  readonly keepProject?: string;
+}

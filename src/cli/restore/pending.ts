@@ -24,8 +24,12 @@ export interface NamedRestore {
   forget(): void;
 }
 
+export function pendingFileOf({ backend, project, name }: RestoreSession["stack"]): string {
+  return join(backend.root, ".quorate", "restores", project.name, `${name}.json`);
+}
+
 export function nameRestore({ stack, site }: RestoreSession, sourceKey: string): NamedRestore {
-  const file = join(stack.backend.root, ".quorate", "restores", stack.project.name, `${stack.name}.json`);
+  const file = pendingFileOf(stack);
   const subject = [site.resource, sourceKey, site.history().lastClusterId ?? "unrecorded"].join(", ");
   const pending = existsSync(file) ? pendingSchema.safeParse(parsedJson(readFileSync(file, "utf8"))).data : undefined;
   const resumed = pending?.subject === subject ? pending.name : undefined;

@@ -145,14 +145,15 @@ async function isRecorded({ context, options, site, etcd }: RestoreSession, { na
 }
 
 function closingLines(
-  { stack, site, retry }: RestoreSession,
+  { stack, site, retry, options }: RestoreSession,
   isRestored: boolean,
   { exitCode }: RunResult,
   replacedData: string | undefined,
 ): readonly string[] {
   const isHealthy = exitCode === exitCodes.asWanted;
   if (!isRestored) return [isHealthy ? keptOwnData : nextStepLine(`fix the error above, then ${retry}`)];
-  const command = (words: string): string => `${commandName()} ${words} --stack ${stack.name}`;
+  const command = (words: string): string =>
+    options.derived?.command(words) ?? `${commandName()} ${words} --stack ${stack.name}`;
   const undo = replacedData && command(`restore --roll-back --snapshot ${quoteWord(replacedData)}`);
   const lines = ["etcd was restored.", ...(undo ? [`to return to the data from before the restore: ${undo}`] : [])];
   if (!isHealthy) return [...lines, nextStepLine(`finish the repair with \`${command("up")}\``)];

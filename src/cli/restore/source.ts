@@ -15,10 +15,12 @@ import {
   type OpenedData,
   openData,
 } from "../../backup/store/open-data";
+import { readSnapshotMembers } from "../../backup/store/snapshot-members";
 import { blockedError, inputError, unsupportedError } from "../../core/errors";
 import { lacksUid } from "../../etcd/kube-system";
 import { withDeclaredIdentity } from "../../etcd/plan/emptied";
 import { kubeSystemKey, kubeSystemOf } from "../../etcd/probe/kube-system";
+import { isListedAt } from "../../etcd/settings";
 import type { KeySpace } from "../../etcd-data/key-space";
 import { openSnapshot } from "../../etcd-data/snapshot";
 import { readRootUsers, writeWithoutAuthentication } from "../../etcd-data/users";
@@ -204,6 +206,18 @@ function requireOwnCluster(session: RestoreSession, { file, keys }: SnapshotData
   const { etcd, site, options } = session;
   // A directory that etcdutl restored with its defaults lists a member at localhost.
   if (options.dataDir !== undefined && compareUids(session, keys)?.isOther === false) return;
+  const declared = Object.values({ ...etcd.members, ...etcd.retired });
+  const listed = options.derived === undefined ? [] : (readSnapshotMembers(file)?.members ?? []);
+  const others = listed.filter(({ peerUrls }) => !declared.some((member) => isListedAt(peerUrls, member)));
+  // A blank node does not know its peers. They may still serve, next to the restored cluster.
+  // guard: restore-with-nodes-left-out
+  if (others.length > 0 && others.length < listed.length) {
+    keys.close();
+    const problems = others.map(({ name, peerUrls }) => `it lists ${name} at ${peerUrls.join(", ")}`);
+    throw blockedError("the snapshot has members that are on none of these nodes, and may still be running", problems, {
+      hint: "add their nodes with -n; if those machines are gone for good, pass --other-cluster",
+    });
+  }
   const members = foreignMembers(file, etcd, site.history().lastClusterId);
   if (members.length === 0) return;
   keys.close();

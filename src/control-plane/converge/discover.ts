@@ -12,7 +12,13 @@ import { type NodeRoles, servicesOfRole } from "../../nodes/role";
 import type { ControlPlaneDeclaration } from "../declaration";
 import type { ObserveOptions } from "../node-access";
 import { type ClientSearch, nextClient } from "../plan/discover-client";
-import { type DiscoveredEtcd, discoverEtcd, guessEtcd, withEtcdDefaults } from "../plan/discover-etcd";
+import {
+  type DiscoveredEtcd,
+  discoverEtcd,
+  guessEtcd,
+  type KnownCluster,
+  withEtcdDefaults,
+} from "../plan/discover-etcd";
 import { apiServerUnitOf, findInstallations } from "../plan/discover-installations";
 import { type ControlPlaneWithRoles, discoverRoles } from "../plan/discover-roles";
 import { discoverServices, servicesToProbe } from "../plan/discover-services";
@@ -38,6 +44,7 @@ export async function discoverControlPlane(
   nodes: ControlPlaneWithRoles,
   observe: (controlPlane: ControlPlaneDeclaration, wish?: ObserveOptions) => Promise<readonly NodeObservation[]>,
   wish?: ObserveOptions,
+  known?: KnownCluster,
 ): Promise<DiscoveredControlPlane> {
   const [{ services = {} } = {}] = Object.values(nodes.nodes);
   const first = await observe(withServices(nodes, servicesToProbe(services)), { ...wish, withInstallation: true });
@@ -64,7 +71,7 @@ export async function discoverControlPlane(
       asked = guessEtcd(controlPlane, observations, client.index);
       continue;
     }
-    const etcd = discoverEtcd(controlPlane, observations, client.index);
+    const etcd = discoverEtcd(controlPlane, observations, client.index, known);
     if (etcd.kind !== "seen") return { controlPlane: bare, observations: withClues(observations, first), etcd, events };
     const next = withEtcdDefaults(etcd.etcd);
     if (

@@ -112,7 +112,8 @@ function captureAlike(nodes: readonly ObservedNode[], broken: readonly BrokenNod
   };
 }
 
-function templatesOf(node: ObservedNode): Readonly<Record<string, JsonObject>> {
+/** Returns the node's Pods by name, with placeholders for its name and address. */
+export function templatesOf(node: ObservedNode): Readonly<Record<string, JsonObject>> {
   const values = valuesOf(node);
   const pods = manifestPods(node).map(
     (pod) => [podName(pod), templateOf(withoutMembership(canonicalPod(pod)), node.node, values)] as const,

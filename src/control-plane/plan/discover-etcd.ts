@@ -24,6 +24,7 @@ import {
   fallbackUrls,
   findMembers,
   isAbsent,
+  type KnownMember,
   memberOf,
   servingNodes,
   type Unclear,
@@ -35,6 +36,11 @@ export type DiscoveredEtcd =
   | { readonly kind: "none" }
   | Unclear
   | { readonly kind: "seen"; readonly etcd: EtcdDeclarationInput };
+
+/** What the data to restore says about a cluster whose nodes cannot tell. */
+export interface KnownCluster {
+  readonly members: readonly KnownMember[];
+}
 
 /** Derives the etcd declaration from the flags of its static pods. Returns undefined if any node lacks those flags. */
 export function etcdOfPods(
@@ -67,6 +73,7 @@ export function discoverEtcd(
   controlPlane: ControlPlaneDeclaration,
   observations: readonly NodeObservation[],
   clientIndex = 0,
+  known?: KnownCluster,
 ): DiscoveredEtcd {
   const { etcd: asked } = controlPlane;
   if (asked === undefined) return { kind: "none" };
@@ -74,7 +81,8 @@ export function discoverEtcd(
   const found = findInstallations(observations, controlPlane.etcd?.runner);
   const unread = unreadSettings(asked, observations, views);
   if (unread !== undefined) return unread;
-  if (views.every(({ etcd }) => isAbsent(etcd))) return unreadMember(observations) ?? { kind: "none" };
+  const isFromBackup = known !== undefined && found.installed.length > 0;
+  if (!isFromBackup && views.every(({ etcd }) => isAbsent(etcd))) return unreadMember(observations) ?? { kind: "none" };
   const torn = found.installed.find(({ rivals }) => rivals !== undefined);
   // guard: discover-one-of-several-units
   if (torn !== undefined) {
@@ -91,7 +99,7 @@ export function discoverEtcd(
     const reason = `etcd on ${selfSigned.node} serves clients with --auto-tls, so no CA can verify its certificate`;
     return { kind: "unclear", reason, nextStep: "give etcd a certificate from a CA, with --cert-file and --key-file" };
   }
-  const seen = findMembers({ ...controlPlane, etcd: asked }, observations, found.installed);
+  const seen = findMembers({ ...controlPlane, etcd: asked }, observations, found.installed, known?.members);
   if (seen.kind === "unclear") return seen;
   const { members, ...shared } = declareLayout(found, seen.members, { clientIndex, serving: servingNodes(views) });
   const ofMembers = views.filter(({ node }) => node in members);

@@ -15,6 +15,8 @@ import { type Installed, mostCommon } from "./discover-installations";
 type MemberInput = EtcdDeclarationInput["members"][string];
 type Hosts = Readonly<Record<string, readonly string[]>>;
 
+export type KnownMember = Pick<EtcdMember, "id" | "name"> & { readonly peerUrls: readonly string[] };
+
 export interface View {
   readonly node: string;
   readonly etcd: EtcdObservation;
@@ -53,11 +55,12 @@ export function findMembers(
   controlPlane: ControlPlaneDeclaration & { readonly etcd: EtcdDeclaration },
   observations: readonly NodeObservation[],
   installed: readonly Installed[],
+  known: readonly KnownMember[] = [],
 ): SeenMembers {
   const views = viewsOf(controlPlane.etcd, observations);
   const site = { hosts: hostsOf(controlPlane, observations), views, installed };
   const list = commonList(views);
-  return list === undefined ? withoutList(site, controlPlane.etcd) : byList(site, list);
+  return list === undefined ? withoutList(site, controlPlane.etcd, known) : byList(site, list);
 }
 
 /** Returns the nodes that answer as members of the cluster. */
@@ -160,20 +163,31 @@ function byList({ hosts, views, installed }: Site, list: readonly EtcdMember[]):
   return { kind: "members", members: Object.fromEntries(declared) };
 }
 
-/** Finds the members when no member list is available. An unreachable node's member is taken from the other members' write-ahead logs. */
-function withoutList(site: Site, asked: EtcdDeclaration): SeenMembers {
+/**
+ * Finds the members when no member list is available. The member of an unreachable or blank node is taken from the other members'
+ * write-ahead logs, or else from the `known` members of a snapshot.
+ */
+function withoutList(site: Site, asked: EtcdDeclaration, known: readonly KnownMember[]): SeenMembers {
   const { views } = site;
   const defined = byDefinitions(site, asked);
   if (defined.kind === "members") return defined;
   const [newest] = views.map(({ etcd }) => etcd).sort((a, b) => (b.loggedIndex ?? 0) - (a.loggedIndex ?? 0));
-  const named = views.flatMap(({ etcd }) => etcd.definition.initialCluster ?? []);
-  const list = (newest?.loggedMembers ?? []).map(({ id, peerUrls, isLearner = false }) => {
+  const named = [
+    ...views.flatMap(({ etcd }) => etcd.definition.initialCluster ?? []),
+    ...known.flatMap(({ name, peerUrls }) => peerUrls.map((peerUrl) => ({ name, peerUrl }))),
+  ];
+  const logged = (newest?.loggedMembers ?? []).map(({ id, peerUrls, isLearner = false }) => {
     const name = named.find(({ peerUrl }) => includesUrl(peerUrls, peerUrl))?.name ?? "";
     return { id, name, peerUrls, clientUrls: [], isLearner };
   });
-  if (list.length === 0 || list.some(({ name }) => name === "")) return defined;
-  const logged = byList(site, list);
-  return logged.kind === "members" ? logged : defined;
+  const list =
+    logged.length > 0
+      ? logged
+      : known.map((member) => ({ ...member, peerUrls: [...member.peerUrls], clientUrls: [], isLearner: false }));
+  // kubeadm's first node lists only itself as the initial cluster, and every member has the name of its node.
+  if (list.length === 0 || (asked.runner.kind !== "static-pod" && list.some(({ name }) => name === ""))) return defined;
+  const matched = byList(site, list);
+  return matched.kind === "members" && Object.keys(matched.members).length === list.length ? matched : defined;
 }
 
 /** Derives the members from each node's startup settings. This is needed without quorum, when no member returns the member list. */

@@ -26,12 +26,13 @@ export class AdoptedCluster {
     for (const host of hosts) this.kubeconfigs.set(host.name, await host.run("cat /etc/kubernetes/admin.conf"));
     const nodes = hosts.flatMap(({ name }) => ["--node", `${name}=root@${name}`]);
     const backups = ["--backup-to", path.join(this.project.folder, "backups"), "--backup-key", this.keyFile];
-    // `init` refuses a pod that has just restarted and is not ready yet.
-    await waitUntil(
-      "the cluster is adopted",
-      () => this.project.succeed("init", "site", ...nodes, "--ssh-config", sshConfig, ...backups),
-      { deadlineMs: 120_000 },
-    );
+    // `init` does not verify a cluster with a pod that has just restarted and is not ready yet.
+    const isVerified = async () => {
+      for (const file of [this.directory, this.keyFile]) fs.rmSync(file, { recursive: true, force: true });
+      const output = await this.project.succeed("init", "site", ...nodes, "--ssh-config", sshConfig, ...backups);
+      return !output.includes("not verified");
+    };
+    await waitUntil("the cluster is adopted", isVerified, { deadlineMs: 120_000 });
     await this.expect(0, "stack", "init", "prod");
     await this.expect(0, "up", "--yes", "--skip-preview");
     await this.expect(0, "backup", "create");

@@ -15,6 +15,7 @@ import { holdUndeclared } from "../partial-plans";
 import { holdForReplacedCa } from "../replaced-cas";
 import { holdUnproven } from "../unproven";
 import { holdUnrehearsed } from "../unrehearsed";
+import { holdUnverified } from "../unverified";
 import { holdDefeated } from "./cause-rules";
 import { holdChainForUnreadyNodes, holdChainWhileLocked, holdWaitsWithoutQuorum } from "./etcd-rules";
 import type { ScopeFacts } from "./facts";
@@ -67,6 +68,7 @@ export const applyScopeRules = planStage<ScopeFacts>([
   holdUndeclared,
   holdIgnored,
   holdUnproven,
+  holdUnverified,
   holdOtherNodes,
   holdUnapproved,
 ]);

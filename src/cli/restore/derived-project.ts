@@ -1,0 +1,101 @@
+// The private project of a restore that has none. A half-restored node lacks manifests, so an unfinished restore keeps its project.
+// Every other restore gets a new one, because the cluster may have changed since.
+
+import { createHash } from "node:crypto";
+import * as fs from "node:fs";
+import * as path from "node:path";
+import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
+import { inputError } from "../../core/errors";
+import { quoteWord } from "../../core/quote";
+import { localStateDirectory } from "../../core/state-directory";
+import { renderUserDocument } from "../../core/user-yaml";
+import { findStack } from "../../engine/stack";
+import { readConfigDocument } from "../../engine/stack-config";
+import { listRuns } from "../../stack/run-history";
+import { stackFileOf } from "../captured-files";
+import { writeProject } from "../init";
+import { pendingFileOf } from "./pending";
+
+export const derivedStack = "prod";
+
+/** After this time, the cluster may have been repaired by other means and then changed. */
+const resumableMs = 24 * 3600 * 1000;
+
+export class DerivedProject {
+  private constructor(readonly folder: string) {}
+
+  /** Returns the project of the newest restore on these nodes, if that restore has not finished. */
+  static findUnfinished(env: NodeJS.ProcessEnv, nodes: ControlPlaneDeclaration): DerivedProject | undefined {
+    const parent = parentOf(env, nodes);
+    const names = fs.existsSync(parent) ? fs.readdirSync(parent).filter((name) => /^\d+T\d+Z$/.test(name)) : [];
+    const started = names.sort().map((name) => new DerivedProject(path.join(parent, name)));
+    const newest = started.findLast((project) => project.progress() !== "unused");
+    return newest?.progress() === "unfinished" ? newest : undefined;
+  }
+
+  /** Writes a project without a stack. It holds its own state. */
+  static create(env: NodeJS.ProcessEnv, nodes: ControlPlaneDeclaration): DerivedProject {
+    const folder = path.join(parentOf(env, nodes), new Date().toISOString().replace(/[-:.]/g, ""));
+    fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
+    writeProject(folder, { name: "restore", backend: { url: `file://${folder}` } });
+    return new DerivedProject(folder);
+  }
+
+  /** The stack has no secrets, so it needs no passphrase. The user's own settings for other projects must not apply. */
+  get environment(): Readonly<Record<string, string>> {
+    return { PULUMI_CONFIG_PASSPHRASE: "", PULUMI_BACKEND_URL: `file://${this.folder}`, PULUMI_STACK: derivedStack };
+  }
+
+  /** Returns a shell command that runs `command` in this project. */
+  commandLine(command: string): string {
+    const variables = Object.entries(this.environment).map(([name, value]) => `${name}=${quoteWord(value)}`);
+    return `${variables.join(" ")} ${command} -C ${quoteWord(this.folder)}`;
+  }
+
+  /** `unused`: no node was changed from this project. */
+  progress(): "unused" | "unfinished" | "finished" {
+    if (!fs.existsSync(path.join(this.folder, ".pulumi"))) return "unused";
+    const stack = findStack({ cwd: this.folder, stack: derivedStack, env: this.environment });
+    if (fs.existsSync(pendingFileOf(stack))) return "unfinished";
+    const [last] = listRuns(stack);
+    if (last === undefined) return "unused";
+    return last.isOver && last.run.hasSucceeded ? "finished" : "unfinished";
+  }
+
+  /** Records another attempt. @throws RecoveryError "input" if the last one was long ago. */
+  resume(nowMs: number): void {
+    const { mtime } = fs.statSync(this.folder);
+    const folder = quoteWord(this.folder);
+    // guard: reuse-old-derivation
+    if (nowMs - mtime.getTime() > resumableMs)
+      throw inputError(
+        `a restore of these nodes was left unfinished on ${mtime.toISOString().slice(0, 10)}, and its declaration may be out of date`,
+        {
+          hint: `to resume it, run \`touch ${folder}\`; if the cluster has worked since, run \`mv ${folder} ${quoteWord(`${this.folder}.old`)}\`; then run the same command again`,
+        },
+      );
+    fs.utimesSync(this.folder, new Date(nowMs), new Date(nowMs));
+  }
+
+  /** Writes an ordinary project with the same declaration, and without this project's state and empty passphrase. */
+  copyTo(folder: string): void {
+    writeProject(folder);
+    const manifests = path.join("stacks", derivedStack);
+    if (fs.existsSync(path.join(this.folder, manifests)))
+      fs.cpSync(path.join(this.folder, manifests), path.join(folder, manifests), { recursive: true });
+    const document = readConfigDocument(stackFileOf({ cwd: this.folder, stack: derivedStack }));
+    document.delete("encryptionsalt");
+    fs.writeFileSync(stackFileOf({ cwd: folder, stack: derivedStack }), renderUserDocument(document));
+  }
+
+  remove(): void {
+    fs.rmSync(this.folder, { recursive: true, force: true });
+  }
+}
+
+/** The same name and host can be another machine with another ssh configuration, so the whole access is part of the key. */
+function parentOf(env: NodeJS.ProcessEnv, { nodes }: ControlPlaneDeclaration): string {
+  const accesses = Object.entries(nodes).map(([name, { access }]) => JSON.stringify([name, access]));
+  const key = createHash("sha256").update(accesses.sort().join("\n")).digest("hex").slice(0, 12);
+  return path.join(localStateDirectory(env), "restores", key);
+}
