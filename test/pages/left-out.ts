@@ -28,6 +28,7 @@ export const leftOut: Readonly<Record<string, string>> = {
   "age-keygen ": "needs age: test/real/etcd/age-files.test.ts",
   "quorate backup ": "run by test/real/lab/backup-create.test.ts and the backup tests in test/real/etcd",
   "quorate restore -s": "run by test/real/lab/restore.test.ts and restore-kubeadm.test.ts",
+  "quorate restore --snapshot": "run by test/real/lab/restore-derived.test.ts and restore-without-project.test.ts",
   "quorate link": "run by test/real/clis/cloned-project.test.ts",
   "pulumi ": "needs the Pulumi CLI: test/real/clis",
 };
