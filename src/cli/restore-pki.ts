@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import * as path from "node:path";
 import type { Command } from "commander";
 import { localFiles } from "../adapters/local-files";
-import { privateDirectory } from "../adapters/private-directory";
+import { scratchDirectory } from "../adapters/private-directory";
 import type { BackupFile, BackupRecord } from "../backup/backup";
 import { convergePki } from "../backup/converge/restore-pki";
 import { defaultPkiPaths, type PkiRestore, pathsToRestore, restorePkiStep } from "../backup/plan/restore-pki";
@@ -96,7 +96,7 @@ async function restorePki(context: CommandContext, options: RestoreOptions): Pro
   const isChecked =
     site && !options.backup && Object.keys(knownCas(site.controlPlane, site.history().lastAuthorities)).length > 0;
   const needsSharedCas = isReplacing && options.from === undefined && !isChecked;
-  const directory = privateDirectory();
+  const directory = scratchDirectory();
   const nodes = openNodes(controlPlane);
   try {
     const archive = await openArchive(backup, wanted.node, secrets, { ...options, needsSharedCas }, directory.path);

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { localFiles } from "../adapters/local-files";
-import { privateDirectory } from "../adapters/private-directory";
+import { scratchDirectory } from "../adapters/private-directory";
 import { readArchive } from "../backup/store/file-archive";
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";
 import type { NodeAccess } from "../control-plane/node-access";
@@ -22,7 +22,7 @@ export async function transferKeys(
   env: NodeJS.ProcessEnv,
   send: (file: LocalFile) => Promise<StepOutcome>,
 ): Promise<StepOutcome> {
-  const directory = privateDirectory();
+  const directory = scratchDirectory();
   const file = { path: join(directory.path, "keys"), passphrase: randomBytes(32).toString("hex") };
   const collect = (node: string, paths: readonly string[]) =>
     nodes.collect({ kind: "collectPki", node, reason: step.reason, paths, excluded: [], followsLinks: true }, file);

@@ -3,14 +3,15 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { registerExitCommand } from "../adapters/exit-command";
-import { privateDirectory } from "../adapters/private-directory";
+import { scratchDirectory } from "../adapters/private-directory";
 import { readBackupFiles } from "../backup/store/backup-files";
 import { openStore } from "../backup/store/open-store";
 import { namedBackup, type PointRequest } from "../backup/store/point-in-time";
 import { listPolicyBackups, requireKeyFor } from "../backup/store/repository";
+import { foreignMembers } from "../backup/store/snapshot-origin";
 import { readIdentities } from "../cli/backup/identity";
 import { zonedTimeText } from "../cli/backup/point-option";
-import { foreignMembers, type OpenedStore, requestedPoint, writePoint } from "../cli/backup/point-source";
+import { type OpenedStore, requestedPoint, writePoint } from "../cli/backup/point-source";
 import { blockedError, isRecoveryError } from "../core/errors";
 import { openSnapshot } from "../etcd-data/snapshot";
 import { controlPlaneOfSite } from "../kubespray/derive/observed-control-plane";
@@ -69,7 +70,7 @@ export async function writeRecoveryFromBackup(
   source: BackupSource,
   beforeWriting?: () => Promise<void>,
 ): Promise<ChosenBackup> {
-  const scratch = privateDirectory();
+  const scratch = scratchDirectory();
   try {
     const { files, chosen } = await decrypt(order, result, source, scratch.path);
     await beforeWriting?.();

@@ -1,9 +1,10 @@
 import { spawn } from "node:child_process";
-import { existsSync, statSync } from "node:fs";
-import { resolve } from "node:path";
+import { existsSync, mkdirSync, statSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { expect } from "chai";
 import { typescriptHook } from "../../src/engine/child-process";
+import { useDirectory } from "../backup/store/stored-backups";
 import { until } from "../engine/fixture/cli-process";
 
 const source = resolve(__dirname, "../../src/adapters/private-directory.ts");
@@ -11,19 +12,36 @@ const source = resolve(__dirname, "../../src/adapters/private-directory.ts");
 describe("privateDirectory", function () {
   this.timeout(60_000);
 
-  it("is removed with its contents when its process group is killed", async () => {
-    const program = `const { privateDirectory } = require(${JSON.stringify(source)});
-      const [gone, left] = [privateDirectory(), privateDirectory()];
+  const directory = useDirectory();
+
+  /** Returns the path of a directory that a killed process had. */
+  async function leftByKilled(create: string, TMPDIR: string): Promise<string> {
+    const program = `const { ${create}: create } = require(${JSON.stringify(source)});
+      const [gone, left] = [create(), create()];
       require("node:fs").writeFileSync(left.path + "/key", "secret");
       gone.remove(); console.log(left.path); setInterval(() => undefined, 1000);`;
     const owner = spawn(process.execPath, ["--require", typescriptHook, "-e", program], {
       detached: true,
       stdio: ["ignore", "pipe", "inherit"],
+      env: { ...process.env, TMPDIR },
     });
     const path = await new Promise<string>((found) => createInterface(owner.stdout).once("line", found));
     expect(statSync(path).mode & 0o777).to.equal(0o700);
     expect(existsSync(`${path}/key`)).to.equal(true);
     process.kill(-(owner.pid ?? Number.NaN), "SIGKILL");
+    return path;
+  }
+
+  it("is removed with its contents when its process group is killed", async () => {
+    const path = await leftByKilled("privateDirectory", directory());
+    await until(() => !existsSync(path));
+  });
+
+  it("is in a long TMPDIR with spaces if it is for decrypted data, and is removed from there", async () => {
+    const long = join(directory(), `the operator's ${"encrypted ".repeat(12)}disk`);
+    mkdirSync(long);
+    const path = await leftByKilled("scratchDirectory", long);
+    expect(dirname(path)).to.equal(long);
     await until(() => !existsSync(path));
   });
 });

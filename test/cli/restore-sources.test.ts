@@ -53,7 +53,7 @@ describe("the source of a restore", () => {
 
   it("names the given file if it is damaged, packed or encrypted", async () => {
     const snapshot = snapshotOf("1");
-    for (const content of [
+    for (const [index, content] of [
       gzipSync(snapshot).subarray(0, 60),
       gzipSync(snapshot.subarray(0, 5000)),
       snapshot.subarray(0, 8192),
@@ -63,9 +63,9 @@ describe("the source of a restore", () => {
       "BZh9",
       "Salted__",
       "age-encryption.org/v1",
-    ]) {
+    ].entries()) {
       writeFileSync(at("given"), content);
-      await expectRejection(open({ snapshot: "given" }), "input");
+      await expectRejection(open({ snapshot: "given" }), index < 3 ? "input" : "unsupported");
     }
   });
 

@@ -5,7 +5,7 @@ import { randomBytes } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { join } from "node:path";
 import type { Readable } from "node:stream";
-import { privateDirectory } from "../../adapters/private-directory";
+import { scratchDirectory } from "../../adapters/private-directory";
 import { type BackupPolicy, defaultRetention } from "../../control-plane/backup-policy";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
@@ -86,7 +86,7 @@ export async function createBackup(request: BackupRequest): Promise<CreatedBacku
   };
   const cancel = (): void => void uploads.at(-1)?.data.destroy();
   signal?.addEventListener("abort", cancel);
-  const directory = privateDirectory();
+  const directory = scratchDirectory();
   let archives: readonly NodeArchive[];
   let record: PolicyRecord;
   try {
@@ -121,7 +121,7 @@ export async function requireOwnStore(request: BackupRequest): Promise<void> {
   const { controlPlane, nodes, store, clock, signal } = request;
   const { records } = await listPolicyBackups(store);
   if (records.length === 0) return;
-  const directory = privateDirectory();
+  const directory = scratchDirectory();
   try {
     const file = join(directory.path, "snapshot.db");
     await scanOwnSnapshot(request, await saveLiveSnapshot(controlPlane, nodes, file, { clock, signal }), file, records);

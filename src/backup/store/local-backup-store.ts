@@ -16,7 +16,7 @@ import {
 import { basename, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { localFiles, partialFileMarker } from "../../adapters/local-files";
-import { privateDirectory } from "../../adapters/private-directory";
+import { scratchDirectory } from "../../adapters/private-directory";
 import { inputError, isRecoveryError } from "../../core/errors";
 import type { LocalFile } from "../../core/step";
 import { syncPath } from "../../core/sync-path";
@@ -83,7 +83,7 @@ async function scan(snapshot: LocalFile, etcdCas: readonly string[]): Promise<Sc
       throw error;
     }
   }
-  const directory = privateDirectory();
+  const directory = scratchDirectory();
   try {
     const path = join(directory.path, "snapshot.db");
     await pipeline(localFiles.read(snapshot).data, createWriteStream(path, { mode: 0o600 })).catch((cause: Error) => {

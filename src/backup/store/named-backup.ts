@@ -3,7 +3,7 @@
 import { blockedError, inputError } from "../../core/errors";
 import { type Backup, findOtherCluster, possiblyOwnBackups } from "../plan/ownership";
 
-export type NamedRecord = Backup & { readonly id: string };
+export type NamedRecord = Backup & { readonly id: string; readonly files: readonly { readonly node: string }[] };
 
 interface Listing<T> {
   /** Newest first. */

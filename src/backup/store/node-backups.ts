@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { privateDirectory } from "../../adapters/private-directory";
+import { scratchDirectory } from "../../adapters/private-directory";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import { inputError } from "../../core/errors";
 import { parsedJson } from "../../core/json";
@@ -13,7 +13,14 @@ import { isBackupId, type PolicyRecord } from "../policy-record";
 import { type ArchivedFiles, encryptionKeysIn, readArchive } from "./file-archive";
 import { localBackupStore, readBackupRecord } from "./local-backup-store";
 import { openStore } from "./open-store";
-import { backupKey, fetchBackupFile, listPolicyBackups, recordName } from "./repository";
+import {
+  backupKey,
+  fetchBackupFile,
+  findStoredDamage,
+  listPolicyBackups,
+  type PolicyBackups,
+  recordName,
+} from "./repository";
 import { fetchStackFile, type StackBackup, verifyRecord } from "./stack-backup";
 import { directoryStore } from "./stores/directory";
 
@@ -49,6 +56,8 @@ export interface FoundBackups {
   readonly backups: readonly NodeBackup[];
   /** The backups whose record is damaged or has an unknown format. */
   readonly unreadable: readonly { readonly id: string; readonly reason: string }[];
+  /** The listing of the policy's store alone. */
+  readonly stored: PolicyBackups | undefined;
 }
 
 /** @throws RecoveryError if a store cannot be read. */
@@ -61,7 +70,11 @@ export async function findBackups({ store, directory }: BackupPlaces): Promise<F
     if (backup.kind === "recorded") backups.push({ ...backup, kind: "stack", id });
     else if (isBackupId(id)) unreadable.push({ id, reason: backup.reason });
   }
-  return { backups: backups.sort((a, b) => Date.parse(b.record.takenAt) - Date.parse(a.record.takenAt)), unreadable };
+  return {
+    backups: backups.sort((a, b) => Date.parse(b.record.takenAt) - Date.parse(a.record.takenAt)),
+    unreadable,
+    stored,
+  };
 }
 
 /** Lists a control plane's backups, newest first. @throws Error if a store cannot be read. */
@@ -145,6 +158,25 @@ export async function authenticate(backup: NodeBackup, secrets: BackupSecrets): 
   return backup;
 }
 
+/** Returns the record with the backup's ID, which a backup stack's record lacks. */
+export function namedRecord({ id, record }: NodeBackup) {
+  return { ...record, id };
+}
+
+/** Checks whether a backup is encrypted and no key or passphrase was given. */
+export function isLocked(backup: NodeBackup, { identities, passphrase }: BackupSecrets): boolean {
+  return backup.kind === "stack"
+    ? backup.record.isEncrypted && passphrase === undefined
+    : backup.record.recipients.length > 0 && identities.length === 0;
+}
+
+/** Reads every file as it is stored, and returns one sentence for each that is missing or damaged. Needs no key. */
+export async function findDamage(backup: NodeBackup): Promise<readonly string[]> {
+  if (backup.kind === "policy") return findStoredDamage(backup.store, backup.record);
+  const damage = await localBackupStore(dirname(backup.folder)).findDamage(backup.folder, backup.record);
+  return damage === undefined ? [] : [damage];
+}
+
 /** Returns the nodes whose files a backup has. */
 export function archivedNodes({ record }: NodeBackup): readonly string[] {
   return record.files.filter(({ role }) => role !== "snapshot").map(({ node }) => node);
@@ -174,7 +206,7 @@ export async function readNodeFiles(
   backup: NodeBackup,
   secrets: BackupSecrets,
 ): Promise<ReadonlyMap<string, ArchivedFiles>> {
-  const directory = privateDirectory();
+  const directory = scratchDirectory();
   try {
     const nodes = new Map<string, ArchivedFiles>();
     for (const { name, node } of backup.record.files.filter(({ role }) => role !== "snapshot")) {

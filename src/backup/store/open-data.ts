@@ -3,7 +3,7 @@
 
 import { existsSync, linkSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { privateDirectory } from "../../adapters/private-directory";
+import { scratchDirectory } from "../../adapters/private-directory";
 import { inputError } from "../../core/errors";
 import type { KeySpace } from "../../etcd-data/key-space";
 import { openSnapshot, type Snapshot } from "../../etcd-data/snapshot";
@@ -18,7 +18,9 @@ import {
   type FoundBackups,
   fetchPart,
   findBackups,
+  isLocked,
   type NodeBackup,
+  namedRecord,
   policyBackup,
 } from "./node-backups";
 import { journalEndMs, openPoint } from "./point-in-time";
@@ -44,6 +46,8 @@ export interface OpenedData {
   readonly keys: KeySpace;
   /** What the operator must know before relying on this data. */
   readonly warnings: readonly string[];
+  /** Set for a copy of snap/db. */
+  readonly hasNoHash?: boolean;
   /** Returns a file that etcd accepts as a snapshot, and that outlives `close`: the given file if it is one, or else `out`. */
   saveSnapshot(out: string): { readonly file: string; readonly sha256: string };
   /** Removes the decrypted data. Safe to call twice. */
@@ -62,6 +66,11 @@ export async function openData(request: DataRequest, sources: DataSources): Prom
   const found = await findBackups(places);
   const { store } = places;
   const stack = await stackBackupFor(request, places, found);
+  const other = found.stored?.records[0];
+  if (stack !== undefined && other !== undefined && request.kind === "latest" && isLocked(stack, secrets))
+    throw inputError(`the latest backup, ${stack.id}, is from the backup stack and is encrypted with a passphrase`, {
+      hint: `pass --passphrase-file <file>, or name the policy's newest backup: ${other.id}`,
+    });
   if (stack !== undefined) return openBackup(stack, secrets, warningsFor(stack, found, request));
   if (store === undefined) throw noJournal(found);
   const point = await openPoint(store, request, secrets.identities);
@@ -103,7 +112,7 @@ export function isDirectory(path: string): boolean {
 }
 
 function named(places: BackupPlaces, { backups, unreadable }: FoundBackups, id: string): NodeBackup {
-  const records = backups.map((backup) => ({ ...backup.record, id: backup.id, backup }));
+  const records = backups.map((backup) => ({ ...namedRecord(backup), backup }));
   return chooseNamed(locationOf(places), { records, unreadable }, id).backup;
 }
 
@@ -118,7 +127,7 @@ async function stackBackupFor(
     request.kind === "time"
       ? found.backups.find((candidate) => secondOf(candidate) === Math.floor(request.atMs / 1000))
       : named(places, found, request.kind === "backup" ? request.id : "latest");
-  const records = found.backups.flatMap((candidate) => (candidate.kind === "policy" ? [candidate.record] : []));
+  const records = found.stored?.records ?? [];
   if (request.kind === "time" && backup === undefined && records.length === 0 && found.backups.length > 0)
     throw noJournal(found);
   if (backup?.kind !== "stack") return undefined;
@@ -135,10 +144,10 @@ function noJournal({ backups }: FoundBackups) {
 
 function warningsFor(backup: NodeBackup, { backups, unreadable }: FoundBackups, request: DataRequest): string[] {
   const { id, record } = backup;
-  const records = backups.map((other) => ({ ...other.record, id: other.id }));
+  const records = backups.map(namedRecord);
   // The first releases recorded no identity, so that alone is no sign of a shared directory.
   const compared = records.filter(({ version, identity }) => version === 2 || identity !== undefined);
-  const warnings = [...sharedStoreWarnings({ ...record, id }, compared)];
+  const warnings = [...sharedStoreWarnings(namedRecord(backup), compared)];
   if (request.kind !== "latest") return warnings;
   for (const newer of unreadable.filter((other) => other.id > id))
     warnings.push(`the newer backup ${newer.id} is unreadable: ${newer.reason}`);
@@ -165,7 +174,7 @@ async function openLocal(
   warnings: readonly string[],
   fetch: (into: string) => Promise<CheckedFile>,
 ): Promise<OpenedData> {
-  const directory = privateDirectory();
+  const directory = scratchDirectory();
   try {
     const copy = join(directory.path, "snapshot.db");
     const { path, sha256, warnings: ofFile } = await fetch(copy);
@@ -179,7 +188,8 @@ async function openLocal(
       snapshot.close();
       directory.remove();
     };
-    return { origin, snapshot, keys: snapshot, warnings: [...warnings, ...ofFile], saveSnapshot, close };
+    const hasNoHash = origin.kind === "file" && sha256 === undefined;
+    return { origin, snapshot, hasNoHash, keys: snapshot, warnings: [...warnings, ...ofFile], saveSnapshot, close };
   } catch (error) {
     directory.remove();
     throw error;

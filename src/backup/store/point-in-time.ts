@@ -1,7 +1,7 @@
 // Opens the state of etcd at a point in time: a backup, plus the journal's writes up to that time.
 
 import { join } from "node:path";
-import { privateDirectory } from "../../adapters/private-directory";
+import { scratchDirectory } from "../../adapters/private-directory";
 import { inputError, isRecoveryError, type RecoveryError } from "../../core/errors";
 import { oneLine } from "../../core/printable";
 import { type KeyChanges, withChanges } from "../../etcd-data/changes";
@@ -172,7 +172,7 @@ function newerEncryption(record: PolicyRecord, changes: KeyChanges): readonly st
     );
 }
 
-interface FetchedBackup {
+export interface FetchedBackup {
   readonly snapshot: Snapshot;
   close(): void;
 }
@@ -185,7 +185,7 @@ export async function fetchBackup(
 ): Promise<FetchedBackup> {
   const file = record.files.find(({ role }) => role === "snapshot");
   if (file === undefined) throw inputError(`backup ${record.id} has no snapshot`, { hint: listHint });
-  const directory = privateDirectory();
+  const directory = scratchDirectory();
   try {
     const path = join(directory.path, "snapshot.db");
     await fetchBackupFile(store, record, file, identities, path);

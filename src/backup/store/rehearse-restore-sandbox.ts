@@ -2,7 +2,7 @@
 // other users of this machine cannot reach them. This process connects to them through Unix sockets in a private directory.
 
 import { spawn } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
+import { closeSync, existsSync, openSync, readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -73,6 +73,8 @@ export async function openSandbox(
       hint: "run this command as root, or allow unprivileged user namespaces; a container needs CAP_SYS_ADMIN and CAP_NET_ADMIN",
     });
   }
+  // The path of a socket is limited to 108 bytes, and the directory may be longer.
+  const descriptor = openSync(directory, "r");
   return {
     start: (name, file, args) => {
       let isRunning = true;
@@ -80,10 +82,11 @@ export async function openSandbox(
       child.stdin.write(`${JSON.stringify({ name, file, args })}\n`);
       return { exited, isRunning: () => isRunning, logLines: () => lastLines(join(directory, `${name}.log`)) };
     },
-    connect: (port) => connect(join(directory, `${port}.sock`)),
+    connect: (port) => connect(`/proc/self/fd/${descriptor}/${port}.sock`),
     close: async () => {
       child.stdin.end();
       await closed;
+      closeSync(descriptor);
     },
   };
 }

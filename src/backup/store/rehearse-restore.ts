@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { privateDirectory } from "../../adapters/private-directory";
+import { scratchDirectory } from "../../adapters/private-directory";
 import { inputError, unsupportedError } from "../../core/errors";
 import { type Finding, fault, note } from "../../core/finding";
 import { textAt } from "../../core/json";
@@ -31,7 +31,9 @@ import { type Program, requireEtcdFor, type ScratchPrograms } from "./rehearse-r
 import { openSandbox, type Sandbox, type SandboxProcess } from "./rehearse-restore-sandbox";
 
 interface ScratchRestore {
-  readonly record: PolicyRecord;
+  readonly record: Pick<PolicyRecord, "id" | "revision" | "etcdVersion">;
+  /** Starts no API server, because the keys of the encrypted values are not at hand. */
+  readonly isEtcdOnly?: boolean;
   readonly snapshotFile: string;
   readonly nodes: ReadonlyMap<string, ArchivedFiles>;
   readonly inventory: Inventory;
@@ -71,8 +73,8 @@ const pollIntervalMs = 200;
 export async function rehearseRestore(scratch: ScratchRestore): Promise<Outcome<RestoreProof>> {
   const { record, inventory, programs, fetchSeconds } = scratch;
   requireEtcdFor(programs, record.etcdVersion);
-  const apiServer = inventory.objects > 0 ? requireApiServer(scratch) : undefined;
-  const directory = privateDirectory();
+  const apiServer = inventory.objects > 0 && scratch.isEtcdOnly !== true ? requireApiServer(scratch) : undefined;
+  const directory = scratchDirectory();
   let sandbox: Sandbox | undefined;
   try {
     sandbox = await openSandbox(programs, directory.path, Object.values(scratchPorts));

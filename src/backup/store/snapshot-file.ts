@@ -4,7 +4,7 @@ import { createReadStream, createWriteStream, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
-import { inputError, isRecoveryError, RecoveryError } from "../../core/errors";
+import { inputError, isRecoveryError, RecoveryError, unsupportedError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import { quoteWord } from "../../core/quote";
 import { openReadable } from "../../etcd-data/file-bytes";
@@ -48,7 +48,7 @@ const packings: readonly Packing[] = [
 ];
 const pageBytes = 4096;
 
-/** A gzipped file is unpacked to `scratchFile`. @throws RecoveryError "input" if the file is damaged or is not etcd's data. */
+/** A gzipped file is unpacked to `scratchFile`. @throws RecoveryError "input" if the file is damaged, "unsupported" if it is packed. */
 export async function checkSnapshotFile(given: string, scratchFile: string): Promise<CheckedFile> {
   if (!startOf(given).startsWith(gzipMagic)) return checkUnpacked(given, given);
   try {
@@ -94,7 +94,8 @@ function startOf(path: string): string {
 function checkUnpacked(path: string, given: string): CheckedFile {
   const start = startOf(path);
   const packing = packings.find(({ magic, at }) => start.startsWith(magic, at));
-  if (packing !== undefined) throw inputError(`${given} is ${packing.name}`, { hint: packing.hint(quoteWord(given)) });
+  if (packing !== undefined)
+    throw unsupportedError(`${given} is ${packing.name}`, { hint: packing.hint(quoteWord(given)) });
   if (statSync(path).size % pageBytes !== 0) return { path, sha256: verifySnapshotHash(path).sha256, warnings: [] };
   openSnapshot(path).close();
   const problems = problemsOfDatabase(path);

@@ -5,7 +5,7 @@ import { clusterIdOf } from "../../etcd/cluster-id";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import type { MemberId } from "../../etcd/member-id";
 import { isListedAt } from "../../etcd/settings";
-import type { SnapshotMembers } from "./snapshot-members";
+import { readSnapshotMembers, type SnapshotMembers } from "./snapshot-members";
 
 /**
  * - recorded: the snapshot has the cluster ID that is recorded for the declared cluster.
@@ -50,4 +50,12 @@ function hasFounders(ids: readonly MemberId[], clusterId: MemberId): boolean {
     if (clusterIdOf(ids.filter((_, index) => (subset >> index) & 1)) === clusterId) return true;
   }
   return false;
+}
+
+/** Describes each member of a snapshot that may be from another cluster. Empty for a snapshot of this cluster. */
+export function foreignMembers(file: string, etcd: EtcdDeclaration, clusterId?: MemberId): readonly string[] {
+  const found = readSnapshotMembers(file);
+  if (found === undefined || originOf(found, etcd, clusterId) !== "foreign") return [];
+  // A salvaged snapshot may list no members, and is then accepted.
+  return found.members.map(({ name, peerUrls }) => `it lists ${name} at ${peerUrls.join(", ")}`);
 }

@@ -6,8 +6,8 @@ import type { EtcdDeclaration } from "../../etcd/declaration";
 import type { MemberId } from "../../etcd/member-id";
 import { keyIdsByPath } from "../plan/ca-fingerprints";
 import { compareCas, ownBackups } from "../plan/ownership";
-import type { PolicyRecord } from "../policy-record";
 import type { ArchivedFiles } from "./file-archive";
+import type { NamedRecord } from "./named-backup";
 import { membersOf, type SnapshotMembers } from "./snapshot-members";
 import { originOf } from "./snapshot-origin";
 
@@ -20,12 +20,12 @@ export interface DeclaredCluster {
   /** No API server pod is declared, so `up` may never record a CA. */
   readonly isEtcdOnly?: boolean;
   /** All backups in the store, newest first. */
-  readonly records: readonly PolicyRecord[];
+  readonly records: readonly NamedRecord[];
 }
 
 /** Returns no finding only if the backup is known to be this cluster's. `opened` and `archives` are its content, which may need the key. */
 export function originFindings(
-  record: PolicyRecord,
+  record: NamedRecord,
   declared: DeclaredCluster,
   opened?: SnapshotMembers,
   archives?: readonly ArchivedFiles[],
@@ -36,7 +36,7 @@ export function originFindings(
 
 /** Two clusters can have the same member names and URLs, and therefore the same cluster ID. */
 function caFindings(
-  { id, identity }: PolicyRecord,
+  { id, identity }: NamedRecord,
   { recordedCas, isEtcdOnly, records }: DeclaredCluster,
   archives: readonly ArchivedFiles[] | undefined,
 ): readonly Finding[] {
@@ -74,7 +74,7 @@ function caFindings(
 }
 
 function memberFindings(
-  record: PolicyRecord,
+  record: NamedRecord,
   { etcd, recordedId, records }: DeclaredCluster,
   opened?: SnapshotMembers,
 ): readonly Finding[] {
@@ -88,7 +88,7 @@ function memberFindings(
   if (listed !== undefined && isDeclared(listed)) return [];
   // The members may have been replaced since this backup.
   const current = records.find(({ identity }) => identity !== undefined && isDeclared(membersOf(identity)));
-  if (current !== undefined && ownBackups(current, records).includes(record)) return [];
+  if (current !== undefined && ownBackups(current, records).some(({ id }) => id === record.id)) return [];
   if (listed !== undefined && listed.members.length > 0) {
     const members = listed.members.map(({ name, peerUrls }) => `${name} at ${peerUrls.join(", ")}`);
     return [foreign(`its members are not the declared ones (${members.join("; ")})`)];

@@ -1,7 +1,7 @@
 // Opens one side of `quorate backup diff`: the live cluster, or anything that the reader of backups opens.
 
 import { join } from "node:path";
-import { privateDirectory } from "../../adapters/private-directory";
+import { scratchDirectory } from "../../adapters/private-directory";
 import { realEtcdOf, saveLiveSnapshot } from "../../backup/store/live-snapshot";
 import { readEncryptionKeys } from "../../backup/store/node-backups";
 import { type DataRequest, type DataSources, openData } from "../../backup/store/open-data";
@@ -53,7 +53,7 @@ async function openLive({ context, site }: SideSources): Promise<Side> {
   const { controlPlane } = await site();
   realEtcdOf(controlPlane);
   const { nodes } = await openNodes(controlPlane, (text) => context.stderr.write(`${text}\n`));
-  const directory = privateDirectory();
+  const directory = scratchDirectory();
   try {
     const file = join(directory.path, "live.db");
     const { node } = await saveLiveSnapshot(controlPlane, nodes, file);

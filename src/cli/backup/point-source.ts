@@ -1,11 +1,7 @@
-// Chooses a backup or a time, writes its data as a snapshot, and checks its cluster. `restore` and the kubespray recovery share this.
+// Chooses a backup or a time in a policy's store, and writes its data as a snapshot for the kubespray recovery.
 
 import type { ObjectStore } from "../../backup/object-store";
 import { openPoint, type PointRequest } from "../../backup/store/point-in-time";
-import { readSnapshotMembers } from "../../backup/store/snapshot-members";
-import { originOf } from "../../backup/store/snapshot-origin";
-import type { EtcdDeclaration } from "../../etcd/declaration";
-import type { MemberId } from "../../etcd/member-id";
 import { parsePoint, parseTime, zonedTimeText } from "./point-option";
 
 export interface OpenedStore {
@@ -35,12 +31,4 @@ export async function writePoint({ store, identities }: OpenedStore, request: Po
   } finally {
     point.close();
   }
-}
-
-/** Describes each member of a snapshot that may be from another cluster. Empty for a snapshot of this cluster. */
-export function foreignMembers(file: string, etcd: EtcdDeclaration, clusterId?: MemberId): readonly string[] {
-  const found = readSnapshotMembers(file);
-  if (found === undefined || originOf(found, etcd, clusterId) !== "foreign") return [];
-  // A salvaged snapshot may list no members, and is then accepted.
-  return found.members.map(({ name, peerUrls }) => `it lists ${name} at ${peerUrls.join(", ")}`);
 }

@@ -1,25 +1,37 @@
 // Runs `quorate backup verify`: selects the backups, verifies them one by one, and prints the result.
 
 import { resolve } from "node:path";
-import { verifyJournal } from "../../backup/store/journal-verify";
+import { type JournalCheck, verifyJournal } from "../../backup/store/journal-verify";
 import { sharedStoreAdvice, sharedStoreProblem } from "../../backup/store/named-backup";
-import { openStore } from "../../backup/store/open-store";
+import {
+  type BackupPlaces,
+  backupAt,
+  type FoundBackups,
+  findBackups,
+  isLocked,
+  namedRecord,
+} from "../../backup/store/node-backups";
+import { type DataRequest, type DataSources, isDirectory, locationOf } from "../../backup/store/open-data";
 import { findScratchPrograms, type ScratchPrograms } from "../../backup/store/rehearse-restore-programs";
-import { listPolicyBackups, type PolicyBackups } from "../../backup/store/repository";
 import { type Verification, verifyBackup } from "../../backup/store/verify-backup";
+import { verifyData } from "../../backup/store/verify-data";
+import type { DeclaredCluster } from "../../backup/store/verify-origin";
 import { inputError } from "../../core/errors";
 import { fault, hasFault } from "../../core/finding";
 import { runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
 import { type CommandContext, renderResult } from "../context";
+import type { DeclaredControlPlane } from "../declared-control-planes";
 import { writeData } from "../screen";
-import { type IdentityOptions, readIdentities } from "./identity";
-import { findSite, policyOf, type SiteOptions } from "./site";
+import { zonedTimeText } from "./point-option";
+import { findSite, type SiteOptions } from "./site";
+import { dataSources, located, parseSource } from "./source";
+import type { SourceOptions } from "./source-options";
 import { unfinishedFindings } from "./unfinished-backups";
 import { findingsText, verdictOf, verificationText } from "./verify-text";
 
 export type VerifyOptions = SiteOptions &
-  IdentityOptions & {
+  SourceOptions & {
     readonly all?: boolean;
     readonly journal?: boolean;
     readonly restore?: boolean;
@@ -32,37 +44,48 @@ export async function verify(context: CommandContext, id: string | undefined, op
   const startMs = performance.now();
   if (id !== undefined && options.all === true)
     throw inputError("--all cannot be combined with a backup ID", { hint: "remove one of them" });
-  const identities = readIdentities(context, options);
+  const request = located(context, options, parseSource(id ?? "latest", Date.now()));
+  if (request.kind === "path" && options.journal === true)
+    throw inputError("--journal needs a store, not a path", { hint: "pass the store with --store" });
+  let site: DeclaredControlPlane | undefined;
+  const sources = dataSources(context, options, async () => site?.controlPlane);
+  const { secrets } = sources;
   const programs = await programsFor(context, options);
-  const site = await findSite(context, options);
-  const store = openStore(policyOf(site).store, context.env);
-  const backups = await listPolicyBackups(store);
-  const { records, unreadable } = select(backups, id, options.all === true);
-  if (records.length + unreadable.length === 0) {
-    throw id === undefined || id === "latest"
-      ? inputError(`${store.location} has no backup`, { hint: "take one with `quorate backup create`" })
-      : inputError(`${store.location} has no backup ${id}`, { hint: "`quorate backup list` shows the backups" });
-  }
+  const needsSite = (request.kind !== "path" && options.store === undefined) || options.stack !== undefined;
+  if (needsSite) site = await findSite(context, options);
+  const { location, store, found, backups, unreadable, data } = await select(request, sources, options.all === true);
+  const records = found.backups.map(namedRecord);
   const print = (text: string) => options.json === true || context.stdout.write(text);
   const nextStep = "do not rely on this backup; take a new backup with `quorate backup create`";
   const broken = unreadable.map((backup) => fault("backup-damaged", backup.id, backup.reason, { nextStep }));
-  const isNewest = id === undefined || id === "latest";
-  const shared = isNewest ? sharedStoreProblem(backups.records) : undefined;
-  const early = [...broken, ...(isNewest ? unfinishedFindings(backups) : [])];
+  const isNewest = request.kind === "latest";
+  const shared = isNewest ? sharedStoreProblem(records) : undefined;
+  const early = [...broken, ...(isNewest && found.stored ? unfinishedFindings(found.stored) : [])];
   if (shared !== undefined) early.push(fault("backup-other-cluster", "store", shared, { nextStep: sharedStoreAdvice }));
   if (early.length > 0) print(`${findingsText(early)}\n`);
-  const { etcd, nodes } = site.controlPlane;
-  const isEtcdOnly = Object.values(nodes).every(({ staticPods }) => staticPods["kube-apiserver"] === undefined);
-  const { lastClusterId: recordedId, lastAuthorities: recordedCas } = site.history();
-  const declared = etcd && { etcd, recordedId, recordedCas, isEtcdOnly, records: backups.records };
+  const declared = site && declaredCluster(site, records);
   const results: Verification[] = [];
-  for (const record of records) {
-    const onProgress = (text: string) => context.stderr.isTTY && context.stderr.write(`${record.id}: ${text}\n`);
-    const result = await verifyBackup({ store, record, declared, identities, programs, onProgress });
+  const progressOf = (name: string) => (text: string) =>
+    context.stderr.isTTY && context.stderr.write(`${name}: ${text}\n`);
+  const add = (result: Verification): void => {
     print(`${verificationText(result)}\n`);
     results.push(result);
+  };
+  if (data !== undefined)
+    add(await verifyData({ id: data, data: request, sources, declared, programs, onProgress: progressOf(data) }));
+  // A command with the key of one format still checks the checksums of the other.
+  const isMixed = new Set(backups.map(({ kind }) => kind)).size > 1;
+  for (const backup of backups) {
+    const own = { ...secrets, isPassphraseOptional: isMixed && backup.kind === "policy" };
+    const depth = isMixed && isLocked(backup, secrets) ? undefined : programs;
+    add(await verifyBackup({ backup, declared, secrets: own, programs: depth, onProgress: progressOf(backup.id) }));
   }
-  const journal = options.journal === true ? await verifyJournal(store, backups.records, identities) : undefined;
+  let journal: JournalCheck | undefined;
+  if (options.journal === true)
+    journal =
+      store && found.stored
+        ? await verifyJournal(store, found.stored.records, secrets.identities, options.all)
+        : { isGood: false, summary: "a backup stack keeps no journal" };
   const journalStep = "check that `quorate backup stream` is running, then take a backup with `quorate backup create`";
   const journalFaults =
     journal?.isGood === false ? [fault("backup-damaged", "journal", journal.summary, { nextStep: journalStep })] : [];
@@ -71,7 +94,8 @@ export async function verify(context: CommandContext, id: string | undefined, op
   const findings = [...early, ...results.flatMap((result) => result.findings), ...journalFaults];
   const exitCode = hasFault(findings) ? exitCodes.findings : exitCodes.asWanted;
   let verdict = journalFaults.length > 0 ? "The journal failed verification." : verdictOf(results, broken.length);
-  const isUnchecked = declared === undefined || findings.some(({ kind }) => kind === "backup-cluster-unconfirmed");
+  const isUnchecked =
+    declared === undefined || data !== undefined || findings.some(({ kind }) => kind === "backup-cluster-unconfirmed");
   if (shared !== undefined) verdict = "Verification failed: the store has backups of more than one cluster.";
   else if (isUnchecked && !hasFault(findings)) verdict += " Ownership was not checked.";
   print(`${verdict}\n`);
@@ -80,7 +104,7 @@ export async function verify(context: CommandContext, id: string | undefined, op
     const details = { backups: results.map(detailsOf), journal };
     const result = runResult({
       command: "backup verify",
-      about: store.location,
+      about: location,
       verdict,
       exitCode,
       seconds,
@@ -101,17 +125,49 @@ async function programsFor(context: CommandContext, options: VerifyOptions): Pro
   throw inputError("--etcd and --kube-apiserver require --restore", { hint: "add --restore" });
 }
 
-function select(backups: PolicyBackups, id: string | undefined, isAll: boolean): Omit<PolicyBackups, "objects"> {
-  if (isAll) return backups;
-  const isNewest = id === undefined || id === "latest";
-  const wanted = isNewest ? (backups.records[0]?.id ?? "") : id;
-  return {
-    records: backups.records.filter((record) => record.id === wanted),
-    // An older good backup must not hide that the newest one is unreadable. IDs sort by time.
-    unreadable: backups.unreadable.filter((backup) => (isNewest ? backup.id > wanted : backup.id === wanted)),
-  };
+function declaredCluster(site: DeclaredControlPlane, records: DeclaredCluster["records"]): DeclaredCluster | undefined {
+  const { etcd, nodes } = site.controlPlane;
+  const isEtcdOnly = Object.values(nodes).every(({ staticPods }) => staticPods["kube-apiserver"] === undefined);
+  const { lastClusterId: recordedId, lastAuthorities: recordedCas } = site.history();
+  return etcd && { etcd, recordedId, recordedCas, isEtcdOnly, records };
 }
 
-function detailsOf({ record: { id, takenAt, revision }, findings, content, restore }: Verification): object {
-  return { id, takenAt, revision, isGood: !hasFault(findings), content, restore };
+/** What to verify. */
+interface Selection extends Pick<FoundBackups, "backups" | "unreadable">, Pick<BackupPlaces, "store"> {
+  readonly location: string;
+  /** Everything in the store. */
+  readonly found: FoundBackups;
+  /** The file or the time, if that is what was named. */
+  readonly data?: string;
+}
+
+async function select(request: DataRequest, sources: DataSources, isAll: boolean): Promise<Selection> {
+  if (request.kind === "path") {
+    const { path } = request;
+    const backups = isDirectory(path) ? [await backupAt(path)] : [];
+    const found = { backups, unreadable: [], stored: undefined };
+    return { ...found, found, location: path, ...(backups.length === 0 && { data: path }) };
+  }
+  const places = await sources.places();
+  const found = await findBackups(places);
+  const all = { ...found, found, location: locationOf(places), store: places.store };
+  if (request.kind === "time") return { ...all, backups: [], unreadable: [], data: zonedTimeText(request.atMs) };
+  // Either format may have the data that a restore uses, so the newest of each is verified.
+  const backups = found.backups.filter((backup) =>
+    request.kind === "backup"
+      ? backup.id === request.id
+      : isAll || backup === found.backups.find(({ kind }) => kind === backup.kind),
+  );
+  // An older good backup must not hide that the newest one is unreadable. IDs sort by time.
+  const unreadable = found.unreadable.filter(({ id }) =>
+    request.kind === "backup" ? id === request.id : isAll || id > (backups.at(-1)?.id ?? ""),
+  );
+  if (backups.length + unreadable.length > 0) return { ...all, backups, unreadable };
+  throw request.kind === "latest"
+    ? inputError(`${all.location} has no backup`, { hint: "take one with `quorate backup create`" })
+    : inputError(`${all.location} has no backup ${request.id}`, { hint: "`quorate backup list` shows the backups" });
+}
+
+function detailsOf({ id, backup, revision, findings, content, restore }: Verification): object {
+  return { id, takenAt: backup?.record.takenAt, revision, isGood: !hasFault(findings), content, restore };
 }

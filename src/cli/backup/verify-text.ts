@@ -21,15 +21,25 @@ export function findingsText(findings: readonly Finding[]): string {
   return lines.map((line) => `${cellText(line)}\n`).join("");
 }
 
-export function verificationText({ record, findings, content, restore }: Verification): string {
+export function verificationText({
+  id,
+  backup,
+  revision,
+  hasNoHash,
+  findings,
+  content,
+  restore,
+}: Verification): string {
   const isDamaged = findings.some(({ kind }) => kind === "backup-damaged");
+  const matched = backup ? `${countText(backup.record.files.length, "file")} matched` : hasNoHash ? "none" : "matched";
   const rows: readonly Row[] = [
-    ["checksums", content === undefined && isDamaged ? "failed" : `${countText(record.files.length, "file")} matched`],
-    ...(content === undefined ? [] : contentRows(content)),
+    ["checksums", content === undefined && isDamaged ? "failed" : matched],
+    ...(content === undefined ? [] : contentRows(content).slice(0, backup ? undefined : 1)),
     ...(restore === undefined ? [] : restoreRows(restore)),
   ];
+  const name = backup ? `Backup ${id}, taken at ${isoTimeText(Date.parse(backup.record.takenAt))}` : cellText(id);
   const lines = [
-    `Backup ${record.id}, taken at ${isoTimeText(Date.parse(record.takenAt))}, revision ${record.revision}`,
+    revision === undefined ? name : `${name}, revision ${revision}`,
     ...tableLines(rows).map((line) => `  ${cellText(line)}`),
   ];
   return `${lines.join("\n")}\n${findingsText(findings)}`;
@@ -75,10 +85,21 @@ export function verdictOf(results: readonly Verification[], unreadable: number):
   if (failed > 0)
     return total === 1 ? "The backup failed verification." : `${failed} of ${total} backups failed verification.`;
   const subject = total === 1 ? "The backup" : `Each of the ${total} backups`;
-  if (results.some(({ content }) => content === undefined))
-    return `${subject} matches its checksums. The content was not checked; pass --identity to check it.`;
+  const closed = results.filter(({ content }) => content === undefined);
+  const options = new Set(closed.map(({ backup }) => (backup?.kind === "stack" ? "--passphrase-file" : "--identity")));
+  if (closed.length > 0)
+    return `${subject} matches its checksums. The content was not checked; pass ${[...options].join(" and ")} to check it.`;
+  const data = results.find(({ backup }) => backup === undefined);
+  if (data !== undefined) return dataVerdict(data);
   const needsKms = results.some(({ findings }) => findings.some(({ kind }) => kind === "backup-needs-kms"));
   const kms = needsKms ? " Values that need the KMS were not checked." : "";
   if (results.every(({ restore }) => restore !== undefined)) return `${subject} restores.${kms}`;
   return `${subject} is intact and complete.${kms} Add --restore to prove that it restores.`;
+}
+
+function dataVerdict({ hasNoHash, restore, content }: Verification): string {
+  const read = hasNoHash ? "The database is consistent, but it has no checksum." : "The data is intact.";
+  const into = restore?.apiServer === undefined ? " into etcd" : "";
+  const proof = restore === undefined ? "Add --restore to prove that it restores." : `It restores${into}.`;
+  return `${read}${content?.matchedCertificates === 0 ? " It includes no certificates or keys." : ""} ${proof}`;
 }

@@ -2,22 +2,27 @@
 
 import type { Command } from "commander";
 import { type CommandContext, runCommand } from "../context";
-import { withIdentity } from "./identity";
 import { withSite } from "./site";
+import { withSourceOptions } from "./source-options";
 import type { VerifyOptions } from "./verify-run";
 
 export function register(parent: Command, context: CommandContext): void {
   const command = parent.command("verify [backup]").description("check that a backup is intact, or that it restores");
-  withIdentity(withSite(command))
+  withSourceOptions(withSite(command))
     .option("--all", "verify every backup instead of the newest")
-    .option("--journal", "also verify the journal of `backup stream` since the second newest backup")
+    .option(
+      "--journal",
+      "also verify the journal of `backup stream` since the second newest backup; with --all, all of it",
+    )
     .option("--restore", "also restore into a scratch etcd and API server that have no network")
     .option("--etcd <file>", "the etcd program for --restore; defaults to the one on PATH")
     .option("--kube-apiserver <file>", "the kube-apiserver program for --restore; defaults to the one on PATH")
     .option("-j, --json", "print output as JSON")
     .addHelpText(
       "after",
-      "\nWithout the key of an encrypted backup, only the checksums are verified. With it, every object" +
+      '\nThe backup is an ID, "latest", a time, a backup\'s directory or a snapshot file. A path or --store' +
+        "\nneeds no project; add --stack to check that the backup belongs to that cluster." +
+        "\nWithout the key of an encrypted backup, only the checksums are verified. With it, every object" +
         "\nis decrypted and the certificates are matched. No node is contacted." +
         "\nExits with code 2 if a backup is damaged or incomplete, or does not restore." +
         "\n\nExample:\n  quorate backup verify --stack prod --identity backup-key.txt --restore",

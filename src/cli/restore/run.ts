@@ -3,7 +3,7 @@
 
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { privateDirectory } from "../../adapters/private-directory";
+import { scratchDirectory } from "../../adapters/private-directory";
 import { pauseBeforeFiles, restartsAfterFiles } from "../../backup/plan/restore-files";
 import { checkBeforeFiles } from "../../backup/plan/restore-preflight";
 import { hasRestoredData, whyNotRestored, withRestore } from "../../backup/plan/restore-request";
@@ -77,7 +77,7 @@ export async function restore(given: CommandContext, options: RestoreOptions): P
     if (options.json !== true && lines.length > 0) context.stdout.write(`${printable(lines.join("\n"))}\n`);
   };
   const { nodes } = await openNodes(site.controlPlane, notify);
-  const directory = privateDirectory();
+  const directory = scratchDirectory();
   let result: RunResult;
   let source: RestoreData | undefined;
   try {

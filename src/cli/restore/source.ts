@@ -16,6 +16,7 @@ import {
   openData,
 } from "../../backup/store/open-data";
 import { readSnapshotMembers } from "../../backup/store/snapshot-members";
+import { foreignMembers } from "../../backup/store/snapshot-origin";
 import { blockedError, inputError, unsupportedError } from "../../core/errors";
 import { lacksUid } from "../../etcd/kube-system";
 import { withDeclaredIdentity } from "../../etcd/plan/emptied";
@@ -25,7 +26,6 @@ import type { KeySpace } from "../../etcd-data/key-space";
 import { openSnapshot } from "../../etcd-data/snapshot";
 import { readRootUsers, writeWithoutAuthentication } from "../../etcd-data/users";
 import { parseTime, zonedTimeText } from "../backup/point-option";
-import { foreignMembers } from "../backup/point-source";
 import { dataSources, located, originText, parseSource } from "../backup/source";
 import { snapshotOfDirectory } from "./data-directory";
 import type { RestoreOptions } from "./options";

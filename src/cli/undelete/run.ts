@@ -1,6 +1,6 @@
 // Implements `quorate undelete`: reads the cluster and a source, shows the plan, asks for confirmation and applies it.
 
-import { privateDirectory } from "../../adapters/private-directory";
+import { scratchDirectory } from "../../adapters/private-directory";
 import { systemClock } from "../../adapters/system-clock";
 import { realEtcdOf } from "../../backup/store/live-snapshot";
 import { countText } from "../../core/count";
@@ -40,7 +40,7 @@ export async function undelete(
   realEtcdOf(controlPlane);
   const notify = (note: string) => void context.stderr.write(`${note}\n`);
   const { nodes } = await openNodes(controlPlane, notify);
-  const directory = privateDirectory();
+  const directory = scratchDirectory();
   const opened: { close(): unknown }[] = [nodes];
   const own: Workspace["own"] = (open) => {
     opened.push(open);

@@ -144,6 +144,30 @@ describe("points in time", () => {
     expectWording([intact.summary, lossy.summary]);
   });
 
+  it("verifies an earlier chain if all of the journal is asked for [guard: verify-damaged-earlier-chain]", async () => {
+    const journal = await openJournal();
+    await journal.backUp(7);
+    await journal.write(8, { a: "8" });
+    await journal.backUp(10);
+    const earlier = await listSequences(journal.store);
+    journal.begin(20, "compacted");
+    await journal.backUp(20);
+    await journal.write(22, { a: "22" });
+    const { records } = await listPolicyBackups(journal.store);
+    const isGood = async (isAll: boolean) => (await verifyJournal(journal.store, records, [], isAll)).isGood;
+    expect(await isGood(true)).to.equal(true);
+    for (const file of earlier.slice(1).map(journal.file)) {
+      const intact = readFileSync(file);
+      writeFileSync(file, intact.subarray(0, -1));
+      expect([await isGood(false), await isGood(true)], file).to.deep.equal([true, false]);
+      rmSync(file);
+      expect(await isGood(true), file).to.equal(false);
+      writeFileSync(file, intact);
+    }
+    writeFileSync(journal.file(earlier[0]), "damaged");
+    expect(await isGood(true)).to.equal(false);
+  });
+
   it("still reaches the times after a gap when backups are pruned", async () => {
     const journal = await openJournal();
     journal.begin(20, "compacted");

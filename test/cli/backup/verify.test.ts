@@ -1,20 +1,26 @@
 // Tests `quorate backup verify` on good, damaged and incomplete backups. test/real/etcd/verify-restore.test.ts covers --restore.
 
+import { execFileSync } from "node:child_process";
 import { readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { gzipSync } from "node:zlib";
 import { generateX25519Identity } from "age-encryption";
 import { expect } from "chai";
+import { policyBackup } from "../../../src/backup/store/node-backups";
 import { openStore } from "../../../src/backup/store/open-store";
 import { listPolicyBackups } from "../../../src/backup/store/repository";
 import { verifyBackup } from "../../../src/backup/store/verify-backup";
 import { keyIdOf, readCertificates } from "../../../src/certificates/pem";
 import { readIdentities } from "../../../src/cli/backup/identity";
+import { writeSnapshot } from "../../../src/etcd-data/write-snapshot";
+import { storeStackBackup, useDirectory } from "../../backup/store/stored-backups";
 import { declare } from "../../etcd/plan/builders";
-import { keyValue } from "../../etcd-data/key-spaces";
+import { keySpaceOf, keyValue } from "../../etcd-data/key-spaces";
 import { coreEntry, encrypted, encryptionConfig, testKey } from "../../objects/stored-objects";
 import { Authority } from "../../real/lab/certificates";
 import { expectExit } from "../../real/lab/project";
 import { expectWording } from "../../wording";
+import { runInProcess } from "../in-process";
 import { BackedUpProject, kubeadmFiles, type NodeFiles } from "./backed-up-project";
 
 describe("backup verify", () => {
@@ -51,7 +57,8 @@ describe("backup verify", () => {
       recordedCas: { [`${pki}/ca.crt`]: recordedCa },
       records: [record],
     };
-    const result = await verifyBackup({ store, record, declared, identities, onProgress: () => undefined });
+    const backup = policyBackup(store, record);
+    const result = await verifyBackup({ backup, declared, secrets: { identities }, onProgress: () => undefined });
     return result.findings.map(({ severity, kind }) => `${severity} ${kind}`);
   }
 
@@ -59,6 +66,46 @@ describe("backup verify", () => {
     await project.store(1, snapshot, files);
     const without = await project.run("backup", "verify", "--stack", "prod");
     expectWording([expectExit(await project.backup("verify"), 0), expectExit(without, 0)]);
+  });
+
+  describe("without a project", () => {
+    const directory = useDirectory();
+    const at = (name: string) => join(directory(), name);
+    const verify = (...args: string[]) => runInProcess(directory(), {}, ["backup", "verify", ...args]);
+
+    it("checks a gzipped snapshot and a copy of snap/db, and says what they lack", async () => {
+      writeFileSync(at("cron.db.gz"), gzipSync(readFileSync(snapshot)));
+      writeFileSync(at("db"), readFileSync(snapshot).subarray(0, -32));
+      expectWording([expectExit(await verify("cron.db.gz"), 0), expectExit(await verify("db"), 0)]);
+    });
+
+    it("fails for a changed or an empty snapshot [guard: verify-empty-snapshot]", async () => {
+      writeFileSync(at("changed.db"), readFileSync(snapshot).fill(1, 9000, 9010));
+      writeSnapshot(at("empty.db"), keySpaceOf([], 1));
+      expectWording([expectExit(await verify("changed.db"), 2), expectExit(await verify("empty.db"), 2)]);
+      expectExit(await verify("missing.db"), 1);
+    });
+
+    it("checks a policy's backup by its directory or its store", async () => {
+      const id = await project.store(1, snapshot, files);
+      for (const source of [[storedFile(id, ".")], ["--store", project.storeDirectory]])
+        expect(expectExit(await verify(...source, "--identity", project.identityFile), 0)).to.contain(
+          "intact and complete. Add --restore to prove that it restores. Ownership was not checked.",
+        );
+    });
+
+    it("checks a backup stack's backup, with and without its passphrase", async () => {
+      writeSnapshot(at("plain.db"), keySpaceOf([keyValue("/a", "1")], 7));
+      writeFileSync(at("passphrase"), "correct horse");
+      const archives = { "cp-0": execFileSync("tar", ["-czf", "-", "plain.db"], { cwd: directory() }) };
+      const content = { snapshot: readFileSync(at("plain.db")), archives, passphrase: "correct horse" };
+      const folder = await storeStackBackup(at("stack"), "2026-03-01", content);
+      const opened = expectExit(await verify("--store", "stack", "--passphrase-file", "passphrase"), 0);
+      expectWording([expectExit(await verify(folder), 0), opened]);
+      truncateSync(join(folder, "snapshot.db.enc"), 100);
+      expectExit(await verify(folder), 2);
+      expectExit(await verify(folder, "--passphrase-file", "passphrase"), 2);
+    });
   });
 
   it("compares the CA in the backup's files with the recorded one", async () => {
