@@ -120,6 +120,7 @@ for (const shell of ["dash", "bash"]) {
 
     it("is shared by the links of one run, until the last one lets go", async () => {
       const [first, second] = await Promise.all([openLocked("a"), openLocked("a")]);
+      expect(await step(open("a"), "true")).to.equal("done");
       await first.close();
       expect([await step(second, "true"), isFree()]).to.deep.equal(["done", false]);
       await second.close();
