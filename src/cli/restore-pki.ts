@@ -1,18 +1,20 @@
 // `quorate restore-pki`: restores certificates and keys from a backup to a node that lost them. Run it before the node generates new ones.
 
-import { existsSync } from "node:fs";
+import { createWriteStream, existsSync } from "node:fs";
 import * as path from "node:path";
+import { pipeline } from "node:stream/promises";
 import type { Command } from "commander";
 import { localFiles } from "../adapters/local-files";
 import { scratchDirectory } from "../adapters/private-directory";
+import { systemClock } from "../adapters/system-clock";
 import type { BackupFile, BackupRecord } from "../backup/backup";
 import { convergePki } from "../backup/converge/restore-pki";
 import { defaultPkiPaths, type PkiRestore, pathsToRestore, restorePkiStep } from "../backup/plan/restore-pki";
 import { isBackupId, type PolicyFile } from "../backup/policy-record";
 import { authenticate, type BackupSecrets, backupAt, type NodeBackup } from "../backup/store/node-backups";
 import { missingPassphrase } from "../backup/store/stack-backup";
-import { renderPkiStep } from "../certificates/text/step-command";
 import { knownCas } from "../control-plane/plan/declared-credentials";
+import { renderStep } from "../control-plane/text/step-command";
 import { inputError } from "../core/errors";
 import { knownFields } from "../core/known-fields";
 import { withVerboseSetting } from "../core/verbose";
@@ -102,10 +104,10 @@ async function restorePki(context: CommandContext, options: RestoreOptions): Pro
     const archive = await openArchive(backup, wanted.node, secrets, { ...options, needsSharedCas }, directory.path);
     const restore: PkiRestore = { ...selection, ...archive };
     if (options.dryRun === true) {
-      writeData(process.stdout, renderPkiStep(restorePkiStep(restore)));
+      writeData(process.stdout, renderStep(restorePkiStep(restore)));
       return;
     }
-    await convergePki(restore, nodes, backup.kind === "stack" ? passphrase : undefined);
+    await convergePki(restore, { controlPlane, nodes, clock: systemClock() });
     const what = isReplacing
       ? `the CAs. The old CAs are in ${archiveDirectory}. Repeat this on every control-plane node that has the wrong CAs, then run \`quorate up\` to reissue the other certificates`
       : wanted.paths.join(" ");
@@ -148,11 +150,11 @@ async function openArchive(
   if (needsSharedCas) requireSharedCas(record);
   const file = archiveOf(record.files, node, from === undefined);
   const localFile = path.join(backup.folder, file.name);
-  if (dryRun !== true) {
-    if (record.isEncrypted && passphrase === undefined) throw missingPassphrase();
-    await verifyArchive(localFile, passphrase, file);
-  }
-  return { localFile, sha256: file.dataSha256 };
+  if (dryRun === true) return { localFile, sha256: file.dataSha256 };
+  if (record.isEncrypted && passphrase === undefined) throw missingPassphrase();
+  const opened = path.join(directory, "files.tar.gz");
+  await copyArchive(localFile, passphrase, file, opened);
+  return { localFile: opened, sha256: file.dataSha256 };
 }
 
 function requireSharedCas({ authorities, files }: Pick<BackupRecord, "authorities" | "files">): void {
@@ -183,10 +185,15 @@ function archiveOf<File extends BackupFile | PolicyFile>(
 }
 
 // Detects a damaged archive or a wrong passphrase locally, before anything is changed on the node.
-async function verifyArchive(file: string, passphrase: string | undefined, recorded: BackupFile): Promise<void> {
+async function copyArchive(
+  file: string,
+  passphrase: string | undefined,
+  recorded: BackupFile,
+  into: string,
+): Promise<void> {
   const { data, sums } = localFiles.read({ path: file, ...knownFields({ passphrase }) });
   try {
-    for await (const _chunk of data);
+    await pipeline(data, createWriteStream(into, { mode: 0o600 }));
   } catch (error) {
     throw inputError(`could not open ${file}: ${error instanceof Error ? error.message : String(error)}`);
   }

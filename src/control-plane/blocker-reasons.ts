@@ -1,6 +1,7 @@
 // Explains each reason for refusing to change a node, by code. The etcd reasons are in src/etcd/blocker-reasons.ts.
 
 import type { Explanation } from "../core/blocker";
+import { restoreReasons } from "./restore-reasons";
 
 export const controlPlaneReasons = {
   "node-unreachable": {
@@ -160,12 +161,7 @@ export const controlPlaneReasons = {
     act: "Put the old CA back from a backup that is older than the change. In the project, run `quorate restore-pki --replace-authorities -n NODE`, with `--identity` or `--passphrase-file` if the backup is encrypted. Then run `quorate up`, which signs the node's certificates again if they or `certificates` are declared. If etcd's data is lost too, run `quorate restore --files replace` instead. If the change was deliberate, declare the printed key IDs in `certificates.acceptAuthorities`.",
     avoid: "Do not renew the kubeconfigs with an accidental CA. The workers and your users trust only the old CA.",
   },
-  "restore-ca-in-use": {
-    meaning:
-      "A restore would replace the CA under a running etcd member that it cannot stop first. No file is written.",
-    cause: "Another member does not respond or could not be queried, so the restore cannot be planned to its end.",
-    act: "Fix the other blockers, or stop etcd on every node. Then run the same command again.",
-  },
+  ...restoreReasons,
   "node-reset": {
     meaning:
       "A node has lost its manifests, certificates and kubeconfigs. If no etcd member has data, `up` leaves it unchanged.",

@@ -2,7 +2,6 @@
 // src/nodes, and etcd steps are in src/etcd.
 
 import type { CollectPkiStep } from "../certificates/steps/collect-pki";
-import type { DeliverPkiStep } from "../certificates/steps/deliver-pki";
 import type { StepGuidance, StepKind } from "../core/step-kind";
 import type { StepCondition } from "../etcd/step-condition";
 import {
@@ -19,6 +18,7 @@ import { managers } from "../nodes/managers";
 import { type NodeChangeStep, type NodeEffect, type NodeStep, type NodeWaitStep, nodeStepKind } from "../nodes/steps";
 import type { CollectArchivedManifestStep } from "../nodes/steps/collect-archived-manifest";
 import type { CopyAuthoritiesStep } from "../nodes/steps/copy-authorities";
+import type { DeliverPkiStep } from "../nodes/steps/deliver-pki";
 import type { WriteFileStep } from "../nodes/steps/write-file";
 import type { SectionName } from "./sections";
 

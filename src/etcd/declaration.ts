@@ -8,6 +8,7 @@ import { clientSchema } from "./declared-client";
 import { absolutePath, certificateSchema, name, url, word, writerSchema } from "./declared-fields";
 import { uidPattern } from "./kube-system";
 import { isSameId, type MemberId, parseHexId } from "./member-id";
+import { restoreFilesSchema } from "./restore-files";
 import { etcdRunnerSchema } from "./runners";
 import { systemdSchema } from "./runners/systemd";
 import { checkUniqueMembers } from "./unique-members";
@@ -94,6 +95,11 @@ const restoreSource = z.discriminatedUnion("kind", [
         .optional()
         .describe(
           "The CAs that belong to the snapshot, accepted like `certificates.acceptAuthorities`. Default: none.",
+        ),
+      files: restoreFilesSchema
+        .optional()
+        .describe(
+          "Files to write before the data. The nodes are also checked for the CA and the encryption keys that the snapshot needs. Default: no files are written or checked.",
         ),
       aboveRevision: z
         .number()

@@ -125,6 +125,7 @@ const nodeSchema = z.object({
   disk: diskSchema.optional().describe("Absent if the content of files is not simulated."),
   contents: z.record(z.string(), z.string()).optional().describe("Base64 contents of transferable files, by path."),
   certificates: certificatesSchema.optional().describe("Absent if certificates are not simulated."),
+  deliveredArchive: z.string().optional().describe("The checksum of the last archive that a restore has installed."),
   images: z.array(imageSchema),
   containers: z.array(containerSchema),
   containerCount: z.number().int(),

@@ -55,7 +55,12 @@ export function podNamesOf(controlPlane: ControlPlaneDeclaration, outputs: JsonO
 
 /** Returns the reasons why the control plane is unhealthy, if any. Drift alone is not a reason: it is shown as a difference. */
 export function reasonsOf(plan: Plan): readonly string[] {
-  return [...new Set([...plan.blockers.map(blockerSentence), ...unhealthyDrifts(plan).map(({ reason }) => reason)])];
+  // No input shows that a backup's files are missing.
+  const unwritten = plan.steps
+    .filter(({ kind }) => kind === "deliverPki")
+    .map(({ node }) => `${node} lacks files from the backup`);
+  const ofDrifts = unhealthyDrifts(plan).map(({ reason }) => reason);
+  return [...new Set([...plan.blockers.map(blockerSentence), ...ofDrifts, ...unwritten])];
 }
 
 /** Without declared certificates, no input can show a replaced CA as a difference. A refresh must then report it as a reason. */

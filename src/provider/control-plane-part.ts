@@ -1,7 +1,6 @@
 // The shared implementation of the resources ControlPlane, StaticPod and NodeService. Each converts its inputs to a control plane
 // declaration. This file then observes the nodes, plans the repair and applies it.
 
-import { withRestore } from "../backup/plan/restore-request";
 import { withRetiredNodes } from "../control-plane/change-members";
 import { isWithoutQuorum, type Plan } from "../control-plane/control-plane-plan";
 import { planWithApiChecks, withApiChecks } from "../control-plane/converge/api-checks";
@@ -18,7 +17,8 @@ import { IgnoredParts } from "../control-plane/plan/ignored-parts";
 import { liveEtcd } from "../control-plane/plan/live-etcd";
 import { type DeclaredPodNames, liveInputs } from "../control-plane/plan/live-inputs";
 import { plannedSteps } from "../control-plane/plan/planned-steps";
-import { Planner, type PlannerInput, type PlannerOptions } from "../control-plane/plan/planner";
+import type { PlannerInput } from "../control-plane/plan/planner";
+import { withRestore } from "../control-plane/plan/restore/request";
 import { withoutRetired } from "../control-plane/plan/retirement";
 import { findingsOf } from "../control-plane/text/findings";
 import type { Finding } from "../core/finding";
@@ -31,12 +31,11 @@ import { manifestFileName } from "../nodes/declaration";
 import type { NodeObservation } from "../nodes/observation";
 import { outdatedField } from "../reports/outdated";
 import { renderFindings, renderPlanned } from "../reports/text/result-text";
-import { BackupKeySearch } from "./backup-keys";
 import { logNotes, logProgress } from "./control-plane-log";
 import { controlPlaneOutputs, podNamesOf, reasonsOf, undeclaredCaReasons, unresolvedOf } from "./control-plane-outputs";
 import { eventEntry, runbookEntry, seenEntry } from "./control-plane-record";
 import { driftedParts } from "./control-plane-views";
-import { recordedState, retireSnapshotsAfterRestore, storedSnapshotsOf } from "./etcd-history";
+import { retireSnapshotsAfterRestore } from "./etcd-history";
 import { withFileDrift } from "./file-drift";
 import { noteUndeclaredFiles } from "./files-note";
 import { keptPodNames, noteLostPods } from "./ignored-pods";
@@ -54,6 +53,7 @@ import {
   repairOutcome,
   resourceType,
 } from "./resource";
+import { plannerFor } from "./run-planner";
 import { endEntry, type RunRecorder, type RunRequest } from "./run-recorder";
 
 export interface ControlPlanePart extends Pick<ResourceKind<never>, "name" | "schema" | "diff" | "declaredInputs"> {
@@ -92,22 +92,6 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
   const cache = new ObservationCache();
   /** The declarations whose etcd had no quorum when it was last observed. */
   const withoutQuorum = new Set<string>();
-  const plannerFor = (
-    controlPlane: ControlPlaneDeclaration,
-    context: ResourceContext,
-    more: Partial<PlannerOptions>,
-  ) => {
-    const keys = new BackupKeySearch(controlPlane, process.env);
-    const planner = new Planner({
-      controlPlane,
-      recorded: recordedState(context.recorded),
-      listSnapshots: () => ({ ...storedSnapshotsOf(controlPlane, recordedState(context.recorded)), ...keys.found }),
-      declares: part.declares,
-      isHandWritten: context.isHandWritten,
-      ...more,
-    });
-    return { planner, keys };
-  };
   return resourceType<Observed>({
     ...part,
     hasNodes: true,
@@ -128,8 +112,9 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         const observed = (isToBeShown && cache.take(controlPlane, clock)) || (await observeNow());
         const observations = withoutRetired(controlPlane, observed);
         if (!isToBeShown) cache.keep(controlPlane, clock, observed);
-        const { planner, keys } = plannerFor(controlPlane, context, { onlyNodes: record?.order.nodes });
-        await keys.update(observations);
+        const scope = { declares: part.declares, onlyNodes: record?.order.nodes };
+        const { planner, readBackups } = plannerFor(controlPlane, context, scope);
+        await readBackups(observations, nodes);
         const { recorded } = planner;
         const checkApi = isWhole ? (seen: readonly NodeObservation[]) => withApiChecks(seen, nodes) : undefined;
         const input = planner.inputFor(observed);
@@ -226,7 +211,8 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         const rehearsal = new Rehearsal();
         // The Pulumi refresh before this repair has already logged the first plan's notes. Log only the notes that are new afterwards.
         let firstNotes: readonly string[] | undefined;
-        const { planner, keys } = plannerFor(controlPlane, context, {
+        const { planner, readBackups, files } = plannerFor(controlPlane, context, {
+          declares: part.declares,
           onlyNodes: record?.order.nodes,
           agreement: record && { ...record.order, mask: record.mask },
           onUnshownSteps: (steps) =>
@@ -237,7 +223,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
           nodes,
           clock,
           planner: async (_declared, seen) => {
-            await keys.update(seen);
+            await readBackups(seen, nodes);
             const unguarded = noteLostPods(planner.plan(seen), controlPlane, context.recorded, seen);
             const guarded = await rehearsal.guard(planner.inputFor(seen), unguarded);
             if (guarded.words !== undefined) {
@@ -250,6 +236,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
           skipsApiChecks: !isWhole,
           isCancelled: context.isCancelled,
           onEvent: withEachWaitOnce((event) => {
+            files.noteEvent(event);
             record?.add(eventEntry(event, controlPlane, secrets));
             if (event.kind === "planned" && firstNotes === undefined) {
               firstNotes = event.plan.notes.map(findingSentence);

@@ -39,6 +39,7 @@ export class ResourceContexts {
     const mask = maskOf(call);
     const type = tokenOf(urn).replace("quorate:index:", "");
     const resource = { urn: this.firstUrnOf(call), type, name: nameOf(urn), phase };
+    const requested = run?.order.restore?.controlPlane === nameOf(urn) ? run.order.restore : undefined;
     return {
       recorded: recorded?.value ?? {},
       log: async (severity, ...messages) => {
@@ -50,7 +51,8 @@ export class ResourceContexts {
       isHandWritten: configKeys !== undefined && isHandWritten((key) => configKeys.includes(key), ".", nameOf(urn)),
       ignoreChanges,
       probeTimeoutSeconds: run?.order.probeTimeoutSeconds,
-      restore: run?.order.restore?.controlPlane === nameOf(urn) ? run.order.restore.restore : undefined,
+      restore: requested?.restore,
+      restoreFiles: requested?.files,
       openRecord: (clock) => run && openRecorder(run, resource, clock, mask),
     };
   }

@@ -9,6 +9,7 @@ import { withNextStep } from "../core/finding-text";
 import type { JsonObject } from "../core/json";
 import { diffProperties, type PropertyChange } from "../core/property-diff";
 import type { EtcdRestore } from "../etcd/declaration";
+import type { RestoreFiles } from "../etcd/restore-files";
 import { type CheckedInputs, checkInputs } from "./check-inputs";
 import type { RunRecorder } from "./run-recorder";
 import type { DriftedPart } from "./views";
@@ -36,6 +37,8 @@ export interface ResourceContext {
   readonly probeTimeoutSeconds?: number | undefined;
   /** The restore that `quorate restore` requests for this resource. */
   readonly restore?: EtcdRestore | undefined;
+  /** The files that `quorate restore --files-only` requests for this resource. */
+  readonly restoreFiles?: RestoreFiles | undefined;
   /**
    * Starts this resource's run record: the log from which the CLI builds its output. `clock` is the clock of the system being repaired,
    * which may be simulated. Returns undefined if no command requested a record.

@@ -16,6 +16,7 @@ import type { JsonValue } from "../core/json";
 import type { PlannedStep } from "../core/planned-step";
 import { probeTimeoutSchema } from "../core/probe-timeout";
 import { etcdRestoreSchema } from "../etcd/declaration";
+import { restoreFilesSchema } from "../etcd/restore-files";
 import type { RunEntry } from "../reports/run-record";
 import { maskEntry } from "./record-secrets";
 
@@ -40,9 +41,11 @@ const runOrderSchema = z.object({
   shownNodes: z.array(z.string()).readonly().default([]).describe("The nodes that the steps in `shown` change."),
   digestKey: z.string().default("").describe("A key unique to this command, shared by its preview and its update."),
   restore: z
-    .object({ controlPlane: z.string(), restore: etcdRestoreSchema })
+    .object({ controlPlane: z.string(), restore: etcdRestoreSchema.optional(), files: restoreFilesSchema.optional() })
     .optional()
-    .describe("Replaces `etcd.restore` of the named ControlPlane for this run. It is not stored in the stack's state."),
+    .describe(
+      "Replaces `etcd.restore` of the named ControlPlane for this run, or asks for files alone. It is not stored in the stack's state.",
+    ),
   isAgreed: z.boolean().default(false).describe("The operator confirmed the previewed steps, and no others."),
 });
 

@@ -30,7 +30,7 @@ export function expireCertificates(world: World, name: string, path?: string): W
   const next = withNode(world, name, { certificates: { ...all, certificates } });
   const expired = all.certificates.filter(isSelected);
   const withKubelet = expired.some(isKubeletCertificate) ? withKubeletFault(next, name, kubeletExpiredError) : next;
-  return expired.some(isMemberCertificate) ? withMember(withKubelet, name, "lapsed") : withKubelet;
+  return expired.some(isMemberCertificate) ? withMemberCertificates(withKubelet, name, "lapsed") : withKubelet;
 }
 
 /** Gives a node its own CAs, which sign all its certificates. The other etcd members then reject this node's member. */
@@ -41,7 +41,7 @@ export function regenerateCas(world: World, name: string): World {
     ...ca,
     fingerprints: ca.fingerprints.map((print) => `${print}, made on ${name}`),
   }));
-  return withMember(withNode(world, name, { certificates: { ...all, authorities } }), name, "foreign");
+  return withMemberCertificates(withNode(world, name, { certificates: { ...all, authorities } }), name, "foreign");
 }
 
 /** Reinstalls a node, keeping only its runtime, its kubelet and its images. */
@@ -74,7 +74,7 @@ export function followRenewal(world: World, step: NodeStep, effect: string | und
     );
   if (effect !== "installCertificates") return world;
   const renewed = step.certificates.some(isKubeletCertificate) ? withKubeletFault(world, step.node, undefined) : world;
-  return step.certificates.some(isMemberCertificate) ? withMember(renewed, step.node, "good") : renewed;
+  return step.certificates.some(isMemberCertificate) ? withMemberCertificates(renewed, step.node, "good") : renewed;
 }
 
 /** Checks whether this is the server or peer certificate of the node's etcd member. */
@@ -82,7 +82,7 @@ export function isMemberCertificate({ path }: Pick<ObservedCertificate, "path">)
   return /\/etcd\/(server|peer)\.crt$/.test(path);
 }
 
-function withMember(world: World, node: string, state: "good" | "lapsed" | "foreign"): World {
+export function withMemberCertificates(world: World, node: string, state: "good" | "lapsed" | "foreign"): World {
   if (world.etcd === undefined || memberOn(world, node) === undefined) return world;
   return withEtcd(world, injectEtcdFault(world.etcd, { kind: "certificates", node, state }));
 }

@@ -11,6 +11,7 @@ import { etcdStepKind, isEtcdStep } from "../etcd/steps";
 import { nodeStepKind } from "../nodes/steps";
 import { diskOf, nodeSeconds } from "../nodes/world/disk";
 import type { EffectResult } from "../nodes/world/node-world";
+import { followDelivery } from "./backup-files";
 import { followCredentials } from "./credential-files";
 import { etcdNow, memberOn } from "./etcd-on-nodes";
 import { applyMemberEffect, followMemberFiles } from "./member-effects";
@@ -113,7 +114,7 @@ function applyAt(world: World, step: ChangeStep, index: number, { applyEtcd }: S
   const done = kind.act(world, step, effect);
   if (done.error !== undefined) return done;
   const followed = followCredentials(followMemberFiles(world, done.world, step.node), step, effect);
-  return { world: followRenewal(followed, step, effect) };
+  return { world: followDelivery(followRenewal(followed, step, effect), step, effect) };
 }
 
 /** Applies a step's effects from index `from` up to, but not including, `to`. */

@@ -64,8 +64,9 @@ export function simulatedNodes(holder: WorldHolder, options: SimulatedNodesOptio
     transfer: (files: LocalFiles) => Promise<TransferOutcome>,
   ): Promise<TransferOutcome> => {
     if (isDead) throw new OperatorKilled();
-    if (options.files !== undefined) return transfer(options.files);
-    if (!isEtcdStep(step))
+    // A simulated backup has no archive.
+    if (options.files !== undefined && step.kind !== "deliverPki") return transfer(options.files);
+    if (!isEtcdStep(step) && step.kind !== "deliverPki")
       return { kind: "failed", message: "this simulated operator has no local files for transfers" };
     // Without local files, a snapshot is represented only by its checksum.
     const outcome = await run(step);

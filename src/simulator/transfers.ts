@@ -60,15 +60,12 @@ export async function deliverTo(
     const { world: next, isCut } = takeCut(world, step.node);
     const refused = unreached(world, step.node) ?? (isCut ? lost(step) : undefined) ?? locked(world, step.node);
     if (refused !== undefined) return { world: next, result: refused };
-    const problem =
-      step.kind === "deliverPki" ? "archive is incomplete or corrupt" : "snapshot is incomplete or damaged";
     // On a simulated node, the step itself copies the files, without a transfer.
-    if (step.kind === "copyAuthorities" || step.kind === "writeFile") return { world: next, result: noPki(step) };
+    if (step.kind !== "etcdDeliverSnapshot") return { world: next, result: noPki(step) };
     if (sum(data) !== step.sha256) {
-      const message = `${step.kind} failed: the received ${problem}: checksum mismatch`;
+      const message = `${step.kind} failed: the received snapshot is incomplete or damaged: checksum mismatch`;
       return { world: next, result: { kind: "failed", message } as const };
     }
-    if (step.kind === "deliverPki") return { world: next, result: noPki(step) };
     const { contents } = nodeOf(world, step.node);
     const kept = withNode(next, step.node, { contents: { ...contents, [step.path]: data.toString("base64") } });
     const delivered = record(registerSnapshot(kept, step, data), step.node, `${step.kind}: ${step.path}`);

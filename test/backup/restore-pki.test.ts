@@ -6,28 +6,32 @@ import { convergePki } from "../../src/backup/converge/restore-pki";
 import type { TransferOutcome } from "../../src/core/step";
 import type { NodeObservation } from "../../src/nodes/observation";
 import { observed } from "../builders";
+import { kubeadmDeclaration } from "../simulator/worlds";
 
+const clock = { nowMs: () => 0, sleep: async () => undefined };
 const restore = { node: "cp-0", localFile: "/backups/pki.tar.gz", sha256: "ab", paths: [] };
 const done: TransferOutcome = { kind: "done", sha256: "ab", fileSha256: "cd", bytes: 1 };
 
 async function run(observation: NodeObservation, outcome: TransferOutcome) {
   const calls: string[] = [];
-  const nodes: Parameters<typeof convergePki>[1] = {
+  const nodes = {
     observe: async (node) => {
       calls.push(`observe ${node}`);
       return observation;
     },
-    deliver: async (step, { path, passphrase }) => {
-      calls.push(`${step.kind} ${path} ${passphrase}`);
+    deliver: async (step, { path }) => {
+      calls.push(`${step.kind} ${path}`);
       return outcome;
     },
   };
-  const error = await convergePki(restore, nodes, "secret").catch((thrown: Error) => thrown.message);
+  const error = await convergePki(restore, { controlPlane: kubeadmDeclaration(), nodes, clock }).catch(
+    (thrown: Error) => thrown.message,
+  );
   return { calls, error };
 }
 
 describe("convergePki", () => {
-  const calls = ["observe cp-0", "deliverPki /backups/pki.tar.gz secret", "observe cp-0"];
+  const calls = ["observe cp-0", "deliverPki /backups/pki.tar.gz", "observe cp-0"];
 
   it("observes the node before and after the step", async () => {
     expect(await run(observed("cp-0", []), done)).to.deep.equal({ calls, error: undefined });

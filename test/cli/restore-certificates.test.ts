@@ -2,10 +2,9 @@
 
 import { join } from "node:path";
 import { expect } from "chai";
-import { checkBeforeFiles } from "../../src/backup/plan/restore-preflight";
 import { withKeptFiles } from "../../src/backup/store/file-archive";
+import { finalCertificates } from "../../src/backup/store/final-certificates";
 import { describeCertificates } from "../../src/certificates/probe/certificates";
-import { checkFinalCertificates } from "../../src/cli/restore/certificates";
 import { controlPlaneSchema } from "../../src/control-plane/declaration";
 import { planOnce } from "../../src/control-plane/plan/planner";
 import { seen, unknown } from "../../src/nodes/observation";
@@ -47,11 +46,14 @@ describe("the certificates that a restore would write", () => {
     const own = describeCertificates({ certificates, keys: [], hasKeys: true, kubeconfigs: [] });
     const node = observed("cp-0", [], { certificates: isRead ? seen(own) : unknown("cut off") });
     const host = node.host.kind === "seen" ? seen({ ...node.host.value, timeSeconds: Date.now() / 1000 }) : node.host;
-    const input = { controlPlane, observations: [{ ...node, host }], history: { lastRevision: 2, backups: [] } };
     const files = withKeptFiles(archive({ ...good, ...changed }), archive(kept), Object.keys(kept));
-    const nodes = [{ node: "cp-0", missing: [`${ssl}/ca.pem`], replaced, kept: [], step: undefined }];
-    const rejected = checkFinalCertificates(input, { nodes, finalFiles: new Map([["cp-0", files]]) });
-    return checkBeforeFiles(input, planOnce(input), nodes, rejected)
+    const missing = [`${ssl}/ca.pem`];
+    const delivery = { paths: missing, links: [], localFile: "files.tar.gz", sha256: "a" };
+    const nodes = [
+      { node: "cp-0", missing, replaced, kept: [], delivery, certificates: finalCertificates(files, replaced) },
+    ];
+    const history = { lastRevision: 2, backups: [], backupFiles: { nodes } };
+    return planOnce({ controlPlane, observations: [{ ...node, host }], history, request: "files" })
       .blockers.map(({ message }) => message)
       .join("\n");
   }

@@ -12,7 +12,6 @@ import type { RestoreSession } from "../../src/cli/restore/session";
 import { openSource, sourceBackup } from "../../src/cli/restore/source";
 import { writeSnapshot } from "../../src/etcd-data/write-snapshot";
 import { advance, type Fault, injectFault, observeNode } from "../../src/simulator";
-import { encryptionFile, encryptionText } from "../../src/simulator/encryption-keys";
 import { writeSnapshotFile } from "../backup/snapshot-file";
 import { BackupNodes } from "../backup/store/backup-nodes";
 import { recordAt, useDirectory } from "../backup/store/stored-backups";
@@ -34,16 +33,15 @@ describe("a restore", () => {
   const directory = useDirectory();
   let changes: string[];
 
-  /** The delivery of files fails, which ends a restore that was not refused. */
-  function sessionOf(faults: readonly Fault[], options: Partial<RestoreOptions>, files = {}): RestoreSession {
+  function sessionOf(faults: readonly Fault[], options: Partial<RestoreOptions>): RestoreSession {
     const world = advance(faults.reduce(injectFault, kubeadmWorld(1)), 5);
     changes = [];
     const change = async ({ kind }) => {
       changes.push(kind);
-      return kind === "deliverPki" ? { kind: "failed", message: "the disk is full" } : { kind: "done" };
+      return { kind: "done" };
     };
     const nodes = {
-      ...Object.assign(new BackupNodes(directory()), { files }).access,
+      ...new BackupNodes(directory()).access,
       observe: async (node: string) => observeNode(world, node, controlPlane),
       openEtcd: async () => ({ snapshot: () => Readable.from([]), close: async () => undefined }),
       apply: change,
@@ -63,12 +61,11 @@ describe("a restore", () => {
     } as unknown as RestoreSession;
   }
 
-  async function restoreBackup(session: RestoreSession, files: Record<string, string> = {}, day = "2026-03-01") {
+  async function restoreBackup(session: RestoreSession) {
     const store = directoryStore(join(directory(), "store"));
-    const empty = recordAt(day);
+    const empty = recordAt("2026-03-01");
     const archive = pack();
     archive.entry({ name: caKey.slice(1) }, "the backup's key");
-    for (const [path, text] of Object.entries(files)) archive.entry({ name: path.slice(1) }, text);
     archive.finalize();
     const file = await putBackupFile(store, empty.id, "files-cp-0.tar", Readable.from(archive), []);
     const record = { ...empty, files: [{ ...file, role: "files" as const, node: "cp-0" }] };
@@ -91,54 +88,9 @@ describe("a restore", () => {
     return openSource({ ...session, site }, { kind: "latest" });
   }
 
-  it("changes nothing while etcd has a quorum [guard: restore-not-needed]", async () => {
-    await expectRejection(restoreBackup(sessionOf([], {})), "blocked");
-    expect(changes).to.deep.equal([]);
-  });
-
   it("does not roll back a serving cluster that it could not copy [guard: roll-back-without-copy]", async () => {
     await expectRejection(restoreBackup(sessionOf([], { rollBack: true })), "blocked");
     expect(changes).to.deep.equal([]);
-  });
-
-  it("pauses a member without data before it writes files [guard: restore-files-to-unpaused-member]", async () => {
-    await expectRejection(restoreBackup(sessionOf(wiped, {})), "command-failed");
-    expect(changes).to.deep.equal(["etcdPauseMember", "deliverPki"]);
-  });
-
-  it("writes no file to a locked node [guard: restore-files-despite-blockers]", async () => {
-    const locked: Fault = { kind: "locked", node: "cp-0", holder: "kim", host: "laptop", seconds: 60 };
-    const { blockers } = await restoreBackup(sessionOf([...wiped, locked], {}));
-    expect(blockers.map(({ reason }) => reason)).to.deep.equal(["node-locked"]);
-    expect(changes).to.deep.equal([]);
-  });
-
-  it("changes nothing if a node would keep another CA key [guard: restore-with-other-keys]", async () => {
-    await expectRejection(restoreBackup(sessionOf(wiped, {}, { [caKey]: "another key" })), "blocked");
-    expect(changes).to.deep.equal([]);
-  });
-
-  describe("while an API server runs without its encryption configuration", () => {
-    const flag = `--encryption-provider-config=${encryptionFile}`;
-    const files = { [encryptionFile]: encryptionText(["key1"]), "/etc/default/kube-apiserver": flag };
-
-    function sessionWithKeys(): RestoreSession {
-      const session = sessionOf(wiped, {});
-      const observe = async (node: string) =>
-        JSON.parse(JSON.stringify(await session.nodes.observe(node)).replaceAll('"--tls-cert-file', `"${flag}",$&`));
-      return { ...session, nodes: { ...session.nodes, observe } };
-    }
-
-    it("changes nothing if it has started after the backup [guard: restore-files-over-loaded-key]", async () => {
-      const { blockers } = await restoreBackup(sessionWithKeys(), files, "2001-01-01");
-      expect(blockers.map(({ reason }) => reason)).to.deep.equal(["key-only-in-memory"]);
-      expect(changes).to.deep.equal([]);
-    });
-
-    it("writes the backup's file if it has run since before the backup", async () => {
-      await expectRejection(restoreBackup(sessionWithKeys(), files, "2099-01-01"), "command-failed");
-      expect(changes).to.include("deliverPki");
-    });
   });
 
   it("refuses a directory that is older than a backup [guard: restore-directory-behind-backup]", async () => {

@@ -1,6 +1,5 @@
 import { expect } from "chai";
 import { collectPki } from "../../src/certificates/steps/collect-pki";
-import { deliverPki } from "../../src/certificates/steps/deliver-pki";
 import { isRecoveryError } from "../../src/core/errors";
 import { quotingHelpers, readTemplate, renderTemplate, shellText, templateNames } from "../../src/core/template";
 import { etcdSteps } from "../../src/etcd/steps";
@@ -46,7 +45,7 @@ describe("shell templates", () => {
     const steps = {
       nodes: { ...nodeSteps, collectArchivedManifest },
       etcd: etcdSteps,
-      certificates: { collectPki, deliverPki },
+      certificates: { collectPki },
     };
     for (const [feature, effects] of Object.entries(steps)) {
       const kinds = Object.keys(effects).map((kind) => `${feature}/steps/${kind}`);
@@ -56,7 +55,7 @@ describe("shell templates", () => {
 });
 
 describe("the templates that transfer files", () => {
-  for (const { kind, effects } of [collectPki, deliverPki, collectArchivedManifest]) {
+  for (const { kind, effects } of [collectPki, collectArchivedManifest]) {
     it(`mark one line for each effect of ${kind}, in order`, () => {
       const feature = kind === "collectArchivedManifest" ? "nodes" : "certificates";
       const marks = [...readTemplate(`${feature}/steps/${kind}`).matchAll(/^# effect: (\w+)$/gm)];

@@ -11,7 +11,7 @@ import { assessPodHealth } from "../../src/nodes/plan/pod-health";
 import { diffRegistration } from "../../src/nodes/plan/registration";
 import type { NodeChangeStep, NodeStep, NodeWaitStep } from "../../src/nodes/steps";
 import type { Fault } from "../../src/simulator";
-import { fileContract } from "./file-contract";
+import { deliverArchive, fileContract } from "./file-contract";
 import { command0, kubeletIn, manifestIn, otherFiles, podIn, stagedIn } from "./node-parts";
 import { misspeltScheduler } from "./worlds";
 
@@ -378,7 +378,9 @@ export async function runContractCase(row: ContractCase, subject: ContractSubjec
     );
     return;
   }
-  const outcome = await subject.nodes.apply(step as NodeChangeStep);
+  const outcome = await (step.kind === "deliverPki"
+    ? deliverArchive(subject, step)
+    : subject.nodes.apply(step as NodeChangeStep));
   const after = await observeUntil(subject, 0, () => true);
   // A rollback relies on these fields.
   const isReplaced = step.kind === "writeManifest" && manifestIn(before, fileName) !== undefined;

@@ -1,8 +1,12 @@
 // The rows of the node contract for the steps that change declared files.
 
 import { expect } from "chai";
+import { privateDirectory } from "../../src/adapters/private-directory";
+import type { StepOutcome } from "../../src/core/step";
 import { sha256Of } from "../../src/nodes/files/record";
 import { type ObservedNode, valueIn } from "../../src/nodes/observation";
+import type { DeliverPkiStep } from "../../src/nodes/steps/deliver-pki";
+import { writeArchive } from "../backup/store/archives";
 import type { ContractCase, ContractSubject } from "./contract";
 import { kubeletIn } from "./node-parts";
 
@@ -35,7 +39,19 @@ const afterWrite = {
   isReady: (before: ObservedNode) => recordsIn(before).length > 0,
 };
 
-type Kind = "writeFile" | "archiveFile" | "setFileAttributes" | "settleFiles" | "reloadUnits";
+/** Sends an archive that has the declared file. */
+export async function deliverArchive({ nodes }: ContractSubject, step: DeliverPkiStep): Promise<StepOutcome> {
+  const directory = privateDirectory();
+  try {
+    const archive = await writeArchive(`${directory.path}/files.tar.gz`, { [path]: newText });
+    const outcome = await nodes.deliver({ ...step, sha256: archive.sha256 }, { path: archive.file });
+    return outcome.kind === "done" ? { kind: "done" } : outcome;
+  } finally {
+    directory.remove();
+  }
+}
+
+type Kind = "deliverPki" | "writeFile" | "archiveFile" | "setFileAttributes" | "settleFiles" | "reloadUnits";
 
 export const fileContract: { readonly [K in Kind]: readonly [ContractCase<K>, ...ContractCase<K>[]] } = {
   writeFile: [
@@ -63,6 +79,26 @@ export const fileContract: { readonly [K in Kind]: readonly [ContractCase<K>, ..
       check: (after, before) => {
         expect(fileIn(after)).to.include({ text: oldText, mode: "0644" });
         expect(recordsIn(after)[0]).to.include({ state: "taken-back", archived: recordsIn(before)[0]?.archived });
+      },
+    },
+  ],
+  deliverPki: [
+    {
+      title: "puts a missing file back, and restarts nothing",
+      ...withOldFile,
+      earlierStep: (subject) => ({ kind: "archiveFile", ...change(subject) }),
+      isReady: (before) => fileIn(before)?.state === "missing",
+      step: (subject) => ({
+        kind: "deliverPki",
+        node: subject.node,
+        reason: "contract",
+        paths: [path],
+        localFile: "",
+        sha256: "",
+      }),
+      check: (after, before) => {
+        expect(fileIn(after)).to.include({ state: "present", owner: "root:root", mode: "0644" });
+        expect(kubeletIn(after)).to.deep.equal(kubeletIn(before));
       },
     },
   ],

@@ -1,33 +1,30 @@
-// Runs `quorate restore-pki` through the repair loop: observe the node, deliver the archive, observe again.
+// Runs `quorate restore-pki` through the repair loop, with a plan of one step.
 
-import type { DeliverPkiStep } from "../../certificates/steps/deliver-pki";
-import { type NodeAccess, skippingHash } from "../../control-plane/node-access";
+import type { ConvergeOptions } from "../../control-plane/converge/options";
+import { converge } from "../../control-plane/converge/round";
 import { convergenceError } from "../../core/errors";
-import { knownFields } from "../../core/known-fields";
-import { repair } from "../../core/repair-loop";
 import type { StepOutcome } from "../../core/step";
-import type { NodeObservation } from "../../nodes/observation";
-import { type PkiPlan, type PkiRestore, planPkiRestore } from "../plan/restore-pki";
+import { type PkiRestore, planPkiRestore } from "../plan/restore-pki";
 
-/**
- * Makes one attempt to restore the node's certificates and keys from a backup. `passphrase` decrypts an encrypted archive.
- * @throws RecoveryError "convergence" if the files were not restored.
- */
+/** Makes one attempt to restore the node's certificates and keys from a backup. @throws RecoveryError "convergence" if it fails. */
 export async function convergePki(
   restore: PkiRestore,
-  nodes: Pick<NodeAccess, "observe" | "deliver">,
-  passphrase?: string,
+  { controlPlane, nodes, clock }: Pick<ConvergeOptions, "controlPlane" | "nodes" | "clock">,
 ): Promise<void> {
+  const { etcd: _etcd, ...declared } = controlPlane;
+  const own = Object.entries(controlPlane.nodes).filter(([name]) => name === restore.node);
   let outcome: StepOutcome | undefined;
-  const { plan } = await repair<NodeObservation, PkiPlan, DeliverPkiStep>({
-    observe: () => nodes.observe(restore.node, skippingHash),
-    plan: (observation) => planPkiRestore(restore, observation, outcome),
-    choose: ({ steps }) => (outcome === undefined ? steps[0] : undefined),
-    act: async (step) => {
-      outcome = await nodes.deliver(step, { path: step.localFile, ...knownFields({ passphrase }) });
+  const { plan } = await converge({
+    controlPlane: { ...declared, nodes: Object.fromEntries(own) },
+    nodes,
+    clock,
+    skipsApiChecks: true,
+    expectsNoQuorum: true,
+    planner: (_controlPlane, [observation]) => planPkiRestore(restore, observation, outcome),
+    onEvent: (event) => {
+      if (event.kind === "step-ended") outcome = event.outcome;
     },
   });
   if (outcome?.kind === "done") return;
-  const [blocker] = plan.blockers;
-  throw convergenceError(`${restore.node}: ${outcome?.message ?? blocker?.message}`, []);
+  throw convergenceError(`${restore.node}: ${outcome?.message ?? plan.blockers[0]?.message}`, []);
 }

@@ -1,10 +1,10 @@
 // Plans `quorate restore-pki`: selects the certificates and keys to copy from a backup to a node that lost them.
 
-import type { DeliverPkiStep } from "../../certificates/steps/deliver-pki";
-import type { Blocker } from "../../core/blocker";
+import type { Plan } from "../../control-plane/control-plane-plan";
 import { knownFields } from "../../core/known-fields";
 import type { StepOutcome } from "../../core/step";
 import type { NodeObservation } from "../../nodes/observation";
+import type { DeliverPkiStep } from "../../nodes/steps/deliver-pki";
 import { isSudoFailure, sudoNextStep } from "../../nodes/sudo-failure";
 
 /**
@@ -39,11 +39,6 @@ export interface PkiRestore {
   readonly archiveDirectory?: string | undefined;
 }
 
-export interface PkiPlan {
-  readonly steps: readonly DeliverPkiStep[];
-  readonly blockers: readonly Blocker<"node-unreachable">[];
-}
-
 /** Returns the restore step. It needs no observation, so `--dry-run` can print it without connecting to the node. */
 export function restorePkiStep({ node, localFile, sha256, paths, archiveDirectory }: PkiRestore): DeliverPkiStep {
   const reason = "without these files a new CA would be created, and no other node would trust it";
@@ -60,14 +55,19 @@ export function pathsToRestore({ paths, archiveDirectory }: Pick<PkiRestore, "pa
  * Plans the restore. `outcome` is the result of this run's attempt, if any. The probe does not read private keys, so an observation
  * cannot show whether the files are correct. Instead, the step's script compares the files and verifies the result.
  */
-export function planPkiRestore(restore: PkiRestore, observation: NodeObservation, outcome?: StepOutcome): PkiPlan {
-  if (outcome?.kind === "done") return { steps: [], blockers: [] };
+export function planPkiRestore(
+  restore: PkiRestore,
+  observation: NodeObservation | undefined,
+  outcome?: StepOutcome,
+): Plan {
+  const nothing = { drifts: [], steps: [], blockers: [], problems: [], notes: [] };
+  if (outcome !== undefined || observation === undefined) return nothing;
   // A node whose probe timed out may still run the step.
   if (observation.kind === "observed" || observation.isSlow === true)
-    return { steps: [restorePkiStep(restore)], blockers: [] };
+    return { ...nothing, steps: [restorePkiStep(restore)] };
   const nextStep = isSudoFailure(observation) ? sudoNextStep : "make the node reachable, then run the command again";
   return {
-    steps: [],
+    ...nothing,
     blockers: [{ reason: "node-unreachable", where: restore.node, message: observation.message, nextStep }],
   };
 }

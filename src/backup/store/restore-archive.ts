@@ -20,9 +20,10 @@ export async function listArchive(tar: Readable, name: string): Promise<ArchiveL
           throw new Error(`it contains the unsafe path ${JSON.stringify(header.name)}`);
         const target = header.linkname ?? "";
         const hardLinked = header.type === "link" ? entries.get(posix.resolve("/", target)) : undefined;
-        if (header.type === "file") entries.set(path, { kind: "file", content: hash.digest("hex") });
-        else if (header.type === "symlink") entries.set(path, { kind: "link", content: target });
-        else entries.set(path, hardLinked ?? { kind: "other", content: "" });
+        const time = { modifiedAtSeconds: Math.floor((header.mtime?.getTime() ?? 0) / 1000) };
+        if (header.type === "file") entries.set(path, { kind: "file", content: hash.digest("hex"), ...time });
+        else if (header.type === "symlink") entries.set(path, { kind: "link", content: target, ...time });
+        else entries.set(path, hardLinked ?? { kind: "other", content: "", ...time });
       };
       return { onData: (chunk) => hash.update(chunk), onEnd };
     });

@@ -200,7 +200,8 @@ export async function runAndRecord(
   const found = findStack(location);
   const order = { ...orderOf(options, before?.result), restore: options.restore };
   const log = new RunLog(`${found.name} of ${found.project.name}`, false, order);
-  const command = options.restore === undefined ? kind : "restore";
+  const command =
+    options.restore === undefined ? kind : options.restore.files === undefined ? "restore" : "restore-files";
   try {
     let end = { succeeded: false, isCancelled: false };
     const saveRun = runSaver(found, command, location.warn);
@@ -216,7 +217,7 @@ export async function runAndRecord(
       clearInterval(saveTimer);
       const run = log.read(end);
       const id = saveRun(() => run, true);
-      if (id !== undefined && !end.succeeded && options.json !== true && command !== "restore" && hasReplaced(run))
+      if (id !== undefined && !end.succeeded && options.json !== true && command === kind && hasReplaced(run))
         context.stderr.write(`to restore the previous manifests: ${commandName()} undo ${id} --stack ${found.name}\n`);
       if (options.report !== undefined) writeRunReport(resolve(context.cwd, options.report), run);
     }

@@ -4,10 +4,10 @@
 import { createWriteStream } from "node:fs";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { newestResponder } from "../../backup/plan/restore-request";
 import { saveLiveSnapshot } from "../../backup/store/live-snapshot";
 import { findBackups } from "../../backup/store/node-backups";
 import { type OpenedData, openData } from "../../backup/store/open-data";
+import { newestResponder } from "../../control-plane/plan/restore/request";
 import { isRecoveryError } from "../../core/errors";
 import { observedViews } from "../../etcd/assessment";
 import { snapshotError } from "../../etcd/connection";

@@ -2,7 +2,7 @@
 
 import { mkdirSync, rmSync } from "node:fs";
 import { join, posix } from "node:path";
-import { blockedError, inputError, isRecoveryError } from "../../core/errors";
+import { inputError, isRecoveryError } from "../../core/errors";
 import { quoteWord } from "../../core/quote";
 import { observedViews } from "../../etcd/assessment";
 import { findUnusedData } from "../../etcd/plan/unused-data";
@@ -12,6 +12,7 @@ import type { KeySpace } from "../../etcd-data/key-space";
 import { type Salvaged, salvage } from "../../etcd-data/salvage";
 import { isWhole } from "../../etcd-data/salvage/report";
 import { writeSnapshot } from "../../etcd-data/write-snapshot";
+import { refusal } from "./refusal";
 import type { ObservedSession, RestoreSession } from "./session";
 
 /** Returns the snapshot's path. `given` is NODE:DIR. @throws RecoveryError if the directory is missing, in use or damaged. */
@@ -54,13 +55,10 @@ export async function compareWithPeers(
   }
   // guard: restore-directory-behind-peer
   if (newest.directory !== given)
-    throw blockedError(
-      `${given} is at revision ${keys.revision}, but ${newest.directory} has revision ${newest.revision}`,
-      [],
-      {
-        hint: `run the same command with --data-dir ${quoteWord(newest.directory)}`,
-      },
-    );
+    throw refusal("restore-source-behind", {
+      message: `${given} is at revision ${keys.revision}, but ${newest.directory} has revision ${newest.revision}`,
+      nextStep: `run the same command with --data-dir ${quoteWord(newest.directory)}`,
+    });
   // Each acknowledged write is on a majority of the members.
   if (unread.length <= Object.keys(etcd.members).length / 2) return [];
   return [
@@ -77,8 +75,11 @@ async function readDirectory<T>(session: RestoreSession, given: string, use: (sa
     const caveats = salvaged.report.caveats.filter((caveat) => caveat !== "auth");
     // guard: restore-damaged-directory
     if (!isWhole({ ...salvaged.report, caveats }))
-      throw blockedError(`the data in ${given} is damaged`, salvaged.report.database.problems.slice(0, 3), {
-        hint: "copy the directory to this machine and run `quorate salvage` on it, or remove --data-dir to restore the newest backup",
+      throw refusal("restore-source-damaged", {
+        message: `the data in ${given} is damaged`,
+        problems: salvaged.report.database.problems.slice(0, 3),
+        nextStep:
+          "copy the directory to this machine and run `quorate salvage` on it, or remove --data-dir to restore the newest backup",
       });
     return use(salvaged);
   } finally {

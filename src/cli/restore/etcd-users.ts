@@ -1,12 +1,12 @@
 // Checks that Quorate will have the root role in the restored cluster. Otherwise the restore would stop after the first member.
 
 import { commonNameOf, readCertificates } from "../../certificates/pem";
-import { blockedError } from "../../core/errors";
 import { observedViews } from "../../etcd/assessment";
 import { type EtcdLogin, etcdLoginOf, loginAdvice } from "../../etcd/login";
 import { resolveMembers } from "../../etcd/settings";
 import { matchesBcrypt } from "../../etcd-data/bcrypt";
 import { readRootUsers } from "../../etcd-data/users";
+import { refusal } from "./refusal";
 import type { ObservedSession } from "./session";
 
 type Session = Pick<ObservedSession, "etcd" | "views" | "print">;
@@ -28,13 +28,11 @@ export function requireSnapshotAccess(session: Session, file: string): void {
   const listed = `users with the root role in the snapshot: ${[...users.keys()].join(", ")}`;
   // guard: restore-snapshot-without-access
   if (problems.length > 0)
-    throw blockedError(
-      "the snapshot has etcd's authentication enabled, and would deny Quorate's requests",
-      [...problems, listed],
-      {
-        hint: `${loginAdvice}; if the snapshot's password is lost or is not that of the running cluster, add --disable-etcd-auth`,
-      },
-    );
+    throw refusal("restore-access-denied", {
+      message: "the snapshot has etcd's authentication enabled, and would deny Quorate's requests",
+      problems: [...problems, listed],
+      nextStep: `${loginAdvice}; if the snapshot's password is lost or is not that of the running cluster, add --disable-etcd-auth`,
+    });
   if (checks.some(({ isPassed }) => isPassed === undefined))
     session.print(
       `warning: the snapshot has etcd's authentication enabled, and Quorate's access could not be checked; ${listed}`,

@@ -45,6 +45,7 @@ export function register(parent: Command, context: CommandContext): void {
       "--files-from <backup>",
       'with --snapshot or --data-dir, take these files from a backup: its ID, its directory or "latest"',
     )
+    .option("--files-only", "put back the files that the nodes lack, and keep etcd's data")
     .option("--preview-only", "show what the restore would do and exit")
     .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
     .option("-j, --json", "print the result as JSON; requires --yes or --preview-only")
@@ -91,6 +92,13 @@ function checkCombination({ backup, at, survivor, ...options }: RestoreOptions):
   if ([backup, at, survivor, options.snapshot, options.dataDir].filter((source) => source !== undefined).length > 1)
     throw inputError("a restore has only one source", {
       hint: "pass one of: a backup, --at, --survivor, --snapshot, --data-dir",
+    });
+  if (
+    options.filesOnly === true &&
+    (survivor !== undefined || options.rollBack === true || options.files !== "missing")
+  )
+    throw inputError("--files-only cannot be combined with --survivor, --roll-back or --files", {
+      hint: "--files-only writes only missing files; to replace a node's CAs, run `quorate restore-pki --replace-authorities`",
     });
   if (survivor !== undefined && options.rollBack === true)
     throw inputError("--roll-back cannot be combined with --survivor", {

@@ -20,6 +20,7 @@ export type RestoreOptions = SiteOptions &
     readonly otherCluster?: boolean;
     readonly disableEtcdAuth?: boolean;
     readonly filesFrom?: string;
+    readonly filesOnly?: boolean;
     readonly files: FileMode;
     readonly previewOnly?: boolean;
     readonly yes?: boolean;

@@ -4,6 +4,7 @@ import { constants, copyFileSync, existsSync, mkdirSync, renameSync } from "node
 import { dirname, join } from "node:path";
 import { storedSnapshotsDirectory } from "../../backup/store/stored-snapshots";
 import { countText } from "../../core/count";
+import { blockedError } from "../../core/errors";
 import { nextStepLine } from "../../core/finding-text";
 import { quoteWord } from "../../core/quote";
 import { syncPath } from "../../core/sync-path";
@@ -14,64 +15,24 @@ import { exitCodes } from "../../reports/text/verdict";
 import { stackEngine } from "../../stack/choose-engine";
 import { commandName, confirm, listenForInterrupts, locate } from "../context";
 import { type DeployOptions, preview, runAndRecord } from "../engine/deploy";
+import { resultOfError } from "../error-result";
 import { recordedControlPlane } from "../recorded-control-plane";
+import type { FileComparison } from "./files";
 import type { NamedRestore } from "./pending";
 import type { RestoreSession } from "./session";
-
-export const rollBackHint = "to discard the data on the nodes instead, run the same command with --roll-back";
-
-interface Preparation {
-  /** A snapshot of the data that the restore replaces. It is kept on this machine. */
-  readonly currentFile: string | undefined;
-  /** The nodes whose files were just put back. */
-  readonly nodesWithFiles: readonly string[];
-}
 
 export async function restoreEtcd(
   session: RestoreSession,
   restore: EtcdRestore,
   named: NamedRestore,
-  { currentFile, nodesWithFiles }: Preparation,
+  currentFile: string | undefined,
 ): Promise<RunResult> {
-  const { context, options, site, print } = session;
-  const name = site.resource.slice(site.resource.indexOf(" ") + 1);
-  const deployOptions: DeployOptions = {
-    ...options,
-    parallel: 1,
-    continueOnError: false,
-    refresh: true,
-    // A name could also match another provider's resource.
-    target: [site.urn],
-    restore: { controlPlane: name, restore },
-    adjustPreview: (result) => asRestorePreview(session, withoutOldErrors(result, nodesWithFiles)),
-  };
-  const { signal, stop } = listenForInterrupts(context);
-  const engine = stackEngine(locate(context, options));
-  try {
-    const before = await preview(context, deployOptions, engine, "up", signal, true);
-    const { blockers, plan } = before.result;
-    // Unlike `up`, do not repair anything else if the restore itself is refused.
-    const isRefused = blockers.length > 0 && !plan.some(({ kind }) => kind?.startsWith("etcd"));
-    const mayRollBack = restore.source.kind === "snapshot" && options.rollBack !== true;
-    if (mayRollBack && blockers.some(({ reason }) => reason === "etcd-restore-source"))
-      print(nextStepLine(rollBackHint));
-    const mayUseFiles =
-      (options.snapshot ?? options.dataDir) !== undefined &&
-      options.filesFrom === undefined &&
-      site.controlPlane.backupPolicy !== undefined;
-    if (mayUseFiles && blockers.some(({ reason }) => reason === "etcd-certificates"))
-      print(
-        nextStepLine(
-          "if a node has lost its certificates, add --files-from latest to take them from the newest backup",
-        ),
-      );
-    if (!before.deployment.succeeded || isRefused || options.previewOnly === true) return before.result;
-    if (options.yes !== true && !(await confirm(context, "Do you want to perform this restore?")))
-      return declined(session);
+  const { print } = session;
+  return runPlan(session, { restore }, async (update, signal) => {
     const replacedData = keepReplacedData(session, restore, currentFile);
     if (replacedData !== undefined) print(`The data from before the restore is saved in ${replacedData}`);
     named.remember();
-    const { result } = await runAndRecord(context, deployOptions, engine, "up", signal, before);
+    const result = await update();
     const isRestored = await isRecorded(session, restore);
     if (isRestored) named.forget();
     print(
@@ -82,16 +43,87 @@ export async function restoreEtcd(
     const details = { isRestored, replacedData };
     if (isRestored || result.exitCode !== exitCodes.asWanted) return { ...result, details };
     return { ...result, details, verdict: keptOwnData, exitCode: exitCodes.blocked };
+  });
+}
+
+export function restoreFiles(session: RestoreSession, { declared }: FileComparison): Promise<RunResult> {
+  return runPlan(session, { files: declared }, (update) => update());
+}
+
+type Request = Omit<NonNullable<DeployOptions["restore"]>, "controlPlane">;
+
+/** Shows the plan, and calls `perform` once it is confirmed. */
+async function runPlan(
+  session: RestoreSession,
+  request: Request,
+  perform: (update: () => Promise<RunResult>, signal: AbortSignal) => Promise<RunResult>,
+): Promise<RunResult> {
+  const { context, options, site, print } = session;
+  const deployOptions: DeployOptions = {
+    ...options,
+    parallel: 1,
+    continueOnError: false,
+    refresh: true,
+    // A name could also match another provider's resource.
+    target: [site.urn],
+    restore: { controlPlane: site.resource.slice(site.resource.indexOf(" ") + 1), ...request },
+    adjustPreview: (result) => asRestorePreview(session, withoutLostFileErrors(result)),
+  };
+  const { signal, stop } = listenForInterrupts(context);
+  const engine = stackEngine(locate(context, options));
+  try {
+    const before = await preview(context, deployOptions, engine, "up", signal, true);
+    const { blockers, plan } = before.result;
+    const hints = hintsFor(session, before.result);
+    print(...hints.map(nextStepLine));
+    // Unlike `up`, do not repair anything else if the restore itself is refused.
+    const restores = plan.some(
+      ({ kind }) => options.filesOnly === true || kind?.startsWith("etcd") || kind === "deliverPki",
+    );
+    if (blockers.length > 0 && !restores) return asRefusal(before.result, hints);
+    if (!before.deployment.succeeded || options.previewOnly === true) return before.result;
+    if (options.yes !== true && !(await confirm(context, "Do you want to perform this restore?")))
+      return declined(session);
+    const update = async () => (await runAndRecord(context, deployOptions, engine, "up", signal, before)).result;
+    return await perform(update, signal);
   } finally {
     await engine.close();
     stop();
   }
 }
 
-/** Drops the kubelet's error about its configuration, which stays in its log until its next start. The plan waits for that start. */
-function withoutOldErrors(result: RunResult, nodesWithFiles: readonly string[]): RunResult {
+/** Returns the options that get past the planner's blockers. */
+function hintsFor({ options, site }: RestoreSession, { blockers }: RunResult): readonly string[] {
+  const has = (code: string): boolean => blockers.some(({ reason }) => reason === code);
+  const isFile = (options.snapshot ?? options.dataDir) !== undefined;
+  const hints: string[] = [];
+  if (options.survivor === undefined && options.rollBack !== true && has("etcd-restore-source")) {
+    if (!isFile) hints.push("if the members only lack files, run the same command with --files-only");
+    hints.push("to discard the data on the nodes instead, run the same command with --roll-back");
+  }
+  if (
+    isFile &&
+    options.filesFrom === undefined &&
+    site.controlPlane.backupPolicy !== undefined &&
+    has("etcd-certificates")
+  )
+    hints.push("if a node has lost its certificates, add --files-from latest to take them from the newest backup");
+  return hints;
+}
+
+/** Adds the `error` field, which every refusal of this command has. */
+function asRefusal(result: RunResult, hints: readonly string[]): RunResult {
+  const problems = result.blockers.map(({ message }) => message);
+  const hint = hints.join("; ") || result.blockers[0]?.nextStep;
+  const error = blockedError(problems[0] ?? result.verdict, problems, { hint });
+  return { ...result, error: resultOfError("restore", error, result.exitCode).error };
+}
+
+/** Drops the kubelet's error about its configuration if the plan writes the node's files. */
+function withoutLostFileErrors(result: RunResult): RunResult {
+  const getsFiles = (node: string) => result.plan.some(({ kind, where }) => kind === "deliverPki" && where === node);
   const findings = result.findings.filter(
-    ({ kind, where }) => kind !== "kubelet-configuration-broken" || !nodesWithFiles.includes(where),
+    ({ kind, where }) => kind !== "kubelet-configuration-broken" || !getsFiles(where),
   );
   return { ...result, findings };
 }
@@ -100,7 +132,7 @@ function asRestorePreview({ options, etcd }: RestoreSession, result: RunResult):
   // The planner counts the members that a rollback replaces as down, although they may be healthy.
   const findings = result.findings.filter(({ kind }) => kind !== "etcd-member");
   const shown = options.rollBack === true ? { ...result, nodes: [], clusters: [], findings } : result;
-  if (result.exitCode !== exitCodes.asWanted) return shown;
+  if (result.exitCode !== exitCodes.asWanted || options.filesOnly === true) return shown;
   const joins = Object.keys(etcd.members).length > 1 ? "; any missing member then joins, one at a time" : "";
   return { ...shown, verdict: `The restore would start with ${countText(result.plan.length, "step")}${joins}.` };
 }
@@ -111,7 +143,7 @@ function cancelledLine({ retry }: RestoreSession): string {
 
 const keptOwnData = "Nothing was restored: the cluster has a quorum with its own data.";
 
-export function declined({ context, stack }: RestoreSession): RunResult {
+function declined({ context, stack }: RestoreSession): RunResult {
   context.stderr.write("restore was not performed\n");
   return runResult({ command: "restore", about: stack.name, verdict: "Not confirmed.", exitCode: exitCodes.error });
 }
@@ -120,7 +152,7 @@ export function declined({ context, stack }: RestoreSession): RunResult {
  * Copies the snapshot to a subdirectory, where the planner does not take it for a revision that the restored cluster must reach. A resumed
  * restore returns the copy of its first run.
  */
-export function keepReplacedData(
+function keepReplacedData(
   { etcd, stack }: RestoreSession,
   { name }: EtcdRestore,
   currentFile: string | undefined,

@@ -17,7 +17,7 @@ import {
 } from "../../backup/store/open-data";
 import { readSnapshotMembers } from "../../backup/store/snapshot-members";
 import { foreignMembers } from "../../backup/store/snapshot-origin";
-import { blockedError, inputError, unsupportedError } from "../../core/errors";
+import { inputError, unsupportedError } from "../../core/errors";
 import { lacksUid } from "../../etcd/kube-system";
 import { withDeclaredIdentity } from "../../etcd/plan/emptied";
 import { kubeSystemKey, kubeSystemOf } from "../../etcd/probe/kube-system";
@@ -29,6 +29,7 @@ import { parseTime, zonedTimeText } from "../backup/point-option";
 import { dataSources, located, originText, parseSource } from "../backup/source";
 import { snapshotOfDirectory } from "./data-directory";
 import type { RestoreOptions } from "./options";
+import { refusal } from "./refusal";
 import type { RestoreSession } from "./session";
 
 /** What opening a source needs. It includes neither a stack nor nodes. */
@@ -193,10 +194,11 @@ function checkIdentity(session: RestoreSession, data: SnapshotData): SnapshotDat
   if (uids?.isOther !== true) return data;
   const message = `the data is from another cluster: the UID of kube-system is ${uids.uid}, but the stack records ${uids.recorded}`;
   // guard: restore-other-clusters-directory
-  if (session.options.dataDir !== undefined && session.options.otherCluster !== true) {
+  if ((session.options.dataDir ?? session.options.filesOnly) !== undefined && session.options.otherCluster !== true) {
     data.keys.close();
-    throw blockedError(message, [], {
-      hint: "use another directory or a backup; to restore this data anyway, pass --other-cluster",
+    throw refusal("restore-other-cluster", {
+      message,
+      nextStep: "use another directory or a backup; to restore this data anyway, pass --other-cluster",
     });
   }
   return { ...data, warnings: [...(data.warnings ?? []), message] };
@@ -214,14 +216,18 @@ function requireOwnCluster(session: RestoreSession, { file, keys }: SnapshotData
   if (others.length > 0 && others.length < listed.length) {
     keys.close();
     const problems = others.map(({ name, peerUrls }) => `it lists ${name} at ${peerUrls.join(", ")}`);
-    throw blockedError("the snapshot has members that are on none of these nodes, and may still be running", problems, {
-      hint: "add their nodes with -n; if those machines are gone for good, pass --other-cluster",
+    throw refusal("restore-other-cluster", {
+      message: "the snapshot has members that are on none of these nodes, and may still be running",
+      problems,
+      nextStep: "add their nodes with -n; if those machines are gone for good, pass --other-cluster",
     });
   }
   const members = foreignMembers(file, etcd, site.history().lastClusterId);
   if (members.length === 0) return;
   keys.close();
-  throw blockedError("the snapshot may be from another cluster: its members are not the declared ones", members, {
-    hint: "check the stack and the source; if the machines have new names or addresses, pass --other-cluster",
+  throw refusal("restore-other-cluster", {
+    message: "the snapshot may be from another cluster: its members are not the declared ones",
+    problems: members,
+    nextStep: "check the stack and the source; if the machines have new names or addresses, pass --other-cluster",
   });
 }

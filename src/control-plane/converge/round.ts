@@ -75,7 +75,8 @@ export async function observeSkippingHashes(
 
 /** Applies one step. A snapshot step transfers data to or from the step's local file. */
 async function applyStep(nodes: NodeAccess, step: ChangeStep): Promise<StepOutcome> {
-  if (step.kind === "etcdDeliverSnapshot") return nodes.deliver(step, { path: step.localFile });
+  if (step.kind === "etcdDeliverSnapshot" || step.kind === "deliverPki")
+    return nodes.deliver(step, { path: step.localFile });
   if (step.kind === "etcdCollectSnapshot") {
     if (step.localFile === undefined) throw invariantError(`no local file is set for the snapshot of ${step.node}`);
     return nodes.collect(step, { path: step.localFile });

@@ -3,6 +3,7 @@
 import type { KeyMaterial, RecordedCas } from "../../certificates/observation";
 import type { EtcdHistory } from "../../etcd/assessment";
 import type { LastApplied } from "../../nodes/live-change";
+import type { BackupFiles } from "../backup-files";
 
 /** The backups' copies of lost key files. It has no secret. */
 export interface BackupKeys {
@@ -32,4 +33,9 @@ export interface KeyHistory extends Pick<RecordedState, "lastAuthorities"> {
   readonly backupKeys?: BackupKeys;
 }
 
-export type History = KeyHistory & RecordedState & StoredSnapshots;
+export type History = KeyHistory &
+  RecordedState &
+  StoredSnapshots & {
+    /** Absent unless a restore has files. */
+    readonly backupFiles?: BackupFiles;
+  };

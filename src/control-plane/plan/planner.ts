@@ -3,16 +3,16 @@
 
 import { knownFields } from "../../core/known-fields";
 import { adviceForProgram } from "../../core/program-advice";
-import { type EtcdNodeView, observedViews } from "../../etcd/assessment";
+import { observedViews } from "../../etcd/assessment";
 import { unrecordedRevisionKind } from "../../etcd/etcd-plan";
 import { adoptableRevision } from "../../etcd/plan/adopt";
 import { recordOf, voterUrlsOf } from "../../etcd/plan/cluster-identity";
 import { createdBy, withDeclaredIdentity } from "../../etcd/plan/emptied";
-import { checkRestore, planEtcd } from "../../etcd/plan/plan";
+import { planEtcd } from "../../etcd/plan/plan";
 import { viewOf } from "../../etcd/plan/views";
 import type { EtcdPlanInput } from "../../etcd/planning";
 import type { NodeObservation } from "../../nodes/observation";
-import type { Blocker, Plan } from "../control-plane-plan";
+import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { isTakeBack } from "../step";
 import { AgreedPlan, type Agreement } from "./agreed-plan";
@@ -20,28 +20,28 @@ import { guardChanges } from "./changes/guard";
 import { recordApplied } from "./changes/last-applied";
 import { planControlPlane } from "./control-plane";
 import { reportDeniedShells } from "./denied-shells";
-import { type EtcdPlanner, etcdInputOf } from "./etcd";
+import type { EtcdPlanner } from "./etcd";
 import { recordLoaded } from "./files/loaded";
 import type { History, RecordedState, StoredSnapshots } from "./history";
 import { applyScopeRules } from "./holds/apply";
 import type { DeclaredPart } from "./holds/facts";
 import { mayHaveKeyInMemory } from "./keys-in-memory";
 import { withWaitsInScope } from "./known-causes";
-import { ignoredRestoreBlockers, reportIgnored } from "./leave-alone";
+import { reportIgnored } from "./leave-alone";
 import { withNextActions } from "./next-actions";
 import { narrowReports } from "./partial-plans";
 import { checkRecovery, type RecoveryCheck, recoveryNotChecked } from "./recoverability";
 import { recordCas } from "./replaced-cas";
 import { mayRollBackEncryption } from "./replaced-secrets";
+import { withRestoredKeys } from "./restore/keys";
+import type { RestoreInput } from "./restore/request";
+import { RestoreStage } from "./restore/stage";
 import { withoutRetired } from "./retirement";
 import { reportSudoFailures } from "./sudo-failures";
 import { reportInconclusive } from "./timeouts";
 
 /** Everything that one plan depends on, as plain data. */
-export interface PlannerInput {
-  readonly controlPlane: ControlPlaneDeclaration;
-  readonly observations: readonly NodeObservation[];
-  readonly history: History;
+export interface PlannerInput extends RestoreInput {
   /** The nodes selected with `--node`. Default: all nodes may be changed. */
   readonly onlyNodes?: readonly string[] | undefined;
   /** Default: an entire control plane. */
@@ -58,10 +58,11 @@ export interface PlannerParts {
   readonly planEtcd?: EtcdPlanner | undefined;
 }
 
-export interface PlannerOptions extends Pick<PlannerInput, "controlPlane" | "onlyNodes" | "declares" | "isUndo"> {
+export interface PlannerOptions
+  extends Pick<PlannerInput, "controlPlane" | "onlyNodes" | "declares" | "isUndo" | "request"> {
   readonly recorded: RecordedState;
   /** Called for every plan, because a step may have just stored a snapshot. */
-  readonly listSnapshots: () => StoredSnapshots & Pick<History, "backupKeys">;
+  readonly listSnapshots: () => StoredSnapshots & Pick<History, "backupKeys" | "backupFiles">;
   /** True if next steps must refer to a program instead of a stack config file. Default: false. */
   readonly isHandWritten?: boolean | undefined;
   readonly agreement?: Agreement | undefined;
@@ -81,6 +82,9 @@ export class Planner {
   private lastEtcdInput: EtcdPlanInput | undefined;
   private hasTakenBack = false;
   private readonly agreed: AgreedPlan;
+  private readonly restore = new RestoreStage((controlPlane, observations) =>
+    this.make({ ...this.inputFor(observations), controlPlane }),
+  );
 
   constructor(private readonly options: PlannerOptions) {
     this.known = options.recorded;
@@ -94,8 +98,9 @@ export class Planner {
 
   /** Returns the input of the next plan for these observations. */
   inputFor(observations: readonly NodeObservation[]): PlannerInput {
-    const { controlPlane, onlyNodes, declares, listSnapshots } = this.options;
-    return { controlPlane, observations, history: { ...this.known, ...listSnapshots() }, onlyNodes, declares };
+    const { controlPlane, onlyNodes, declares, request, listSnapshots } = this.options;
+    const history = { ...this.known, ...listSnapshots() };
+    return { controlPlane, observations, history, onlyNodes, declares, ...knownFields({ request }) };
   }
 
   /** Plans from the observations of the declared nodes and of the retired nodes that have `access`. */
@@ -105,8 +110,10 @@ export class Planner {
     this.lastObservations = observations;
     const timed = reportInconclusive(this.planAndAdopt(observed), controlPlane, observations);
     const full = reportDeniedShells(reportSudoFailures(timed, observations), observations);
-    const own = narrowReports(full, declares, observations);
-    const readHistory = () => this.inputFor(observations).history;
+    const mayRestore = (controlPlane.etcd?.restore ?? this.options.request) !== undefined;
+    const staged = mayRestore ? this.restore.apply(full, this.inputFor(observed)) : full;
+    const own = narrowReports(staged, declares, observations);
+    const readHistory = () => withRestoredKeys(this.inputFor(observations).history);
     const facts = { controlPlane, observations, declares, onlyNodes, readHistory, agreed: this.agreed };
     const stopsKeyHolder = own.steps.some(({ kind }) => kind === "etcdStopWriters") && mayHaveKeyInMemory(facts);
     const checks = (stopsKeyHolder || mayRollBackEncryption(controlPlane, observations)) && {
@@ -201,37 +208,26 @@ export class Planner {
   }
 
   private planUnscoped(observations: readonly NodeObservation[]): Plan {
-    const { parts, cache, isUndo, onlyNodes = [] } = this.options;
-    const scope = { onlyNodes, isUndo, retriesRejected: onlyNodes.length > 0 && !this.hasTakenBack };
-    const make = (): Plan => {
-      const { controlPlane, history } = this.inputFor(observations);
-      if (parts?.planner !== undefined) return parts.planner(controlPlane, observations, history);
-      const makeEtcdPlan = parts?.planEtcd ?? planEtcd;
-      return guardChanges(controlPlane, observations, history.lastApplied, (allowed, limits) =>
-        planControlPlane(
-          allowed,
-          observations,
-          history,
-          (input) => {
-            this.lastEtcdInput = { ...input, ...limits };
-            return makeEtcdPlan(this.lastEtcdInput);
-          },
-          { ...limits, ...scope },
-        ),
-      );
-    };
+    const { cache } = this.options;
+    const make = (): Plan =>
+      this.make(this.inputFor(observations), (input) => {
+        this.lastEtcdInput = input;
+      });
     return cache === undefined ? make() : cache(this.known, observations, make);
   }
-}
 
-/** Returns the blockers that the declared restore would have after the change to each member that `project` describes. */
-export function forecastRestoreBlockers(
-  { controlPlane, observations, history }: PlannerInput,
-  project: (view: EtcdNodeView) => EtcdNodeView,
-): readonly Blocker[] {
-  const input = etcdInputOf(controlPlane, observations, history, () => []);
-  if (input === undefined) return [];
-  return [...ignoredRestoreBlockers(controlPlane), ...checkRestore({ ...input, views: input.views.map(project) })];
+  private make({ controlPlane, observations, history }: PlannerInput, onEtcd?: (input: EtcdPlanInput) => void): Plan {
+    const { parts, isUndo, onlyNodes = [] } = this.options;
+    const scope = { onlyNodes, isUndo, retriesRejected: onlyNodes.length > 0 && !this.hasTakenBack };
+    if (parts?.planner !== undefined) return parts.planner(controlPlane, observations, history);
+    return guardChanges(controlPlane, observations, history.lastApplied, (allowed, limits) => {
+      const makeEtcdPlan: EtcdPlanner = (input) => {
+        onEtcd?.({ ...input, ...limits });
+        return (parts?.planEtcd ?? planEtcd)({ ...input, ...limits });
+      };
+      return planControlPlane(allowed, observations, history, makeEtcdPlan, { ...limits, ...scope });
+    });
+  }
 }
 
 /** Returns the first plan of a run. */

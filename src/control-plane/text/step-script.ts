@@ -38,9 +38,8 @@ export function renderCollectScript(step: CollectStep, boundary: string): string
 
 /** Renders the script for a step that reads data from its standard input. */
 export function renderDeliverScript(step: DeliverStep, operator: Operator, boundary: string): string {
-  const subject = "paths" in step ? step.paths.join(" ") : subjectOf(step);
   return renderTemplate("core/parts/script", {
-    ...lockVariables(`${step.kind} ${subject}`, operator, boundary),
+    ...lockVariables(`${step.kind} ${subjectOf(step)}`, operator, boundary),
     step: shellText(renderTransfer(step)),
     hasInput: true,
     isBackup: false,
@@ -50,12 +49,12 @@ export function renderDeliverScript(step: DeliverStep, operator: Operator, bound
 function renderTransfer(step: CollectStep | DeliverStep): string {
   switch (step.kind) {
     case "copyAuthorities":
+    case "deliverPki":
     case "writeFile":
       return renderStep(step);
     case "collectArchivedManifest":
       return renderTemplate(`nodes/steps/${step.kind}`, { ...step, ...collectArchivedManifest.variables() });
     case "collectPki":
-    case "deliverPki":
       return renderPkiStep(step);
     default:
       return renderEtcdStep(step);

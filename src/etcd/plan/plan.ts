@@ -5,6 +5,7 @@ import type { EtcdRestore } from "../declaration";
 import type { EtcdBlocker, EtcdPlan } from "../etcd-plan";
 import { mayRun } from "../observation";
 import { type EtcdPlanInput, etcdOf, type Planning, planningOf, settingsOf } from "../planning";
+import type { EtcdStep } from "../steps";
 import { requireAccess } from "./access";
 import { assessEtcd } from "./assess";
 import { isRejoinAccepted } from "./cluster-identity";
@@ -16,7 +17,8 @@ import { pauseBlocker, planPauses } from "./pause-before-start";
 import { awaitPendingRestarts } from "./pending-restarts";
 import { type PlanPart, refuse } from "./plan-part";
 import { expiredCertificateBlocker } from "./preflight";
-import { restoreQuorum } from "./restore-quorum";
+import { restoreGoal } from "./restore-goal";
+import { restoreQuorum, restoreSteps } from "./restore-quorum";
 import { withRetiredVoters } from "./retired-voters";
 import { asChain } from "./step-condition";
 import { requireRestoreTools, requireTools } from "./tools";
@@ -47,6 +49,14 @@ export function planRestores(given: EtcdPlanInput, restores: readonly EtcdRestor
 export function checkRestore(given: EtcdPlanInput): readonly EtcdBlocker[] {
   const { restore } = given.etcd;
   return restore === undefined ? [] : planRestores(given, [restore]).flatMap(({ blockers }) => blockers);
+}
+
+/** Returns the steps that the declared restore would have without its blockers. They are only shown. */
+export function forecastRestore(given: EtcdPlanInput): readonly EtcdStep[] {
+  const { restore } = given.etcd;
+  if (restore === undefined) return [];
+  const planning = assess(given);
+  return restoreSteps(planning, restoreGoal(planning, restore)).map((step) => ({ ...step, isForecast: true }));
 }
 
 /** Returns etcd's steps and blockers, and the members that must not be started in the meantime. */

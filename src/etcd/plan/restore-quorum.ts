@@ -38,24 +38,30 @@ export function restoreQuorum(planning: Planning, restore: EtcdRestore): PlanPar
     const full = isUsed ? fullDiskBlockers(planning, goal) : [];
     return refuse(...(full.length > 0 ? full : blockers));
   }
+  return act(restoreSteps(planning, goal));
+}
+
+/** Returns the steps of a restore, whatever blocks it. */
+export function restoreSteps(planning: Planning, goal: RestoreGoal): readonly EtcdStep[] {
+  const { restore } = goal;
   // Any of these members may hold the newest data. Nothing is moved until all revisions are known.
   const unread = planning.settings.filter(({ node }) => {
     const etcd = etcdOf(planning, node);
     return etcd !== undefined && isUnread(etcd) && !isRestoredData(etcd, goal);
   });
   const why = "it is not responding, so it must be stopped to read the revision from its database";
-  if (unread.length > 0) return act(unread.map(({ node }) => stopMember(planning, node, why)));
+  if (unread.length > 0) return unread.map(({ node }) => stopMember(planning, node, why));
   const stops = stopAll(planning, goal);
   // If the survivor responds, save its snapshot and then stop it. Otherwise stop it and then copy its database file.
   const before = isReadFromFiles(planning, goal) ? stops.filter(({ node }) => node === restore.source.node) : [];
-  return act([
+  return [
     ...stopAllWriters(planning),
     ...before,
     ...storeSource(planning, goal),
     ...stops.filter((step) => !before.includes(step)),
     ...archiveOthers(planning, goal),
     ...goal.nodes.flatMap((node) => restoreNode(planning, goal, node)),
-  ]);
+  ];
 }
 
 /** Returns blockers for members of the restored cluster whose disk is full. Freeing space lets them run, without discarding any data. */

@@ -4,6 +4,7 @@
 import { archiveFile } from "./archive-file";
 import { archiveStrayManifest } from "./archive-stray-manifest";
 import { copyAuthorities } from "./copy-authorities";
+import { deliverPki } from "./deliver-pki";
 import { enableService } from "./enable-service";
 import { reloadUnits } from "./reload-units";
 import { renewCertificates } from "./renew-certificates";
@@ -24,6 +25,7 @@ export const nodeSteps = {
   writeManifest,
   archiveStrayManifest,
   copyAuthorities,
+  deliverPki,
   renewCertificates,
   setManifestOwner,
   writeFile,

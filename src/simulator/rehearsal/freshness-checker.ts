@@ -43,8 +43,7 @@ export class FreshnessChecker {
         step.kind === "etcdCollectSnapshot"
           ? checked(step, () => access.collect(step, into))
           : access.collect(step, into),
-      deliver: (step, from) =>
-        step.kind === "deliverPki" ? access.deliver(step, from) : checked(step, () => access.deliver(step, from)),
+      deliver: (step, from) => checked(step, () => access.deliver(step, from)),
     };
   }
 

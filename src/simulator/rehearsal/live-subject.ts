@@ -1,6 +1,7 @@
 // Rehearses on a simulated copy of the observed live nodes. It copies the full nodes, or only their etcd members if the simulator cannot
 // reproduce everything on them. A copy is used only if the planner makes the same plan for it as for the real nodes.
 
+import type { BackupFiles } from "../../control-plane/backup-files";
 import { withRetiredNodes } from "../../control-plane/change-members";
 import type { Plan } from "../../control-plane/control-plane-plan";
 import { etcdInputOf } from "../../control-plane/plan/etcd";
@@ -45,16 +46,19 @@ export async function rehearseLive(given: PlannerInput, options: NodeOptions = {
 
 /** Returns the simulated copies of the nodes to try, the most complete copy first. */
 function copiesOf(given: PlannerInput, real: Plan): readonly RehearsalSetup[] {
-  const { controlPlane, observations, history, ...scope } = given;
+  const { controlPlane, observations, history, request, ...scope } = given;
   const { backups: _backups, directory: _directory, ...recorded } = history;
-  const known = { ...recorded, ...scope };
+  // A run that follows a crash must not stop at "a restore is not needed".
+  const known = { ...recorded, ...scope, ...(request === "files" && { request }) };
+  // A copy has no content of the backup's files, so the steps that they make unnecessary would stay in its plan.
+  const awaitsFiles = real.steps.some(({ kind }) => kind === "deliverPki");
   const input = etcdInputOf(controlPlane, observations, history, () => []);
   const etcd = input === undefined || real.etcd === undefined ? undefined : copyEtcdWorld(input, real.etcd.assessment);
   const hasServices = Object.values(controlPlane.nodes).some(({ services }) => Object.keys(services).length > 0);
   const hasFiles = Object.values(controlPlane.nodes).some(({ files }) => files !== undefined);
   const repairsFiles = hasFiles && real.drifts.some((drift) => "path" in drift);
   const whole =
-    hasServices || repairsFiles
+    (hasServices || repairsFiles) && !awaitsFiles
       ? [
           {
             subject: { ...known, controlPlane },
@@ -69,9 +73,16 @@ function copiesOf(given: PlannerInput, real: Plan): readonly RehearsalSetup[] {
     .map((node) => `${ignored.hasNode(node) ? "nodes" : "etcd.members"}[${JSON.stringify(node)}]`);
   const members = {
     ...known,
+    ...(history.backupFiles && { backupFiles: ofMembers(history.backupFiles, Object.keys(input.etcd.members)) }),
     controlPlane: { ...controlPlaneOfMembers(input.etcd, input, input.pods), ignoreChanges },
   };
   return [...whole, { subject: members, world: worldOfMembers(settle(etcd), "live") }];
+}
+
+/** The certificates and keys are checked on the live nodes. */
+function ofMembers({ nodes }: BackupFiles, members: readonly string[]): BackupFiles {
+  const own = nodes.filter(({ node }) => members.includes(node));
+  return { nodes: own.map(({ certificates: _certificates, encryption: _encryption, ...files }) => files) };
 }
 
 /** Returns the differences between the plans for the nodes and for their copy. With `isWhole`, files and services are compared too. */

@@ -5,12 +5,13 @@ import { withRetiredNodes } from "../../control-plane/change-members";
 import type { Plan } from "../../control-plane/control-plane-plan";
 import { type ConvergeEvent, type ConvergeResult, converge } from "../../control-plane/converge/round";
 import type { NodeAccess } from "../../control-plane/node-access";
-import type { RecordedState } from "../../control-plane/plan/history";
+import type { History, RecordedState } from "../../control-plane/plan/history";
 import { Planner, type PlannerInput, type PlannerParts } from "../../control-plane/plan/planner";
 import type { Clock } from "../../core/clock";
 import type { applyEtcdEffect } from "../../etcd/simulated/etcd-effects";
 import type { NodeObservation } from "../../nodes/observation";
 import { nodeSeconds } from "../../nodes/world/disk";
+import { remainingFiles } from "../backup-files";
 import { listBackupKeys } from "../encryption-keys";
 import { observeNode } from "../observe-node";
 import type { AppliedEffect } from "../script";
@@ -32,7 +33,8 @@ export interface PartsUnderTest extends PlannerParts {
 export interface Subject
   extends PartsUnderTest,
     RecordedState,
-    Pick<PlannerInput, "controlPlane" | "onlyNodes" | "declares"> {}
+    Pick<History, "backupFiles">,
+    Pick<PlannerInput, "controlPlane" | "onlyNodes" | "declares" | "request"> {}
 
 /** Returns the declared etcd cluster, or undefined if there is none. */
 export function clusterOf({ controlPlane, lastRevision }: Subject): DeclaredCluster | undefined {
@@ -70,16 +72,19 @@ export function planOf(
 
 /** Creates the planner that a real `up` uses. It lists the stored etcd snapshots from the simulated world. */
 function plannerOf(subject: Subject, readWorld: () => World, memory?: WorldCache): Planner {
-  const { controlPlane, onlyNodes, declares, planner, planEtcd, applyEtcd: _a, converge: _c, ...recorded } = subject;
+  const { controlPlane, onlyNodes, declares, request, backupFiles, ...rest } = subject;
+  const { planner, planEtcd, applyEtcd: _a, converge: _c, ...recorded } = rest;
   return new Planner({
     controlPlane,
     onlyNodes,
     declares,
+    request,
     recorded,
     listSnapshots: () => ({
       backups: readWorld().etcd?.backups ?? [],
       variants: readWorld().etcd?.variants,
       ...listBackupKeys(readWorld()),
+      ...remainingFiles(readWorld(), backupFiles),
     }),
     parts: { planner, planEtcd },
     cache: memory && ((known, observations, make) => memory.plan(readWorld(), known, observations, make)),

@@ -5,15 +5,9 @@ import { buffer } from "node:stream/consumers";
 import { expect } from "chai";
 import * as fc from "fast-check";
 import { pack } from "tar-stream";
-import {
-  deliverFilesStep,
-  type FilePlan,
-  keptCaKeys,
-  planFiles,
-  replacesCa,
-  restorablePaths,
-} from "../../../src/backup/plan/restore-files";
+import { deliveredPaths, planFiles, restorablePaths } from "../../../src/backup/plan/restore-files";
 import { listArchive } from "../../../src/backup/store/restore-archive";
+import { type FilePlan, keptCaKeys, replacesCa } from "../../../src/control-plane/backup-files";
 import { isRecoveryError } from "../../../src/core/errors";
 import { propertyParameters } from "../../property/parameters";
 import { expectRejection } from "../../wording";
@@ -54,14 +48,14 @@ async function plan(mode: "missing" | "replace", node: Readonly<Record<string, C
 
 describe("the files of a restore", () => {
   const stepOf = async (files: FilePlan, backup: Readonly<Record<string, Content>> = inBackup) =>
-    deliverFilesStep("cp-0", files, await list(backup), { localFile: "files.tar.gz", sha256: "0" }, "/archive");
+    deliveredPaths(files, await list(backup));
 
   it("writes only missing files, never a manifest, and reports a different CA key", async () => {
     const files = await plan("missing");
     const kept = ["/etc/k8s/ca.key", "/etc/k8s/current.pem"];
     expect(files).to.eql({ missing: ["/etc/k8s/lost.conf"], replaced: [], kept });
     expect(keptCaKeys(files)).to.eql(["/etc/k8s/ca.key"]);
-    expect(await stepOf(files)).to.not.have.property("archiveDirectory");
+    expect(await stepOf(files)).to.eql({ paths: files.missing, links: [] });
   });
 
   it("archives and replaces regular files if asked, but keeps a link whose target the backup lacks", async () => {
@@ -69,7 +63,6 @@ describe("the files of a restore", () => {
     expect(files).to.deep.include({ replaced: ["/etc/k8s/ca.key"], kept: ["/etc/k8s/current.pem"] });
     expect(await stepOf(files)).to.deep.include({
       paths: ["/etc/k8s/lost.conf", "/etc/k8s/ca.key"],
-      archiveDirectory: "/archive",
     });
   });
 

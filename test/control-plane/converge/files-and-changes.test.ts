@@ -1,10 +1,10 @@
 // Runs `up` on simulated nodes whose declared files change together with something else, or take effect without a restart.
 
 import { expect } from "chai";
-import { withRestore } from "../../../src/backup/plan/restore-request";
 import { retireNode } from "../../../src/control-plane/change-members";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
 import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
+import { withRestore } from "../../../src/control-plane/plan/restore/request";
 import { mapStrings } from "../../../src/core/json";
 import { observedFile } from "../../../src/nodes/files/readers";
 import { seen } from "../../../src/nodes/observation";

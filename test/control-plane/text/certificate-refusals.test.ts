@@ -4,9 +4,9 @@ import { execFileSync } from "node:child_process";
 import { createHash, X509Certificate } from "node:crypto";
 import { rmSync } from "node:fs";
 import { expect } from "chai";
-import type { DeliverPkiStep } from "../../../src/certificates/steps/deliver-pki";
 import { renderPkiStep } from "../../../src/certificates/text/step-command";
 import { renderStep } from "../../../src/control-plane/text/step-command";
+import type { DeliverPkiStep } from "../../../src/nodes/steps/deliver-pki";
 import { expectRefusal, foreignLinks, useScratchNode } from "./scratch-node";
 
 const base = { node: "cp-0", reason: "test" };
@@ -118,7 +118,7 @@ describe("the certificate steps", () => {
       const input = archive();
       const sha256 = createHash("sha256").update(input).digest("hex");
       const step = { kind: "deliverPki", ...base, paths: [node.path("pki")], localFile: "pki.tgz", sha256 } as const;
-      return node.run(renderPkiStep({ ...step, ...changes }), { input, setup });
+      return node.run(renderStep({ ...step, ...changes }), { input, setup });
     }
 
     function expectRefused(code: number, reason: string, changes?: Partial<DeliverPkiStep>): void {

@@ -1,7 +1,7 @@
 // Rehearses the rollback of a healthy cluster on a copy of its observed nodes.
 
 import { expect } from "chai";
-import { withRestore } from "../../../src/backup/plan/restore-request";
+import { withRestore } from "../../../src/control-plane/plan/restore/request";
 import { etcdRunnerNames } from "../../../src/etcd/runners";
 import { observeNode } from "../../../src/simulator";
 import { rehearseLive, summariseLive } from "../../../src/simulator/rehearsal/live-subject";

@@ -1,13 +1,26 @@
-// The decisions of `quorate restore` that the planner does not make: what a rollback discards, and whether a plan restores at all.
+// A restore that a command requests for one run, and whether the nodes need it.
 
-import type { Plan } from "../../control-plane/control-plane-plan";
-import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
-import { type EtcdNodeView, observedViews } from "../../etcd/assessment";
-import { restoredClusterIds } from "../../etcd/cluster-id";
-import type { EtcdDeclaration, EtcdRestore } from "../../etcd/declaration";
-import { answered } from "../../etcd/observation";
-import { isEmptyStore } from "../../etcd/plan/adopt";
-import { heldClusters } from "../../etcd/plan/cluster-identity";
+import { type EtcdNodeView, observedViews } from "../../../etcd/assessment";
+import { restoredClusterIds } from "../../../etcd/cluster-id";
+import type { EtcdDeclaration, EtcdRestore } from "../../../etcd/declaration";
+import { answered } from "../../../etcd/observation";
+import { isEmptyStore } from "../../../etcd/plan/adopt";
+import { heldClusters } from "../../../etcd/plan/cluster-identity";
+import type { NodeObservation } from "../../../nodes/observation";
+import type { Blocker, Plan } from "../../control-plane-plan";
+import type { ControlPlaneDeclaration } from "../../declaration";
+import type { History } from "../history";
+
+/** What `quorate restore` asks for: etcd's data with the declared restore's files, or files alone. */
+export type RestoreRequest = "data" | "files";
+
+export interface RestoreInput {
+  readonly controlPlane: ControlPlaneDeclaration;
+  readonly observations: readonly NodeObservation[];
+  readonly history: History;
+  /** Default: a declared restore runs only if the cluster needs it, and nothing is said otherwise. */
+  readonly request?: RestoreRequest | undefined;
+}
 
 /** Returns the declaration with this restore in place of a declared one. */
 export function withRestore(declared: ControlPlaneDeclaration, restore?: EtcdRestore): ControlPlaneDeclaration {
@@ -42,4 +55,22 @@ export function whyNotRestored({ etcd }: Plan): string | undefined {
   return restores || readsFirst
     ? undefined
     : "enough members still have their data to regain the quorum, and no damage was found in it";
+}
+
+export function notNeededBlocker(why: string, { source }: EtcdRestore, lacksFiles: boolean): Blocker {
+  const ways = [
+    "run `quorate up` to repair the cluster without losing data",
+    ...(lacksFiles ? ["to put back only missing files, add --files-only"] : []),
+    ...(source.kind === "snapshot"
+      ? ["to bring back deleted objects, run `quorate undelete`", "to discard the current data, add --roll-back"]
+      : []),
+  ];
+  const message = `a restore is not needed: ${why}`;
+  return {
+    reason: "restore-not-needed",
+    where: "",
+    message,
+    nextStep: ways.join("; "),
+    nextActions: [{ kind: "retry" }],
+  };
 }

@@ -1,0 +1,179 @@
+// Compares the files in a backup with those on a node, and with what the restored data needs. Changes nothing on the node.
+
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import { createGunzip } from "node:zlib";
+import { privateDirectory } from "../../adapters/private-directory";
+import { identifyKeyFile, keyIdsIn } from "../../certificates/key-material";
+import { usualKeyPaths } from "../../certificates/key-paths";
+import { sharesFingerprint } from "../../certificates/observation";
+import { idOf } from "../../certificates/pem";
+import { isCaCertificate, keptCaKeys, type NodeFiles } from "../../control-plane/backup-files";
+import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
+import type { NodeAccess } from "../../control-plane/node-access";
+import { flaggedPath } from "../../control-plane/plan/declared-credentials";
+import { inputError } from "../../core/errors";
+import { knownFields } from "../../core/known-fields";
+import type { RestoreFiles } from "../../etcd/restore-files";
+import { encryptionFlag } from "../../nodes/encryption";
+import { entryFor } from "../../nodes/plan/file-drift";
+import { type EncryptionKeys, isEncryptionConfig, keyStatus, parseEncryptionConfig } from "../../objects/encryption";
+import { etcdFilesOf } from "../plan/etcd-files";
+import { type ArchiveListing, deliveredPaths, planFiles, restorablePaths, writtenSince } from "../plan/restore-files";
+import { type ArchivedFiles, encryptionConfigIn, encryptionKeysIn, readArchive, withKeptFiles } from "./file-archive";
+import { finalCertificates } from "./final-certificates";
+import { listArchive } from "./restore-archive";
+import type { SnapshotNeeds } from "./snapshot-needs";
+
+export interface FileRequest {
+  readonly controlPlane: ControlPlaneDeclaration;
+  readonly files: RestoreFiles;
+  /** Undefined if no snapshot is restored. Declared files are then left to the plan, which checks their versions. */
+  readonly readNeeds: (() => SnapshotNeeds) | undefined;
+}
+
+export interface NodeComparison {
+  readonly files: NodeFiles;
+  /** The keys for encryption at rest in the backup and on the node. */
+  readonly encryptionKeys: EncryptionKeys;
+  /** The key IDs of the CAs in the backup. */
+  readonly authorities: readonly string[];
+  /** The prefixes whose key is neither on the node nor in its backup. */
+  readonly lostKeys: readonly string[];
+}
+
+interface Archive {
+  readonly listing: ArchiveListing;
+  readonly contents: ArchivedFiles;
+}
+
+const noArchive: Archive = { listing: new Map(), contents: new Map() };
+
+/**
+ * Returns a sentence if the node's files could not be read. `isRestored` is true once a member has the restored data.
+ * @throws RecoveryError "input" if the backup's archive is damaged.
+ */
+export async function compareNode(
+  { controlPlane, files: { archives, mode }, readNeeds }: FileRequest,
+  nodes: Pick<NodeAccess, "collect">,
+  node: string,
+  isRestored = false,
+): Promise<NodeComparison | string> {
+  const { staticPods = {}, files: declared = {} } = controlPlane.nodes[node] ?? {};
+  const archive = archives[node];
+  const backup = archive === undefined ? noArchive : await openArchive(archive);
+  const paths = restorablePaths(backup.listing, controlPlane.manifestDirectory);
+  const configPath = flaggedPath(staticPods["kube-apiserver"], encryptionFlag);
+  const rootCaPath = flaggedPath(staticPods["kube-controller-manager"], "--root-ca-file");
+  const used = readNeeds === undefined ? [] : [configPath, rootCaPath].filter((path) => path !== undefined);
+  const [own, linked] = await Promise.all([collect(nodes, node, paths), collect(nodes, node, used, true)]);
+  if (typeof own === "string") return own;
+  if (typeof linked === "string") return linked;
+
+  const cas = controlPlane.etcd === undefined ? [] : etcdFilesOf(controlPlane.etcd, node, []).caCertificates;
+  const etcdCas = {
+    certificates: withLinkTargets(backup.contents, cas),
+    keys: withLinkTargets(backup.contents, cas.flatMap(usualKeyPaths)),
+  };
+  const kept = { ...planFiles(paths, backup.listing, own.listing, "missing"), etcdCas };
+  const isOtherCa = (path: string) => isCaCertificate(kept, path) && areOtherKeys(backup, own, path);
+  const otherCas = [...kept.kept.filter(isOtherCa), ...keptCaKeys(kept)];
+  // The restore may have renewed the backup's certificates since it wrote them.
+  const replaces = mode === "replace" && (!isRestored || otherCas.length > 0);
+  const all = replaces ? { ...planFiles(paths, backup.listing, own.listing, mode), etcdCas } : kept;
+  const missing = all.missing.filter((path) => readNeeds !== undefined || entryFor(declared, path) === undefined);
+  const plan = { ...all, missing };
+  const final = withKeptFiles(backup.contents, own.contents, plan.kept);
+  const finalAt = (path: string | undefined) => path && (final.get(path) ?? linked.contents.get(path));
+
+  const config = encryptionConfigIn(backup.contents);
+  const isApiServer = "kube-apiserver" in staticPods || config !== undefined;
+  const backupKeys = encryptionKeysIn(backup.contents);
+  // The restore writes the declared Pod, so its flag counts.
+  const finalKeys = keysIn(String(finalAt("kube-apiserver" in staticPods ? configPath : config?.path) ?? ""));
+  const { encrypted = [], rootCas = [] } = isApiServer ? (readNeeds?.() ?? {}) : {};
+  const lacking = encrypted.filter((values) => keyStatus(finalKeys, values) === "missing");
+  const lost = lacking.filter((values) => archive !== undefined && keyStatus(backupKeys, values) === "missing");
+  const rootCa = keyIdsIn("certificate", String(finalAt(rootCaPath) ?? ""));
+  const isOtherRoot = rootCa.length > 0 && rootCas.length > 0 && !sharesFingerprint(rootCa, rootCas);
+  const delivered = deliveredPaths(plan, backup.listing);
+  const files: NodeFiles = {
+    node,
+    ...plan,
+    delivery: archive && delivered && { ...delivered, localFile: archive.file, sha256: archive.sha256 },
+    otherCas: [
+      ...new Set([...otherCas.filter((path) => plan.kept.includes(path)), ...(isOtherRoot ? [rootCaPath ?? ""] : [])]),
+    ],
+    lackingKeys: lacking.filter((values) => !lost.includes(values)).map(({ prefix }) => prefix),
+    writtenAtSeconds: mode === "replace" ? writtenSince(paths, backup.listing, own.listing) : {},
+    ...knownFields({
+      encryption: config && describeConfig(config),
+      certificates: archive && finalCertificates(final, plan.replaced),
+    }),
+  };
+  const authorities = [...backup.contents]
+    .filter(([path]) => isCaCertificate(plan, path))
+    .flatMap(([, content]) => keyIdsIn("certificate", content.toString()));
+  const lostKeys = lost.map(({ prefix }) => prefix);
+  return { files, encryptionKeys: [...backupKeys, ...finalKeys], authorities, lostKeys };
+}
+
+function keysIn(config: string): EncryptionKeys {
+  return isEncryptionConfig(config) ? parseEncryptionConfig(config) : [];
+}
+
+function describeConfig({ path, content }: { readonly path: string; readonly content: Buffer }) {
+  const version = identifyKeyFile("encryption", content);
+  return version && { ...version, path, sha256: sha256Of(content) };
+}
+
+function sha256Of(content: Buffer): string {
+  return idOf(content).replace("sha256:", "");
+}
+
+function areOtherKeys(left: Archive, right: Archive, path: string): boolean {
+  const idsIn = ({ contents }: Archive) => keyIdsIn("certificate", String(contents.get(path) ?? ""));
+  return idsIn(left).length > 0 && idsIn(right).length > 0 && !sharesFingerprint(idsIn(left), idsIn(right));
+}
+
+/** Returns every path under which the archive has one of these files. A file shares its buffer with the links that lead to it. */
+function withLinkTargets(files: ArchivedFiles, paths: readonly string[]): readonly string[] {
+  const contents = paths.map((path) => files.get(path));
+  return [...files].filter(([, content]) => contents.includes(content)).map(([path]) => path);
+}
+
+function openArchive({ file, sha256 }: RestoreFiles["archives"][string]): Promise<Archive> {
+  const hint = "check `etcd.restore.source.files.archives`";
+  if (!existsSync(file)) throw inputError(`${file} not found`, { hint });
+  const packed = readFileSync(file);
+  // guard: restore-archive-wrong-checksum
+  if (sha256Of(packed) !== sha256) throw inputError(`${file} does not have the declared checksum`, { hint });
+  return unpack(packed, file);
+}
+
+async function unpack(packed: Buffer, name: string): Promise<Archive> {
+  const open = () => Readable.from([packed]).pipe(createGunzip());
+  return { listing: await listArchive(open(), name), contents: await readArchive(name, open()) };
+}
+
+/** Downloads the paths that exist on the node. Returns a sentence if that fails. */
+async function collect(
+  nodes: Pick<NodeAccess, "collect">,
+  node: string,
+  paths: readonly string[],
+  followsLinks?: true,
+): Promise<Archive | string> {
+  if (paths.length === 0) return noArchive;
+  const reason = "the node's files are compared with those that the restore needs";
+  // The step fails if none of its paths exists, as on a reinstalled machine.
+  const step = { kind: "collectPki", node, reason, paths: [...paths, "/dev/null"], excluded: [] } as const;
+  const directory = privateDirectory();
+  try {
+    const path = join(directory.path, "files.tar.gz");
+    const outcome = await nodes.collect({ ...step, ...knownFields({ followsLinks }) }, { path });
+    return outcome.kind === "done" ? await unpack(readFileSync(path), `the files of ${node}`) : outcome.message;
+  } finally {
+    directory.remove();
+  }
+}

@@ -1,0 +1,27 @@
+// The refusals of `quorate restore` that concern its source or the operator's machine. The planner makes those that concern the nodes.
+
+import type { Blocker } from "../../control-plane/control-plane-plan";
+import type { restoreReasons } from "../../control-plane/restore-reasons";
+import { blockedError, type RecoveryError } from "../../core/errors";
+import type { NextAction } from "../../core/next-action";
+
+interface Refusal {
+  readonly message: string;
+  readonly problems?: readonly string[];
+  readonly nextStep: string;
+  /** Default: an operator must decide. */
+  readonly nextActions?: readonly NextAction[];
+}
+
+const blockers = new WeakMap<Error, Blocker>();
+
+export function refusal(reason: keyof typeof restoreReasons, given: Refusal): RecoveryError {
+  const { message, problems = [], nextStep, nextActions = [{ kind: "investigate" }] } = given;
+  const error = blockedError(message, problems, { hint: nextStep });
+  blockers.set(error, { reason, where: "", message, nextStep, nextActions });
+  return error;
+}
+
+export function blockerOf(error: RecoveryError): Blocker | undefined {
+  return blockers.get(error);
+}

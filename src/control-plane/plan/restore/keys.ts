@@ -1,0 +1,71 @@
+// Checks that the nodes will have the CAs and the encryption keys that the restored data needs, and that no key is lost on the way.
+
+import { observedNode } from "../../../nodes/observation";
+import type { BackupFiles } from "../../backup-files";
+import type { Blocker } from "../../control-plane-plan";
+import type { KeyHistory } from "../history";
+import { allKeyStates, type KeyState } from "../key-states";
+import { keyInMemoryBlockers } from "../keys-in-memory";
+import type { RestoreInput } from "./request";
+
+/** Adds the encryption configurations of the backup that is restored to the known copies. */
+export function withRestoredKeys<History extends KeyHistory & { readonly backupFiles?: BackupFiles }>(
+  history: History,
+): History {
+  const { nodes = [], takenAtSeconds } = history.backupFiles ?? {};
+  if (takenAtSeconds === undefined) return history;
+  const copies = nodes.flatMap(({ node, encryption }) =>
+    encryption === undefined ? [] : [{ ...encryption, node, backup: "to restore", takenAtSeconds }],
+  );
+  return { ...history, backupKeys: { copies: [...copies, ...(history.backupKeys?.copies ?? [])] } };
+}
+
+/** Writing the backup's encryption configuration would hide that the node's own is lost, also if the stack does not declare it. */
+// guard: restore-files-over-loaded-key
+export function loadedKeyBlockers(input: RestoreInput, { nodes }: BackupFiles): readonly Blocker[] {
+  const { controlPlane, observations, request } = input;
+  const undeclared = nodes.flatMap(({ node, encryption, missing }): readonly KeyState[] => {
+    const { staticPods, services, files } = controlPlane.nodes[node] ?? {};
+    if (encryption === undefined || !("kube-apiserver" in { ...staticPods, ...services })) return [];
+    const { path, ids } = encryption;
+    if (files?.[path]?.kind === "key" || !missing.includes(path)) return [];
+    const entry = { kind: "key", contains: "encryption", fingerprint: ids.join(",") } as const;
+    return [{ node, path, entry, state: "lost", fault: "is missing" }];
+  });
+  // A restore of files alone writes no declared file, and stops no API server.
+  const declared = (request === "files" ? [] : allKeyStates(controlPlane, observations)).filter(
+    ({ node }) => observedNode(observations, node) !== undefined,
+  );
+  return keyInMemoryBlockers([...declared, ...undeclared], { ...input, history: withRestoredKeys(input.history) });
+}
+
+// guard: restore-with-other-keys
+export function mismatchBlockers({ request }: RestoreInput, { nodes }: BackupFiles): readonly Blocker[] {
+  return nodes.flatMap(({ node, otherCas = [], lackingKeys = [], certificates }): readonly Blocker[] => {
+    const fromBackup =
+      certificates === undefined
+        ? "add --files-from latest --files replace to take them from a backup, or put them on the node yourself"
+        : "pass --files replace to use the backup's files";
+    const blocker = (reason: Blocker["reason"], problem: string, without: string): Blocker => ({
+      reason,
+      where: node,
+      message: `node ${node}: ${problem}`,
+      nextStep:
+        request === "files"
+          ? "choose a backup from after the CA was changed; if the node's CA is an accident, run `quorate restore-pki --replace-authorities` first"
+          : `the restore needs the files that the cluster had: ${fromBackup}; ${without}, pass --files none`,
+      nextActions: [{ kind: "fix-node", node, problem: "certificates" }],
+    });
+    const otherCa = blocker(
+      "restore-other-ca",
+      `the restored cluster has another CA than ${otherCas.join(", ")}`,
+      "to keep the node's CA, and join the workers and issue all credentials again",
+    );
+    const lackingKey = blocker(
+      "restore-key-missing",
+      `the API server could not read the restored data: it has no key for ${lackingKeys.join(", ")}`,
+      "to restore the data without that key",
+    );
+    return [...(otherCas.length > 0 ? [otherCa] : []), ...(lackingKeys.length > 0 ? [lackingKey] : [])];
+  });
+}

@@ -1,0 +1,126 @@
+// Finds what would stop a restore after it has written a backup's files.
+
+import { type EtcdNodeView, observedViews } from "../../../etcd/assessment";
+import { checkRestore } from "../../../etcd/plan/plan";
+import { viewOf } from "../../../etcd/plan/views";
+import { podNameOf } from "../../../etcd/runners";
+import type { EtcdStep } from "../../../etcd/steps";
+import { changeReasons } from "../../../nodes/change-reasons";
+import { archiveObstacle } from "../../../nodes/host-obstacles";
+import { observedNode, valueIn } from "../../../nodes/observation";
+import { type BackupFiles, getsFile, type NodeFiles, replacesCa } from "../../backup-files";
+import type { Blocker, BlockerReason, Plan } from "../../control-plane-plan";
+import { etcdInputOf } from "../etcd";
+import { ignoredRestoreBlockers } from "../leave-alone";
+import type { RestoreInput } from "./request";
+
+const accessReasons: readonly BlockerReason[] = [
+  "node-unreachable",
+  "node-locked",
+  "observation-timeout",
+  "shell-not-permitted",
+];
+
+/** The blockers that a node's files from the backup do not remove. */
+const lastingReasons: readonly string[] = [
+  ...accessReasons,
+  "etcd-timeout",
+  "etcd-restore-source",
+  "certificates-clock",
+  "address-not-changed",
+];
+
+/**
+ * Returns the blockers that the files do not remove. No node may be changed while there is a `fatal` one. The `others` are about nodes
+ * that the restore can do without. `plan` is the plan for the nodes with their current files.
+ */
+export function lastingBlockers(
+  input: RestoreInput,
+  plan: Plan,
+  files: readonly NodeFiles[],
+  restores: boolean,
+): { readonly fatal: readonly Blocker[]; readonly others: readonly Blocker[] } {
+  const ofRestore = restores ? remainingRestoreBlockers(input, files) : [];
+  const lasting = plan.blockers.filter((blocker) => isLasting(blocker, files));
+  const replaces = files.some(({ replaced }) => replaced.length > 0);
+  // Putting missing files back discards nothing.
+  const isFatal = ({ reason, where }: Blocker): boolean =>
+    replaces ||
+    reason === "node-locked" ||
+    (accessReasons.includes(reason) ? ofRestore.some((other) => other.where === where) : restores);
+  const fatal = lasting.filter(isFatal);
+  const isReported = ({ reason, where }: Blocker) =>
+    fatal.some((other) => other.where === where && (other.reason === reason || accessReasons.includes(other.reason)));
+  return {
+    fatal: [...fatal, ...ofRestore.filter((blocker) => !isReported(blocker))],
+    others: lasting.filter((blocker) => !isFatal(blocker) && accessReasons.includes(blocker.reason)),
+  };
+}
+
+function isLasting({ reason, where, section }: Blocker, files: readonly NodeFiles[]): boolean {
+  // The plan does not change a node whose CAs it cannot check, so the restore would stop half way.
+  // guard: restore-with-unread-certificates
+  if (reason === "observation-unknown" && (section === "certificates" || section === "host"))
+    return section === "host" || files.some(({ replaced }) => replaced.length > 0);
+  const mayNeedSettings = reason === "machine-not-prepared" || Object.hasOwn(changeReasons, reason);
+  return mayNeedSettings ? !getsFile(files, where, "settings") : lastingReasons.includes(reason);
+}
+
+/** Returns the restore's blockers that remain once the files are written. A plan omits them while members have certificate errors. */
+function remainingRestoreBlockers(
+  { controlPlane, observations, history }: RestoreInput,
+  files: readonly NodeFiles[],
+): readonly Blocker[] {
+  const input = etcdInputOf(controlPlane, observations, history, () => []);
+  if (input === undefined) return [];
+  // A manifest is never taken from the backup, but a unit and its settings are.
+  const isPod = podNameOf(input.etcd.runner) !== undefined;
+  const afterFiles = (view: EtcdNodeView): EtcdNodeView => {
+    if (view.kind !== "observed" || isPod || !getsFile(files, view.node, "settings")) return view;
+    const { obstacle: _obstacle, ...definition } = view.etcd.definition;
+    return { ...view, etcd: { ...view.etcd, definition, settings: { running: view.etcd.settings?.running } } };
+  };
+  const ofEtcd = checkRestore({ ...input, views: input.views.map(afterFiles) }).filter(
+    ({ reason, where }) => reason !== "etcd-certificates" || !getsFile(files, where, "certificate"),
+  );
+  return [...ignoredRestoreBlockers(controlPlane), ...ofEtcd];
+}
+
+// guard: restore-with-unread-files
+export function unreadBlockers({ observations }: RestoreInput, { unread = {} }: BackupFiles): readonly Blocker[] {
+  return Object.entries(unread).map(([node, why]): Blocker => {
+    const obstacle = archiveObstacle(valueIn(observedNode(observations, node)?.host));
+    return {
+      reason: "restore-files-unread",
+      where: node,
+      message: `node ${node}: cannot compare its files with the backup: ${obstacle?.detail ?? why}`,
+      nextStep: `${obstacle === undefined ? "fix the error" : "install the missing programs"}, then run the same command again; to restore only etcd's data, pass --files none`,
+      nextActions: [{ kind: "fix-node", node, problem: "tools" }, { kind: "retry" }],
+    };
+  });
+}
+
+/** Refuses to replace the CA under a member that works with the current one, unless the restore stops that member first. */
+// guard: replace-ca-under-running-member
+export function runningMemberBlockers(
+  { observations }: RestoreInput,
+  plan: Plan,
+  files: readonly NodeFiles[],
+  stops: readonly EtcdStep[],
+): readonly Blocker[] {
+  const running = observedViews(observations.map(viewOf))
+    .filter(
+      ({ node, etcd }) => etcd.status.kind === "seen" && files.some((own) => own.node === node && replacesCa(own)),
+    )
+    .filter(({ node }) => !stops.some((step) => step.kind === "etcdStopMember" && step.node === node))
+    .map(
+      ({ node }): Blocker => ({
+        reason: "restore-ca-in-use",
+        where: node,
+        message: `node ${node}: cannot replace the CA: etcd is running with it, and the restore cannot stop that member yet`,
+        nextStep: "fix any other blocker, or stop etcd on every node; then run the same command again",
+        nextActions: [{ kind: "retry" }],
+      }),
+    );
+  return running.length === 0 ? [] : [...plan.blockers, ...running];
+}

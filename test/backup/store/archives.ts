@@ -1,0 +1,16 @@
+// Writes the archive of a node's files.
+
+import { createHash } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import { buffer } from "node:stream/consumers";
+import { gzipSync } from "node:zlib";
+import { pack } from "tar-stream";
+
+export async function writeArchive(file: string, files: Readonly<Record<string, string>>, mtime = new Date(0)) {
+  const archive = pack();
+  for (const [path, text] of Object.entries(files)) archive.entry({ name: path.slice(1), mtime }, text);
+  archive.finalize();
+  const packed = gzipSync(await buffer(archive));
+  writeFileSync(file, packed);
+  return { file, sha256: createHash("sha256").update(packed).digest("hex") };
+}

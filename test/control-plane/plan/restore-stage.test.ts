@@ -1,0 +1,159 @@
+// A restore with a backup's files is one plan, and every blocker comes before its first change.
+
+import { expect } from "chai";
+import type { NodeFiles } from "../../../src/control-plane/backup-files";
+import { controlPlaneSchema } from "../../../src/control-plane/declaration";
+import { planOnce } from "../../../src/control-plane/plan/planner";
+import { isForecast } from "../../../src/control-plane/step";
+import { observedViews } from "../../../src/etcd/assessment";
+import { heldClusters } from "../../../src/etcd/plan/cluster-identity";
+import { viewOf } from "../../../src/etcd/plan/views";
+import { advance, type Fault, injectFault, observeNode } from "../../../src/simulator";
+import { encryptionFile } from "../../../src/simulator/encryption-keys";
+import { rehearseLive, summariseLive } from "../../../src/simulator/rehearsal/live-subject";
+import { etcdDeclaration, kubeadmWorld } from "../../simulator/worlds";
+import { expectWording } from "../../wording";
+
+const ca = "/etc/kubernetes/pki/etcd/ca.crt";
+const unreachable: Fault = { kind: "unreachable", node: "cp-2", level: "connect", message: "refused" };
+const locked: Fault = { kind: "locked", node: "cp-0", holder: "kim", host: "laptop", seconds: 60 };
+const foreign = (node: string): Fault => ({ kind: "authorities-made-anew", node });
+const wiped: readonly Fault[] = [
+  { kind: "service-stopped", node: "cp-0", service: "kubelet" },
+  { kind: "member-fault", node: "cp-0", fault: { kind: "etcd-killed", node: "cp-0" } },
+  { kind: "etcd-data-lost", node: "cp-0", state: "empty" },
+];
+
+function inputOf(faults: readonly Fault[], files: Partial<NodeFiles>, more = {}) {
+  const { size = 3, rollsBack = size === 3, request = "data", edit = (text) => text, ...backup } = more;
+  const world = advance(faults.reduce(injectFault, kubeadmWorld(size)), 5);
+  const declare = (etcd = {}) => controlPlaneSchema.parse({ ...etcdDeclaration(etcd, size), certificates: {} });
+  const seen = Object.keys(declare().nodes).map((name) => observeNode(world, name, declare()));
+  const observations = JSON.parse(edit(JSON.stringify(seen)));
+  const views = observedViews(observations.map(viewOf));
+  const snapshot = { kind: "snapshot", file: "/s.db", sha256: "a".repeat(64), revision: 900 };
+  const restore = {
+    name: "back",
+    source: { ...snapshot, ...(rollsBack && { replacesClusters: heldClusters(views) }) },
+  };
+  const nodes = views.map(({ node }) => {
+    const paths = [...(files.missing ?? []), ...(files.replaced ?? [])];
+    const delivery = paths.length > 0 ? { paths, links: [], localFile: "f.tgz", sha256: "b".repeat(64) } : undefined;
+    return { node, missing: [], replaced: [], kept: [], delivery, ...files };
+  });
+  const history = { lastRevision: 2, backups: [], backupFiles: { nodes, ...backup } };
+  return { controlPlane: declare(request === "files" ? {} : { restore }), observations, history, request };
+}
+
+function plan(...args: Parameters<typeof inputOf>) {
+  const { blockers, steps } = planOnce(inputOf(...args));
+  if (blockers.length > 0 && args[2]?.request !== "files") expect(steps).to.deep.equal([]);
+  return {
+    blockers,
+    reasons: blockers.map(({ reason }) => reason),
+    steps: steps.map(({ kind, node }) => `${kind} ${node}`),
+    runnable: steps.filter((step) => !isForecast(step)).map(({ kind }) => kind),
+  };
+}
+
+describe("a restore that replaces a CA", () => {
+  const files = { replaced: [ca] };
+
+  it("stops every member, writes the files, restarts the clients and restores, in one plan", () => {
+    const { reasons, steps, runnable } = plan([], files);
+    expect([reasons, runnable]).to.deep.equal([[], ["etcdStopWriters"]]);
+    expectWording(steps.join("\n"));
+  });
+
+  it("passes its rehearsal", async function () {
+    this.timeout(120_000);
+    const live = await rehearseLive(inputOf([], files), { sample: { casesMax: 30, seed: "files" } });
+    const { failures, steps, words } = summariseLive("back", "A rollback.", live);
+    expect(failures.length, words.join("\n")).to.equal(0);
+    expect(JSON.stringify(steps), words.join("\n")).to.match(/deliverPki.*etcdRestoreSnapshot/s);
+  });
+
+  it("is refused while a node is locked, or the first node lacks etcd's tools", () => {
+    expect(plan([locked], files).reasons).to.deep.equal(["node-locked"]);
+    const fault = { kind: "tools", node: "cp-0", state: "missing" } as const;
+    expect(plan([{ kind: "member-fault", node: "cp-0", fault }], files).reasons).to.include("etcd-restore-tool");
+  });
+
+  it("is refused under a member that the plan does not stop [guard: replace-ca-under-running-member]", () => {
+    expect(plan([foreign("cp-1"), foreign("cp-2")], files).reasons).to.include("restore-ca-in-use");
+  });
+
+  it("restarts the clients that are older than the files after an interruption [guard: leave-old-ca-loaded]", () => {
+    expect(plan([], { writtenAtSeconds: { [ca]: 4e9 } }).runnable).to.deep.equal(["restartPod"]);
+    expect(plan([], { writtenAtSeconds: { [ca]: 1 } }).steps.join()).not.to.contain("restart");
+  });
+});
+
+describe("a restore with a backup's files", () => {
+  const missing = { missing: [ca] };
+
+  it("writes none while a member's node is unreachable [guard: restore-files-despite-blockers]", () => {
+    for (const files of [{ replaced: [ca] }, { replaced: ["/etc/audit.yaml"] }, missing])
+      expect(plan([unreachable], files).reasons).to.deep.equal(["node-unreachable"]);
+  });
+
+  it("shows the restore of etcd for reinstalled nodes", () => {
+    const faults = ["cp-0", "cp-1", "cp-2"].map((node): Fault => ({ kind: "node-made-anew", node }));
+    const { reasons, steps } = plan(faults, { ...missing, replaced: ["/etc/audit.yaml"] }, { rollsBack: false });
+    expect(reasons).to.deep.equal([]);
+    expect(steps).to.include.members(["deliverPki cp-2", "etcdRestoreSnapshot cp-0"]);
+  });
+
+  it("changes nothing while etcd has a quorum [guard: restore-not-needed]", () => {
+    const { reasons, blockers } = plan([], missing, { rollsBack: false });
+    expect(reasons).to.deep.equal(["restore-not-needed"]);
+    expectWording(blockers[0]?.nextStep);
+  });
+
+  it("first pauses a member without data [guard: restore-files-to-unpaused-member]", () => {
+    expect(plan(wiped, missing, { size: 1 }).steps.slice(0, 2)).to.deep.equal([
+      "etcdPauseMember cp-0",
+      "deliverPki cp-0",
+    ]);
+  });
+
+  it("is refused if a node would keep another CA, or lack a key [guard: restore-with-other-keys]", () => {
+    const unfit = { otherCas: [ca], lackingKeys: ["k8s:enc:aescbc:v1:key1"] };
+    for (const files of [unfit, { ...unfit, ...missing }])
+      expect(plan(wiped, files, { size: 1 }).reasons).to.deep.equal(["restore-other-ca", "restore-key-missing"]);
+    expectWording(
+      plan(wiped, unfit, { size: 1 })
+        .blockers.map((b) => `${b.message}\n${b.nextStep}`)
+        .join("\n"),
+    );
+  });
+
+  it("is refused if a node could not be compared [guard: restore-with-unread-files]", () => {
+    expect(plan(wiped, {}, { size: 1, unread: { "cp-0": "tar failed" } }).reasons).to.deep.equal([
+      "restore-files-unread",
+    ]);
+  });
+
+  it("keeps an API server that may have loaded a newer key [guard: restore-files-over-loaded-key]", () => {
+    const flag = `"--encryption-provider-config=${encryptionFile}"`;
+    const edit = (text: string) => text.replaceAll('"--tls-cert-file', `${flag},$&`);
+    const files = { missing: [encryptionFile], encryption: { path: encryptionFile, ids: ["sha256:a"], sha256: "a" } };
+    const reasonsAt = (takenAtSeconds: number) => plan(wiped, files, { size: 1, edit, takenAtSeconds }).reasons;
+    expect([reasonsAt(1), reasonsAt(4e9)]).to.deep.equal([["key-only-in-memory"], []]);
+  });
+});
+
+describe("a restore of files alone", () => {
+  const lost: Fault = { kind: "member-fault", node: "cp-1", fault: { kind: "etcd-data-damaged", node: "cp-1" } };
+
+  it("writes them while etcd has a quorum", () => {
+    expect(plan([], { missing: [ca] }, { request: "files" }).steps).to.deep.equal(
+      ["cp-0", "cp-1", "cp-2"].map((node) => `deliverPki ${node}`),
+    );
+  });
+
+  it("replaces no member [guard: change-data-with-files-only]", () => {
+    const { steps, reasons } = plan([lost], {}, { request: "files" });
+    expect([steps.filter((step) => step.startsWith("etcd")), reasons]).to.deep.equal([[], ["restore-files-only"]]);
+  });
+});
