@@ -89,7 +89,6 @@ async function restorePki(context: CommandContext, options: RestoreOptions): Pro
   const controlPlane = isOfStack ? site.controlPlane : controlPlaneOfNodes([options.node], [], options.sshConfig);
   const [node = ""] = isOfStack ? [options.node] : Object.keys(controlPlane.nodes);
   const secrets = readSecrets(context, options);
-  const { passphrase } = secrets;
   const archiveDirectory = isReplacing ? controlPlane.archiveDirectory : undefined;
   const selection = { node, paths: options.path, archiveDirectory };
   const wanted = { node: options.from ?? node, paths: pathsToRestore(selection), given: options.backup };

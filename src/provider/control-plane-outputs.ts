@@ -56,9 +56,9 @@ export function podNamesOf(controlPlane: ControlPlaneDeclaration, outputs: JsonO
 /** Returns the reasons why the control plane is unhealthy, if any. Drift alone is not a reason: it is shown as a difference. */
 export function reasonsOf(plan: Plan): readonly string[] {
   // No input shows that a backup's files are missing.
-  const unwritten = plan.steps
-    .filter(({ kind }) => kind === "deliverPki")
-    .map(({ node }) => `${node} lacks files from the backup`);
+  const unwritten = plan.steps.flatMap(({ kind, node }) =>
+    kind === "deliverPki" ? `${node} lacks files from the backup` : [],
+  );
   const ofDrifts = unhealthyDrifts(plan).map(({ reason }) => reason);
   return [...new Set([...plan.blockers.map(blockerSentence), ...ofDrifts, ...unwritten])];
 }

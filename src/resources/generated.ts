@@ -1088,8 +1088,28 @@ export interface EtcdSnapshotSourceArgs {
   readonly replacesClusters?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** The CAs that belong to the snapshot, accepted like `certificates.acceptAuthorities`. Default: none. */
   readonly authorities?: pulumi.Input<readonly pulumi.Input<string>[]>;
+  /** Files to write before the data. The nodes are also checked for the CA and the encryption keys that the snapshot needs. Default: no files are written or checked. */
+  readonly files?: pulumi.Input<EtcdRestoreFilesArgs>;
   /** The highest revision that clients may have seen. The restored cluster starts above it, if etcd can raise revisions. Default: the recorded revision. */
   readonly aboveRevision?: pulumi.Input<number>;
+}
+
+/** The certificates, keys and settings that belong to a snapshot. */
+export interface EtcdRestoreFilesArgs {
+  /** Node name -> its files. A node without an entry is only checked. */
+  readonly archives: pulumi.Input<Readonly<Record<string, pulumi.Input<EtcdRestoreArchiveArgs>>>>;
+  /** Write only the files that a node lacks, or also archive and replace those that differ. Default: "missing". */
+  readonly mode?: pulumi.Input<"missing" | "replace">;
+  /** When the backup was taken. It shows which API servers run with its encryption keys. Default: unknown. */
+  readonly takenAt?: pulumi.Input<string>;
+}
+
+/** The files of one node in a backup. */
+export interface EtcdRestoreArchiveArgs {
+  /** A .tar.gz on the operator's machine, decrypted. */
+  readonly file: pulumi.Input<string>;
+  /** SHA-256 checksum of the file. */
+  readonly sha256: pulumi.Input<string>;
 }
 
 /** The data of a surviving member. */

@@ -2,6 +2,7 @@
 // that earlier rules kept. Stages and their rules are listed in the order in which they apply. The rules that depend on what a run has
 // done so far are in converge/run-holds.ts.
 
+import { isEtcdStep } from "../../../etcd/steps";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import type { Step } from "../../step";
 import { holdUnapproved } from "../agreed-plan";
@@ -13,6 +14,13 @@ import { holdIgnored } from "../leave-alone";
 import { holdOtherNodes } from "../limit";
 import { holdUndeclared } from "../partial-plans";
 import { holdForReplacedCa } from "../replaced-cas";
+import {
+  holdDataChanges,
+  holdNeedlessRestore,
+  holdUntilFilesAreLoaded,
+  holdUntilFilesAreWritten,
+  type RestoreFacts,
+} from "../restore/rules";
 import { holdUnproven } from "../unproven";
 import { holdUnrehearsed } from "../unrehearsed";
 import { holdUnverified } from "../unverified";
@@ -60,7 +68,15 @@ export const applyCauseRules = planStage<void>([holdDefeated]);
 /** 5. Declared changes that are refused or belong to a later stage of a rollout. */
 export const applyChangeRules = planStage([holdRefusedPods, holdLaterStages]);
 
-/** 6. Steps that this resource or this run is not allowed to run. */
+/** 6. A restore and its files. */
+export const applyRestoreRules = planStage<RestoreFacts>([
+  holdNeedlessRestore,
+  holdUntilFilesAreWritten,
+  holdUntilFilesAreLoaded,
+  holdDataChanges,
+]);
+
+/** 7. Steps that this resource or this run is not allowed to run. */
 export const applyScopeRules = planStage<ScopeFacts>([
   holdForReplacedCa,
   holdRestartWithoutKey,
@@ -73,10 +89,10 @@ export const applyScopeRules = planStage<ScopeFacts>([
   holdUnapproved,
 ]);
 
-/** 7. Only for `up`, when the rehearsal of the plan in the simulator failed or could not run. */
+/** 8. Only for `up`, when the rehearsal of the plan in the simulator failed or could not run. */
 export const applyRehearsalRules = planStage([holdUnrehearsed]);
 
-/** 8. Only for `undo`. */
+/** 9. Only for `undo`. */
 export const applyUndoRules = planStage([holdUnrelatedToUndo]);
 
 interface Remaining<S> {
@@ -112,6 +128,10 @@ function planStage<Facts>(rules: readonly ((plan: Plan, facts: Facts) => PlanHol
 
 function applyHold(plan: Plan, hold: PlanHold): Plan {
   const { blockers = [], notes = [], deferred = [] } = hold;
+  if (hold.supersedes === true) {
+    const etcd = plan.etcd && { etcd: { ...plan.etcd, chain: deferred.filter(isEtcdStep) } };
+    return { ...plan, ...etcd, steps: [...without(plan.steps, hold), ...deferred], blockers, defeatedWaits: [] };
+  }
   if (hold.steps.length + blockers.length + notes.length + deferred.length === 0) return plan;
   return {
     ...plan,
