@@ -4,7 +4,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
 import { type KubeadmLab, waitUntil } from "./lab";
-import { type CommandEnd, expectExit, Project } from "./project";
+import { type CommandEnd, expectExit, Project, type RunningCommand } from "./project";
 
 export class AdoptedCluster {
   private readonly project = new Project("prod");
@@ -39,8 +39,12 @@ export class AdoptedCluster {
   }
 
   run(...args: readonly string[]): Promise<CommandEnd> {
+    return this.start(...args).ended;
+  }
+
+  start(...args: readonly string[]): RunningCommand {
     const place = args[0] === "explain" ? [] : ["--cwd", "site"];
-    return this.project.start([...args, ...place], { QUORATE_AGE_IDENTITY_FILE: this.keyFile }).ended;
+    return this.project.start([...args, ...place], { QUORATE_AGE_IDENTITY_FILE: this.keyFile });
   }
 
   /** Runs `quorate <args>`, expects the exit code, and returns the output. */

@@ -81,9 +81,20 @@ for (const { name, nodes } of chooseCases("quorate restore on kubeadm", sizes, (
           `sed -i -E 's#(secret"?: *"?)[A-Za-z0-9+/=]+#\\1${secret}#' /etc/kubernetes/enc/enc.yaml`,
         );
         const refused = expectExit(await restore("--roll-back"), 3);
-        expect(refused).to.contain("cp-1: the encryption configuration no longer has the key for k8s:enc:");
+        expect(refused).to.contain("restore-key-missing");
         const preview = expectExit(await restore("--roll-back", "--files", "replace", "--preview-only"), 0);
         expect(preview).to.contain("cp-1: archive and replace 1 file").and.not.to.contain(secret);
+      });
+
+    if (nodes === 1)
+      it("puts back a lost key, and leaves etcd running", async () => {
+        const host = lab.hosts[0] ?? expect.fail("the lab has no host");
+        const state = () => host.run("sha256sum /etc/kubernetes/pki/sa.key; pidof etcd");
+        const before = await state();
+        await host.run("rm /etc/kubernetes/pki/sa.key");
+        expect(expectExit(await restore(), 3)).to.contain("--files-only");
+        expect(expectExit(await restore("--files-only"), 0)).to.contain("sa.key");
+        expect(await state()).to.equal(before);
       });
 
     if (nodes === 1)
@@ -105,6 +116,9 @@ for (const { name, nodes } of chooseCases("quorate restore on kubeadm", sizes, (
         const backUp = () => project.run("backup", "create", "-s", project.stack);
         expectExit(await backUp(), 0);
         const ca = await host.run("cat /etc/kubernetes/pki/ca.crt");
+        const snapshot = path.join(project.folder, "cron.db");
+        await lab.etcdctl("snapshot save /var/lib/etcd/cron.db", host);
+        fs.writeFileSync(snapshot, Buffer.from(await host.run("base64 /var/lib/etcd/cron.db"), "base64"));
         await reinstall(host);
         await initAgain(host);
         expect((await project.preview()).output)
@@ -112,6 +126,7 @@ for (const { name, nodes } of chooseCases("quorate restore on kubeadm", sizes, (
           .and.to.contain("run `quorate restore --roll-back");
         expect(expectExit(await backUp(), 3)).to.contain("the earlier cluster");
         expect(expectExit(await restore(), 3)).to.contain("--files replace");
+        expect(expectExit(await restore("--roll-back", "--snapshot", snapshot), 3)).to.contain("(restore-other-ca)");
         expectExit(await restore("--files", "replace"), 0);
         const renewTime = () => lab.kubectl("get lease cp-0 -n kube-node-lease -o jsonpath={.spec.renewTime}");
         const restoredAtMs = Date.now();

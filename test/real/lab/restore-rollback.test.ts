@@ -98,7 +98,8 @@ describe("a rollback of a healthy etcd with IPv6 peer URLs", function () {
   });
 
   it("restores the data and the earlier CA once all nodes are reachable", async () => {
-    expectExit(await rollBack("--files", "replace"), 0);
+    declare(project, { "quorate:rehearse": true });
+    expect(expectExit(await rollBack("--files", "replace"), 0)).to.match(/Simulated \d+ failure scenarios. All passed/);
     expect(await state()).to.equal("old");
     expectExit(await project.preview("--expect-no-changes"), 0);
   });

@@ -86,7 +86,7 @@ for (const { name: etcdVersion } of chooseCases("quorate restore", versions, () 
         );
         expect(expectExit(await restore(), 3)).to.contain("would lose the newer writes");
         await host(0).run("echo '# edited' >> /etc/etcd.env");
-        expect(expectExit(await restore("--files", "replace"), 3)).to.contain("no file was replaced");
+        expect(expectExit(await restore("--files", "replace"), 3)).to.contain("(etcd-restore-source)");
         await host(0).run("grep -q '^# edited' /etc/etcd.env && sed -i '/^# edited/d' /etc/etcd.env");
         const killed = project.start(words("--yes", "--survivor", "node1"));
         await waitUntil("a member is added", async () => /^Updating[\s\S]*node\d: add member/m.test(killed.output()), {
