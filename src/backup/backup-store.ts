@@ -2,7 +2,6 @@
 
 import type { LocalFile } from "../core/step";
 import type { BackupRecord, StoredBackup } from "./backup";
-import type { ClusterIdentity } from "./cluster-identity";
 
 /** A backup in progress. It does not count as a backup until it is stored. */
 export interface BackupDraft {
@@ -18,12 +17,6 @@ export interface BackupDraft {
   discard(): Promise<void>;
 }
 
-export interface ScannedSnapshot {
-  readonly identity: ClusterIdentity;
-  /** Tries the keys in the nodes' archives on the snapshot's encrypted values. */
-  encryptionWith(archives: readonly ReadonlyMap<string, Buffer>[]): NonNullable<BackupRecord["encryption"]>;
-}
-
 export interface BackupStore {
   /** Lists all backups, newest first, without drafts. @throws Error if the directory cannot be read. */
   list(): Promise<readonly StoredBackup[]>;
@@ -31,10 +24,6 @@ export interface BackupStore {
   findDamage(folder: string, record: BackupRecord): Promise<string | undefined>;
   /** Checks that an encrypted file decrypts to the given checksum. Returns the problem, or undefined if there is none. */
   findSealDamage(file: LocalFile, dataSha256: string): Promise<string | undefined>;
-  /** Reads a snapshot. Returns undefined if the file is not a readable etcd database. */
-  scan(snapshot: LocalFile, etcdCas: readonly string[]): Promise<ScannedSnapshot | undefined>;
-  /** Returns the files in a node's archive by absolute path. @throws RecoveryError if the archive is damaged. */
-  readFiles(archive: LocalFile): Promise<ReadonlyMap<string, Buffer>>;
   /** Starts a new backup. @throws Error if the draft cannot be created. */
   begin(): Promise<BackupDraft>;
   remove(folder: string): Promise<void>;

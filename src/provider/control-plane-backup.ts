@@ -2,39 +2,32 @@
 
 import { type BackupDeclaration, backupSchema } from "../backup/backup";
 import type { BackupStore } from "../backup/backup-store";
-import { listBackups, rotateBackups, takeBackup } from "../backup/converge/take-backup";
+import { listBackups, rotateBackups } from "../backup/converge/rotate-backups";
+import { type Admission, knownPast } from "../backup/plan/admission";
 import {
   assessMembersForBackup,
   checkBackupDue,
+  collectStackFiles,
   describeNewest,
   gapsOf,
   isFromFuture,
   nodesIn,
   type Overdue,
-  planBackup,
   type VerifiedBackup,
 } from "../backup/plan/backup";
-import { planSnapshot } from "../backup/plan/backup-source";
+import { planSnapshot, type SnapshotPlan } from "../backup/plan/backup-source";
 import { etcdCaFingerprints, mayHaveCasOf, sharedCaFingerprints } from "../backup/plan/ca-fingerprints";
-import {
-  areOtherCas,
-  type Cluster,
-  compareCas,
-  foreignStoreProblem,
-  ownBackups,
-  possiblyOwnBackups,
-} from "../backup/plan/ownership";
+import { areOtherCas, type Cluster, compareCas, ownBackups } from "../backup/plan/ownership";
 import { renderOpenCommand } from "../backup/text/guide";
 import { observeAll } from "../control-plane/converge/round";
-import { controlPlaneSchema } from "../control-plane/declaration";
+import { type ControlPlaneDeclaration, controlPlaneSchema } from "../control-plane/declaration";
 import type { NodeAccess } from "../control-plane/node-access";
 import type { Clock } from "../core/clock";
-import { blockedError, convergenceError } from "../core/errors";
+import { blockedError, convergenceError, isRecoveryError } from "../core/errors";
 import type { Finding } from "../core/finding";
 import { withNextStep } from "../core/finding-text";
 import type { JsonObject } from "../core/json";
 import { viewOf } from "../etcd/plan/views";
-import type { Planning } from "../etcd/planning";
 import type { NodeObservation } from "../nodes/observation";
 import { type OpenNodes, withNodes } from "./open-nodes";
 import { isNew, type ResourceContext, type ResourceType, resourceType } from "./resource";
@@ -44,7 +37,9 @@ export type OpenStore = (directory: string) => BackupStore;
 interface Observed {
   readonly declared: BackupDeclaration;
   readonly store: BackupStore;
-  readonly planning: Planning;
+  readonly controlPlane: ControlPlaneDeclaration;
+  readonly admission: Admission;
+  readonly plan: SnapshotPlan;
   readonly observations: readonly NodeObservation[];
   readonly newest: VerifiedBackup | undefined;
   readonly overdue: Overdue | undefined;
@@ -70,11 +65,23 @@ export function controlPlaneBackupResource(openNodes: OpenNodes, openStore: Open
       const mayBeOwn = (backup: VerifiedBackup) => isCurrent(backup) && mayHaveCasOf(backup.record, observations);
       const { verified, notes } = await listBackups(store, (found) => found.some(mayBeOwn));
       const newest = verified.find(mayBeOwn) ?? verified.find(isCurrent) ?? verified[0];
-      const planning = assessMembersForBackup(declared, observations.map(viewOf), newest);
-      const clusterId = planning.assessment.quorum?.clusterId;
+      const views = observations.map(viewOf);
+      const admission = await admissionOf(declared, store);
+      const plan = planSnapshot(declared.etcd, views, knownPast(admission, clock.nowMs()));
+      const clusterId = assessMembersForBackup(declared.etcd, views).assessment.quorum?.clusterId;
       const need = { clusterId, answering, maxAgeHours: declared.maxAgeHours, nowMs: clock.nowMs() };
       return use(
-        { declared, store, planning, observations, newest, overdue: checkBackupDue(newest, need), notes },
+        {
+          declared,
+          store,
+          controlPlane,
+          admission,
+          plan,
+          observations,
+          newest,
+          overdue: checkBackupDue(newest, need),
+          notes,
+        },
         nodes,
         clock,
       );
@@ -114,43 +121,15 @@ export function controlPlaneBackupResource(openNodes: OpenNodes, openStore: Open
                 `check that no other control plane uses ${declared.directory}`,
               ),
             );
-          else if (
-            newest !== undefined &&
-            observed.planning.assessment.quorum !== undefined &&
-            hasSameCas(newest, etcdCas, authorities)
-          )
+          else if (newest !== undefined && observed.plan.kind === "ready" && hasSameCas(newest, etcdCas, authorities))
             await rotate(newest.record);
           return { inputs, outputs: outputsOf(inputs, newest), reasons: [] };
         }
-        const plan = planBackup(declared, observed.planning, observed.observations);
-        if (plan.kind === "blocked") throw blockedError(plan.message, [`${plan.message}; ${plan.nextStep}`]);
-        const { isCancelled } = context;
-        const onProgress = (text: string) => void context.log("info", text);
-        const checkCluster = (cluster: Cluster) => requireOwnDirectory(observed, cluster);
-        const outcome = await takeBackup({
-          declared,
-          nodes,
-          store,
-          clock,
-          plan,
-          authorities,
-          etcdCas,
-          views: observed.planning.input.views,
-          observations: observed.observations,
-          checkCluster,
-          isCancelled,
-          onProgress,
-        });
-        if (outcome.kind === "not-kept") {
-          // Earlier backups are unchanged.
-          const message = `could not save a backup in ${declared.directory}: ${outcome.message}`;
-          throw convergenceError(message, [message]);
-        }
-        const taken: VerifiedBackup = { kind: "recorded", folder: outcome.folder, record: outcome.record };
+        const taken = await takeBackup(observed, nodes, clock, context);
         await context.log("info", takenText(taken));
         await replaceIncomplete(observed, taken, clock);
         await rotate(taken.record);
-        return { inputs, outputs: outputsOf(inputs, taken), reasons: outcome.failures };
+        return { inputs, outputs: outputsOf(inputs, taken), reasons: taken.failures };
       }),
   });
 }
@@ -161,24 +140,35 @@ function hasSameCas({ record }: VerifiedBackup, etcdCas: readonly string[], auth
   return sharesEtcdCa || compareCas(record.authorities, authorities) === "same";
 }
 
-async function requireOwnDirectory({ declared, store, observations }: Observed, cluster: Cluster): Promise<void> {
-  const backups = (await store.list()).filter((backup) => backup.kind === "recorded").map(({ record }) => record);
-  let problem = foreignStoreProblem(cluster, backups);
-  if (
-    problem === undefined &&
-    cluster.identity?.kubeSystem === undefined &&
-    ownBackups(cluster, backups).length === 0
-  ) {
-    // Nothing identifies the cluster, so the revisions decide.
-    const plan = planSnapshot(declared.etcd, observations.map(viewOf), {
-      backups: possiblyOwnBackups(cluster, backups),
-    });
-    if (plan.kind === "blocked") problem = plan.message;
+async function admissionOf({ directory }: BackupDeclaration, store: BackupStore): Promise<Admission> {
+  const records = (await store.list()).filter((backup) => backup.kind === "recorded").map(({ record }) => record);
+  const advice = "set `directory` to a new directory";
+  return { location: directory, records, acceptAdvice: advice, ownStoreAdvice: advice };
+}
+
+async function takeBackup(observed: Observed, nodes: NodeAccess, clock: Clock, context: ResourceContext) {
+  const { declared, plan, observations } = observed;
+  const refuse = (message: string, nextStep?: string) => blockedError(message, [`${message}; ${nextStep}`]);
+  if (plan.kind === "blocked") throw refuse(plan.message, plan.nextStep);
+  // Loaded lazily: most runs only list the backups.
+  const { createStackBackup } =
+    require("../backup/store/create-stack-backup") as typeof import("../backup/store/create-stack-backup");
+  const cancellation = new AbortController();
+  const onProgress = (text: string): void => {
+    if (context.isCancelled()) cancellation.abort();
+    void context.log("info", text);
+  };
+  const authorities = sharedCaFingerprints(observations);
+  try {
+    return await createStackBackup({ ...observed, nodes, clock, authorities, onProgress, signal: cancellation.signal });
+  } catch (error) {
+    if (!isRecoveryError(error) || error.code === "invariant") throw error;
+    if (error.code === "blocked") throw refuse(error.message, error.hint);
+    // Earlier backups are unchanged.
+    const why = [error.message, ...error.problems, ...(error.hint === undefined ? [] : [error.hint])].join("; ");
+    const message = `could not save a backup in ${declared.directory}: ${why}`;
+    throw convergenceError(message, [message]);
   }
-  if (problem === undefined) return;
-  const nextStep =
-    "if etcd has lost its data, restore it as docs/how-to/backup-stack.md describes; if this is another cluster or a rebuilt one, set `directory` to a new directory";
-  throw blockedError(`cannot back up to ${declared.directory}`, [`${problem}; ${nextStep}`]);
 }
 
 // Deletes the previous backup if it is still recent and the new backup includes all of its nodes. Quorate takes an extra backup whenever
@@ -205,21 +195,24 @@ async function logNotes({ notes, newest }: Observed, context: ResourceContext): 
   await context.log("warning", ...notes.map(({ cause }) => `${cause}; it is ignored and left in place`));
 }
 
-async function logDue({ declared, planning }: Observed, overdue: Overdue, context: ResourceContext): Promise<void> {
-  const plan = planBackup(declared, planning);
+async function logDue({ declared, plan }: Observed, overdue: Overdue, context: ResourceContext): Promise<void> {
   if (plan.kind === "blocked") {
     await context.log("error", withNextStep(plan.message, plan.nextStep));
     return;
   }
+  const [source] = plan.sources;
+  const steps = Object.keys(declared.nodes)
+    .sort()
+    .map((node) => collectStackFiles(declared, node, []));
   const lines = [
     `a backup is due: ${overdue.because} (newest verified backup: ${overdue.newest})`,
-    `  1. take a ${plan.source}; save it as ${plan.snapshot.path} and verify it on the node`,
-    `  2. download it to ${declared.directory}${declared.passphrase === undefined ? "" : " (encrypted)"} and compare its SHA-256`,
-    ...plan.pki.map(
+    `  1. take a snapshot from ${source?.node}, ${source?.isLeader === true ? "the leader, because no follower is healthy" : "a healthy follower"}`,
+    `  2. download it to ${declared.directory}${declared.passphrase === undefined ? "" : " (encrypted)"} and check its hash`,
+    ...steps.map(
       ({ node, paths, references }, index) =>
         `  ${index + 3}. ${node}: archive ${paths.join(" ")}${references === undefined ? "" : ", and the files that its manifests and units refer to"}`,
     ),
-    `  ${plan.pki.length + 3}. remove old backups, keeping the newest ${declared.keep} verified`,
+    `  ${steps.length + 3}. remove old backups, keeping the newest ${declared.keep} verified`,
   ];
   await context.log("info", lines.join("\n"));
 }

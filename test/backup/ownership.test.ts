@@ -1,11 +1,8 @@
 // Tests that a store belongs to one cluster, for a policy and for a backup stack.
 
-import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { pipeline } from "node:stream/promises";
 import { expect } from "chai";
-import { localFiles } from "../../src/adapters/local-files";
 import { mayHaveCasOf } from "../../src/backup/plan/ca-fingerprints";
 import { foreignStoreProblem, ownBackups } from "../../src/backup/plan/ownership";
 import { createBackup } from "../../src/backup/store/create-backup";
@@ -17,22 +14,11 @@ import type { NodeAccess } from "../../src/control-plane/node-access";
 import type { JsonObject } from "../../src/core/json";
 import { writeMessage } from "../../src/core/protobuf";
 import type { KeyValue } from "../../src/etcd-data/key-space";
-import { writeSnapshot } from "../../src/etcd-data/write-snapshot";
 import { seen } from "../../src/nodes/observation";
 import { controlPlaneBackupResource } from "../../src/provider/control-plane-backup";
 import { controlPlane, observed } from "../builders";
-import {
-  change,
-  declare,
-  fields,
-  healthyViews,
-  id,
-  kept,
-  data as memberData,
-  membership,
-  status,
-} from "../etcd/plan/builders";
-import { keySpaceOf, keyValue } from "../etcd-data/key-spaces";
+import { change, declare, healthyViews, id, data as memberData, membership, status } from "../etcd/plan/builders";
+import { keyValue } from "../etcd-data/key-spaces";
 import { encrypted, field, protobufObject, testKey } from "../objects/stored-objects";
 import { expectRejection } from "../wording";
 import { BackupNodes } from "./store/backup-nodes";
@@ -76,19 +62,12 @@ for (const format of ["policy", "stack"] as const) {
     /** Backs up a single member a day after the last backup. The retention is one backup. */
     async function backUp(clusterId: number, revision: number, entries: readonly KeyValue[], extra = {}) {
       nowMs += dayMs;
-      const file = join(directory(), "source.db");
-      writeSnapshot(file, keySpaceOf(entries, revision));
-      const data = readFileSync(file);
-      const sha256 = createHash("sha256").update(data).digest("hex");
-      const path = `/var/lib/etcd-snapshots/${id(clusterId)}-routine.db`;
-      const snapshots = kept({ path, bytes: data.length, takenAtSeconds: 1, sha256, isVerified: true, revision });
       const nodes = new BackupNodes(directory());
       const views = healthyViews(membership(["cp-0"], { clusterId: id(clusterId) }), ["cp-0"]);
       nodes.views = change(
         views,
         "cp-0",
         status({ revision }),
-        fields({ snapshots }),
         memberData({
           createdAtSeconds,
           directoryCreatedAtSeconds,
@@ -96,26 +75,14 @@ for (const format of ["policy", "stack"] as const) {
         }),
       );
       nodes.entries = entries;
-      if (format === "stack") return runStack(nodes.access, data, extra);
+      if (format === "stack") return runStack(nodes.access, extra);
       const store = { kind: "directory", path: directory() } as const;
       const policy = { store, recipients: [], keep: { hours: 0, days: 0, weeks: 0 } };
       const site = { controlPlane: controlPlane(["cp-0"], [], { etcd }), nodes: nodes.access };
       await createBackup({ ...site, policy, store: openStore(store, {}), clock, ...extra });
     }
 
-    async function runStack(access: NodeAccess, data: Buffer, extra: object): Promise<void> {
-      const nodes: NodeAccess = {
-        ...access,
-        apply: async () => ({ kind: "done" }),
-        collect: async (_step, into) => {
-          const written = await localFiles.write(
-            into,
-            (sink) => pipeline([data], sink),
-            () => true,
-          );
-          return written.kind === "kept" ? { kind: "done", ...written.sums } : expect.fail(written.kind);
-        },
-      };
+    async function runStack(nodes: NodeAccess, extra: object): Promise<void> {
       const inputs = {
         nodes: { "cp-0": { access: { kind: "local" } } },
         etcd,
@@ -175,6 +142,12 @@ for (const format of ["policy", "stack"] as const) {
       await backUp(1, 1000, [kubeSystem("a")], format === "stack" ? { passphrase: "correct horse" } : {});
       await expectRefused(1, 5000, [kubeSystem("b")]);
       await expectRefused(1, 5000, keys("leases"));
+    });
+
+    it("refuses a new single member far behind a backup that identifies no cluster", async () => {
+      await backUp(1, 900_000, [kubeSystem("a")]);
+      removeIdentity();
+      await expectRefused(2, 500, [kubeSystem("b")]);
     });
 
     it("refuses an emptied member if kube-system is encrypted", async () => {

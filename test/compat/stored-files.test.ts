@@ -5,7 +5,7 @@ import * as fs from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { expect } from "chai";
 import { localFiles } from "../../src/adapters/local-files";
-import { listBackups } from "../../src/backup/converge/take-backup";
+import { listBackups } from "../../src/backup/converge/rotate-backups";
 import { localBackupStore, readSealedRecord } from "../../src/backup/store/local-backup-store";
 import { renderCheckpoint } from "../../src/engine/checkpoint";
 import { SecretValue } from "../../src/engine/property-value";

@@ -1,19 +1,14 @@
 // A backup stack reports a backup whose archives cannot open its snapshot.
 
-import { createHash } from "node:crypto";
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { pipeline } from "node:stream/promises";
 import { expect } from "chai";
-import { localFiles } from "../../src/adapters/local-files";
 import { localBackupStore, readBackupRecord } from "../../src/backup/store/local-backup-store";
-import { writeSnapshot } from "../../src/etcd-data/write-snapshot";
 import { seen, unknown } from "../../src/nodes/observation";
 import { controlPlaneBackupResource } from "../../src/provider/control-plane-backup";
-import { BackupNodes, cluster, encryptedSecret, names } from "../backup/store/backup-nodes";
+import { BackupNodes, encryptedSecret, names } from "../backup/store/backup-nodes";
 import { useDirectory } from "../backup/store/stored-backups";
-import { declare, kept } from "../etcd/plan/builders";
-import { keySpaceOf } from "../etcd-data/key-spaces";
+import { declare } from "../etcd/plan/builders";
 import { expectWording } from "../wording";
 
 const secret = Buffer.alloc(32, 1);
@@ -40,32 +35,18 @@ describe("the keys in a backup stack", function () {
   function openNodes() {
     const own = new BackupNodes(directory());
     own.views = own.views.filter(({ node }) => node !== away);
-    const [database, archive] = [join(directory(), "live.db"), join(directory(), "files.tar.gz")];
-    writeSnapshot(database, keySpaceOf([encryptedSecret("a", "key1", secret)], 1000));
-    const sha256 = createHash("sha256").update(readFileSync(database)).digest("hex");
-    const path = `/var/lib/etcd-snapshots/${cluster.clusterId}-routine.db`;
-    const snapshots = kept({ path, bytes: 1, takenAtSeconds: 1, sha256, isVerified: true, revision: 1000 });
+    own.entries = [encryptedSecret("a", "key1", secret)];
     const observe = async (node: string) => {
       const observed = await own.access.observe(node);
       if (observed.kind !== "observed") return observed;
-      return { ...observed, manifests, etcd: seen({ ...observed.etcd.value, snapshots }) };
+      return { ...observed, manifests };
     };
-    const collect = async (step, into) => {
-      if (step.node === away) return { kind: "failed", message: "no route" };
-      if (step.kind === "collectPki") {
-        own.files = { ...own.files, ...(step.paths.includes(configPath) && { [configPath]: config }) };
-        await own.access.collect(step, { path: archive });
-      }
-      const data = readFileSync(step.kind === "collectPki" ? archive : database);
-      const { sums } = await localFiles.write(
-        into,
-        (sink) => pipeline([data], sink),
-        () => true,
-      );
-      return { kind: "done", ...sums };
+    const collect = (step, into) => {
+      own.files = { ...own.files, ...(step.paths.includes(configPath) && { [configPath]: config }) };
+      return own.access.collect(step, into);
     };
     return {
-      nodes: { ...own.access, observe, collect, apply: async () => ({ kind: "done" }) },
+      nodes: { ...own.access, observe, collect },
       clock: { nowMs: () => nowMs },
     };
   }

@@ -17,22 +17,34 @@ import { gzipSync } from "node:zlib";
 import { expect } from "chai";
 import { pack } from "tar-stream";
 import { localFiles, partialFileMarker } from "../../src/adapters/local-files";
+import { scratchDirectory } from "../../src/adapters/private-directory";
 import { localBackupStore } from "../../src/backup/store/local-backup-store";
 import type { NodeAccess } from "../../src/control-plane/node-access";
 import type { JsonObject } from "../../src/core/json";
 import type { LocalFile, StepOutcome, TransferOutcome } from "../../src/core/step";
 import { snapshotMismatchMessage } from "../../src/etcd/steps/collect-snapshot";
+import { writeSnapshot } from "../../src/etcd-data/write-snapshot";
 import { type NodeObservation, nodeObservationVersion } from "../../src/nodes/observation";
 import { controlPlaneBackupResource } from "../../src/provider/control-plane-backup";
 import type { ResourceContext } from "../../src/provider/resource";
 import { declare, healthyViews, kept, membership, nodeNames } from "../etcd/plan/builders";
+import { keySpaceOf, keyValue } from "../etcd-data/key-spaces";
 import { skip } from "../skip";
 import { expectRejection, expectWording } from "../wording";
 
 const nodes = nodeNames(3);
 const cluster = membership(nodes);
-const data = Buffer.from("the contents of a test database");
+const data = snapshotData();
 const sum = createHash("sha256").update(data).digest("hex");
+
+function snapshotData(): Buffer {
+  const directory = scratchDirectory();
+  const file = join(directory.path, "snapshot.db");
+  writeSnapshot(file, keySpaceOf([keyValue("/a", "1")], 1000));
+  const content = readFileSync(file);
+  directory.remove();
+  return content;
+}
 
 async function archiveOf(paths: readonly string[]): Promise<Buffer> {
   const archive = pack();
@@ -241,12 +253,12 @@ describe("ControlPlaneBackup", function () {
     expect(kept()).to.have.length(2);
   });
 
-  it("retries an interrupted transfer once, and stores nothing if it is interrupted again", async () => {
+  it("tries the next member after an interrupted transfer, and stores nothing if all are interrupted", async () => {
     members.refusals.push({ kind: "interrupted", message: "cut" });
     await up();
     expect(kept()).to.have.length(1);
     hours(25);
-    members.refusals.push({ kind: "interrupted", message: "cut" }, { kind: "interrupted", message: "cut again" });
+    members.refusals.push(...nodes.map(() => ({ kind: "interrupted", message: "cut again" }) as const));
     expect(await refused()).to.contain("cut again");
     expect(readdirSync(directory)).to.deep.equal(kept());
     expect(kept()).to.have.length(1);

@@ -24,6 +24,8 @@ export interface ClusterPast {
   readonly backups?: readonly ClusterPoint[] | undefined;
   /** What the last `up` recorded in the stack's state. */
   readonly recorded?: ClusterPoint | undefined;
+  /** Says how to back up a cluster whose older data is correct. Default: with `--accept-older`. */
+  readonly acceptAdvice?: string | undefined;
 }
 
 export type SnapshotPlan =
@@ -42,15 +44,15 @@ export function withCreationTime(
   return { ...identity, ...knownFields({ createdAtSeconds: quorum?.createdAtSeconds, oldestDataSeconds }) };
 }
 
-const olderDataNextStep =
-  "if etcd has lost its data, run `quorate restore`; if the older data is correct, run `quorate backup create --accept-older`";
+export const acceptOlderAdvice = "run `quorate backup create --accept-older`";
 
 /** Lists the members that a snapshot may be taken from, unless the cluster has less data than it is known to have had. */
 export function planSnapshot(etcd: EtcdDeclaration, views: readonly EtcdNodeView[], past: ClusterPast): SnapshotPlan {
-  const planning = assessMembersForBackup({ etcd }, views, undefined);
+  const planning = assessMembersForBackup(etcd, views);
   const found = snapshotSources(planning);
   if (found.kind === "blocked") return found;
   const { clusterId, revision, members } = found.quorum;
+  const olderDataNextStep = `if etcd has lost its data, run \`quorate restore\`; if the older data is correct, ${past.acceptAdvice ?? acceptOlderAdvice}`;
   const refuse = (reason: string, nextStep = olderDataNextStep): SnapshotPlan => ({
     kind: "blocked",
     message: `cannot take a snapshot: ${reason}`,

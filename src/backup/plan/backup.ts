@@ -5,10 +5,9 @@ import { defaultManifestDirectory } from "../../control-plane/declaration";
 import { countText } from "../../core/count";
 import { oneLine } from "../../core/printable";
 import type { AssessedMember, EtcdNodeView, EtcdQuorum } from "../../etcd/assessment";
-import { answered } from "../../etcd/observation";
+import type { EtcdDeclaration } from "../../etcd/declaration";
 import { accessBlockers } from "../../etcd/plan/access";
 import { adoptableRevision } from "../../etcd/plan/adopt";
-import { snapshotSource } from "../../etcd/plan/disk-space";
 import { planningOver } from "../../etcd/plan/views";
 import { healthyVoters, type Planning } from "../../etcd/planning";
 import type { EtcdMemberSettings } from "../../etcd/settings";
@@ -118,44 +117,17 @@ export function chooseExpired(
   });
 }
 
-/**
- * Assesses the members before a backup. The cluster must have reached the revision of the newest verified backup. Without this rule,
- * backups of a member that lost its data but reports healthy would gradually replace the good backups. If a single-member cluster has
- * no backup yet, it can be backed up unless its etcd store is empty.
- */
-export function assessMembersForBackup(
-  declared: Pick<BackupDeclaration, "etcd">,
-  views: readonly EtcdNodeView[],
-  newest: { readonly record: Pick<BackupRecord, "clusterId" | "revision"> } | undefined,
-): Planning {
-  const answering = views.flatMap((view) => {
-    const status = view.kind === "observed" ? answered(view.etcd.status) : undefined;
-    return status === undefined ? [] : [status.clusterId];
-  });
-  // A cluster with a different ID was rebuilt on purpose, possibly from an older revision.
-  const isOtherCluster = answering.length > 0 && !answering.some((id) => id === newest?.record.clusterId);
-  const minimumRevision = isOtherCluster ? undefined : newest?.record.revision;
-  const planning = planningOver(declared.etcd, views, minimumRevision);
-  const adopted = minimumRevision === undefined ? adoptableRevision(planning.assessment, views) : undefined;
-  return adopted === undefined ? planning : planningOver(declared.etcd, views, adopted);
+/** Assesses the members before a backup. A single member counts as healthy at its own revision; `planSnapshot` judges that revision. */
+export function assessMembersForBackup(etcd: EtcdDeclaration, views: readonly EtcdNodeView[]): Planning {
+  const planning = planningOver(etcd, views, undefined);
+  const adopted = adoptableRevision(planning.assessment, views);
+  return adopted === undefined ? planning : planningOver(etcd, views, adopted);
 }
-
-/** The steps of a backup, or the reason why no snapshot can be taken. */
-export type BackupPlan =
-  | {
-      readonly kind: "ready";
-      readonly clusterId: string;
-      readonly snapshot: EtcdSaveSnapshotStep;
-      readonly pki: readonly CollectPkiStep[];
-      /** One sentence that explains the choice of member. */
-      readonly source: string;
-    }
-  | { readonly kind: "blocked"; readonly message: string; readonly nextStep: string };
 
 /** The members that a snapshot may be taken from, in order of preference, or the reason why there is none. */
 export type SnapshotSources =
   | { readonly kind: "ready"; readonly quorum: EtcdQuorum; readonly sources: readonly AssessedMember[] }
-  | Extract<BackupPlan, { kind: "blocked" }>;
+  | { readonly kind: "blocked"; readonly message: string; readonly nextStep: string };
 
 /** Lists the healthy members of the quorum. Followers come first, to keep load off the leader. */
 export function snapshotSources(planning: Planning): SnapshotSources {
@@ -182,33 +154,15 @@ export function saveRoutineSnapshot(planning: Planning, node: string, clusterId:
   return saveSnapshot(planning, node, `${clusterId}-routine.db`, "a verified snapshot is stored off the nodes");
 }
 
-/** Plans a backup from a healthy member. `observations` show which files the static pods refer to. */
-export function planBackup(
+/** Returns the step that archives a node's files for a backup stack. `observations` show which files the static pods refer to. */
+export function collectStackFiles(
   declared: BackupDeclaration,
-  planning: Planning,
-  observations: readonly NodeObservation[] = [],
-): BackupPlan {
-  const found = snapshotSources(planning);
-  if (found.kind === "blocked") return found;
-  const { quorum, sources } = found;
-  const place = snapshotSource(planning, sources);
-  if (place.kind === "blocked") {
-    const { message, nextStep } = place.blocker;
-    return { kind: "blocked", message, nextStep };
-  }
-  const source = sources.find(({ node }) => node === place.node);
-  const layout = { etcd: declared.etcd, manifestDirectory: defaultManifestDirectory, extraPaths: declared.extraPaths };
-  const collect = (node: string): CollectPkiStep =>
-    declared.pkiPaths === undefined
-      ? collectNodeFiles(layout, node, observations)
-      : collectPaths(node, pkiPlaces(declared));
-  return {
-    kind: "ready",
-    clusterId: quorum.clusterId,
-    snapshot: saveRoutineSnapshot(planning, place.node, quorum.clusterId),
-    pki: Object.keys(declared.nodes).sort().map(collect),
-    source: `snapshot from ${place.node}, ${source?.isLeader === true ? "the leader, because no follower is healthy and has enough disk space" : "a healthy follower"}`,
-  };
+  node: string,
+  observations: readonly NodeObservation[],
+): CollectPkiStep {
+  if (declared.pkiPaths !== undefined) return collectPaths(node, pkiPlaces(declared));
+  const { etcd, extraPaths } = declared;
+  return collectNodeFiles({ etcd, manifestDirectory: defaultManifestDirectory, extraPaths }, node, observations);
 }
 
 export function collectSnapshotOf(save: EtcdSaveSnapshotStep, at: EtcdMemberSettings, sha256: string) {

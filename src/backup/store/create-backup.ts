@@ -10,25 +10,21 @@ import { type BackupPolicy, defaultRetention } from "../../control-plane/backup-
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
 import type { Clock } from "../../core/clock";
-import { blockedError, inputError, invariantError, isRecoveryError } from "../../core/errors";
+import { inputError, invariantError, isRecoveryError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
-import { viewOf } from "../../etcd/plan/views";
-import type { NodeObservation } from "../../nodes/observation";
-import { encryptionUses } from "../../objects/encryption";
 import type { ObjectStore } from "../object-store";
-import { isFromFuture } from "../plan/backup";
-import { type ClusterPoint, planSnapshot, withCreationTime } from "../plan/backup-source";
-import { etcdCaFiles, etcdCaFingerprints, keyIdsByPath } from "../plan/ca-fingerprints";
-import { collectNodeFiles, unreadGap } from "../plan/files";
-import { foreignStoreProblem, ownBackups, possiblyOwnBackups } from "../plan/ownership";
+import type { Admission } from "../plan/admission";
+import type { ClusterPoint } from "../plan/backup-source";
+import { collectNodeFiles } from "../plan/files";
+import { ownBackups } from "../plan/ownership";
 import { isComplete, type PolicyFile, type PolicyRecord, policyRecordVersion } from "../policy-record";
 import { renderPolicyGuide } from "../text/policy-guide";
+import { type Captured, captureCluster, identify } from "./capture";
 import { findKeylessCas } from "./etcd-ca-keys";
-import { type LiveSnapshot, realEtcdOf, saveLiveSnapshot, throwIfCancelled } from "./live-snapshot";
-import { archiveNode, type NodeArchive } from "./node-archive";
+import { realEtcdOf, saveLiveSnapshot, throwIfCancelled } from "./live-snapshot";
+import type { NodeArchive } from "./node-archive";
 import { pruneBackups } from "./prune";
 import { backupKey, findStoredDamage, listPolicyBackups, putBackupFile, putRecord } from "./repository";
-import { type SnapshotScan, scanSnapshot } from "./scan-snapshot";
 
 export interface BackupRequest {
   readonly controlPlane: ControlPlaneDeclaration;
@@ -69,12 +65,8 @@ interface Upload {
  * @throws RecoveryError if no backup was stored. Earlier backups are then unchanged.
  */
 export async function createBackup(request: BackupRequest): Promise<CreatedBackup> {
-  const { controlPlane, policy, nodes, store, clock, onProgress, signal, recorded } = request;
+  const { controlPlane, policy, store, signal } = request;
   const { records } = await listPolicyBackups(store);
-  const backups = records.filter((record) => !isFromFuture({ record }, clock.nowMs()));
-  // Another cluster's revisions say nothing about this one, and only the snapshot shows which backups are another's.
-  const mayBeShared = backups[0]?.identity !== undefined && ownBackups(backups[0], backups).length < backups.length;
-  const past = request.acceptsOlder === true ? {} : { backups: mayBeShared ? [] : backups, recorded };
   const uploads: Upload[] = [];
   // The snapshot is compressed and stored while it is downloaded, because each takes about half of the time.
   const onData = (data: Readable, takenAtMs: number): void => {
@@ -91,14 +83,22 @@ export async function createBackup(request: BackupRequest): Promise<CreatedBacku
   let record: PolicyRecord;
   try {
     const file = join(directory.path, "snapshot.db");
-    const snapshot = await saveLiveSnapshot(controlPlane, nodes, file, { clock, past, onProgress, signal, onData });
-    const scan = await scanOwnSnapshot(request, snapshot, file, records);
-    if (mayBeShared && request.acceptsOlder !== true) requireNewerData(request, { ...snapshot, ...scan }, backups);
-    // Files come second: a new encryption key is added to the configuration before any value is encrypted with it.
-    archives = await archiveNodes(request, snapshot.observations, directory.path);
+    const { manifestDirectory } = controlPlane;
+    const layout = {
+      etcd: realEtcdOf(controlPlane),
+      manifestDirectory,
+      extraPaths: policy.extraPaths,
+      nodes: controlPlane.nodes,
+    };
+    const captured = await captureCluster(
+      { ...request, admission: admissionOf(request, records), snapshotFile: file, onData },
+      (node, observations) => collectNodeFiles(layout, node, observations),
+      directory.path,
+    );
+    ({ archives } = captured);
     const upload = uploads.at(-1);
     if (upload === undefined) throw invariantError("the snapshot was saved without an upload");
-    record = await storeFiles(request, { ...snapshot, ...scan, file, upload }, archives);
+    record = await storeFiles(request, captured, file, upload);
     await checkStored(request, record);
   } catch (error) {
     for (const upload of uploads) await discard(store, upload);
@@ -124,69 +124,21 @@ export async function requireOwnStore(request: BackupRequest): Promise<void> {
   const directory = scratchDirectory();
   try {
     const file = join(directory.path, "snapshot.db");
-    await scanOwnSnapshot(request, await saveLiveSnapshot(controlPlane, nodes, file, { clock, signal }), file, records);
+    const snapshot = await saveLiveSnapshot(controlPlane, nodes, file, { clock, signal });
+    await identify({ ...request, admission: admissionOf(request, records), snapshotFile: file }, snapshot);
   } finally {
     directory.remove();
   }
 }
 
-async function scanOwnSnapshot(
-  { controlPlane, store, acceptsOlder }: BackupRequest,
-  { clusterId, observations }: LiveSnapshot,
-  file: string,
-  records: readonly PolicyRecord[],
-): Promise<SnapshotScan> {
-  const scan = await scanSnapshot(file, etcdCaFingerprints(observations));
-  const identity = withCreationTime(scan.identity, clusterId, realEtcdOf(controlPlane), observations.map(viewOf));
-  const problem = foreignStoreProblem({ clusterId, identity }, records, acceptsOlder);
-  const etcdCaKeyIds = keyIdsByPath(etcdCaFiles(observations));
-  if (problem === undefined) return { ...scan, identity: { ...identity, etcdCaKeyIds } };
-  const mayAccept = foreignStoreProblem({ clusterId, identity }, records, true) === undefined;
-  const accept = mayAccept ? "; if its data is correct, run `quorate backup create --accept-older`" : "";
-  throw blockedError(`cannot back up to ${store.location}: ${problem}`, [], {
-    hint: `if etcd has lost its data, run \`quorate restore\`${accept}; if this is another cluster or a rebuilt one, give it its own store in quorate:backupPolicy`,
-  });
-}
-
-function requireNewerData(
-  { controlPlane, recorded }: BackupRequest,
-  snapshot: LiveSnapshot & SnapshotScan,
-  all: readonly PolicyRecord[],
-): void {
-  const past = { backups: possiblyOwnBackups(snapshot, all), recorded };
-  const plan = planSnapshot(realEtcdOf(controlPlane), snapshot.observations.map(viewOf), past);
-  if (plan.kind === "blocked") throw blockedError(plan.message, [], { hint: plan.nextStep });
+function admissionOf({ store, recorded, acceptsOlder }: BackupRequest, records: readonly PolicyRecord[]): Admission {
+  const ownStoreAdvice = "give it its own store in quorate:backupPolicy";
+  return { location: store.location, records, recorded, acceptsOlder, ownStoreAdvice };
 }
 
 /** The suffix keeps two backups apart that start in the same second, such as a timer's and the stream's. */
 function newBackupId(takenAtMs: number): string {
   return `${new Date(takenAtMs).toISOString().replace(/[-:]|\.\d+/g, "")}-${randomBytes(2).toString("hex")}`;
-}
-
-function archiveNodes(
-  { controlPlane, policy, nodes, onProgress }: BackupRequest,
-  observations: readonly NodeObservation[],
-  directory: string,
-): Promise<readonly NodeArchive[]> {
-  onProgress?.("archive the files of each node");
-  const { manifestDirectory } = controlPlane;
-  const layout = {
-    etcd: realEtcdOf(controlPlane),
-    manifestDirectory,
-    extraPaths: policy.extraPaths,
-    nodes: controlPlane.nodes,
-  };
-  return Promise.all(
-    observations.map(async (observation): Promise<NodeArchive> => {
-      const { node } = observation;
-      if (observation.kind === "unreachable") return { kind: "failed", node, message: observation.message };
-      const archive = await archiveNode(nodes, collectNodeFiles(layout, node, observations), directory);
-      const unread = unreadGap(observation);
-      if (archive.kind === "failed" || unread === undefined) return archive;
-      // The archive is still stored, because it has the CA keys.
-      return { ...archive, message: unread };
-    }),
-  );
 }
 
 function failuresOf(archives: readonly NodeArchive[]): CreatedBackup["nodeFailures"] {
@@ -196,11 +148,12 @@ function failuresOf(archives: readonly NodeArchive[]): CreatedBackup["nodeFailur
 /** Stores the archives, waits for the snapshot's upload, and returns the record. */
 async function storeFiles(
   { controlPlane, policy: { recipients }, store, onProgress, signal }: BackupRequest,
-  snapshot: LiveSnapshot & SnapshotScan & { readonly file: string; readonly upload: Upload },
-  archives: readonly NodeArchive[],
+  { snapshot, archives, encryption }: Captured,
+  file: string,
+  upload: Upload,
 ): Promise<PolicyRecord> {
   onProgress?.(`${recipients.length === 0 ? "compress" : "compress, encrypt"} and store in ${store.location}`);
-  const { clusterId, etcdVersion, file, upload, identity, revision, totalKeys, encrypted } = snapshot;
+  const { clusterId, etcdVersion, identity, revision, totalKeys } = snapshot;
   const { id } = upload;
   const stored = await upload.stored;
   if (stored.dataSha256 !== snapshot.sha256)
@@ -212,11 +165,9 @@ async function storeFiles(
     const archive = await putBackupFile(store, id, `files-${node}.tar`, createReadStream(tarFile), recipients);
     files.push({ ...archive, role: "files", node, paths: [...paths] });
   }
-  const keys = archived.flatMap((archive) => archive.keys);
   const missingNodes = failuresOf(archives).map(({ node }) => node);
   const takenAt = new Date(snapshot.takenAtMs).toISOString();
   const header = { version: policyRecordVersion, id, takenAt, clusterId, etcdVersion } as const;
-  const encryption = encryptionUses(encrypted, keys);
   const keyless = findKeylessCas(realEtcdOf(controlPlane), snapshot.observations, archived);
   const cas = keyless.length === 0 ? {} : { keylessEtcdCas: [...keyless] };
   return { ...header, identity, revision, totalKeys, encryption, recipients, files, missingNodes, ...cas };

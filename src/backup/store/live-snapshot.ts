@@ -29,6 +29,8 @@ export interface LiveSnapshotOptions {
   readonly clock?: Clock | undefined;
   /** The snapshot is refused if the cluster has less data than this. Default: only an empty cluster is refused. */
   readonly past?: ClusterPast | undefined;
+  /** Default: the nodes are observed first. */
+  readonly observations?: readonly NodeObservation[] | undefined;
   readonly onProgress?: ((text: string) => void) | undefined;
   readonly signal?: AbortSignal | undefined;
   /**
@@ -90,10 +92,10 @@ export async function saveLiveSnapshot(
   controlPlane: ControlPlaneDeclaration,
   nodes: NodeAccess,
   intoPath: string,
-  { clock = systemClock(), past = {}, onProgress, signal, onData }: LiveSnapshotOptions = {},
+  { clock = systemClock(), past = {}, onProgress, signal, onData, observations: given }: LiveSnapshotOptions = {},
 ): Promise<LiveSnapshot> {
   const etcd = realEtcdOf(controlPlane);
-  const observations = await observeSkippingHashes(controlPlane, nodes);
+  const observations = given ?? (await observeSkippingHashes(controlPlane, nodes));
   throwIfAllUnreachable(observations);
   const plan = planSnapshot(etcd, observations.map(viewOf), past);
   if (plan.kind === "blocked") throw blockedError(plan.message, [], { hint: plan.nextStep });

@@ -4,7 +4,6 @@
 import { createHash, randomBytes } from "node:crypto";
 import {
   createReadStream,
-  createWriteStream,
   existsSync,
   mkdirSync,
   readdirSync,
@@ -16,12 +15,11 @@ import {
 import { basename, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { localFiles, partialFileMarker } from "../../adapters/local-files";
-import { scratchDirectory } from "../../adapters/private-directory";
-import { inputError, isRecoveryError } from "../../core/errors";
+import { inputError } from "../../core/errors";
 import type { LocalFile } from "../../core/step";
 import { syncPath } from "../../core/sync-path";
 import { type BackupFile, type BackupRecord, backupRecordSchema, type StoredBackup } from "../backup";
-import type { BackupDraft, BackupStore, ScannedSnapshot } from "../backup-store";
+import type { BackupDraft, BackupStore } from "../backup-store";
 import { renderBackupGuide } from "../text/guide";
 import { isSealedBy, sealOf } from "./record-seal";
 
@@ -45,11 +43,6 @@ export function localBackupStore(directory: string): BackupStore {
       const result = await decryptedChecksum(file);
       return result === dataSha256 ? undefined : `could not verify ${basename(file.path)} by decrypting it: ${result}`;
     },
-    scan,
-    readFiles: (archive) => {
-      const { readLocalArchive } = require("./local-archive") as typeof import("./local-archive");
-      return readLocalArchive(archive);
-    },
     begin: async () => {
       mkdirSync(directory, { recursive: true, mode: 0o700 });
       removeOldDrafts(directory);
@@ -70,32 +63,6 @@ export function localBackupStore(directory: string): BackupStore {
       syncPath(directory);
     },
   };
-}
-
-async function scan(snapshot: LocalFile, etcdCas: readonly string[]): Promise<ScannedSnapshot | undefined> {
-  if (snapshot.passphrase === undefined) {
-    // Loaded lazily: most runs only list the backups.
-    const { scanLocalSnapshot } = require("./local-archive") as typeof import("./local-archive");
-    try {
-      return await scanLocalSnapshot(snapshot.path, etcdCas);
-    } catch (error) {
-      if (isRecoveryError(error) && error.code === "input") return undefined;
-      throw error;
-    }
-  }
-  const directory = scratchDirectory();
-  try {
-    const path = join(directory.path, "snapshot.db");
-    await pipeline(localFiles.read(snapshot).data, createWriteStream(path, { mode: 0o600 })).catch((cause: Error) => {
-      throw inputError(`could not decrypt the snapshot into ${directory.path}: ${cause.message}`, {
-        hint: "set TMPDIR to a directory that can hold a copy of the database",
-        cause,
-      });
-    });
-    return await scan({ path }, etcdCas);
-  } finally {
-    directory.remove();
-  }
 }
 
 function draftIn(directory: string, draft: string): BackupDraft {

@@ -17,6 +17,8 @@ export type NodeArchive =
       readonly node: string;
       /** The uncompressed archive. */
       readonly tarFile: string;
+      /** The archive as the node sent it, gzipped. */
+      readonly packedFile: string;
       /** The absolute paths in the archive, without the contents of directories. */
       readonly paths: readonly string[];
       readonly files: ArchivedFiles;
@@ -30,16 +32,25 @@ export type NodeArchive =
 export async function archiveNode(nodes: NodeAccess, step: CollectPkiStep, directory: string): Promise<NodeArchive> {
   const { node } = step;
   const tarFile = join(directory, `files-${node}.tar`);
-  const collect = () => nodes.collect(step, { path: `${tarFile}.gz` });
+  const packedFile = `${tarFile}.gz`;
+  const collect = () => nodes.collect(step, { path: packedFile });
   let outcome = await collect();
   // tar also fails if a file changes while it is read, as the kubelet's certificate does when it is rotated.
   if (outcome.kind !== "done") outcome = await collect();
   if (outcome.kind !== "done") return { kind: "failed", node, message: outcome.message };
   try {
-    await pipeline(createReadStream(`${tarFile}.gz`), createGunzip(), createWriteStream(tarFile, { mode: 0o600 }));
+    await pipeline(createReadStream(packedFile), createGunzip(), createWriteStream(tarFile, { mode: 0o600 }));
     const files = await readArchive(tarFile);
     const paths = outermostPaths(await entriesOf(tarFile)).toSorted();
-    const archive = { kind: "archived", node, tarFile, files, keys: encryptionKeysIn(files), paths } as const;
+    const archive = {
+      kind: "archived",
+      node,
+      tarFile,
+      packedFile,
+      files,
+      keys: encryptionKeysIn(files),
+      paths,
+    } as const;
     const message = requiredGap(step, (path) => files.has(path));
     // guard: complete-backup-without-etcd-files
     if (message !== undefined) return { ...archive, message };

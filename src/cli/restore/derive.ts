@@ -1,7 +1,7 @@
 // Discovers the control plane for a restore that has no project: from the nodes, and from the source where the nodes cannot tell.
 
 import { join } from "node:path";
-import { privateDirectory } from "../../adapters/private-directory";
+import { scratchDirectory } from "../../adapters/private-directory";
 import { type ArchivedFiles, readArchive } from "../../backup/store/file-archive";
 import { readSnapshotMembers } from "../../backup/store/snapshot-members";
 import { type DiscoveredControlPlane, discoverControlPlane } from "../../control-plane/converge/discover";
@@ -52,7 +52,7 @@ async function deriveWithSource(
   nodes: ControlPlaneWithRoles,
   first: DiscoveredControlPlane,
 ): Promise<Derivation> {
-  const directory = privateDirectory();
+  const directory = scratchDirectory();
   try {
     const point = requestedPoint(options, Date.now());
     const { file, keys, backup } = await openSnapshotData({ context, options, directory: directory.path }, point);

@@ -5,7 +5,7 @@ import { mkdirSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { systemClock } from "../../adapters/system-clock";
 import { postWebhook, webhookRoute } from "../../adapters/webhook";
-import { listBackups } from "../../backup/converge/take-backup";
+import { listBackups } from "../../backup/converge/rotate-backups";
 import { localBackupStore } from "../../backup/store/local-backup-store";
 import { replaceFile } from "../../core/durable-file";
 import { inputError } from "../../core/errors";

@@ -1,12 +1,13 @@
 import { expect } from "chai";
 import { backupSchema } from "../../../src/backup/backup";
 import {
-  assessMembersForBackup,
   checkBackupDue,
   chooseExpired,
-  planBackup,
+  collectStackFiles,
+  saveRoutineSnapshot,
   type VerifiedBackup,
 } from "../../../src/backup/plan/backup";
+import { planSnapshot } from "../../../src/backup/plan/backup-source";
 import type { JsonObject } from "../../../src/core/json";
 import type { EtcdNodeView } from "../../../src/etcd/assessment";
 import { checkInputs } from "../../../src/provider/check-inputs";
@@ -75,7 +76,7 @@ describe("chooseExpired", () => {
   });
 });
 
-describe("planBackup", () => {
+describe("the source of a backup", () => {
   const nodes = nodeNames(3);
   const etcd = declare(3);
   const access = (node: string) => ({ access: { kind: "ssh", host: node } });
@@ -86,43 +87,47 @@ describe("planBackup", () => {
   });
   const cluster = membership(nodes);
   const healthy = healthyViews(cluster, nodes);
-  const plan = (views: readonly EtcdNodeView[]) =>
-    planBackup(declared, assessMembersForBackup(declared, views, undefined));
+  const plan = (views: readonly EtcdNodeView[]) => planSnapshot(etcd, views, {});
   const unreachable = (node: string): EtcdNodeView => ({ kind: "unreachable", node, reason: "no route" });
 
-  it("takes the snapshot from a follower, and archives the certificates of every node", () => {
+  it("takes the snapshot from a follower, and archives the certificates of a node", () => {
     const ready = plan(healthy);
     if (ready.kind !== "ready") throw new Error(ready.message);
     expect(cluster.leader).to.equal("cp-0");
-    expect([ready.snapshot.node, ready.clusterId]).to.deep.equal(["cp-1", cluster.clusterId]);
-    expect(ready.pki.map(({ node }) => node)).to.deep.equal(nodes);
-    expect(ready.pki[0]?.paths).to.include.members(["/etc/kubernetes", "/etc/ssl/etcd", "/etc/etcd.env"]);
+    expect([ready.sources[0]?.node, ready.quorum.clusterId]).to.deep.equal(["cp-1", cluster.clusterId]);
+    expect(collectStackFiles(declared, "cp-0", []).paths).to.include.members([
+      "/etc/kubernetes",
+      "/etc/ssl/etcd",
+      "/etc/etcd.env",
+    ]);
   });
 
   it("names the snapshot so that a later repair plan recognizes it", () => {
     const ready = plan(healthy);
     if (ready.kind !== "ready") throw new Error(ready.message);
-    expect(ready.snapshot.path).to.equal(`/var/lib/etcd-snapshots/${cluster.clusterId}-routine.db`);
+    expect(saveRoutineSnapshot(ready.planning, "cp-1", cluster.clusterId).path).to.equal(
+      `/var/lib/etcd-snapshots/${cluster.clusterId}-routine.db`,
+    );
   });
 
   it("prefers a healthy member, and falls back to a member whose hash timed out", () => {
     const late = fields({ hash: { kind: "failed", failure: "tool-hung", message: "late" } });
     const one = plan(change(healthy, "cp-1", late));
-    expect(one.kind === "ready" && one.snapshot.node).to.equal("cp-2");
+    expect(one.kind === "ready" && one.sources[0]?.node).to.equal("cp-2");
     const all = plan(nodes.reduce((views, node) => change(views, node, late), healthy));
     expect(all.kind).to.equal("ready");
   });
 
   it("uses the other follower when the first is unreachable, and is blocked without quorum", () => {
     const two = plan(healthy.map((view) => (view.node === "cp-1" ? unreachable("cp-1") : view)));
-    expect(two.kind === "ready" && two.snapshot.node).to.equal("cp-2");
+    expect(two.kind === "ready" && two.sources[0]?.node).to.equal("cp-2");
     const one = plan(healthy.map((view) => (view.node === "cp-0" ? view : unreachable(view.node))));
     expect(one).to.have.property("kind", "blocked");
     expectWording(one.kind === "ready" ? undefined : one.message);
   });
 });
 
-describe("assessMembersForBackup", () => {
+describe("the rule for a single member", () => {
   const [only = ""] = nodeNames(1);
   const cluster = membership([only]);
   const declared = backupSchema.parse({
@@ -138,7 +143,7 @@ describe("assessMembersForBackup", () => {
       fields({ read: { kind: "seen", value: { revision } }, keyCount: { kind: "seen", value: keys } }),
     );
   const verdict = (views: readonly EtcdNodeView[], newest?: VerifiedBackup) =>
-    planBackup(declared, assessMembersForBackup(declared, views, newest)).kind;
+    planSnapshot(declared.etcd, views, { backups: newest && [newest.record] }).kind;
 
   it("accepts a single member that has no backup yet", () => {
     expect(verdict(serving(1000, 300))).to.equal("ready");
@@ -162,8 +167,9 @@ describe("assessMembersForBackup", () => {
     expect(verdict(serving(7, 3), newest)).to.equal("ready");
   });
 
-  it("accepts a cluster that was rebuilt with a new ID", () => {
-    expect(verdict(serving(6, 3), backup(30, "c0ffee"))).to.equal("ready");
+  it("accepts a new cluster ID only at the revision of the newest backup or above", () => {
+    expect(verdict(serving(6, 3), backup(30, "c0ffee"))).to.equal("blocked");
+    expect(verdict(serving(7, 3), backup(30, "c0ffee"))).to.equal("ready");
   });
 });
 

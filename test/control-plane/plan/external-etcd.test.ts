@@ -54,7 +54,7 @@ describe("a control plane with an external etcd", () => {
     it(`can be backed up with ${count} of its hosts in etcd`, () => {
       const names = nodeNames(count);
       const views = [viewOf(nodeWith(external)), ...healthyViews(membership(names), names)];
-      const planning = assessMembersForBackup({ etcd: declare(count, "systemd") }, views, undefined);
+      const planning = assessMembersForBackup(declare(count, "systemd"), views);
       expect(snapshotSources(planning)).to.have.property("sources").with.lengthOf(count);
     });
 

@@ -130,7 +130,7 @@ describe("backups of three kubespray-style members under systemd", function () {
     ]);
     for (const file of readdirSync(folder)) expect(statSync(join(folder, file)).mode & 0o777, file).to.equal(0o600);
     expect(output).to.contain(`saved and verified backup ${folder}`);
-    const source = /(node\d): save a snapshot/.exec(output)?.[1];
+    const source = /(node\d): (?:download|save) a snapshot/.exec(output)?.[1] ?? expect.fail(output);
     expect((await findLeader(lab.etcdctl, lab.hosts)).name).to.not.equal(source);
     expectExit(await project.preview("--expect-no-changes"), 0);
   });
