@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
-import { privateDirectory } from "../../adapters/private-directory";
+import { scratchDirectory } from "../../adapters/private-directory";
 import { identifyKeyFile, keyIdsIn } from "../../certificates/key-material";
 import { usualKeyPaths } from "../../certificates/key-paths";
 import { sharesFingerprint } from "../../certificates/observation";
@@ -168,7 +168,7 @@ async function collect(
   const reason = "the node's files are compared with those that the restore needs";
   // The step fails if none of its paths exists, as on a reinstalled machine.
   const step = { kind: "collectPki", node, reason, paths: [...paths, "/dev/null"], excluded: [] } as const;
-  const directory = privateDirectory();
+  const directory = scratchDirectory();
   try {
     const path = join(directory.path, "files.tar.gz");
     const outcome = await nodes.collect({ ...step, ...knownFields({ followsLinks }) }, { path });

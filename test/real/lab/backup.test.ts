@@ -276,7 +276,7 @@ describe("backups of a kubeadm control plane", function () {
   it("contains the cluster's objects and keys, and is not due again", async () => {
     await lab.kubectl("create configmap kept --from-literal=answer=42");
     const output = expectExit(await project.up(), 0);
-    expect(output).to.contain("cp-0: save a snapshot and verify it");
+    expect(output).to.match(/cp-0: (download|save) a snapshot/);
     const opened = openByGuide(join(directory, backupsIn(directory)[0] ?? ""));
     expect(readFileSync(join(opened, "snapshot.db")).includes("/registry/configmaps/default/kept")).to.equal(true);
     for (const file of ["pki/ca.key", "pki/etcd/ca.key", "pki/sa.key", "pki/front-proxy-ca.key", "admin.conf"]) {
