@@ -81,3 +81,5 @@ export function restoreCommand({ source, rollBack, files, filesFrom, filesOnly }
   ];
   return `\`${["quorate", "restore", ...words.map(quoteWord)].join(" ")}\``;
 }
+
+export const restoreNewestBackup: RestoreAction = { kind: "restore", source: { kind: "newest-backup" } };

@@ -1,7 +1,7 @@
 // Adds machine-readable next actions to the blockers whose actions follow from their code and node alone. Other blockers get their
 // next actions from the code that creates them.
 
-import type { NextAction } from "../../core/next-action";
+import { type NextAction, restoreNewestBackup } from "../../core/next-action";
 import { retireCommand } from "../../etcd/change-members";
 import type { Blocker, BlockerReason, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
@@ -37,7 +37,11 @@ const advice: Readonly<Partial<Record<BlockerReason, Advice>>> = {
   "certificates-not-signable": fix("certificates"),
   "key-file-lost": fix("certificates"),
   "key-only-in-memory": fix("certificates"),
-  "certificates-lost": fix("certificates"),
+  "certificates-lost": (node) => [
+    { kind: "fix-node", node, problem: "certificates" },
+    { ...restoreNewestBackup, filesOnly: true },
+    restoreNewestBackup,
+  ],
   "certificates-disputed": fix("certificates"),
   "machine-not-prepared": fix("tools", "settings"),
   "etcd-data-empty": fix("storage"),

@@ -3,8 +3,9 @@
 import { causes } from "../../causes";
 import { distanceTo } from "../../causes/dependencies";
 import { type Finding, fault } from "../../core/finding";
+import { type NextAction, restoreCommand, restoreNewestBackup } from "../../core/next-action";
 import { observedViews } from "../../etcd/assessment";
-import { describeUnused, findUnusedData, restoreCommandFor } from "../../etcd/plan/unused-data";
+import { describeUnused, findUnusedData, restoreOf } from "../../etcd/plan/unused-data";
 import { viewOf } from "../../etcd/plan/views";
 import { isBlank } from "../../etcd/planning";
 import { type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
@@ -32,10 +33,15 @@ export function resetBlockers(
     .map((name) => valueIn(observedNode(observations, name)?.etcd));
   if (!members.every((member) => member !== undefined && isBlank(member))) return [];
   const [unused] = findUnusedData(observedViews(observations.map(viewOf)), undefined);
-  const newer =
-    unused && `run ${restoreCommandFor(unused, " --files-from latest")} to restore ${describeUnused(unused)}; or `;
+  const fromUnused = unused && { ...restoreOf(unused), filesFrom: "latest" };
+  const newer = unused && fromUnused && `run ${restoreCommand(fromUnused)} to restore ${describeUnused(unused)}; or `;
+  const nextActions: readonly NextAction[] = [
+    { kind: "investigate" },
+    ...(fromUnused ? [fromUnused] : []),
+    restoreNewestBackup,
+  ];
   const message = `node ${node.node} ${wasReset}, and no etcd member has data`;
-  return [{ reason: "node-reset", where: node.node, message, nextStep: `${newer ?? ""}${restore}` }];
+  return [{ reason: "node-reset", where: node.node, message, nextStep: `${newer ?? ""}${restore}`, nextActions }];
 }
 
 /** Returns the finding that stands for all faults of a reset node. */

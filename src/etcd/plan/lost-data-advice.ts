@@ -1,20 +1,27 @@
 // Advises on a cluster whose members have all lost their data: first the newest intact copy, then the backup, and the empty cluster last.
 
-import { quoteWord } from "../../core/quote";
+import { type RestoreAction, restoreCommand, restoreNewestBackup } from "../../core/next-action";
 import { type EtcdQuorum, observedViews } from "../assessment";
 import { hasNeverJoined, type Planning } from "../planning";
 import { isEmptyStore } from "./adopt";
 import { uniqueNameOf } from "./cluster-identity";
 import { whyEmptied } from "./emptied";
 import { minimumRevisionOf } from "./minimum-revision";
-import { describeUnused, restoreCommandFor, unusedDataOf } from "./unused-data";
+import { describeUnused, restoreOf, unusedDataOf } from "./unused-data";
 import { servingClusters } from "./votes";
 
 /** More directories would only distract during an outage. */
 const directoriesMax = 3;
 
+interface LostDataAdvice {
+  readonly text: string;
+  readonly restores: readonly RestoreAction[];
+  /** The running cluster, if it has writes that these restores discard. */
+  readonly discarded: EtcdQuorum | undefined;
+}
+
 /** Returns undefined if a member may still have the data, or if there is neither an emptied cluster nor an unused directory. */
-export function adviseOnLostData(planning: Planning): string | undefined {
+export function adviseOnLostData(planning: Planning): LostDataAdvice | undefined {
   const { etcd, history } = planning.input;
   const views = observedViews(planning.input.views);
   const serving = servingClusters(etcd, views);
@@ -30,19 +37,26 @@ export function adviseOnLostData(planning: Planning): string | undefined {
   if (emptied.length + unused.length === 0) return undefined;
 
   // An unobserved node may have the data, and --roll-back would discard it once the node is back.
-  const rollBack = serving.length > 0 && views.length === planning.input.views.length ? " --roll-back" : "";
-  const offers = unused.map((data) => `run ${restoreCommandFor(data, rollBack)} to restore ${describeUnused(data)}`);
-  const newest = rollBack === "" ? "`quorate restore`" : "`quorate restore --roll-back`";
-  const backups = [`run ${newest} to restore the backup policy's newest backup`];
+  const isAllSeen = views.length === planning.input.views.length;
+  const discarded = isAllSeen ? serving.find(({ revision }) => !isEmptyStore(revision, 0)) : undefined;
+  // Without any record, even an empty cluster may be the wanted one.
+  const { clusterState } = planning.assessment;
+  const isUnrecorded = isAllSeen && clusterState.kind === "unknown" && clusterState.reason === "no-recorded-revision";
+  const consent = discarded !== undefined || isUnrecorded ? { rollBack: true } : {};
+  const way = (restore: RestoreAction, what: string) => ({ restore: { ...restore, ...consent }, what });
+  const offers = unused.map((data) => way(restoreOf(data), describeUnused(data)));
+  const backups = [way(restoreNewestBackup, "the backup policy's newest backup")];
   const [stored] = history.backups.toSorted((a, b) => b.takenAtSeconds - a.takenAtSeconds);
   if (stored !== undefined)
     backups.push(
-      `run \`quorate restore --snapshot ${quoteWord(stored.file)}${rollBack}\` to restore revision ${stored.revision}`,
+      way({ kind: "restore", source: { kind: "snapshot", file: stored.file } }, `revision ${stored.revision}`),
     );
   const isStoredNewer = (stored?.takenAtSeconds ?? 0) > (unused[0]?.writtenAtSeconds ?? 0);
-  const ways = (isStoredNewer ? [...backups, ...offers] : [...offers, ...backups]).join("; or ");
-  if (serving[0] === undefined) return ways;
-  return `${ways}; only to keep the running cluster without that data, ${consentFor(serving[0], emptied.length > 0)}`;
+  const ways = isStoredNewer ? [...backups, ...offers] : [...offers, ...backups];
+  const text = ways.map(({ restore, what }) => `run ${restoreCommand(restore)} to restore ${what}`).join("; or ");
+  const keep =
+    serving[0] && `; only to keep the running cluster without that data, ${consentFor(serving[0], emptied.length > 0)}`;
+  return { text: `${text}${keep ?? ""}`, restores: ways.map(({ restore }) => restore), discarded };
 }
 
 function consentFor(quorum: EtcdQuorum, isEmptied: boolean): string {

@@ -1,6 +1,6 @@
 // Blockers for members that are left unchanged: one for each state that quorate cannot assess or repair.
 
-import type { NextAction } from "../../core/next-action";
+import { type NextAction, restoreNewestBackup } from "../../core/next-action";
 import { timeoutAdvice } from "../../core/probe-timeout";
 import { type AssessedMember, type EtcdMemberState, observedViews } from "../assessment";
 import type { EtcdBlocker, EtcdBlockerReason } from "../etcd-plan";
@@ -98,7 +98,9 @@ function memberBlocker(planning: Planning, member: AssessedMember): EtcdBlocker 
   const refusal = refusals[state];
   if (refusal === undefined) return undefined;
   const because = evidence.length === 0 ? "" : ` (${evidence.slice(0, 3).join("; ")})`;
-  return blocker(refusal.reason, node, `${refusal.what(node)}${because}`, refusal.next(node, planning));
+  const found = blocker(refusal.reason, node, `${refusal.what(node)}${because}`, refusal.next(node, planning));
+  if (state !== "certificates" || lostEverythingAdvice(planning) === undefined) return found;
+  return { ...found, nextActions: [{ kind: "fix-node", node, problem: "certificates" }, restoreNewestBackup] };
 }
 
 /** Reports members that are running but accept no connections at their declared address. */

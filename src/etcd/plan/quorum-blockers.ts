@@ -6,6 +6,7 @@ import { answered, clusterHeldBy } from "../observation";
 import { etcdOf, type Planning } from "../planning";
 import { isEmptyStore } from "./adopt";
 import { isForeign } from "./cluster-identity";
+import { findForcedMember, findUncountedCluster } from "./fork-advice";
 import { adviseOnLostData } from "./lost-data-advice";
 import { firstNode } from "./plan-part";
 import {
@@ -47,10 +48,13 @@ export function forkBlocker(planning: Planning): EtcdBlocker {
     restoreSources(planning).length > 0 || adviseOnLostData(planning) !== undefined
       ? ""
       : "; to start over with the empty cluster instead, declare etcd.acceptRevision: 1";
-  return advisedBlocker("etcd-forked", survivorNode(planning), summary, {
-    text: `${text}${lastResort}`,
+  const uncounted = findUncountedCluster(planning);
+  const cause = uncounted ?? findForcedMember(planning);
+  return advisedBlocker("etcd-forked", survivorNode(planning), cause ? `${summary}; ${cause.fact}` : summary, {
+    text: `${cause?.firstStep ?? ""}${text}${lastResort}`,
     choices,
-    actions,
+    // Every other action would discard the uncounted cluster.
+    actions: uncounted === undefined ? actions : [{ kind: "investigate" }],
   });
 }
 

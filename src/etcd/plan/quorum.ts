@@ -29,8 +29,9 @@ import {
   isForeign,
 } from "./cluster-identity";
 import { whyEmptied } from "./emptied";
+import { doubtAboutPeer } from "./lone-member";
 import { declaredRevision, minimumRevisionOf } from "./minimum-revision";
-import { servingClusters } from "./votes";
+import { servingClusters, uncountedServers } from "./votes";
 
 /** Why a serving cluster is not accepted as the declared one. */
 interface UnverifiedCluster {
@@ -165,6 +166,9 @@ function doubtAbout(context: QuorumContext, quorum: EtcdQuorum): UnverifiedClust
   const isIdentified = isSameId(identity.id, quorum.clusterId);
   const rival = isIdentified ? context.rivals.find((other) => isRival(quorum, other)) : undefined;
   if (rival !== undefined) return rivalDoubt(quorum, rival);
+  const [uncounted] = identity.isAccepted ? [] : uncountedServers(context.etcd, views);
+  // guard: replace-member-of-uncounted-cluster
+  if (uncounted !== undefined) return { reason: "several", text: `another cluster has a quorum on ${uncounted.node}` };
   // If this cluster's id is not confirmed, any node may have the real data, so compare with all of them. At worst, this adds a blocker.
   const comparable = isIdentified ? views.filter(({ etcd }) => !isForeign(identity, clusterHeldBy(etcd))) : views;
   const emptiedNodes = context.rivals.filter((other) => whyEmptied(context, other)).flatMap(({ nodes }) => nodes);
@@ -286,7 +290,7 @@ function areOthersBlank({ views, isAllSeen, identity }: QuorumContext, quorum: E
       if (isIdentified && isForeign(identity, held)) return true;
       // Incomplete data on this node proves nothing. Accept the quorum only if it has several nodes: one node may have bootstrapped alone.
       if (etcd.data.state === "incomplete") return quorum.nodes.length > 1;
-      return isBlank(etcd) || isSameId(held, quorum.clusterId);
+      return isBlank(etcd) || (isSameId(held, quorum.clusterId) && doubtAboutPeer(quorum, views, etcd) === undefined);
     })
   );
 }

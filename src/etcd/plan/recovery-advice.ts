@@ -2,7 +2,7 @@
 // built from the same list of restore sources.
 
 import { stepWithSettings } from "../../core/blocker";
-import type { NextAction } from "../../core/next-action";
+import { type NextAction, type RestoreAction, restoreCommand, restoreNewestBackup } from "../../core/next-action";
 import type { SettingsChoice } from "../../core/settings-text";
 import { observedViews } from "../assessment";
 import { retireCommand } from "../change-members";
@@ -25,7 +25,7 @@ import {
   type SurvivorSource,
   servingSources,
 } from "./restore-sources";
-import { restoreCommandFor, unusedDataOf } from "./unused-data";
+import { restoreOf, unusedDataOf } from "./unused-data";
 import { findMembership, isNewMachine } from "./voters";
 
 export interface Advice {
@@ -91,7 +91,7 @@ export function adviseRecovery(planning: Planning): Advice {
   const sources: Advice =
     lost === undefined
       ? adviseSources(planning)
-      : { text: lost, actions: [...rollBackActions(planning), { kind: "investigate" }] };
+      : { text: lost.text, actions: [...rollBackActions(planning), { kind: "investigate" }, ...lost.restores] };
   if (away.length === 0) return sources;
   const first = adviseBringBack(planning, away);
   return { ...sources, text: `${first.text}, then ${sources.text}`, actions: [...first.actions, ...sources.actions] };
@@ -137,7 +137,7 @@ export function adviseSources(
     const salvage = isDamaged
       ? "; `quorate salvage` builds such a file from a damaged member, with its newest writes"
       : "";
-    return { text: `${text}${salvage}`, actions: [{ kind: "investigate" }] };
+    return { text: `${text}${salvage}`, actions: [{ kind: "investigate" }, restoreNewestBackup] };
   }
   const what = offers[0]?.settings.restore === undefined ? "the cluster to keep" : "etcd.restore";
   const identity = identityOf(planning);
@@ -147,16 +147,25 @@ export function adviseSources(
       kind === "serving" && (isForeign(identity, clusterId) || revision < minimumRevision),
   );
   const lost = mayLackData ? "if this cluster lacks your data, run `quorate restore`; otherwise " : "";
+  const replay = replayFirst(planning, sources);
+  const replayed =
+    replay &&
+    `run ${restoreCommand(replay)}, which also recovers the writes that are only in the write-ahead log; if that is refused, `;
+  const best = offers[0]?.command;
+  const command = best && `run ${restoreCommand(best)}; or `;
+  const restores = [mayLackData ? restoreNewestBackup : undefined, replay, ...offers.map((offer) => offer.command)];
   return {
-    text: `${lost}${replayFirst(planning, sources)}${salvageFirst(planning, sources)}declare ${what} by adding these lines under quorate:etcd in the stack config file`,
-    choices: offers,
-    actions: offers.map(({ settings }) => editEtcd(settings)),
+    text: `${lost}${replayed ?? ""}${salvageFirst(planning, sources)}${command ?? ""}declare ${what} by adding these lines under quorate:etcd in the stack config file`,
+    choices: offers.map(({ title, settings }) => ({ title, settings })),
+    actions: [...offers.map(({ settings }) => editEtcd(settings)), ...restores.flatMap((restore) => restore ?? [])],
   };
 }
 
 interface Offer {
   readonly title: string;
   readonly settings: Settings;
+  /** The command that does the same. There is none if the settings include a consent, or if the snapshot is only on a node. */
+  readonly command?: RestoreAction | undefined;
 }
 
 function offerServing(planning: Planning, { quorum }: ServingSource): Offer {
@@ -197,16 +206,22 @@ function offerRestore(planning: Planning, source: SurvivorSource | SnapshotSourc
       : {}),
   };
   const name = unusedRestoreName(planning);
+  const commandFor = (from: RestoreAction["source"]): RestoreAction | undefined =>
+    Object.keys(consents).length === 0 ? { kind: "restore", source: from } : undefined;
   if (source.kind === "snapshot") {
     const { file, sha256, revision } = source.backup;
     const where = source.onNode === undefined ? "a stored snapshot" : `a snapshot on ${source.onNode.node}`;
     const restore: EtcdRestore = { name, source: { kind: "snapshot", file, sha256, revision } };
-    return { title: `from ${where}, revision ${revision}`, settings: { ...consents, restore } };
+    // The planner refuses a snapshot that is behind a serving member.
+    const isBehind = serving.some(({ quorum }) => quorum.revision > revision);
+    const command = source.onNode === undefined && !isBehind ? commandFor({ kind: "snapshot", file }) : undefined;
+    return { title: `from ${where}, revision ${revision}`, settings: { ...consents, restore }, command };
   }
   const held = source.revision === undefined ? "revision unknown until etcd is stopped" : `revision ${source.revision}`;
   const other = isForeign(identity, clusterId) ? ` (cluster ${clusterId}, not the ${identity.origin} cluster)` : "";
   const restore: EtcdRestore = { name, source: { kind: "survivor", node: source.node } };
-  return { title: `from ${source.node}, ${held}${other}`, settings: { ...consents, restore } };
+  const command = commandFor({ kind: "survivor", node: source.node });
+  return { title: `from ${source.node}, ${held}${other}`, settings: { ...consents, restore }, command };
 }
 
 /** Returns a restore name that does not appear in the declaration, in the stack's state or on any node. */
@@ -225,13 +240,13 @@ function unusedRestoreName(planning: Planning): string {
 }
 
 /** A restore from a survivor uses only its database. If etcd rejects that database, it may be far behind the member's log. */
-function replayFirst(planning: Planning, [best]: readonly RestoreSource[]): string {
-  if (best?.kind !== "survivor") return "";
+function replayFirst(planning: Planning, [best]: readonly RestoreSource[]): RestoreAction | undefined {
+  if (best?.kind !== "survivor") return undefined;
   const { node } = best;
-  if (!planning.assessment.members.some((member) => member.node === node && member.state === "crash-looping"))
-    return "";
-  const command = restoreCommandFor({ node, path: settingsOf(planning, node).dataDirectory });
-  return `run ${command}, which also recovers the writes that are only in the write-ahead log; if that is refused, `;
+  const isRejected = planning.assessment.members.some(
+    (member) => member.node === node && member.state === "crash-looping",
+  );
+  return isRejected ? restoreOf({ node, path: settingsOf(planning, node).dataDirectory }) : undefined;
 }
 
 /** A member that lost one of its two disks may have newer writes on the other than any snapshot has. */

@@ -7,6 +7,7 @@ import { answered, clusterHeldBy, type EtcdObservation, revisionHeldBy } from ".
 import { etcdOf, type Planning, settingsOf } from "../planning";
 import { isListedAt } from "../settings";
 import { acceptedRevision, isClusterInUse, isForeign } from "./cluster-identity";
+import { adviseOnLostData } from "./lost-data-advice";
 import { type Advice, advisedBlocker, adviseRecovery, adviseSources } from "./recovery-advice";
 import { isRestoredData, type RestoreGoal, snapshotOn } from "./restore-goal";
 import { identityOf, isUnread, restoreSources, servingSources } from "./restore-sources";
@@ -19,7 +20,7 @@ export function sourceBlockers(planning: Planning, goal: RestoreGoal): readonly 
       ? [survivorBlocker(planning, goal, source.node)]
       : planning.settings.map(({ node }) => servingBlocker(planning, goal, node, source.revision));
   if (own.some((found) => found !== undefined)) return own;
-  return [otherClusterBlocker(planning, goal) ?? newerDataBlocker(planning, goal)];
+  return [otherClusterBlocker(planning, goal) ?? refilledBlocker(planning, goal) ?? newerDataBlocker(planning, goal)];
 }
 
 function refuseSource(
@@ -128,6 +129,20 @@ function otherClusterBlocker(planning: Planning, goal: RestoreGoal): EtcdBlocker
   if (other === undefined) return undefined;
   const message = `cluster ${other.clusterId} is serving on ${other.nodes.join(", ")}, and the restore would stop it`;
   return refuseSource(planning, other.nodes[0] ?? "", message);
+}
+
+/**
+ * Blocks `quorate restore` without --roll-back if etcd was emptied and has accepted writes since. The command sets `aboveRevision`. A
+ * restore that the operator has declared without it is consent enough.
+ */
+// guard: restore-over-refilled-cluster
+function refilledBlocker(planning: Planning, { restore: { source } }: RestoreGoal): EtcdBlocker | undefined {
+  if (source.kind !== "snapshot" || source.aboveRevision === undefined || source.replacesClusters !== undefined)
+    return undefined;
+  const running = adviseOnLostData(planning)?.discarded;
+  if (running === undefined || running.isRestored) return undefined;
+  const message = `etcd on ${running.nodes.join(", ")} has accepted writes since it lost its data (revision ${running.revision}), and the restore would discard them`;
+  return refuseSource(planning, running.nodes[0] ?? "", message);
 }
 
 /** Refuses a source that is older than another intact copy of the same cluster, unless `etcd.acceptRevision` accepts the loss. */

@@ -10,6 +10,13 @@ import { blocker } from "./plan-part";
 /** The kind of the note about a member that is configured with --force-new-cluster. */
 export const forcesNewClusterKind = "etcd-force-new-cluster";
 
+/** Says where one of etcd's flags is set. */
+export function describeSetting(runner: EtcdRunner, configurationFile: string | undefined, flag: string): string {
+  if (runner.kind !== "systemd") return `--${flag} in etcd's manifest`;
+  if (configurationFile !== undefined) return `${flag} in ${configurationFile}`;
+  return `${variableOf(flag)} in ${runner.environmentFile}, or --${flag} in ${runner.unit},`;
+}
+
 // guard: restart-into-harmful-setting
 export function unsafeStartBlocker(
   { node, runner }: { readonly node: string; readonly runner: EtcdRunner },
@@ -17,11 +24,7 @@ export function unsafeStartBlocker(
 ): EtcdBlocker | undefined {
   const refuse = (why: string, fix: string): EtcdBlocker =>
     blocker("etcd-node-unready", node, `etcd on ${node} must not restart: ${why}`, `${fix}, then run \`quorate up\``);
-  const setting = (flag: string): string => {
-    if (runner.kind !== "systemd") return `--${flag} in etcd's manifest`;
-    if (definition.configurationFile !== undefined) return `${flag} in ${definition.configurationFile}`;
-    return `${variableOf(flag)} in ${runner.environmentFile}, or --${flag} in ${runner.unit},`;
-  };
+  const setting = (flag: string): string => describeSetting(runner, definition.configurationFile, flag);
   if (definition.isForcingNewCluster)
     return refuse(
       "--force-new-cluster would remove all other members",

@@ -2,7 +2,7 @@
 
 import { toMinute } from "../../certificates/fault-text";
 import { type Finding, note } from "../../core/finding";
-import { quoteWord } from "../../core/quote";
+import { type RestoreAction, restoreCommand } from "../../core/next-action";
 import { type EtcdQuorum, type ObservedView, observedViews } from "../assessment";
 import { startedEmptyKind } from "../etcd-plan";
 import { clusterHeldBy, type EtcdObservation } from "../observation";
@@ -46,8 +46,8 @@ export function describeUnused({ node, path, writtenAtSeconds }: UnusedData): st
   return `${path} on ${node} (last written ${toMinute(writtenAtSeconds)} UTC)`;
 }
 
-export function restoreCommandFor({ node, path }: Pick<UnusedData, "node" | "path">, options = ""): string {
-  return `\`quorate restore --data-dir ${quoteWord(`${node}:${path}`)}${options}\``;
+export function restoreOf({ node, path }: Pick<UnusedData, "node" | "path">): RestoreAction {
+  return { kind: "restore", source: { kind: "data-directory", node, path } };
 }
 
 export interface EarlierData {
@@ -92,7 +92,7 @@ export function startedEmptyNotes({
   const [quorum] = servingClusters(etcd, views);
   const earlier = quorum && findEarlierData(views, quorum, history.lastClusterId);
   if (earlier === undefined) return [];
-  const command = restoreCommandFor(earlier.data, " --roll-back");
+  const command = restoreCommand({ ...restoreOf(earlier.data), rollBack: true });
   const nextStep = `if that was not intended, run ${command} in this cluster's project`;
   return [note(startedEmptyKind, earlier.data.node, describeEarlier(earlier), { nextStep })];
 }

@@ -10,6 +10,7 @@ import { compareIds, isSameId } from "../member-id";
 import { answered } from "../observation";
 import { isListedAt } from "../settings";
 import { lowerVersion } from "../version";
+import { isEmptyStore } from "./adopt";
 
 /** One node's vote. */
 type Vote = NonNullable<ReturnType<typeof voteOf>>;
@@ -105,4 +106,13 @@ function kubeSystemIn(group: readonly Vote[]): EtcdQuorum["kubeSystem"] {
     .toSorted((a, b) => b.status.revision - a.status.revision)
     .map(({ etcd }) => etcd.kubeSystem);
   return newestFirst.find((kubeSystem) => kubeSystem?.uid !== undefined) ?? newestFirst[0];
+}
+
+/** Returns the members that prove a quorum of several voters by a read, although too few of those voters were observed to count it. */
+export function uncountedServers(etcd: EtcdDeclaration, views: readonly ObservedView[]): readonly Vote[] {
+  const counted = servingClusters(etcd, views);
+  return views
+    .flatMap((view) => voteOf(view) ?? [])
+    .filter(({ etcd: seen, status }) => seen.read.kind === "seen" && !isEmptyStore(status.revision, 0))
+    .filter(({ status }) => !counted.some(({ clusterId }) => isSameId(clusterId, status.clusterId)));
 }

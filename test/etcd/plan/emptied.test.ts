@@ -62,6 +62,20 @@ describe("an emptied etcd", () => {
     expect(plan([original, renamed]).assessment.clusterState.kind).to.equal("healthy");
   });
 
+  it("needs --roll-back once it has accepted writes, as the advice says [guard: restore-over-refilled-cluster]", () => {
+    const snapshot = { kind: "snapshot", file: "/b.db", sha256: "a".repeat(64), revision: 9000, aboveRevision: 9000 };
+    const restoring = (changes: readonly Change[], more: object = {}) =>
+      plan(changes, { restore: { name: "night", source: { ...snapshot, ...more } } });
+    const refused = restoring([emptied]);
+    expect([refused.steps, refused.blockers.map(({ reason }) => reason)]).to.deep.equal([[], ["etcd-restore-source"]]);
+    expect(refused.blockers[0]?.nextStep).to.contain("`quorate restore --roll-back`");
+    expect(restoring([emptied], { replacesClusters: [clusterId] }).steps).not.to.be.empty;
+
+    const unwritten = [fields({ kubeSystem: {}, keyCount: { kind: "seen", value: 0 } }), status({ revision: 1 })];
+    expect(plan(unwritten).blockers[0]?.nextStep).to.match(/^run `quorate restore` /);
+    expect(restoring(unwritten).steps).not.to.be.empty;
+  });
+
   it("is refused before the API server has written to it", () => {
     expect(plan([fields({ kubeSystem: {} })]).blockers[0]?.message).to.contain("no kube-system");
   });

@@ -258,6 +258,7 @@ describe("planEtcd with a lost quorum", () => {
       "bring-back",
       "retire-node",
       "edit-declaration",
+      "restore",
     ]);
   });
 

@@ -125,9 +125,10 @@ for (const { name, nodes } of chooseCases("quorate restore on kubeadm", sizes, (
           .to.contain("kube-system was created again")
           .and.to.contain("run `quorate restore --roll-back");
         expect(expectExit(await backUp(), 3)).to.contain("the earlier cluster");
-        expect(expectExit(await restore(), 3)).to.contain("--files replace");
+        expect(expectExit(await restore("--roll-back"), 3)).to.contain("--files replace");
         expect(expectExit(await restore("--roll-back", "--snapshot", snapshot), 3)).to.contain("(restore-other-ca)");
-        expectExit(await restore("--files", "replace"), 0);
+        expect(expectExit(await restore("--files", "replace"), 3)).to.contain("--roll-back");
+        expectExit(await restore("--roll-back", "--files", "replace"), 0);
         const renewTime = () => lab.kubectl("get lease cp-0 -n kube-node-lease -o jsonpath={.spec.renewTime}");
         const restoredAtMs = Date.now();
         await waitUntil("the kubelet renews its lease", async () => Date.parse(await renewTime()) > restoredAtMs);
