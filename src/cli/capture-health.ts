@@ -3,6 +3,7 @@
 import { isIP } from "node:net";
 import type { DiscoveredControlPlane } from "../control-plane/converge/discover";
 import { type Captured, captureNodes } from "../control-plane/plan/capture";
+import { findLeftOutMembers } from "../control-plane/plan/discover-left-out";
 import { captureAsFound } from "../control-plane/plan/discover-manifests";
 import { noHistory } from "../control-plane/plan/etcd";
 import { findFaults } from "../control-plane/plan/findings";
@@ -100,6 +101,22 @@ function captureBroken({ controlPlane, observations }: DiscoveredControlPlane, f
     "not declared: the cluster's identity, and the nodes' other files",
   ];
   return { captured, healthy: [], marks: {}, unverified, notes };
+}
+
+/** A restore would start a second cluster next to members that the declaration lacks. */
+export function refuseLeftOutMembers(
+  { controlPlane, observations }: DiscoveredControlPlane,
+  mode?: BrokenClusterMode,
+): void {
+  const others = controlPlane.etcd === undefined ? [] : findLeftOutMembers(controlPlane, observations);
+  const gone =
+    mode === "restore" ? "; if those machines are gone for good, pass --other-cluster" : ", even if they are down";
+  // guard: adopt-with-nodes-left-out
+  if (others.length > 0)
+    throw inputError("etcd has members that are on none of these nodes, and may still be running", {
+      problems: others.map((urls) => `a member at ${urls}`),
+      hint: `add their nodes with -n${gone}`,
+    });
 }
 
 function causesOn(node: string, faults: readonly Finding[]): readonly string[] {

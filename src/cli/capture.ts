@@ -15,7 +15,7 @@ import { isShellDenied } from "../nodes/observation";
 import type { CapturedDeployment } from "./capture-deployment";
 import { etcdLoginNotes, refuseDeniedEtcd } from "./capture-etcd-login";
 import type { FoundationCaptureOptions } from "./capture-foundation";
-import { type BrokenClusterMode, captureByHealth, earlierDataLines } from "./capture-health";
+import { type BrokenClusterMode, captureByHealth, earlierDataLines, refuseLeftOutMembers } from "./capture-health";
 import { captureProtection, type ProtectionOptions } from "./capture-protection";
 import { settingsOf } from "./capture-settings";
 import { refuseSudoFailures, sudoPasswordNotes } from "./capture-sudo";
@@ -36,6 +36,8 @@ export interface CaptureOptions extends NodeOptions, FoundationCaptureOptions, P
   readonly json?: boolean;
   /** Default: refuse. */
   readonly ifBroken?: BrokenClusterMode;
+  /** If true, members on other machines are taken to be gone. */
+  readonly otherCluster?: boolean;
   /** Default: the nodes that the options name are observed. */
   readonly seen?: DiscoveredControlPlane;
 }
@@ -129,6 +131,7 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
   if (options.etcd) refuseUnknownEtcd(seen, options.ifBroken === "restore");
   const health = captureByHealth(seen, options.ifBroken);
   const isVerified = Object.keys(health.unverified).length === 0;
+  if (!isVerified && options.etcd && options.otherCluster !== true) refuseLeftOutMembers(seen, options.ifBroken);
   const recovery = options.etcd && seen.etcd.kind === "seen" ? checkDiscoveredRecovery(seen) : undefined;
   const found = { ...settingsOf(options, seen, health), ...deployment?.settings };
   const protection = await captureProtection(
@@ -178,7 +181,9 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
 function refuseUnknownEtcd({ etcd, controlPlane, observations }: DiscoveredControlPlane, isNeeded: boolean): void {
   const refusal = (reason: string, nextStep = "") =>
     inputError(`cannot declare etcd: ${reason}`, {
-      hint: isNeeded ? nextStep : `${nextStep}; or use --no-etcd, which leaves etcd unprotected`,
+      hint: isNeeded
+        ? `${nextStep}; to declare etcd yourself, start with \`quorate init DIR --no-etcd\``
+        : `${nextStep}; or use --no-etcd, which leaves etcd unprotected`,
     });
   const missing = etcd.kind === "seen" ? undefined : findMissingEtcdHosts(controlPlane, observations);
   if (missing !== undefined) throw refusal(missing.cause, missing.nextStep);

@@ -34,7 +34,7 @@ export function register(parent: Command, context: CommandContext): void {
     .option("--snapshot <file>", "restore this etcd snapshot, gzipped snapshot or copy of member/snap/db")
     .option("--data-dir <node:dir>", "restore an unused etcd data directory on a node, such as member.bak")
     .option("--roll-back", "replace the data on the nodes even if it is newer or etcd has a quorum")
-    .option("--other-cluster", "accept a snapshot whose members are not the declared ones")
+    .option("--other-cluster", "accept a source whose members are not the declared ones")
     .option("--disable-etcd-auth", "restore the data with etcd's authentication turned off")
     .addOption(
       new Option("--files <which>", "which of a backup's certificates and settings to write to the nodes")

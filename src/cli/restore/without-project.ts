@@ -61,8 +61,11 @@ export async function restoreWithoutProject(
   if (exitCode === exitCodes.asWanted && progress === "unused") project.remove();
   if (exitCode !== exitCodes.asWanted)
     print(
-      "If a step above needs a project, use the derived one. Every command works like this, also `restore` without node options:",
+      "If a step above needs a project, such as `up`, run it in the derived one, like this:",
       `  ${command("preview")}`,
+      ...(exitCode === exitCodes.unreachable && progress === "unused"
+        ? ["If a machine is gone for good, leave its node out and pass --other-cluster."]
+        : []),
     );
   return exitCode;
 }
@@ -92,6 +95,7 @@ async function writeDerived(
       files: false,
       certificates: derivation.getsCaKey ? "always" : true,
       ifBroken: "restore",
+      otherCluster: options.otherCluster === true,
       seen: derivation.seen,
     });
     const { written, doubts } = write();

@@ -2,11 +2,12 @@
 
 import { posix } from "node:path";
 import { knownFields } from "../../core/known-fields";
-import { effectiveSettingsOf } from "../../etcd/effective-settings";
+import { type EffectiveSettings, effectiveSettingsOf } from "../../etcd/effective-settings";
 import { settingsOfUnit } from "../../etcd/file-settings";
 import type { EtcdInstallation } from "../../etcd/installation";
 import { hasOwnUrls } from "../../etcd/launch";
 import { mainEtcdPod } from "../../etcd/pod-launch";
+import { etcdRunnerKinds } from "../../etcd/runners";
 import { systemdSchema } from "../../etcd/runners/systemd";
 import { kubeadmManifestOwner } from "../../nodes/declaration";
 import { parseManifest } from "../../nodes/manifest-reader";
@@ -21,10 +22,14 @@ export function withBackupFiles(node: ObservedNode, files: NodeFiles, manifestDi
   const own = valueIn(node.manifests);
   const filled = own === undefined ? node : { ...node, manifests: seen(fillManifests(own, files, manifestDirectory)) };
   const settings = effectiveSettingsOf(valueIn(node.etcdInstallation));
-  const hasSettings =
-    mainEtcdPod(intendedPods(filled)) !== undefined || (settings !== undefined && hasOwnUrls(settings));
-  const unit = hasSettings || node.etcdInstallation?.kind === "unknown" ? undefined : unitIn(files);
+  const hasSettings = mainEtcdPod(intendedPods(filled)) !== undefined || isSetUp(settings);
+  const unit = hasSettings || node.etcdInstallation?.kind === "unknown" ? undefined : unitIn(files, node);
   return unit === undefined ? filled : { ...filled, etcdInstallation: seen(unit) };
+}
+
+/** A unit that has lost its environment file has no name and no URLs. */
+function isSetUp(settings: EffectiveSettings | undefined): boolean {
+  return settings?.name !== undefined && settings.peerUrls.length > 0 && hasOwnUrls(settings);
 }
 
 function fillManifests(own: readonly ManifestFile[], files: NodeFiles, directory: string): ManifestFile[] {
@@ -44,7 +49,7 @@ function fillManifests(own: readonly ManifestFile[], files: NodeFiles, directory
 }
 
 /** Returns the etcd that a systemd unit among the files would start. */
-function unitIn(files: NodeFiles): EtcdInstallation | undefined {
+function unitIn(files: NodeFiles, { node, etcdInstallation }: ObservedNode): EtcdInstallation | undefined {
   const texts = new Map([...files].map(([path, bytes]) => [path, bytes.toString("utf8")]));
   const usual = systemdSchema.parse({ kind: "systemd" });
   const units = [...texts.keys()].map((path) => posix.basename(path)).filter((name) => /etcd.*\.service$/.test(name));
@@ -55,9 +60,15 @@ function unitIn(files: NodeFiles): EtcdInstallation | undefined {
       unread: [],
       configurationFile: undefined,
     });
-    if (unit.includes("events") || effective.name === undefined || !hasOwnUrls(effective)) continue;
+    if (unit.includes("events") || !isSetUp(effective)) continue;
     const environmentFile = effective.files.find((path) => /^ETCD_NAME=/m.test(texts.get(path) ?? ""));
+    const user = /^User=(\S+)/m.exec(effective.files.map((path) => texts.get(path)).join("\n"))?.[1] ?? "root";
+    const { defaults } = etcdRunnerKinds.systemd;
+    const client = { certificate: defaults.certificate(node), key: defaults.key(node) };
+    const clients = files.has(client.certificate) ? [client] : [];
     return {
+      // The node may still have etcd's programs and account.
+      files: { account: `${user}:${user}`, ...valueIn(etcdInstallation)?.files, clients },
       runner: { kind: "systemd", unit, ...knownFields({ environmentFile }) },
       settings: { configured: effective },
       flags: [...given].map(([flag, value]) => `--${flag}=${value}`),

@@ -88,13 +88,12 @@ describe("a broken cluster without a project, with etcd under systemd", function
 
   it("restores nodes that have lost etcd's settings and certificates from a store, and prints an undo that works", async () => {
     const store = user.at("store");
-    const policy = `quorate:backupPolicy: {store: {kind: directory, path: ${store}}, recipients: []}`;
-    const file = user.at("kept/stacks/Pulumi.prod.yaml");
-    fs.writeFileSync(file, fs.readFileSync(file, "utf8").replace(/^config:\n/m, `config:\n  ${policy}\n`));
-    await user.expect(0, inProject("kept", "quorate backup create"));
+    await put("saved");
+    await user.expect(0, `quorate init backed-up ${nodes} --backup-to ${store} --backup-key key.txt`);
+    await user.expect(0, inProject("backed-up", "quorate stack init prod && quorate backup create"));
     await Promise.all(lab.hosts.map(wipe));
     await Promise.all(lab.hosts.map((member) => member.run("rm -rf /etc/etcd.env /etc/ssl/etcd")));
-    const restore = `quorate restore --store ${path.basename(store)} ${nodes} --yes`;
+    const restore = `quorate restore --store ${path.basename(store)} --identity key.txt ${nodes} --yes`;
     expect(await user.expect(0, restore)).to.contain("the files of backup");
     await expectState("saved");
 
