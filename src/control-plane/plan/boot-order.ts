@@ -3,7 +3,7 @@
 
 import { isEtcdStep } from "../../etcd/steps";
 import type { BootGuard, Plan } from "../control-plane-plan";
-import { isWait, type Step } from "../step";
+import { isForecast, isWait, type Step } from "../step";
 import { mayBootMember } from "./boot-condition";
 import type { Hold } from "./holds/hold";
 
@@ -31,10 +31,13 @@ export function insertPauses(steps: readonly Step[], guard: BootGuard): readonly
 export function holdUnpausedStarts(plan: Plan): Hold {
   const guard = plan.etcd?.boot;
   const paused = new Set<string>();
+  // A forecast is planned again before it runs, so any earlier step that keeps the member down is enough to show it.
+  const stopped = new Set<string>();
   const held: Step[] = [];
   for (const step of plan.steps) {
     if (step === guard?.pauses[step.node]) paused.add(step.node);
-    const isUnpaused = !paused.has(step.node) && awaitsPause(step, guard);
+    if (step.kind === "etcdStopMember" || step.kind === guard?.pauses[step.node]?.kind) stopped.add(step.node);
+    const isUnpaused = !(isForecast(step) ? stopped : paused).has(step.node) && awaitsPause(step, guard);
     const waitsForHeld = isWait(step) && !isEtcdStep(step) && held.some(({ node }) => node === step.node);
     if (isUnpaused || waitsForHeld) held.push(step);
   }
