@@ -235,10 +235,29 @@ describe("source files", () => {
     );
   });
 
-  it("apply steps only from a converge module or an adapter", () => {
-    const changing = files.filter((file) => /\bnodes\.(apply|deliver)\(/.test(codeOf(file)));
-    const outside = changing.filter(({ name }) => !/^src\/(adapters|simulator)\/|\/(converge|director)\//.test(name));
-    expect(outside.map(({ name }) => name)).to.deep.equal([]);
+  it("change a node only from the repair loop, or to save a snapshot", () => {
+    // These directories have methods of the same name, and no access to nodes.
+    const unrelated = /^src\/(control-plane\/plan|engine|etcd-data|resources)\//;
+    const uses = /\.(apply|deliver)(\(|\?\.\(|\.(call|bind)\()|[{,] (apply|deliver)(,| \})|\b(apply|deliver)Through\(/;
+    const changing = files.filter((file) => !unrelated.test(file.name) && uses.test(codeOf(file)));
+    expect(changing.map(({ name }) => name)).to.have.members([
+      "src/control-plane/converge/round.ts",
+      // The BOSH repair loop restarts a monit process through this adapter.
+      "src/bosh/director/instance-access.ts",
+      // These save a snapshot.
+      "src/backup/converge/node-snapshot.ts",
+      "src/bosh/director/etcd-members.ts",
+      // These implement NodeAccess, or pass a call on.
+      "src/adapters/node-link.ts",
+      "src/adapters/script-run.ts",
+      "src/adapters/verbose-nodes.ts",
+      "src/bosh/director/bosh-nodes.ts",
+      "src/provider/real-nodes.ts",
+      "src/simulator/rehearsal/freshness-checker.ts",
+      "src/simulator/simulated-nodes.ts",
+      // Calls Function.prototype.apply.
+      "src/simulator/rehearsal/operator.ts",
+    ]);
   });
 
   it("import only the packages that their layer allows", () => {

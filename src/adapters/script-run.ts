@@ -3,7 +3,7 @@
 import { randomBytes } from "node:crypto";
 import { hostname, userInfo } from "node:os";
 import type { Readable, Writable } from "node:stream";
-import type { AppliedStep, CollectStep, DeliverStep } from "../control-plane/step";
+import { type AppliedStep, type CollectStep, type DeliverStep, rejectForecast } from "../control-plane/step";
 import {
   type Operator,
   renderCollectScript,
@@ -47,6 +47,7 @@ const transferSecondsMax = 7200;
 
 /** Applies one step through `run`. Node failures are returned, not thrown. */
 export async function applyThrough(run: RunScript, step: AppliedStep): Promise<StepOutcome> {
+  rejectForecast(step);
   const boundary = newBoundary();
   const secondsMax = stepTimeoutSeconds(step);
   const result = await run(renderStepScript(step, thisOperator(), boundary), secondsMax);
@@ -81,6 +82,7 @@ export async function collectThrough(run: RunScript, step: CollectStep, into: Lo
 
 /** Uploads a local file to a step. Node failures are returned, not thrown. */
 export async function deliverThrough(run: RunScript, step: DeliverStep, from: LocalFile): Promise<TransferOutcome> {
+  rejectForecast(step);
   const boundary = newBoundary();
   const { data, sums } = localFiles.read(from);
   let broken: Error | undefined;

@@ -63,7 +63,7 @@ export interface NodeAccess {
   lock?(node: string): Promise<LockOutcome>;
   /** Releases the node's lock without waiting for the node. */
   unlock?(node: string): Promise<void>;
-  /** Applies one step and returns its outcome. Never throws for a faulty node. */
+  /** Applies one step and returns its outcome. Never throws for a faulty node. Like `deliver`, it throws for a forecast. */
   apply(step: AppliedStep): Promise<StepOutcome>;
   /**
    * Streams a step's output into a local file with mode 0600, byte for byte and with no size limit. The file is replaced atomically,

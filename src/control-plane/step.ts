@@ -2,6 +2,7 @@
 // src/nodes, and etcd steps are in src/etcd.
 
 import type { CollectPkiStep } from "../certificates/steps/collect-pki";
+import { invariantError } from "../core/errors";
 import type { StepGuidance, StepKind } from "../core/step-kind";
 import type { StepCondition } from "../etcd/step-condition";
 import {
@@ -78,6 +79,13 @@ export function isWaitForServer(step: Step): step is NodeWaitStep {
 /** Checks whether the plan only displays the step. */
 export function isForecast(step: Step): boolean {
   return "isForecast" in step && step.isForecast === true;
+}
+
+/** Every NodeAccess calls this before it changes a node. A forecast has no precondition, so nothing else would stop it. */
+export function rejectForecast(step: ChangeStep | DeliverStep): void {
+  // guard: apply-forecast
+  if ("isForecast" in step && step.isForecast === true)
+    throw invariantError(`the step ${step.kind} on ${step.node} is only a forecast, and must not be applied`);
 }
 
 /** Checks whether the step changes a file other than a manifest. */

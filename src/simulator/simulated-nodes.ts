@@ -3,7 +3,7 @@
 
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";
 import type { NodeAccess } from "../control-plane/node-access";
-import type { ChangeStep, CollectStep, DeliverStep } from "../control-plane/step";
+import { type ChangeStep, type CollectStep, type DeliverStep, rejectForecast } from "../control-plane/step";
 import type { Clock } from "../core/clock";
 import type { LocalFiles } from "../core/local-files";
 import type { StepOutcome, TransferOutcome } from "../core/step";
@@ -50,6 +50,7 @@ export function simulatedNodes(holder: WorldHolder, options: SimulatedNodesOptio
   const narrow = partialObservations();
   let isDead = false;
   const run = async (step: ChangeStep): Promise<StepOutcome> => {
+    rejectForecast(step);
     if (isDead) throw new OperatorKilled();
     const outcome = await holder.change((world) => {
       const { world: next, outcome: result } = runStep(world, step, operator, options.scripts);
@@ -91,7 +92,10 @@ export function simulatedNodes(holder: WorldHolder, options: SimulatedNodesOptio
     lock: async (node) => findLock(holder.read(), node) ?? { kind: "held" },
     apply: run,
     collect: (step, into) => runTransfer(step, (files) => collectFrom(holder, step, into, files)),
-    deliver: (step, from) => runTransfer(step, (files) => deliverTo(holder, step, from, files)),
+    deliver: async (step, from) => {
+      rejectForecast(step);
+      return runTransfer(step, (files) => deliverTo(holder, step, from, files));
+    },
     close: async () => {},
   };
 }

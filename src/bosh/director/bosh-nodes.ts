@@ -5,6 +5,7 @@ import { openSshNodes } from "../../adapters/open-ssh-node";
 import { unreachableNode } from "../../adapters/script-run";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import { type NodeAccess, skippingHash } from "../../control-plane/node-access";
+import { rejectForecast } from "../../control-plane/step";
 import type { Clock } from "../../core/clock";
 import { inputError, invariantError, isRecoveryError } from "../../core/errors";
 import { failed } from "../../etcd/probe/tool-output";
@@ -105,9 +106,15 @@ export function openNodesByShells(
     unlock: async (node) => {
       if (connections.has(node)) await withConnection(node, async (nodes) => nodes.unlock?.(node));
     },
-    apply: (step) => withConnection(step.node, (nodes) => nodes.apply(step)),
+    apply: async (step) => {
+      rejectForecast(step);
+      return withConnection(step.node, (nodes) => nodes.apply(step));
+    },
     collect: (step, into) => withConnection(step.node, (nodes) => nodes.collect(step, into)),
-    deliver: (step, from) => withConnection(step.node, (nodes) => nodes.deliver(step, from)),
+    deliver: async (step, from) => {
+      rejectForecast(step);
+      return withConnection(step.node, (nodes) => nodes.deliver(step, from));
+    },
     close: async () => {
       const results = await Promise.allSettled([...connections.keys()].map(disconnect));
       const failure = results.find((result) => result.status === "rejected");

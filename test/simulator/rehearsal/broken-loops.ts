@@ -140,7 +140,9 @@ export const doesTwoAtOnce: Converge = (options) => {
       apply: async (step) => {
         const outcome = await options.nodes.apply(step);
         const [next] = forecast;
-        return next === undefined || outcome.kind !== "done" ? outcome : options.nodes.apply(next);
+        if (next === undefined || outcome.kind !== "done") return outcome;
+        // The nodes reject a step that is marked as a forecast.
+        return options.nodes.apply({ ...next, isForecast: undefined });
       },
     },
   });
