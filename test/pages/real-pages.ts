@@ -241,6 +241,8 @@ export const realPages: Readonly<Record<string, readonly TypedRow<Reader>[]>> = 
       hasOtherDetails: true,
       shows: /etcd-quorum-lost/,
     },
+  ],
+  "docs/how-to/restore.md": [
     {
       types: "quorate preview -s prod",
       before: declareRestore({ name: "outage-of-december-23", source: { kind: "survivor", node: "cp-0" } }),
@@ -251,13 +253,11 @@ export const realPages: Readonly<Record<string, readonly TypedRow<Reader>[]>> = 
     { types: "quorate trust 10.0.0.10", before: both(loseNode(0), loseNode(1), loseNode(2), changeHostKey(0)) },
     { types: "quorate trust 10.0.0.11", before: changeHostKey(1) },
     { types: "quorate trust 10.0.0.12", before: changeHostKey(2) },
-    { types: "for node in cp-0=root@10.0.0.10", before: nameBackup, shows: /: restored from the backup of / },
     {
-      types: "quorate preview -s prod",
-      before: both(onNode(0, "install /opt/lab-tools/etcdutl /usr/local/bin/etcdutl"), openSnapshot),
-      shows: /^Plan, \d+ steps:/m,
+      types: "quorate restore -s prod /srv/backups",
+      before: both(nameBackup, onNode(0, "install /opt/lab-tools/etcdutl /usr/local/bin/etcdutl")),
+      shows: /etcd was restored/,
     },
-    { types: "quorate up -s prod", hasOtherDetails: true, shows: /etcd regained quorum/ },
   ],
 };
 
@@ -296,17 +296,4 @@ function declareRestore(restore: object) {
     stack.config["quorate:etcd"].restore = restore;
     writeFileSync(stackFile(reader, "prod"), stringify(stack));
   };
-}
-
-/** Decrypts the snapshot and declares a restore from it, following the backup's HOW-TO-OPEN.txt. */
-async function openSnapshot(reader: Reader): Promise<void> {
-  const folder = `/srv/backups/prod/20261121T101500Z`;
-  const guide = readFileSync(`${reader.home}${folder}/HOW-TO-OPEN.txt`, "utf8");
-  const [open = ""] = guide.match(/openssl enc .* -out snapshot.db$/m) ?? [];
-  const { exitCode, output } = await reader.terminal.type(`(cd ${folder} && ${open})`, [
-    { to: /password:/, press: "correct-horse\n" },
-  ]);
-  expect(exitCode, output).to.equal(0);
-  const { restore } = parse(/^ {4}restore:\n(?: {6}.*\n)+/m.exec(guide)?.[0] ?? "");
-  declareRestore({ ...restore, source: { ...restore.source, file: `${folder}/snapshot.db` } })(reader);
 }

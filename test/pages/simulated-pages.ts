@@ -194,7 +194,16 @@ export const simulatedPages: Readonly<Record<string, readonly TypedRow<Simulated
       before: inject(onMember("cp-1", "etcd-data-damaged"), onMember("cp-2", "etcd-data-damaged")),
       exitCode: 3,
     },
-    { types: "quorate preview -s prod", before: declareRestore, shows: /^Plan, \d+ steps:/m },
+  ],
+  "docs/how-to/restore.md": [
+    {
+      types: "quorate preview -s prod",
+      before: async (site) => {
+        await site.inject(onMember("cp-1", "etcd-data-damaged"), onMember("cp-2", "etcd-data-damaged"));
+        declareRestore(site);
+      },
+      shows: /^Plan, \d+ steps:/m,
+    },
     { types: "quorate up -s prod", shows: /etcd regained quorum/ },
   ],
   "docs/how-to/monitor-drift.md": [
