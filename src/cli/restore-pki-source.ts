@@ -7,9 +7,9 @@ import { gzipSync } from "node:zlib";
 import type { PolicyFile } from "../backup/policy-record";
 import type { ArchivedFiles } from "../backup/store/file-archive";
 import {
+  type BackupPlaces,
   type BackupSecrets,
-  backupAt,
-  listNodeBackups,
+  findBackups,
   type NodeBackup,
   readNodeFiles,
 } from "../backup/store/node-backups";
@@ -27,21 +27,17 @@ export interface WantedBackup {
   /** The node whose archive is used. */
   readonly node: string;
   readonly paths: readonly string[];
-  /** An ID or a directory. */
-  readonly given?: string | undefined;
 }
 
-/** Returns the given backup, or else the stack's newest one that has the cluster's CAs and the declared versions of the wanted keys. */
+/** Returns the newest backup that has the cluster's CAs and the declared versions of the wanted keys. */
 export async function chooseBackup(
   site: Site,
   wanted: WantedBackup,
   secrets: BackupSecrets,
-  env: NodeJS.ProcessEnv,
+  places: BackupPlaces,
 ): Promise<NodeBackup> {
-  const { given, node } = wanted;
-  if (given?.includes("/")) return backupAt(given);
-  const backups = await listNodeBackups(site.controlPlane, env);
-  if (given !== undefined) return backups.find(({ id }) => id === given) ?? backupAt(given);
+  const { node } = wanted;
+  const { backups } = await findBackups(places);
   let firstError: unknown;
   for (const backup of backups) {
     const nodes = await readNodeFiles(backup, secrets).catch((error) => {

@@ -12,6 +12,7 @@ import { convergePki } from "../backup/converge/restore-pki";
 import { defaultPkiPaths, type PkiRestore, pathsToRestore, restorePkiStep } from "../backup/plan/restore-pki";
 import { isBackupId, type PolicyFile } from "../backup/policy-record";
 import { authenticate, type BackupSecrets, backupAt, type NodeBackup } from "../backup/store/node-backups";
+import { type DataSources, findBackup } from "../backup/store/open-data";
 import { missingPassphrase } from "../backup/store/stack-backup";
 import { knownCas } from "../control-plane/plan/declared-credentials";
 import { renderStep } from "../control-plane/text/step-command";
@@ -19,29 +20,27 @@ import { inputError } from "../core/errors";
 import { knownFields } from "../core/known-fields";
 import { withVerboseSetting } from "../core/verbose";
 import { openNodes } from "../provider/real-nodes";
-import { type IdentityOptions, withIdentity } from "./backup/identity";
 import { findSite, type SiteOptions, withSite } from "./backup/site";
-import { readSecrets } from "./backup/source";
+import { backupPlaces, dataSources } from "./backup/source";
+import { type SourceOptions, withSourceOptions } from "./backup/source-options";
 import { type CommandContext, collect } from "./context";
 import { controlPlaneOfNodes } from "./node-option";
 import { chooseBackup, fetchArchive, sharedCasOf } from "./restore-pki-source";
 import { writeData } from "./screen";
 
-interface RestoreOptions extends SiteOptions, IdentityOptions {
+interface RestoreOptions extends SiteOptions, SourceOptions {
   readonly cwd?: string;
   readonly node: string;
   readonly backup?: string;
   readonly from?: string;
   readonly path: readonly string[];
   readonly sshConfig?: string;
-  readonly passphraseFile?: string;
-  readonly unsealed?: boolean;
   readonly replaceAuthorities?: boolean;
   readonly dryRun?: boolean;
 }
 
 export function register(program: Command, context: CommandContext): void {
-  withIdentity(withSite(program.command("restore-pki")))
+  withSourceOptions(withSite(program.command("restore-pki")))
     .description("restore lost certificates and keys to a node from a backup; overwrites nothing by default")
     .requiredOption(
       "-n, --node <name=[user@]host[:port]>",
@@ -62,8 +61,6 @@ export function register(program: Command, context: CommandContext): void {
       "--replace-authorities",
       "if the node has generated new CAs: archive them and restore the CAs from the backup; `quorate up` then reissues the other certificates",
     )
-    .option("--passphrase-file <file>", "file that contains the passphrase of an encrypted backup")
-    .option("--unsealed", "accept an encrypted backup from an older quorate version, whose origin cannot be verified")
     .option("--ssh-config <file>", "ssh config file to use instead of your own")
     .option("--dry-run", "print the commands that would run on the node, and change nothing")
     .addHelpText(
@@ -88,11 +85,15 @@ async function restorePki(context: CommandContext, options: RestoreOptions): Pro
   const isOfStack = site !== undefined && Object.hasOwn(site.controlPlane.nodes, options.node);
   const controlPlane = isOfStack ? site.controlPlane : controlPlaneOfNodes([options.node], [], options.sshConfig);
   const [node = ""] = isOfStack ? [options.node] : Object.keys(controlPlane.nodes);
-  const secrets = readSecrets(context, options);
+  const sources = dataSources(context, options, async () => site?.controlPlane);
+  const { secrets } = sources;
   const archiveDirectory = isReplacing ? controlPlane.archiveDirectory : undefined;
   const selection = { node, paths: options.path, archiveDirectory };
-  const wanted = { node: options.from ?? node, paths: pathsToRestore(selection), given: options.backup };
-  const backup = await (site ? chooseBackup(site, wanted, secrets, context.env) : backupAt(options.backup ?? ""));
+  const wanted = { node: options.from ?? node, paths: pathsToRestore(selection) };
+  const backup =
+    site !== undefined && options.backup === undefined
+      ? await chooseBackup(site, wanted, secrets, backupPlaces(context, options, site.controlPlane) ?? {})
+      : await namedBackup(context, options, sources);
   // A backup that was chosen by the recorded CAs has the right ones.
   const isChecked =
     site && !options.backup && Object.keys(knownCas(site.controlPlane, site.history().lastAuthorities)).length > 0;
@@ -119,11 +120,27 @@ async function restorePki(context: CommandContext, options: RestoreOptions): Pro
   }
 }
 
-/** Returns the stack's control plane, unless the options name both the host and the backup's directory. */
+function isPath(backup: string | undefined): backup is string {
+  return backup !== undefined && ((backup !== "latest" && !isBackupId(backup)) || existsSync(backup));
+}
+
+async function namedBackup(
+  context: CommandContext,
+  { backup }: RestoreOptions,
+  sources: DataSources,
+): Promise<NodeBackup> {
+  if (isPath(backup)) return backupAt(backup);
+  const isLatest = backup === undefined || backup === "latest";
+  const found = await findBackup(isLatest ? { kind: "latest" } : { kind: "backup", id: backup }, sources);
+  for (const warning of found.warnings) context.stderr.write(`warning: ${warning}\n`);
+  return found.backup;
+}
+
+/** Returns the stack's control plane, unless the options name both the host and the backup's directory or store. */
 async function siteOf(context: CommandContext, options: RestoreOptions) {
   const { backup, node, stack } = options;
-  const isDirectory = backup !== undefined && (!isBackupId(backup) || existsSync(backup));
-  if (isDirectory && stack === undefined) return undefined;
+  const hasSource = options.store === undefined ? isPath(backup) : node.includes("=");
+  if (hasSource && stack === undefined) return undefined;
   const site = await findSite(context, options);
   const names = Object.keys(site.controlPlane.nodes);
   if (node.includes("=") || names.includes(node)) return site;

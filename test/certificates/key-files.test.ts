@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { Readable } from "node:stream";
 import { generateIdentity, identityToRecipient } from "age-encryption";
 import { expect } from "chai";
-import { backupAt } from "../../src/backup/store/node-backups";
+import { backupAt, placesOf } from "../../src/backup/store/node-backups";
 import { putBackupFile, putRecord } from "../../src/backup/store/repository";
 import { directoryStore } from "../../src/backup/store/stores/directory";
 import { chooseBackup } from "../../src/cli/restore-pki-source";
@@ -213,9 +213,12 @@ describe("declared key material", () => {
       const { facts, ...refused } = await plan();
       expectRefusal(refused, "key-file-lost");
       const site = { ...facts, history: () => ({}) };
-      const error = await chooseBackup(site, { node: "cp-0", paths: [pki] }, { identities: [] }, {}).catch(
-        (thrown) => thrown,
-      );
+      const error = await chooseBackup(
+        site,
+        { node: "cp-0", paths: [pki] },
+        { identities: [] },
+        placesOf(site.controlPlane, {}),
+      ).catch((thrown) => thrown);
       expect(error.message).to.contain("has another version");
     });
 
@@ -270,7 +273,9 @@ describe("declared key material", () => {
       node.change(regenerate);
       await backUp(2);
       const site = { controlPlane: node.declare(undefined, settings), history: () => ({}) };
-      expect(await chooseBackup(site, { node: "cp-0", paths: [pki] }, { identities: [] }, {})).to.include({ id });
+      expect(
+        await chooseBackup(site, { node: "cp-0", paths: [pki] }, { identities: [] }, placesOf(site.controlPlane, {})),
+      ).to.include({ id });
       expect(await backupAt(node.path(`store/snapshots/${id}`))).to.include({ kind: "policy", id });
       node.run(`tar -xzf store/snapshots/${id}/files.tar.gz --wildcards '*/[cs]a.*'`);
       const [step] = (await plan()).steps;

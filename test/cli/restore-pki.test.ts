@@ -74,6 +74,14 @@ describe("quorate restore-pki", function () {
     await restore(await store(record, passphrase), "--passphrase-file", answer);
   });
 
+  it("finds the latest backup in --store without a project, and checks its seal", async () => {
+    await store(record, passphrase);
+    const words = ["--store", join(root, "backups"), "--passphrase-file", answer];
+    await restore("latest", ...words);
+    await store({ ...record, takenAt: "2026-11-22T10:15:00.000Z" }, "another passphrase");
+    await expectRefusal("latest", ...words);
+  });
+
   it("refuses an unencrypted backup when a passphrase is given, because it may have replaced the encrypted one [guard: restore-pki-unencrypted-backup]", async () => {
     const plain = await store({ ...record, isEncrypted: false }, undefined);
     await expectRefusal(plain, "--passphrase-file", answer);

@@ -1,9 +1,11 @@
-// Implements `quorate backup list`: shows the backups in the policy's store, and which times the journal can restore.
+// Implements `quorate backup list`: shows the backups of both formats, and which times the journal can restore.
 
 import { isComplete, type PolicyRecord } from "../../backup/policy-record";
-import { type JournalReach, journalReach } from "../../backup/store/journal-reach";
-import { openStore } from "../../backup/store/open-store";
-import { filesNotListed, listPolicyBackups, type PolicyBackups } from "../../backup/store/repository";
+import { type JournalReach, journalReach, reachOf } from "../../backup/store/journal-reach";
+import { type FoundBackups, findBackups } from "../../backup/store/node-backups";
+import { locationOf } from "../../backup/store/open-data";
+import { filesNotListed, type PolicyBackups } from "../../backup/store/repository";
+import type { StackBackup } from "../../backup/store/stack-backup";
 import { countText } from "../../core/count";
 import { durationText } from "../../core/duration";
 import { type Finding, fault, hasFault, note } from "../../core/finding";
@@ -14,7 +16,8 @@ import { runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
 import { type CommandContext, renderResult } from "../context";
 import { zonedTimeText } from "./point-option";
-import { findSite, policyOf, type SiteOptions } from "./site";
+import { findSite, type SiteOptions } from "./site";
+import { requirePlaces } from "./source";
 import { storedSizeText } from "./stored-size";
 import { unfinishedFindings } from "./unfinished-backups";
 
@@ -27,35 +30,48 @@ interface ListedBackup extends PolicyRecord {
   readonly problems: readonly string[];
 }
 
+export type ListOptions = SiteOptions & { readonly store?: string; readonly json?: boolean };
+
+const noJournal = reachOf({ runs: [], lastSequence: undefined });
+
 /** Lists the backups. Returns the exit code. */
-export async function list(
-  context: CommandContext,
-  options: SiteOptions & { readonly json?: boolean },
-): Promise<number> {
+export async function list(context: CommandContext, options: ListOptions): Promise<number> {
   const startedMs = Date.now();
-  const site = await findSite(context, options);
-  const store = openStore(policyOf(site).store, context.env);
-  const stored = await listPolicyBackups(store);
-  const journal = await journalReach(store, stored.records);
+  const site = options.store === undefined ? await findSite(context, options) : undefined;
+  const places = requirePlaces(context, options, site?.controlPlane);
+  const location = locationOf(places);
+  const found = await findBackups(places);
+  const { stored = { records: [], unreadable: [], objects: [] } } = found;
+  const stackBackups = found.backups.filter((backup) => backup.kind === "stack");
+  const journal = places.store ? await journalReach(places.store, stored.records) : noJournal;
   const nowMs = Date.now();
   const backups = stored.records.map((record) => withStatus(record, stored));
   const findings = [
-    ...backupFindings(backups, stored),
+    ...backupFindings(backups, found, site?.controlPlane.backupPolicy === undefined && stackBackups.length > 0),
     ...unfinishedFindings(stored),
     ...journalFindings(journal, nowMs),
   ];
   const exitCode = hasFault(findings) ? exitCodes.findings : exitCodes.asWanted;
-  const verdict = `${countText(backups.length, "backup")} in ${store.location}.`;
+  const verdict = `${countText(found.backups.length, "backup")} in ${location}.`;
   if (options.json === true) {
-    const details = { store: store.location, backups, unreadable: stored.unreadable, journal };
+    const details = {
+      store: places.store?.location ?? location,
+      backups,
+      unreadable: found.unreadable,
+      journal,
+      ...(stackBackups.length > 0 && { stackBackups }),
+    };
     const common = { verdict, exitCode, seconds: (nowMs - startedMs) / 1000, findings, details };
-    context.stdout.write(renderResult(runResult({ command: "backup list", about: site.resource, ...common })));
+    context.stdout.write(
+      renderResult(runResult({ command: "backup list", about: site?.resource ?? location, ...common })),
+    );
     return exitCode;
   }
   const sections = [
     [verdict],
     backupLines(backups, nowMs),
     backups.length === 0 ? [] : journalLines(journal),
+    stackLines(stackBackups, nowMs),
     findings.flatMap((finding) => findingLines(finding)),
   ].filter((lines) => lines.length > 0);
   context.stdout.write(`${sections.map((lines) => lines.join("\n")).join("\n\n")}\n`);
@@ -74,7 +90,11 @@ function withStatus(record: PolicyRecord, { objects }: PolicyBackups): ListedBac
   return { ...record, status: isComplete(record) ? "complete" : "incomplete", problems };
 }
 
-function backupFindings(backups: readonly ListedBackup[], { unreadable }: PolicyBackups): readonly Finding[] {
+function backupFindings(
+  backups: readonly ListedBackup[],
+  { unreadable }: FoundBackups,
+  isStackOnly: boolean,
+): readonly Finding[] {
   const nextStep = "run `quorate backup create`";
   const findings = unreadable.map(({ id, reason }) =>
     fault("backup-damaged", id, reason, {
@@ -88,7 +108,8 @@ function backupFindings(backups: readonly ListedBackup[], { unreadable }: Policy
       );
   }
   const [newest] = backups;
-  if (newest === undefined) findings.push(fault("backup-missing", "store", "there is no backup", { nextStep }));
+  if (newest === undefined && !isStackOnly)
+    findings.push(fault("backup-missing", "store", "there is no backup", { nextStep }));
   if (newest?.status === "incomplete") {
     const cause = `the newest backup is incomplete: ${newest.problems.join("; ")}`;
     findings.push(fault("backup-incomplete", newest.id, cause, { nextStep: `${nextStep}, and fix what it reports` }));
@@ -135,6 +156,19 @@ function backupLines(backups: readonly ListedBackup[], nowMs: number): readonly 
     backup.encryption.some(({ key }) => key === "kms") ? `${backup.status}, needs KMS` : backup.status,
   ]);
   return tableLines([["ID", "AGE", "CLUSTER", "REVISION", "KEYS", "SIZE", "ENCRYPTED", "STATUS"], ...rows]);
+}
+
+function stackLines(backups: readonly StackBackup[], nowMs: number): readonly string[] {
+  if (backups.length === 0) return [];
+  const rows = backups.map(({ id, record }) => [
+    oneLine(id),
+    ageText(nowMs - Date.parse(record.takenAt)),
+    oneLine(record.clusterId),
+    String(record.revision),
+    record.isEncrypted ? "yes" : "no",
+  ]);
+  const table = tableLines([["ID", "AGE", "CLUSTER", "REVISION", "ENCRYPTED"], ...rows]);
+  return ["From a backup stack; `quorate backup verify` checks their files:", ...table];
 }
 
 function journalLines({ ranges, gaps, newest, damagedLastSegment }: JournalReach): readonly string[] {

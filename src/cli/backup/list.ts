@@ -2,10 +2,12 @@
 
 import type { Command } from "commander";
 import { type CommandContext, runCommand } from "../context";
-import { type SiteOptions, withSite } from "./site";
+import type { ListOptions } from "./list-run";
+import { withSite } from "./site";
+import { withStore } from "./source-options";
 
 export function register(parent: Command, context: CommandContext): void {
-  withSite(parent.command("list").description("list the stored backups, and the times that can be restored"))
+  withStore(withSite(parent.command("list").description("list the stored backups, and the times that can be restored")))
     .option("-j, --json", "print output as JSON")
     .addHelpText(
       "after",
@@ -15,7 +17,7 @@ export function register(parent: Command, context: CommandContext): void {
         "\nincomplete. Exits with 4 if the store is unreachable." +
         "\n\nExample:\n  quorate backup list --stack prod",
     )
-    .action((options: SiteOptions & { readonly json?: boolean }) =>
+    .action((options: ListOptions) =>
       runCommand(context, async () => {
         const { list } = require("./list-run") as typeof import("./list-run");
         return list(context, options);

@@ -9,9 +9,15 @@ export interface SourceOptions extends IdentityOptions {
   readonly unsealed?: boolean | undefined;
 }
 
+export function withStore(command: Command): Command {
+  return command.option(
+    "--store <location>",
+    "look for backups in this directory or s3://bucket/prefix, not in the stack's store",
+  );
+}
+
 export function withSourceOptions(command: Command): Command {
-  return withIdentity(command)
-    .option("--store <location>", "look for backups in this directory or s3://bucket/prefix, not in the stack's store")
+  return withStore(withIdentity(command))
     .option("--passphrase-file <file>", "file with the passphrase of a backup stack's encrypted backup")
     .option("--unsealed", "accept an encrypted backup of the first release, whose origin cannot be verified");
 }

@@ -47,14 +47,22 @@ export function dataSources(
   options: SourceOptions,
   declared: () => Promise<DeclaredPlaces | undefined>,
 ): DataSources {
-  const places = async (): Promise<BackupPlaces> => {
-    const found = backupPlaces(context, options, options.store === undefined ? await declared() : undefined);
-    if (found !== undefined) return found;
-    throw inputError("no backup store is declared", {
-      hint: "pass --store with a directory or s3://bucket/prefix, or set quorate:backupPolicy in the stack's config file",
-    });
-  };
+  const places = async () =>
+    requirePlaces(context, options, options.store === undefined ? await declared() : undefined);
   return { secrets: readSecrets(context, options), places };
+}
+
+/** @throws RecoveryError if neither --store nor the stack names a store. */
+export function requirePlaces(
+  context: Context,
+  options: SourceOptions,
+  declared: DeclaredPlaces | undefined,
+): BackupPlaces {
+  const found = backupPlaces(context, options, declared);
+  if (found !== undefined) return found;
+  throw inputError("no backup store is declared", {
+    hint: "pass --store with a directory or s3://bucket/prefix, or set quorate:backupPolicy in the stack's config file",
+  });
 }
 
 /** Returns the store that --store names, or else the declared ones. Returns undefined if there is none. */

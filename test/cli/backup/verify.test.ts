@@ -102,6 +102,8 @@ describe("backup verify", () => {
       const folder = await storeStackBackup(at("stack"), "2026-03-01", content);
       const opened = expectExit(await verify("--store", "stack", "--passphrase-file", "passphrase"), 0);
       expectWording([expectExit(await verify(folder), 0), opened]);
+      const listed = await runInProcess(directory(), {}, ["backup", "list", "--store", "stack"]);
+      expect(expectExit(listed, 0)).to.match(/^20260301T000000Z .* 7 +yes$/m);
       truncateSync(join(folder, "snapshot.db.enc"), 100);
       expectExit(await verify(folder), 2);
       expectExit(await verify(folder, "--passphrase-file", "passphrase"), 2);
