@@ -15,6 +15,14 @@ export const releases = ["2c9218c", "c042a489"] as const;
 export const releasesWithStacks = [...releases, "22fcb509"] as const;
 export type Release = (typeof releasesWithStacks)[number];
 
+/** The stores that 22fcb509 filled from a real etcd. The backups of the earlier releases have a placeholder as their snapshot. */
+export const releasedStores = ["stack", "policy"].map((format) => ({
+  release: "22fcb509",
+  format,
+  path: path.join(releasesDirectory, "22fcb509", "real-backups", format),
+}));
+export const releasedPassphrase = "fixture-backup";
+
 /** Where the releases wrote their sites. */
 const originalDirectory = "/tmp/site";
 const recoveryFiles = ["hosts.ini", "prepare.yml", "verify.yml", "recover.sh", "recovery-vars.yml", "PROOF.md"];
