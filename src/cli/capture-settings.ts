@@ -54,11 +54,16 @@ export function settingsOf(
       ? {
           "quorate:etcd": withEtcdUser({
             ...etcd.etcd,
-            // The only member that serves in a broken cluster may be an emptied one.
-            // guard: declare-identity-of-broken-cluster
-            ...(Object.keys(unverified).length === 0 ? discoverIdentity(controlPlane, seen.observations) : {}),
+            ...identityOf(seen, unverified),
           }) as JsonValue,
         }
       : {}),
   };
+}
+
+function identityOf({ controlPlane, observations }: DiscoveredControlPlane, unverified: CapturedHealth["unverified"]) {
+  // The only member that serves in a broken cluster may be an emptied one.
+  // guard: declare-identity-of-broken-cluster
+  if (Object.keys(unverified).length > 0) return {};
+  return discoverIdentity(controlPlane, observations);
 }

@@ -112,4 +112,13 @@ describe("a restore", () => {
   it("refuses a snapshot with other members [guard: restore-other-clusters-snapshot]", async () => {
     await expectRejection(openSnapshotAt(900, ["other-0"]), "blocked");
   });
+
+  it("without a project refuses a snapshot with a member on another node [guard: restore-with-nodes-left-out]", async () => {
+    const [listing, snapshot] = [join(directory(), "members.db"), join(directory(), "s.db")];
+    writeSnapshotFile(listing, [{ ...memberOf("cp-0"), peerUrls: ["https://10.0.0.11:2380"] }, memberOf("cp-1")]);
+    withSnapshot(listing, (like) => writeSnapshot(snapshot, keySpaceOf([], 900), like));
+    const session = sessionOf([], { snapshot, derived: { command: (words) => words } });
+    const refusal = await openSource(session, { kind: "latest" }).catch((error) => error);
+    expect(refusal.message).to.contain("on none of these nodes");
+  });
 });

@@ -18,5 +18,6 @@ export function findVerifiedNodes(
   const nodes = mapValues(declaration.nodes, ({ files: _files, ...node }) => node);
   const { drifts, blockers, problems } = planOnce({ controlPlane: { ...declaration, nodes }, observations, history });
   // guard: verify-broken-cluster
-  return drifts.length + blockers.length + problems.length === 0 ? marked : [];
+  if (drifts.length + blockers.length + problems.length > 0) return [];
+  return marked;
 }

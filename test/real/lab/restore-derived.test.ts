@@ -68,7 +68,7 @@ describe("a broken cluster without a project, with etcd under systemd", function
     expect(config()).not.to.contain("unverified:");
   });
 
-  it("restores a gzipped snapshot after a later outage, and keeps the project [guard: restore-with-nodes-left-out]", async () => {
+  it("restores a gzipped snapshot after a later outage, and keeps the project", async () => {
     await put("saved");
     await lab.etcdctl("snapshot save /root/cron.db", host(0));
     fs.writeFileSync(user.at("cron.db.gz"), gzipSync(Buffer.from(await host(0).run("base64 /root/cron.db"), "base64")));
