@@ -75,14 +75,14 @@ describe("a restore", () => {
     return restoreFrom(session, { kind: "snapshot", title: "a backup", key: "backup", ...snapshot, backup });
   }
 
-  function openSnapshotAt(revision: number, members: readonly string[]) {
+  function openSnapshotAt(revision: number, members: readonly string[], more: Partial<RestoreOptions> = {}) {
     const [listing, snapshot] = [join(directory(), "members.db"), join(directory(), "s.db")];
     writeSnapshotFile(
       listing,
-      members.map((name) => memberOf(name)),
+      members.map((name) => ({ ...memberOf(name), ...(name === "cp-0" && { peerUrls: ["https://10.0.0.11:2380"] }) })),
     );
     withSnapshot(listing, (like) => writeSnapshot(snapshot, keySpaceOf([], revision), like));
-    const session = sessionOf([], { snapshot });
+    const session = sessionOf([], { snapshot, ...more });
     // A stack with simulated nodes accepts no snapshot file.
     const site = { ...session.site, controlPlane: { ...controlPlane, nodes: {} } };
     return openSource({ ...session, site }, { kind: "latest" });
@@ -114,11 +114,8 @@ describe("a restore", () => {
   });
 
   it("without a project refuses a snapshot with a member on another node [guard: restore-with-nodes-left-out]", async () => {
-    const [listing, snapshot] = [join(directory(), "members.db"), join(directory(), "s.db")];
-    writeSnapshotFile(listing, [{ ...memberOf("cp-0"), peerUrls: ["https://10.0.0.11:2380"] }, memberOf("cp-1")]);
-    withSnapshot(listing, (like) => writeSnapshot(snapshot, keySpaceOf([], 900), like));
-    const session = sessionOf([], { snapshot, derived: { command: (words) => words } });
-    const refusal = await openSource(session, { kind: "latest" }).catch((error) => error);
+    const derived = { command: (words: string) => words };
+    const refusal = await openSnapshotAt(900, ["cp-0", "cp-1"], { derived }).catch((error) => error);
     expect(refusal.message).to.contain("on none of these nodes");
   });
 });
