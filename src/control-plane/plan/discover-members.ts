@@ -4,8 +4,9 @@ import { mapValues } from "../../core/json";
 import { hostOfUrl, includesUrl, isLoopbackHost, isSameHost, withHost } from "../../core/url";
 import type { EtcdDeclaration, EtcdDeclarationInput } from "../../etcd/declaration";
 import { isMemberName } from "../../etcd/declared-fields";
+import { isSameId } from "../../etcd/member-id";
 import { pickMemberUrls } from "../../etcd/member-urls";
-import { answered, type EtcdMember, type EtcdObservation } from "../../etcd/observation";
+import { answered, clusterHeldBy, type EtcdMember, type EtcdObservation } from "../../etcd/observation";
 import { intendedPods, type NodeObservation, type ObservedNode, valueIn } from "../../nodes/observation";
 import { containerFlag } from "../../nodes/pod";
 import type { ControlPlaneDeclaration } from "../declaration";
@@ -96,7 +97,15 @@ function usesRemoteEtcd(node: ObservedNode): boolean {
 
 /** Returns the member list that most members report, so that a member that has formed its own cluster is outvoted. */
 function commonList(views: readonly View[]): readonly EtcdMember[] | undefined {
-  const lists = views.map(({ etcd }) => answered(etcd.members)).filter((list) => list !== undefined);
+  // A member that was started with --force-new-cluster lists only itself, and its peers exit.
+  const hasDroppedPeers = ({ node, etcd }: View): boolean =>
+    etcd.definition.isForcingNewCluster &&
+    answered(etcd.members)?.length === 1 &&
+    views.some((other) => other.node !== node && isSameId(clusterHeldBy(other.etcd), clusterHeldBy(etcd)));
+  const lists = views
+    .filter((view) => !hasDroppedPeers(view))
+    .map(({ etcd }) => answered(etcd.members))
+    .filter((list) => list !== undefined);
   return mostCommon(
     lists.sort((a, b) => b.length - a.length),
     idsOf,

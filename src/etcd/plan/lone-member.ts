@@ -14,14 +14,10 @@ export function isForced({ members, nodes }: EtcdQuorum, views: readonly Observe
  * Checks whether a former peer may have writes that the only remaining member lacks. After a forced start, the revisions of the two
  * sides cannot be compared. And a rejected peer keeps restarting, so its revision is often unreadable.
  */
-// guard: trust-member-that-dropped-its-peers
-export function doubtAboutPeer(
-  quorum: EtcdQuorum,
-  views: readonly ObservedView[],
-  peer: EtcdObservation,
-): string | undefined {
-  if (quorum.members.length > 1 || peer.data.state !== "present") return undefined;
-  if (isForced(quorum, views)) return "it was forced to drop its peers";
+export function mayHaveOwnWrites(quorum: EtcdQuorum, views: readonly ObservedView[], peer: EtcdObservation): boolean {
+  if (quorum.members.length > 1 || peer.data.state !== "present") return false;
   const isRestarting = peer.service.hasProcess || peer.service.state === "starting";
-  return isRestarting && isUnread(peer) ? "the revision of a former peer is unknown" : undefined;
+  // guard: trust-member-that-dropped-its-peers
+  if (isForced(quorum, views) || (isRestarting && isUnread(peer))) return true;
+  return false;
 }

@@ -29,7 +29,7 @@ import {
   isForeign,
 } from "./cluster-identity";
 import { whyEmptied } from "./emptied";
-import { doubtAboutPeer } from "./lone-member";
+import { mayHaveOwnWrites } from "./lone-member";
 import { declaredRevision, minimumRevisionOf } from "./minimum-revision";
 import { servingClusters, uncountedServers } from "./votes";
 
@@ -290,7 +290,7 @@ function areOthersBlank({ views, isAllSeen, identity }: QuorumContext, quorum: E
       if (isIdentified && isForeign(identity, held)) return true;
       // Incomplete data on this node proves nothing. Accept the quorum only if it has several nodes: one node may have bootstrapped alone.
       if (etcd.data.state === "incomplete") return quorum.nodes.length > 1;
-      return isBlank(etcd) || (isSameId(held, quorum.clusterId) && doubtAboutPeer(quorum, views, etcd) === undefined);
+      return isBlank(etcd) || (isSameId(held, quorum.clusterId) && !mayHaveOwnWrites(quorum, views, etcd));
     })
   );
 }
