@@ -35,6 +35,7 @@ export function findForcedMember(planning: Planning): ForkCause | undefined {
   const fact = `${node} was started with --force-new-cluster, so it rejects ${names}`;
   const isNewest = peers.every(({ etcd }) => (revisionHeldBy(etcd) ?? Infinity) < forced.revision);
   if (isNewest || peers.length < majorityOf(planning.settings.length)) return { fact, firstStep: "" };
+  const directory = settingsOf(planning, node).dataDirectory;
   const setting = describeSetting(
     settingsOf(planning, node).runner,
     own.definition.configurationFile,
@@ -42,7 +43,7 @@ export function findForcedMember(planning: Planning): ForkCause | undefined {
   );
   return {
     fact,
-    firstStep: `to let ${names} regain their quorum, stop etcd on ${node} and delete ${setting} on that node; once they serve again, run \`quorate up\`; otherwise `,
+    firstStep: `to let ${names} regain their quorum, stop etcd on ${node} and delete ${setting} on that node; move ${directory}/member aside there, because that data still rejects them; once they serve again, run \`quorate up\`; otherwise `,
   };
 }
 
