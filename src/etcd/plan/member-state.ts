@@ -259,6 +259,11 @@ function judgePresent(
     !otherPeerUrls.some((url) => includesUrl(logPeerUrls, url))
   )
     return { state: "stale", evidence: [...evidence, "its log starts from scratch and lists no other member"] };
+  // After --force-new-cluster, its log has removed its peers. If it started, it would tell them so, and they would exit.
+  const isAlone = etcd.loggedMembers?.length === 1 && isSameId(etcd.loggedMembers[0]?.id, memberId);
+  // guard: start-member-that-dropped-its-peers
+  if (isAlone && quorum !== undefined && quorum.nodes.length > 1)
+    return { state: "stale", evidence: [...evidence, "its log has removed every other member"] };
   // A store without any write is at revision 1, but its database file reports 0.
   if (offline?.totalKeys === 0 && quorum !== undefined && quorum.revision > Math.max(1, offline.revision))
     return { state: "stale", evidence: [...evidence, `it has no keys; the cluster is at revision ${quorum.revision}`] };

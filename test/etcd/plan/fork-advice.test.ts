@@ -89,6 +89,13 @@ describe("a member that was started with --force-new-cluster", () => {
     expectWording(`${blocker?.message}\n${blocker?.nextStep}`);
   });
 
+  it("is replaced, not started, once its peers have a quorum [guard: start-member-that-dropped-its-peers]", () => {
+    const alone: Change = (etcd) => ({ ...stopped(etcd), loggedMembers: [memberOf("cp-2")] });
+    const { assessment, steps } = plan(change(healthyViews(three, nodeNames(3)), "cp-2", alone));
+    expect(assessment.members[2]?.state).to.equal("stale");
+    expect(steps.map(({ kind }) => kind)).to.include("etcdArchiveData");
+  });
+
   it("is not trusted while its peers keep restarting, even after the flag was removed", () => {
     const restarting: Change = (etcd) => service({ state: "starting", hasProcess: true })(stopped(etcd));
     expect(forkAt(29, restarting, (etcd) => etcd)?.reason).to.equal("etcd-forked");

@@ -42,7 +42,6 @@ describe("a member that was restarted with ETCD_FORCE_NEW_CLUSTER", function () 
     expect(expectExit(await project.up(), 3)).not.to.include("add it again");
 
     await host(2).run("systemctl stop etcd; sed -i /FORCE_NEW_CLUSTER/d /etc/etcd.env");
-    await host(2).run("mv /var/lib/etcd/member /var/lib/etcd/member.bak");
     await waitUntil("the others serve again", () => lab.etcdctl("get last", host(0)));
     expectExit(await project.up(), 0);
     for (const member of lab.hosts) expect(await lab.etcdctl("get last", member)).to.include("acknowledged");
