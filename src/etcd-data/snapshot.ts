@@ -10,7 +10,7 @@ import { bucketsOf, isAscending, pairsOf } from "./bolt/tree";
 import { damagedError } from "./file-errors";
 import { KeyHistory, lastRevisionIn } from "./key-history";
 import { parseRevision } from "./key-record";
-import type { KeyEvent, KeySpace } from "./key-space";
+import type { KeyEvent, KeySpace, KeyValue } from "./key-space";
 
 export { verifySnapshotHash } from "./snapshot-hash";
 
@@ -32,6 +32,8 @@ export interface Snapshot extends KeySpace {
    * @throws RecoveryError "input" if `afterRevision` is less than `compactedRevision`, because some writes would be missing.
    */
   events(afterRevision: number): Iterable<KeyEvent>;
+  /** Yields the keys at an earlier revision. @throws RecoveryError "input" if it has been compacted. */
+  entriesAt(revision: number): Iterable<KeyValue>;
   /** Reads every bucket except "key": leases, members, users and so on. They always show the newest state. */
   otherBuckets(): ReadonlyMap<string, readonly Pair[]>;
 }
@@ -89,6 +91,10 @@ function readSnapshot(file: BoltFile, wanted: number | undefined): Snapshot {
     events: (afterRevision) => {
       checkRevision(afterRevision, Number.MAX_SAFE_INTEGER);
       return history.events(afterRevision);
+    },
+    entriesAt: (earlier) => {
+      checkRevision(earlier, revision);
+      return new KeyHistory(file, keys, earlier).entries();
     },
     otherBuckets: () => {
       const names = [...buckets.keys()].filter((name) => name !== "key");

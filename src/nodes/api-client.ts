@@ -1,7 +1,7 @@
-// The interface for requests to the Kubernetes API server. They are sent from a node, so the client key stays there.
+// The interface for requests to the Kubernetes API server.
 
 export interface ApiRequest {
-  readonly method: "GET" | "POST" | "PATCH";
+  readonly method: "GET" | "POST" | "PUT" | "PATCH";
   /** The path and query, with each part URL-encoded. */
   readonly path: string;
   readonly body?: { readonly contentType: string; readonly bytes: Buffer };

@@ -65,6 +65,7 @@ const jobSpec: Fields = {
   4: ["selector", "bytes"],
   5: ["manualSelector", "bool"],
   6: ["template", { 1: ["metadata", objectMeta] }],
+  10: ["suspend", "bool"],
 };
 
 const fieldsByType: ReadonlyMap<string, Fields> = new Map<string, Fields>([
@@ -86,6 +87,9 @@ const fieldsByType: ReadonlyMap<string, Fields> = new Map<string, Fields>([
       3: ["status", { 1: ["phase", "string"] }],
     },
   ],
+  ["apps/v1 ControllerRevision", { 3: ["revision", "integer"] }],
+  ["apps/v1 DaemonSet", { 2: ["spec", { 3: ["updateStrategy", { 1: ["type", "string"] }] }] }],
+  ["apps/v1 StatefulSet", { 3: ["status", { 6: ["currentRevision", "string"], 7: ["updateRevision", "string"] }] }],
   [
     "batch/v1 Job",
     {

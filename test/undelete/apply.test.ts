@@ -65,17 +65,22 @@ describe("applying an undelete", () => {
     expect(results.filter(({ outcome }) => outcome !== "done")).to.deep.equal([]);
   });
 
-  it("starts no workload or operator after a Secret has failed, and does not repeat the server's message", async () => {
+  it("starts no workload or operator after a Secret has failed, and masks its values in the server's message", async () => {
     const { outcomes, results } = await run(({ path }) =>
-      path.includes("/secrets") ? rejection(403, "denied: aHVudGVyMg==") : undefined,
+      path.includes("/secrets") ? rejection(403, "denied: aHVudGVyMg== hunter2 [104 117]") : undefined,
     );
-    expect(outcomes).to.equal("done done failed done done not-run not-run not-run not-run not-run");
-    expect(results[2]?.message).to.contain("403").and.not.to.contain("aHVudGVyMg");
+    expect(outcomes).to.equal("done done failed done done not-run not-run not-run not-run not-run not-run");
+    expect(results[2]?.message).to.equal("HTTP 403: denied: [secret] [secret] [secret]");
   });
 
   it("goes on after a workload has failed", async () => {
     const { outcomes } = await run(({ path }) => (path.includes("/deployments") ? rejection(403, "no") : undefined));
-    expect(outcomes).to.equal("done done done done done done failed done done done");
+    expect(outcomes).to.equal("done done done done done done done failed done done done");
+  });
+
+  it("does not create a Deployment whose ReplicaSet has failed", async () => {
+    const { outcomes } = await run(({ path }) => (path.includes("/replicasets") ? rejection(403, "no") : undefined));
+    expect(outcomes).to.equal("done done done done done done failed not-run done done done");
   });
 
   it("patches neither an object nor a volume whose name someone else has taken [guard: undelete-link-foreign-object, undelete-release-volume-of-new-claim]", async () => {

@@ -33,10 +33,15 @@ describe("quorate undelete", function () {
     "a time with the log": ["--yes", "--from", "wal", "--at", "5m ago"],
     "an invalid time": ["--at", "noon"],
     "two sources": ["--yes", "--from", "wal", "--snapshot", "other.db"],
-    "a file that is not a snapshot": ["--yes", "--snapshot", "other.db"],
+    "a missing snapshot": ["--yes", "--snapshot", "none.db"],
     "a file that is not an encryption configuration": ["--yes", "--encryption-config", "other.db"],
     "an existing file for --keep-snapshot": ["--preview-only", "--keep-snapshot", "other.db"],
     "a missing directory for --keep-snapshot": ["--preview-only", "--keep-snapshot", "none/now.db"],
+    "a deletion that is not a revision": ["--yes", "--deletion", "last"],
+    "a deletion with a time": ["--yes", "--deletion", "7", "--at", "5m ago"],
+    "a store with a snapshot": ["--yes", "--store", "store", "--snapshot", "other.db"],
+    "a kubeconfig without a source": ["--yes", "--kubeconfig", "other.db"],
+    "a kubeconfig with the history": ["--yes", "--kubeconfig", "other.db", "--from", "history"],
     "a relative kubeconfig": ["--yes", "--node-kubeconfig", "admin.conf"],
   };
   for (const [title, args] of Object.entries(cases))

@@ -2,13 +2,12 @@
 
 import { expect } from "chai";
 import { type JsonObject, valueAt } from "../../src/core/json";
-import type { KeyEvent, KeyValue } from "../../src/etcd-data/key-space";
+import type { KeyValue } from "../../src/etcd-data/key-space";
 import { definitionAsV1 } from "../../src/objects/plan/definitions";
 import { parseSelection } from "../../src/objects/plan/selection";
 import type { UndeletePlan } from "../../src/objects/plan/undelete-plan";
 import { pendingAnnotation } from "../../src/objects/undelete/document";
-import { deletedVersions, revisionAt } from "../../src/objects/undelete/history";
-import { documentIn, indexVersions } from "../../src/objects/undelete/object-index";
+import { revisionAt } from "../../src/objects/undelete/history";
 import { renderUndeletePlan, stepAction } from "../../src/objects/undelete/undelete-text";
 import { keyValue } from "../etcd-data/key-spaces";
 import { expectError, expectWording } from "../wording";
@@ -28,7 +27,7 @@ describe("the plan of an undelete", () => {
     const found = plan(shop, [volume("Retain")]);
     expect(outline(found)).to.deep.equal([
       ...["create shop", "create widgets.example.com", "create generated", "reserveVolume disk", "create data"],
-      ...["create web", "create web", "create blue", "link generated", "create limit"],
+      ...["create web", "create web-1", "create web", "create blue", "link generated", "create limit"],
     ]);
     expect(created(found, "generated").metadata).to.deep.equal({
       name: "generated",
@@ -183,29 +182,6 @@ describe("the plan of an undelete", () => {
 });
 
 describe("etcd's history as a source", () => {
-  it("has the last version from before the deletion began, and no object that was never deleted", () => {
-    const version = (n: number, metadata = {}) => stored("Secret", "shop/db", { n }, metadata);
-    const writes = [
-      version(1),
-      version(2),
-      version(3, terminating),
-      "delete",
-      version(4),
-      stored("Secret", "shop/kept"),
-    ];
-    const events = writes.map(
-      (entry, revision): KeyEvent =>
-        typeof entry === "string"
-          ? { kind: "delete", revision, key: version(0).key }
-          : { kind: "put", revision, entry },
-    );
-    const index = indexVersions(
-      deletedVersions(() => events),
-      { keys: [], namespaces: [] },
-    );
-    expect([...index.keys()].map((id) => documentIn(index, id)?.json.n)).to.deep.equal([2]);
-  });
-
   it("errs toward the past when the nodes' clocks differ, and does not reach before its start", () => {
     const dated = [10, 30, 20, 40].map((atMs, revision) => ({ revision, atMs }));
     expect([5, 25, 99].map((atMs) => revisionAt(dated, atMs)?.revision)).to.deep.equal([undefined, 0, 3]);

@@ -1,9 +1,8 @@
 // Reads the node files of a backup in a policy's store.
 
-import type { EncryptionKeys } from "../../objects/encryption";
 import type { ObjectStore } from "../object-store";
 import type { PolicyRecord } from "../policy-record";
-import { type ArchivedFiles, encryptionKeysIn } from "./file-archive";
+import type { ArchivedFiles } from "./file-archive";
 import { policyBackup, readNodeFiles } from "./node-backups";
 
 /** Returns the files of each node, by node name. */
@@ -13,13 +12,4 @@ export function readBackupFiles(
   identities: readonly string[],
 ): Promise<ReadonlyMap<string, ArchivedFiles>> {
   return readNodeFiles(policyBackup(store, record), { identities });
-}
-
-/** Returns the encryption keys of all API servers in a backup. */
-export async function keysOfBackup(
-  store: ObjectStore,
-  record: PolicyRecord,
-  identities: readonly string[],
-): Promise<EncryptionKeys> {
-  return [...(await readBackupFiles(store, record, identities)).values()].flatMap(encryptionKeysIn);
 }

@@ -86,11 +86,16 @@ function follows(event: KeyEvent, before: KeyInfo | undefined): boolean {
   return version === (before?.version ?? 0) + 1 && createRevision === (before?.createRevision ?? event.revision);
 }
 
-/** Returns the last write to each key after the backup's revision. */
-export async function foldJournal(source: JournalSource, base: KeySpace, untilRevision: number): Promise<KeyChanges> {
+/** Returns the last write to each key after the backup's revision. `visit` gets each write that has passed the checks. */
+export async function foldJournal(
+  source: JournalSource,
+  base: KeySpace,
+  untilRevision: number,
+  visit?: (entry: JournalEntry) => void,
+): Promise<KeyChanges> {
   const changes = new Map<string, KeyValue | undefined>();
   for await (const entries of journalEntries(source, base.revision, untilRevision)) {
-    for (const { event } of entries) {
+    for (const { event, atMs } of entries) {
       const key = event.kind === "put" ? event.entry.key : event.key;
       // guard: replay-journal-with-lost-write
       if (!follows(event, changes.has(key) ? changes.get(key) : base.get(key)))
@@ -99,6 +104,7 @@ export async function foldJournal(source: JournalSource, base: KeySpace, untilRe
           undefined,
         );
       changes.set(key, event.kind === "put" ? event.entry : undefined);
+      visit?.({ event, atMs });
     }
     // Replaces the values with copies that keep no other part of the segment in memory.
     for (const [key, entry] of foldEvents(entries.map(({ event }) => event))) changes.set(key, entry);

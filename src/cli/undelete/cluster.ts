@@ -10,7 +10,7 @@ import type { NodeAccess } from "../../control-plane/node-access";
 import { RecoveryError } from "../../core/errors";
 import { type JsonValue, parsedJson, textAt } from "../../core/json";
 import { openSnapshot } from "../../etcd-data/snapshot";
-import type { ApiAnswer, ApiClient } from "../../nodes/api-client";
+import type { ApiAnswer } from "../../nodes/api-client";
 import { encryptionFlag } from "../../nodes/encryption";
 import { type ObservedNode, valueIn } from "../../nodes/observation";
 import { containerFlag, hostPathOf } from "../../nodes/pod";
@@ -19,16 +19,11 @@ import { clusterUidIn } from "../../objects/plan/plan-undelete";
 import { type IndexOptions, indexKeySpace, type ObjectIndex } from "../../objects/undelete/object-index";
 import { safeLine } from "../../objects/undelete/undelete-text";
 import type { UndeleteRequest } from "./request";
+import type { Connection, Workspace } from "./workspace";
 
-/** What the parts of one undelete share. */
-export interface Workspace {
+export interface NodeWorkspace extends Workspace {
   readonly controlPlane: ControlPlaneDeclaration;
   readonly nodes: NodeAccess;
-  /** A private directory. */
-  readonly directory: string;
-  readonly notify: (note: string) => void;
-  /** Registers something to close when the command ends. */
-  readonly own: <Open extends { close(): unknown }>(open: Open) => Open;
 }
 
 export interface LiveCluster {
@@ -41,7 +36,7 @@ export interface LiveCluster {
 }
 
 /** Takes the snapshot before anything else, because the next compaction can remove the deleted objects from etcd's history. */
-export async function readCluster(workspace: Workspace, request: UndeleteRequest): Promise<LiveCluster> {
+export async function readCluster(workspace: NodeWorkspace, request: UndeleteRequest): Promise<LiveCluster> {
   const { controlPlane, nodes, directory, notify, own } = workspace;
   const file = join(directory, "live.db");
   const { node, observations } = await saveLiveSnapshot(controlPlane, nodes, file, { onProgress: notify });
@@ -57,7 +52,7 @@ export async function readCluster(workspace: Workspace, request: UndeleteRequest
 }
 
 /** Downloads only the encryption configuration. Every node is asked, because they differ during a key rotation. */
-async function encryptionKeysOn(workspace: Workspace, { node, manifests }: ObservedNode): Promise<EncryptionKeys> {
+async function encryptionKeysOn(workspace: NodeWorkspace, { node, manifests }: ObservedNode): Promise<EncryptionKeys> {
   // The declared pods count too: a manifest may be unreadable, or may have been moved away to stop the API server.
   const declared = Object.values(workspace.controlPlane.nodes[node]?.staticPods ?? {});
   const observed = (valueIn(manifests) ?? []).flatMap(({ content }) => (content.kind === "pod" ? [content.pod] : []));
@@ -80,11 +75,11 @@ async function encryptionKeysOn(workspace: Workspace, { node, manifests }: Obser
 
 /** @throws RecoveryError if no node's kubeconfig leads to the API server of this etcd. */
 export async function connectApi(
-  { nodes, own }: Workspace,
+  { nodes, own }: NodeWorkspace,
   cluster: LiveCluster,
   kubeconfigs: readonly string[],
   urgentSteps: readonly string[],
-): Promise<{ readonly node: string; readonly api: ApiClient }> {
+): Promise<Connection> {
   const problems: string[] = [];
   for (const node of cluster.nodeNames) {
     const api = await nodes.openApi?.(node, kubeconfigs);

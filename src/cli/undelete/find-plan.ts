@@ -1,14 +1,15 @@
 // Chooses the source of an undelete, and plans from it.
 
-import { isRecoveryError, RecoveryError } from "../../core/errors";
+import { inputError, isRecoveryError, RecoveryError } from "../../core/errors";
+import { contenders, type Deletion } from "../../objects/plan/deletions";
 import { planUndelete } from "../../objects/plan/plan-undelete";
 import type { UndeletePlan } from "../../objects/plan/undelete-plan";
 import { safeLine } from "../../objects/undelete/undelete-text";
-import { policyOf } from "../backup/site";
-import type { DeclaredControlPlane } from "../declared-control-planes";
-import type { LiveCluster, Workspace } from "./cluster";
+import { deletionText, momentText, renderDeletions } from "./deletion-text";
 import type { UndeleteRequest } from "./request";
-import { openBackup, openHistory, openWal, type Source } from "./sources";
+import { isSpecific, Search, type SearchResult } from "./search";
+import { openAtTime } from "./sources";
+import type { Source, Target, Workspace } from "./workspace";
 
 export interface SourcedPlan {
   readonly source: Source;
@@ -16,45 +17,95 @@ export interface SourcedPlan {
 }
 
 /** The WAL is never chosen automatically: it also has objects that were deleted on purpose long ago. */
-export async function findPlan(
-  workspace: Workspace,
-  cluster: LiveCluster,
-  request: UndeleteRequest,
-  site: DeclaredControlPlane,
-  env: NodeJS.ProcessEnv,
-): Promise<SourcedPlan> {
+export async function findPlan(workspace: Workspace, target: Target, request: UndeleteRequest): Promise<SourcedPlan> {
   const { source: wanted, atMs, selection } = request;
-  const from = (source: Source) => ({ source, plan: planUndelete(source.objects, cluster.objects, selection) });
-  const fromHistory = (file?: string) => from(openHistory(workspace, cluster, atMs, file));
-  const fromBackup = async () => from(await openBackup(workspace, cluster, request, policyOf(site), env));
-  if (wanted.kind === "snapshot") return fromHistory(wanted.file);
-  if (wanted.kind === "wal") return from(await openWal(workspace, cluster));
-  if (wanted.kind === "backup") return fromBackup();
-  if (wanted.kind === "history" || site.controlPlane.backupPolicy === undefined) return fromHistory();
-  if (atMs === undefined) {
-    const recent = fromHistory();
-    const { steps, existing, blockers } = recent.plan;
-    if (steps.length + existing.length + blockers.length > 0) return recent;
-    workspace.notify(`nothing to bring back among ${recent.source.description}; trying the newest backup`);
-    return fromBackup();
-  }
-  // The journal knows the time of each write. The history can only estimate it.
-  try {
-    return await fromBackup();
-  } catch (error) {
-    if (!isRecoveryError(error) || error.code === "invariant") throw error;
-    return instead(error, fromHistory, workspace.notify);
-  }
+  const from = (source: Source) => ({ source, plan: planUndelete(source.objects, target.objects, selection) });
+  if (wanted.kind === "wal" && target.etcd !== undefined) return from(await target.etcd.openWal());
+  if (atMs !== undefined) return from(await sourceAtTime(workspace, target, request, atMs));
+  const found = await new Search(workspace, target, request).run();
+  const possible = request.deletion === undefined ? contenders(found.deletions) : [numbered(found, request.deletion)];
+  const [first] = found.errors;
+  if (possible.length === 0 && first !== undefined) throw first;
+  // guard: undelete-one-of-several-deletions
+  if (possible.length > 1) return undecided(from(sourceOf(undefined, found, request)), possible.length);
+  return from(sourceOf(possible.at(-1), found, request));
 }
 
-function instead(first: RecoveryError, fromHistory: () => SourcedPlan, notify: Workspace["notify"]): SourcedPlan {
+function numbered({ deletions, errors }: SearchResult, revision: number): Deletion {
+  const deletion = deletions.findLast(({ revisions }) => revisions.includes(revision));
+  if (deletion !== undefined) return deletion;
+  throw inputError(`no deletion of the selected objects began at revision ${revision}`, {
+    problems: [...errors.map(({ message }) => message), ...renderDeletions("", deletions).slice(2)].map((line) =>
+      line.trim(),
+    ),
+    hint: "run the command without --deletion to list the deletions",
+  });
+}
+
+function undecided({ source, plan }: SourcedPlan, count: number): SourcedPlan {
+  const blocker = {
+    reason: "undelete-several-deletions",
+    where: "cluster",
+    message: `${count} deletions match the selected objects`,
+    nextStep: "run the command again with the --deletion option of the one to revert",
+  } as const;
+  return { source, plan: { ...plan, unmatched: [], blockers: [blocker] } };
+}
+
+function sourceOf(chosen: Deletion | undefined, found: SearchResult, request: UndeleteRequest): Source {
+  const { deletions, since, foreign } = found;
+  const others = deletions.filter((other) => other !== chosen && (other.isOpen || other === deletions.at(-1)));
+  const problems = found.errors.map(({ message, hint }) => `${message}${hint === undefined ? "" : ` (${hint})`}`);
+  const unsearched = [...new Set(problems)].map((problem) => `a part of the store was not searched: ${problem}`);
+  if (chosen === undefined) {
+    const description = since ? `the deletions since ${momentText(since)}, back to ${since.origin.name}` : "none";
+    // The planner refuses the objects of another cluster.
+    const objects = (deletions.length === 0 && foreign) || new Map();
+    const warnings = [...new Set([...found.warnings, ...unsearched])];
+    return { kind: since?.origin.kind ?? "backup", description, objects, warnings, doubts: [], others };
+  }
+  const { began, staleSince } = chosen;
+  const isCertain = staleSince === undefined && isSpecific(request, [chosen]);
+  const state = staleSince === undefined ? "just before" : "the last known state before";
+  return {
+    kind: began.origin.kind,
+    description: `${began.origin.name}, ${state} the deletion of ${deletionText(chosen)}`,
+    objects: chosen.objects(),
+    warnings: [...new Set([...found.warnings, ...(isCertain ? unsearched : [])])],
+    doubts: [...staleness(chosen), ...(isCertain ? [] : unsearched)],
+    others,
+  };
+}
+
+function staleness({ staleSince, isCut }: Deletion): readonly string[] {
+  if (staleSince === undefined) return [];
+  const [time, { name }] = [momentText(staleSince), staleSince.origin];
+  return [
+    isCut
+      ? `the deletion had already begun at ${time}, where ${name} starts; what it had removed or changed by then is missing`
+      : `no history or journal has the start of the deletion, so the objects are as of ${time}, from ${name}; later changes and newer objects are missing`,
+  ];
+}
+
+/** The journal knows the time of each write. The history can only estimate it. */
+async function sourceAtTime(workspace: Workspace, target: Target, request: UndeleteRequest, atMs: number) {
+  const { source } = request;
+  const { etcd, hasStore } = target;
+  const at = (where: Parameters<typeof openAtTime>[3]) => openAtTime(workspace, target, atMs, where);
+  if (source.kind === "data") return at(source.request);
+  if (etcd === undefined || source.kind === "backup") return at({ kind: "time", atMs });
+  const history = { kind: "history", file: etcd.file } as const;
+  if (source.kind === "history" || !hasStore) return at(history);
   try {
-    const found = fromHistory();
-    notify(safeLine(`${first.message}; using etcd's history instead`));
+    return await at({ kind: "time", atMs });
+  } catch (first) {
+    if (!isRecoveryError(first) || first.code === "invariant") throw first;
+    const found = await at(history).catch((second) => {
+      if (!isRecoveryError(second)) throw second;
+      const { code, message, hint, retriable } = first;
+      throw new RecoveryError({ code, message, hint, retriable, problems: [...first.problems, second.message] });
+    });
+    workspace.notify(safeLine(`${first.message}; using etcd's history instead`));
     return found;
-  } catch (second) {
-    if (!isRecoveryError(second)) throw second;
-    const { code, message, hint, retriable } = first;
-    throw new RecoveryError({ code, message, hint, retriable, problems: [...first.problems, second.message] });
   }
 }

@@ -1,12 +1,15 @@
 // The options of `quorate undelete`.
 
-import type { IdentityOptions } from "../backup/identity";
 import type { SiteOptions } from "../backup/site";
+import type { SourceOptions } from "../backup/source-options";
 
 export type UndeleteOptions = SiteOptions &
-  IdentityOptions & {
+  SourceOptions & {
     readonly namespace?: readonly string[];
     readonly exclude?: readonly string[];
+    readonly keepStatus?: readonly string[];
+    readonly deletion?: string;
+    readonly kubeconfig?: string;
     readonly at?: string;
     readonly from?: string;
     readonly snapshot?: string;

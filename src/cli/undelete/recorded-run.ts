@@ -1,19 +1,17 @@
 // Applies the steps of an undelete under the stack's lock, and records them in the stack's history. The record has no object's content.
 
 import { systemClock } from "../../adapters/system-clock";
-import type { FoundStack } from "../../engine/stack";
-import type { ApiClient } from "../../nodes/api-client";
 import { applyUndelete, type StepResult } from "../../objects/undelete/apply";
 import { plannedStep, renderStepResult, safeLine, stepAction, stepReason } from "../../objects/undelete/undelete-text";
 import { endEntry, stepTitle } from "../../provider/run-recorder";
 import { type CommandContext, listenForInterrupts } from "../context";
-import type { DeclaredControlPlane } from "../declared-control-planes";
 import { type RecordedRun, withRecordedRun } from "../engine/recorded-run";
 import type { SourcedPlan } from "./find-plan";
+import type { Connection, Target } from "./workspace";
 
 export interface RecordedUndelete {
-  /** The run's ID in the history. */
-  readonly id: string;
+  /** The run's ID in the history. Undefined without a project. */
+  readonly id?: string;
   readonly results: readonly StepResult[];
 }
 
@@ -23,20 +21,25 @@ export function isUnfinished({ outcome }: StepResult): boolean {
 
 export async function applyAndRecord(
   context: CommandContext,
-  stack: FoundStack,
-  { resource, mask }: DeclaredControlPlane,
-  { node, api }: { readonly node: string; readonly api: ApiClient },
+  { recordIn }: Target,
+  { node, api }: Connection,
   { source, plan }: SourcedPlan,
   print: (line: string) => void,
 ): Promise<RecordedUndelete> {
   const { signal, stop } = listenForInterrupts(context);
+  const control = { clock: systemClock(), isCancelled: () => signal.aborted };
+  if (recordIn === undefined) {
+    const onEnd = (result: StepResult) => print(renderStepResult(result));
+    return { results: await applyUndelete(api, plan.steps, { ...control, onStart: () => {}, onEnd }).finally(stop) };
+  }
+  const { stack, site } = recordIn;
   const run = async ({ id, openRecord, save }: RecordedRun): Promise<RecordedUndelete> => {
-    const record = openRecord(resource, mask);
+    const record = openRecord(site.resource, site.mask);
     record.add({ kind: "said", text: `source: ${source.description}` });
+    for (const doubt of source.doubts) record.add({ kind: "said", text: safeLine(`stale: ${doubt}`) });
     save();
     const results = await applyUndelete(api, plan.steps, {
-      clock: systemClock(),
-      isCancelled: () => signal.aborted,
+      ...control,
       onStart: (step) =>
         record.add({
           kind: "step-started",

@@ -3,30 +3,34 @@
 import { accessSync, constants, existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { isBackupId } from "../../backup/policy-record";
+import type { DataRequest } from "../../backup/store/open-data";
 import { inputError } from "../../core/errors";
 import { readUserText } from "../../core/user-file";
-import { verifySnapshotHash } from "../../etcd-data/snapshot";
 import { adminKubeconfigs } from "../../nodes/api-client";
 import { type EncryptionKeys, parseEncryptionConfig } from "../../objects/encryption";
 import { parseSelection, type Selection } from "../../objects/plan/selection";
-import { readIdentities } from "../backup/identity";
 import { parseTime } from "../backup/point-option";
+import { located } from "../backup/source";
 import type { CommandContext } from "../context";
 import type { UndeleteOptions } from "./options";
 
 export type SourceRequest =
-  | { readonly kind: "automatic" | "history" | "wal" }
-  /** Without an ID or a time, the newest backup. */
-  | { readonly kind: "backup"; readonly id?: string }
-  | { readonly kind: "snapshot"; readonly file: string };
+  /** "backup" is the whole store. */
+  | { readonly kind: "automatic" | "history" | "backup" | "wal" }
+  /** One file or backup. */
+  | { readonly kind: "data"; readonly request: DataRequest };
 
 export interface UndeleteRequest {
   readonly selection: Selection;
   readonly source: SourceRequest;
   readonly atMs: number | undefined;
-  readonly identities: readonly string[];
+  /** The revision at which the deletion to revert began. */
+  readonly deletion: number | undefined;
+  /** A file on this machine. With it, no project and no node is used. */
+  readonly kubeconfig: string | undefined;
   /** The keys of --encryption-config. */
   readonly keys: EncryptionKeys;
+  /** Paths on the nodes. */
   readonly kubeconfigs: readonly string[];
   readonly keepSnapshot: string | undefined;
 }
@@ -40,9 +44,11 @@ export function readRequest(
 ): UndeleteRequest {
   const local = (file: string | undefined) =>
     file === undefined ? file : resolve(context.cwd, options.cwd ?? ".", file);
-  const selection = parseSelection(objects, options.namespace ?? [], options.exclude ?? []);
+  const selection = parseSelection(objects, options.namespace ?? [], options.exclude ?? [], options.keepStatus);
   const atMs = options.at === undefined ? undefined : parseTime(options.at, nowMs);
-  const source = readSource(options, local(options.snapshot));
+  const source = readSource(context, options, local(options.snapshot));
+  const kubeconfig = local(options.kubeconfig);
+  if (kubeconfig !== undefined) checkWithoutProject(kubeconfig, source, options);
   const config = local(options.encryptionConfig);
   const keepSnapshot = local(options.keepSnapshot);
   if (keepSnapshot !== undefined) checkNewFile(keepSnapshot);
@@ -52,19 +58,25 @@ export function readRequest(
     selection,
     source,
     atMs,
-    identities: readIdentities(context, options),
+    deletion: readDeletion(options),
+    kubeconfig,
     keys: config === undefined ? [] : parseEncryptionConfig(readUserText(config), config),
     kubeconfigs: options.nodeKubeconfig === undefined ? adminKubeconfigs : [options.nodeKubeconfig],
     keepSnapshot,
   };
 }
 
-function readSource({ from, at }: UndeleteOptions, file: string | undefined): SourceRequest {
+function readSource(context: CommandContext, options: UndeleteOptions, file: string | undefined): SourceRequest {
+  const { from, at, store } = options;
+  if (store !== undefined && (file !== undefined || from === "history" || from === "wal"))
+    throw inputError(`--store and ${file === undefined ? `--from ${from}` : "--snapshot"} both name a source`, {
+      hint: "pass only one of them",
+    });
   if (file !== undefined) {
     if (from !== undefined)
       throw inputError("--from and --snapshot both name a source", { hint: "pass only one of them" });
-    verifySnapshotHash(file);
-    return { kind: "snapshot", file };
+    accessSync(file, constants.R_OK);
+    return { kind: "data", request: { kind: "path", path: file } };
   }
   if (from === undefined) return { kind: "automatic" };
   if (from === "history" || from === "backup") return { kind: from };
@@ -76,7 +88,39 @@ function readSource({ from, at }: UndeleteOptions, file: string | undefined): So
     throw inputError(`--at cannot be used with --from ${from}`, {
       hint: "only etcd's history and the journal reach a time; leave out --at or --from",
     });
-  return from === "wal" ? { kind: from } : { kind: "backup", id: from };
+  return from === "wal"
+    ? { kind: from }
+    : { kind: "data", request: located(context, options, { kind: "backup", id: from }) };
+}
+
+function readDeletion({ deletion, at, from }: UndeleteOptions): number | undefined {
+  if (deletion === undefined) return undefined;
+  const hint = "run the command without --deletion to list the deletions";
+  if (!/^[1-9][0-9]{0,14}$/.test(deletion)) throw inputError(`${JSON.stringify(deletion)} is not a revision`, { hint });
+  if (at === undefined && from !== "wal") return Number(deletion);
+  throw inputError(`--deletion cannot be used with ${at === undefined ? "--from wal" : "--at"}`, {
+    hint: "pass only one of them",
+  });
+}
+
+function checkWithoutProject(kubeconfig: string, source: SourceRequest, options: UndeleteOptions): void {
+  accessSync(kubeconfig, constants.R_OK);
+  const needsNodes = {
+    "--stack": options.stack,
+    "--control-plane": options.controlPlane,
+    "--node-kubeconfig": options.nodeKubeconfig,
+    "--keep-snapshot": options.keepSnapshot,
+    [`--from ${source.kind}`]: source.kind === "history" || source.kind === "wal" || undefined,
+  };
+  const [option] = Object.entries(needsNodes).find(([, value]) => value !== undefined) ?? [];
+  if (option !== undefined)
+    throw inputError(`${option} needs a project's nodes, and cannot be used with --kubeconfig`, {
+      hint: `leave out --kubeconfig or ${option}`,
+    });
+  if (options.store === undefined && (source.kind !== "data" || source.request.kind !== "path"))
+    throw inputError("--kubeconfig needs a source, because the API server does not serve etcd's history", {
+      hint: "pass --store, or --snapshot with a backup or a snapshot; after a deletion in the last 5 minutes, run `etcdctl snapshot save` now",
+    });
 }
 
 function checkNewFile(file: string): void {

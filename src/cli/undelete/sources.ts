@@ -1,100 +1,79 @@
-// Opens the sources of deleted objects: etcd's uncompacted history, a backup with its journal, a snapshot file, and the WAL.
+// Opens the sources that need no search: the state at a time, and the WAL.
 
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { keysOfBackup } from "../../backup/store/backup-files";
 import { realEtcdOf } from "../../backup/store/live-snapshot";
-import { openStore } from "../../backup/store/open-store";
-import { openPoint, type PointRequest } from "../../backup/store/point-in-time";
-import { listPolicyBackups } from "../../backup/store/repository";
-import type { BackupPolicy } from "../../control-plane/backup-policy";
+import { readEncryptionKeys } from "../../backup/store/node-backups";
+import { type DataRequest, type OpenedData, openData } from "../../backup/store/open-data";
 import { inputError, RecoveryError } from "../../core/errors";
 import { walDirectoryOf } from "../../etcd/directories";
 import { resolveMember } from "../../etcd/settings";
-import { openSnapshot } from "../../etcd-data/snapshot";
+import { openSnapshot, type Snapshot } from "../../etcd-data/snapshot";
 import { walPuts } from "../../etcd-data/wal";
-import {
-  changedVersions,
-  datedRevisions,
-  deletedVersions,
-  historyOf,
-  revisionAt,
-} from "../../objects/undelete/history";
-import { indexKeySpace, indexVersions, type ObjectIndex } from "../../objects/undelete/object-index";
+import { datedRevisions, revisionAt } from "../../objects/undelete/history";
+import type { Origin } from "../../objects/undelete/lives";
+import { type IndexOptions, indexKeySpace, indexVersions } from "../../objects/undelete/object-index";
 import { safeLine } from "../../objects/undelete/undelete-text";
 import { zonedTimeText } from "../backup/point-option";
-import type { LiveCluster, Workspace } from "./cluster";
-import type { UndeleteRequest } from "./request";
+import { originText } from "../backup/source";
+import type { LiveCluster, NodeWorkspace } from "./cluster";
+import type { Source, Target, Workspace } from "./workspace";
 
-export interface Source {
-  readonly kind: "history" | "backup" | "snapshot" | "wal";
-  readonly description: string;
-  readonly objects: ObjectIndex;
-  readonly warnings: readonly string[];
+/** The API server renews its own lease every 10 seconds. */
+const undatedMsMax = 15_000;
+
+export function originOf(data: OpenedData): Origin {
+  return { kind: data.origin.kind === "file" ? "snapshot" : "backup", name: originText(data) };
 }
 
-/** Opens the history in the live snapshot, or the objects and the history in `file`. */
-export function openHistory({ own }: Workspace, cluster: LiveCluster, atMs: number | undefined, file?: string): Source {
-  const { options } = cluster;
-  const path = file ?? cluster.file;
-  const [kind, name] = file === undefined ? (["history", "etcd's history"] as const) : (["snapshot", file] as const);
-  const snapshot = own(openSnapshot(path));
-  const { compactedRevision } = snapshot;
-  const dated = datedRevisions(snapshot.events(compactedRevision), options.keys);
-  const start = dated[0] && zonedTimeText(Math.ceil(dated[0].atMs / 1000) * 1000);
-  if (atMs !== undefined) {
-    const point = revisionAt(dated, atMs);
-    if (point === undefined)
-      throw inputError(`${name} does not reach back to ${zonedTimeText(atMs)}`, {
-        hint: `${start === undefined ? "it has no lease renewals to tell the time by" : `it starts at ${start}`}; leave out --at, or try --from wal`,
-      });
-    const objects = indexKeySpace(own(openSnapshot(path, { revision: point.revision })), options);
-    const description = `${name} at ${zonedTimeText(point.atMs)} (revision ${point.revision}), by the nodes' clocks`;
-    return { kind, description, objects, warnings: [] };
-  }
-  const compacted = compactedRevision > 0 ? own(openSnapshot(path, { revision: compactedRevision })) : undefined;
-  const history = historyOf(snapshot, compacted);
-  if (file === undefined) {
-    const description = `the deletions in etcd's history since ${start ?? `revision ${compactedRevision}`}`;
-    return { kind, description, objects: indexVersions(deletedVersions(history), options), warnings: [] };
-  }
-  const changed = indexVersions(changedVersions(history, compactedRevision), options);
-  const objects = new Map([...indexKeySpace(snapshot, options), ...changed]);
-  return { kind, description: `${file} (revision ${snapshot.revision}), with its history`, objects, warnings: [] };
+/** Adds the encryption keys that a backup has. */
+export async function optionsFor({ origin }: OpenedData, { options, sources }: Target): Promise<IndexOptions> {
+  const keys = origin.kind === "backup" ? await readEncryptionKeys(origin.backup, sources.secrets) : [];
+  return { ...options, keys: [...options.keys, ...keys] };
 }
 
-export async function openBackup(
+/** Opens the state at a time: from the journal, or from the history in a database. */
+export async function openAtTime(
   { own }: Workspace,
-  { options }: LiveCluster,
-  { source, atMs, identities }: UndeleteRequest,
-  policy: BackupPolicy,
-  env: NodeJS.ProcessEnv,
+  target: Target,
+  atMs: number,
+  where: DataRequest | { readonly kind: "history"; readonly file: string },
 ): Promise<Source> {
-  const store = openStore(policy.store, env);
-  const request = async (): Promise<PointRequest> => {
-    if (atMs !== undefined) return { kind: "time", atMs };
-    // Not "latest": the journal's end already has the deletion.
-    const id = ("id" in source ? source.id : undefined) ?? (await listPolicyBackups(store)).records[0]?.id;
-    if (id !== undefined) return { kind: "backup", id };
-    throw inputError(`${store.location} has no readable backup`, { hint: "try --from history, then --from wal" });
-  };
-  const point = own(await openPoint(store, await request(), identities));
-  const keys = [...options.keys, ...(await keysOfBackup(store, point.record, identities))];
+  if (where.kind === "history") {
+    const origin = { kind: "history", name: "etcd's history" } as const;
+    return historyAt(own(openSnapshot(where.file)), origin, atMs, target.options);
+  }
+  const data = own(await openData(where, target.sources));
+  const [origin, options] = [originOf(data), await optionsFor(data, target)];
+  const { warnings } = data;
+  if (where.kind !== "time") return { ...historyAt(data.snapshot, origin, atMs, options), warnings };
+  const description = `${origin.name}, at ${zonedTimeText(atMs)}`;
+  return { kind: "backup", description, objects: indexKeySpace(data.keys, options), warnings, doubts: [], others: [] };
+}
+
+function historyAt(snapshot: Snapshot, { kind, name }: Origin, atMs: number, options: IndexOptions): Source {
+  const dated = datedRevisions(snapshot.events(snapshot.compactedRevision), options.keys);
+  const point = revisionAt(dated, atMs);
+  if (point === undefined) {
+    const start = dated[0] && zonedTimeText(Math.ceil(dated[0].atMs / 1000) * 1000);
+    throw inputError(`${name} does not reach back to ${zonedTimeText(atMs)}`, {
+      hint: `${start === undefined ? "it has no lease renewals to tell the time by" : `it starts at ${start}`}; leave out --at, or try --from wal`,
+    });
+  }
   const time = zonedTimeText(point.atMs);
-  const name = `backup ${point.record.id}`;
-  const description =
-    point.keys.revision > point.record.revision ? `${name} and the journal, at ${time}` : `${name}, as of ${time}`;
   return {
-    kind: "backup",
-    description,
-    objects: indexKeySpace(point.keys, { ...options, keys }),
-    warnings: point.warnings,
+    kind,
+    description: `${name} at ${time} (revision ${point.revision}), by the nodes' clocks`,
+    objects: indexVersions(snapshot.entriesAt(point.revision), options),
+    warnings: [],
+    doubts: atMs - point.atMs > undatedMsMax ? [`the objects are as of ${time}; later changes are missing`] : [],
+    others: [],
   };
 }
 
 /** Uses the first member whose log can be copied. */
 export async function openWal(
-  { controlPlane, nodes, directory, notify }: Workspace,
+  { controlPlane, nodes, directory, notify }: NodeWorkspace,
   cluster: LiveCluster,
 ): Promise<Source> {
   const problems: string[] = [];
@@ -109,12 +88,12 @@ export async function openWal(
       problems.push(safeLine(`${node}: ${outcome?.message ?? "no connection"}`));
       continue;
     }
-    const warnings = [
+    const doubts = [
       "the log has only the objects written in its last 5 files, and includes objects that were deleted on purpose",
       "an object may come back with a change that the API server had rejected; check each one",
     ];
     const objects = indexVersions(walPuts(into, "/"), cluster.options);
-    return { kind: "wal", description: `etcd's write-ahead log on ${node}`, objects, warnings };
+    return { kind: "wal", description: `etcd's write-ahead log on ${node}`, objects, warnings: [], doubts, others: [] };
   }
   const message = "could not copy the write-ahead log of any member";
   const hint = "check etcd.dataDirectory and etcd.walDirectory in the declaration";

@@ -4,7 +4,7 @@ import { type JsonObject, objectAt, objectsAt, textAt, valueAt } from "../../cor
 import type { ObjectIdentity } from "../identify";
 import type { Document } from "../undelete/document";
 import { coreId } from "../undelete/object-index";
-import { isCore } from "./selection";
+import { isCore, keepsStatus, matches, type Selection } from "./selection";
 
 const recreated = "Kubernetes creates it";
 const bookkeeping = [
@@ -18,9 +18,13 @@ const bookkeeping = [
 /** Returns why an object is left out, or undefined to bring it back. `find` looks in the source, then in the cluster. */
 export function reasonToLeaveOut(
   object: ObjectIdentity,
-  { json }: Document,
+  document: Document | undefined,
+  selection: Selection,
   find: (id: string) => Document | undefined,
 ): string | undefined {
+  if (selection.excluded.some((selector) => matches(selector, object))) return "--exclude";
+  if (document === undefined || isNamed(selection, object)) return undefined;
+  const { json } = document;
   const controller = objectsAt(json, "metadata", "ownerReferences").find((owner) => owner.controller === true);
   // A controller would create these with other content: a new password, or an empty volume.
   const holdsData = isCore(object, "Secret", "ConfigMap", "PersistentVolumeClaim") && controller?.kind !== "Pod";
@@ -34,17 +38,23 @@ export function reasonToLeaveOut(
     if (hasSelector || textAt(json, "metadata", "labels", "endpoints.kubernetes.io/managed-by") !== undefined)
       return recreated;
   }
-  if (hasFinished(object, json)) return "finished, and would run again";
+  if (hasFinished(object, json) && !isJob(object)) return "finished, and would run again";
+  if (hasFinished(object, json) && !keepsStatus(selection, object))
+    return "finished, and would run again without --keep-status job";
   if (isCore(object, "PersistentVolume") && textAt(json, "spec", "persistentVolumeReclaimPolicy") === "Delete")
     return "reclaim policy Delete, so its storage is probably gone";
   return undefined;
+}
+
+export function isNamed({ selectors }: Selection, object: ObjectIdentity): boolean {
+  return selectors.some((selector) => selector.name !== undefined && matches(selector, object));
 }
 
 export function isJob({ group, kind }: ObjectIdentity): boolean {
   return group === "batch" && kind === "Job";
 }
 
-function hasFinished(object: ObjectIdentity, json: JsonObject): boolean {
+export function hasFinished(object: ObjectIdentity, json: JsonObject): boolean {
   if (isCore(object, "Pod")) return ["Succeeded", "Failed"].includes(textAt(json, "status", "phase") ?? "");
   const conditions = isJob(object) ? objectsAt(json, "status", "conditions") : [];
   return conditions.some(({ type, status }) => (type === "Complete" || type === "Failed") && status === "True");

@@ -5,15 +5,19 @@ import { type JsonObject, objectsAt, textAt } from "../../core/json";
 import type { ObjectIdentity } from "../identify";
 import { isTerminating, uidOf } from "../undelete/document";
 import { documentIn, idOf, type ObjectIndex } from "../undelete/object-index";
-import type { Chosen } from "./choose";
+import type { Choice, Chosen } from "./choose";
 import { definitionIdOf, servedVersion } from "./definitions";
 import { lastStageOf } from "./order";
+import type { Selection } from "./selection";
+import { formerStatus } from "./status";
 import type { LinkStep, Note } from "./undelete-plan";
 
 /** The cluster, and the objects that the undelete adds to it. */
 export interface Target {
   readonly live: ObjectIndex;
   readonly missing: ReadonlyMap<string, Chosen>;
+  readonly adopted: Choice["adopted"];
+  readonly selection: Selection;
 }
 
 /** Returns the version to send an object as, and its path in the API. */
@@ -46,6 +50,7 @@ export function planLinks(chosen: Chosen, target: Target, isUnfinished = false):
   const awaited: ObjectIdentity[] = [];
   const notes: Note[] = [];
   for (const reference of objectsAt(document.json, "metadata", "ownerReferences")) {
+    if (reference.controller === true && target.adopted.has(idOf(object))) continue;
     const owner = findOwner(object, reference, target);
     if (owner === undefined) {
       const text = `comes back without its owner ${textAt(reference, "kind")} ${textAt(reference, "name")}, which is gone`;
@@ -56,10 +61,22 @@ export function planLinks(chosen: Chosen, target: Target, isUnfinished = false):
     if (target.missing.has(idOf(owner.object))) awaited.push(owner.object);
     else references.push({ ...reference, uid: uidOf(owner.document) });
   }
-  if (awaited.length === 0 && !isUnfinished) return { references, step: undefined, notes };
+  const status = formerStatus(chosen, target.selection);
+  const awaitsOwner = awaited.length > 0;
+  if (!awaitsOwner && status === undefined && !isUnfinished) return { references, step: undefined, notes };
   const stage = lastStageOf([object, ...awaited]);
   const { path } = addressOf(chosen, target);
-  const step: LinkStep = { kind: "link", object, stage, path, formerUid: uidOf(document), owners };
+  const step: LinkStep = {
+    kind: "link",
+    object,
+    stage,
+    path,
+    formerUid: uidOf(document),
+    document,
+    status,
+    awaitsOwner,
+    owners,
+  };
   return { references, step, notes };
 }
 

@@ -7,9 +7,10 @@ import { type Stage, stages, type UndeleteStep } from "./undelete-plan";
 const kindsByStage: Readonly<Record<Exclude<Stage, "custom">, string>> = {
   definitions: "Namespace CustomResourceDefinition",
   data: `PriorityClass RuntimeClass StorageClass VolumeAttributesClass CSIDriver IngressClass ServiceAccount ClusterRole
-    ClusterRoleBinding Role RoleBinding LimitRange NetworkPolicy Secret ConfigMap PersistentVolume PersistentVolumeClaim`,
-  workloads: `Service Endpoints EndpointSlice ResourceClaimTemplate ResourceClaim Deployment StatefulSet DaemonSet ReplicaSet
-    ReplicationController Pod CronJob Job HorizontalPodAutoscaler PodDisruptionBudget Ingress`,
+    ClusterRoleBinding Role RoleBinding NetworkPolicy Secret ConfigMap PersistentVolume PersistentVolumeClaim`,
+  // A LimitRange may be newer than a claim or a pod that it would reject. The pods that controllers create need its defaults.
+  workloads: `Service Endpoints EndpointSlice ResourceClaimTemplate ResourceClaim Pod LimitRange ControllerRevision ReplicaSet
+    Deployment StatefulSet DaemonSet ReplicationController CronJob Job HorizontalPodAutoscaler PodDisruptionBudget Ingress`,
   // These can reject other objects: a webhook until its pods run, and a quota until its usage is counted.
   admission: `ResourceQuota APIService MutatingWebhookConfiguration ValidatingWebhookConfiguration MutatingAdmissionPolicy
     MutatingAdmissionPolicyBinding ValidatingAdmissionPolicy ValidatingAdmissionPolicyBinding`,
@@ -37,11 +38,12 @@ export function lastStageOf(objects: readonly ObjectIdentity[]): Stage {
 }
 
 export function inOrder(steps: readonly UndeleteStep[]): readonly UndeleteStep[] {
-  const rankOf = (step: UndeleteStep): number => (step.kind === "link" ? places.size : placeOf(step.object).rank);
+  const rankOf = (step: UndeleteStep): number =>
+    step.kind === "link" && step.awaitsOwner ? places.size : placeOf(step.object).rank;
   return steps.toSorted(
     (a, b) =>
       stages.indexOf(a.stage) - stages.indexOf(b.stage) ||
       rankOf(a) - rankOf(b) ||
-      (idOf(a.object) < idOf(b.object) ? -1 : 1),
+      Number(idOf(a.object) > idOf(b.object)) - Number(idOf(a.object) < idOf(b.object)),
   );
 }

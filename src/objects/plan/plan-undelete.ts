@@ -6,6 +6,8 @@ import { isTerminating, pendingUidOf, uidOf } from "../undelete/document";
 import { coreId, documentIn, idOf, type ObjectIndex } from "../undelete/object-index";
 import { type Choice, choose } from "./choose";
 import { definitionIdOf } from "./definitions";
+import { blockingFinalizers } from "./finalizers";
+import { helmRecord } from "./helm";
 import { addressOf, planLinks, type Target } from "./links";
 import { inOrder } from "./order";
 import { planCreation } from "./prepare";
@@ -31,8 +33,8 @@ export function planUndelete(source: ObjectIndex, live: ObjectIndex, selection: 
     return { steps: [], existing: [], leftOut: [], notes: [], unmatched: [], blockers };
   }
   const choice = choose(source, live, selection);
-  const { missing, existing, leftOut, unmatched } = choice;
-  const target = { live, missing };
+  const { missing, adopted, existing, leftOut, unmatched } = choice;
+  const target = { live, missing, adopted, selection };
   const creations = [...missing.values()].map((chosen) => planCreation(chosen, target));
   const known = [...source.values(), ...live.values()].map(({ identity }) => identity);
   const typos = typoBlockers(
@@ -77,8 +79,16 @@ function pathIn(source: ObjectIndex, id: string, target: Target): string | undef
 function noteOnExisting(object: ObjectIdentity, source: ObjectIndex, live: ObjectIndex): Note | undefined {
   const [former, current] = [documentIn(source, idOf(object)), documentIn(live, idOf(object))];
   if (former === undefined || current === undefined) return undefined;
-  if (isTerminating(current))
-    return { code: "still-terminating", object, text: "is still being deleted; run undelete again when it is gone" };
+  if (isTerminating(current)) {
+    const { evidence, fix } = blockingFinalizers(object, live);
+    const text = `is still being deleted${evidence}; run undelete again when it is gone${fix}`;
+    return { code: "still-terminating", object, text };
+  }
+  const record = helmRecord(object, current.json);
+  if (record?.isUninstalled === true && helmRecord(object, former.json)?.isUninstalled === false) {
+    const text = `still exists, and marks its Helm release as ${record.status}; afterwards, run \`helm rollback\` to this revision`;
+    return { code: "release-uninstalled", object, text };
+  }
   if (uidOf(former) === uidOf(current) || pendingUidOf(current.json) !== undefined) return undefined;
   return { code: "replaced", object, text: "already exists again, and keeps its present content" };
 }
@@ -92,11 +102,12 @@ function terminatingBlockers({ missing, existing }: Choice, live: ObjectIndex): 
   return [...new Set([...containers, ...selected])].flatMap((id) => {
     const [object, document] = [live.get(id)?.identity, documentIn(live, id)];
     if (object === undefined || document === undefined || !isTerminating(document)) return [];
+    const { evidence, fix } = blockingFinalizers(object, live);
     return {
       reason: "undelete-terminating" as const,
       where: objectText(object),
-      message: `${objectText(object)} is still being deleted, so nothing can be created in it`,
-      nextStep: `wait until it is gone (kubectl wait --for=delete ${quoteWord(selectorText(object))}), then run undelete again`,
+      message: `${objectText(object)} is still being deleted, so nothing can be created in it${evidence}`,
+      nextStep: `wait until it is gone (kubectl wait --for=delete ${quoteWord(selectorText(object))}), then run undelete again${fix}`,
     };
   });
 }

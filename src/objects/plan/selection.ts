@@ -18,6 +18,8 @@ export interface Selection {
   /** Empty means the namespaces with everything in them. */
   readonly selectors: readonly Selector[];
   readonly excluded: readonly Selector[];
+  /** The Jobs and custom resources that get their former status. */
+  readonly withStatus: readonly Selector[];
 }
 
 const shortNames: ReadonlyMap<string, string> = new Map(
@@ -50,6 +52,7 @@ export function parseSelection(
   objects: readonly string[],
   namespaces: readonly string[],
   excluded: readonly string[],
+  withStatus: readonly string[] = [],
 ): Selection {
   if (objects.length === 0 && namespaces.length === 0)
     throw inputError("no objects are selected", { hint: "pass --namespace NAME, or objects such as deployment/web" });
@@ -65,7 +68,7 @@ export function parseSelection(
     throw inputError(`${other.text} cannot be used with --namespace`, {
       hint: "repeat --namespace for several namespaces",
     });
-  return { namespaces, selectors, excluded: excluded.map(parseSelector) };
+  return { namespaces, selectors, excluded: excluded.map(parseSelector), withStatus: withStatus.map(parseSelector) };
 }
 
 function parseSelector(text: string): Selector {
@@ -83,6 +86,10 @@ export function matchesType({ type }: Selector, { group, resource, kind }: Resou
 
 export function matches(selector: Selector, object: ObjectIdentity): boolean {
   return (selector.name === undefined || selector.name === object.name) && matchesType(selector, object);
+}
+
+export function keepsStatus({ withStatus }: Selection, object: ObjectIdentity): boolean {
+  return withStatus.some((selector) => matches(selector, object));
 }
 
 export function isBuiltInType(selector: Selector): boolean {

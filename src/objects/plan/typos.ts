@@ -10,7 +10,7 @@ type Blockers = UndeletePlan["blockers"];
 
 /** Returns a blocker for each typo. `known` lists the objects in the source and the cluster. `returning` lists the objects to create. */
 export function typoBlockers(
-  { selectors, excluded }: Selection,
+  { selectors, excluded, withStatus }: Selection,
   known: readonly ObjectIdentity[],
   returning: readonly ObjectIdentity[],
 ): Blockers {
@@ -23,10 +23,14 @@ export function typoBlockers(
     message,
     nextStep,
   });
-  const exclusions = excluded.filter(isUnknown).map(({ text, name }) => {
+  const options = [
+    ...excluded.map((selector) => ({ ...selector, option: "--exclude" })),
+    ...withStatus.map((selector) => ({ ...selector, option: "--keep-status" })),
+  ];
+  const exclusions = options.filter(isUnknown).map(({ text, name, option }) => {
     const names = returning.map(selectorText).map((own) => (name === undefined ? own.replace(/\/.*/, "") : own));
     const nextStep = didYouMean(text.toLowerCase(), [...new Set(names)]) ?? "correct it or remove it";
-    return blocker(text, `--exclude ${text} matches no object`, nextStep);
+    return blocker(text, `${option} ${text} matches no object`, nextStep);
   });
   // kubectl reads `secret db` as one object. Here it would select every Secret.
   const separated = selectors.flatMap((selector, index) => {

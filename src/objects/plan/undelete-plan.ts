@@ -24,6 +24,8 @@ export interface CreateStep extends StepBase {
   readonly managedFields: readonly JsonObject[];
   /** For the default ServiceAccount of a new namespace: a merge patch for the empty one that Kubernetes may create first. */
   readonly settings?: JsonObject;
+  /** The ID of the workload that adopts this object. It would run another revision without it. */
+  readonly adopterId?: string | undefined;
 }
 
 /** Makes a Released volume available to a new claim with the deleted claim's name, and to no other. */
@@ -34,10 +36,22 @@ export interface ReserveVolumeStep extends StepBase {
   readonly formerClaimUid: string;
 }
 
-/** Gives an object that undelete has created its owners, with their new UIDs. */
+export type FormerStatus =
+  | { readonly kind: "custom"; readonly value: JsonObject }
+  /** A finished Job is created suspended, and resumed when it has its status. */
+  | { readonly kind: "job"; readonly document: Document }
+  /** The current revision of a StatefulSet. */
+  | { readonly kind: "revision"; readonly name: string };
+
+/** Gives an object that undelete has created its status, and its owners with their new UIDs. */
 export interface LinkStep extends StepBase {
   readonly kind: "link";
   readonly formerUid: string;
+  /** The former object. May contain a Secret. */
+  readonly document: Document;
+  readonly status: FormerStatus | undefined;
+  /** True if the same undelete creates one of the owners. */
+  readonly awaitsOwner: boolean;
   readonly owners: readonly { readonly reference: JsonObject; readonly path: string }[];
 }
 
@@ -53,11 +67,23 @@ export interface Note {
     | "still-terminating"
     | "deletion-under-way"
     | "new-token"
+    | "rollout-held"
+    | "status-lost"
+    | "release-uninstalled"
     | "runs-again";
   readonly object: ObjectIdentity;
   /** The rest of a sentence that starts with the object's name. */
   readonly text: string;
 }
+
+/** With one of these notes, the result is not the former state. */
+export const partialNotes: readonly Note["code"][] = [
+  "volume-lost",
+  "still-terminating",
+  "deletion-under-way",
+  "rollout-held",
+  "release-uninstalled",
+];
 
 export interface LeftOut {
   readonly object: ObjectIdentity;
@@ -92,8 +118,15 @@ export const undeleteReasons = {
   },
   "undelete-unknown-name": {
     meaning: "An argument matches nothing, so more objects could come back than you meant.",
-    cause: "An `--exclude` has a typo, or a type and a name are separated by a space instead of a slash.",
+    cause:
+      "An `--exclude` or `--keep-status` has a typo, or a type and a name are separated by a space instead of a slash.",
     act: "Write objects as TYPE/NAME. Run the command with `--preview-only` and without the argument to see their names.",
+  },
+  "undelete-several-deletions": {
+    meaning:
+      "The selected objects were deleted on several occasions, and Quorate does not guess which one was the mistake.",
+    cause: "Other objects were deleted on purpose, or an object was deleted, created again, and deleted again.",
+    act: "Choose one from the list with `--deletion`, or name the objects that you want.",
   },
   "undelete-other-cluster": {
     meaning: "The source holds the objects of another cluster.",

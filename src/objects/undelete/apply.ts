@@ -3,19 +3,21 @@
 
 import type { Clock } from "../../core/clock";
 import { unreachable } from "../../core/errors";
-import { type JsonObject, type JsonValue, objectAt, objectsAt, parsedJson, textAt } from "../../core/json";
-import { oneLine } from "../../core/printable";
-import type { ApiClient, ApiRequest } from "../../nodes/api-client";
+import { type JsonObject, objectsAt, textAt } from "../../core/json";
+import type { ApiClient } from "../../nodes/api-client";
 import { accountSettings } from "../plan/leave-out";
 import { isCore } from "../plan/selection";
-import type { CreateStep, LinkStep, ReserveVolumeStep, UndeleteStep } from "../plan/undelete-plan";
-import { type Document, pendingAnnotation, pendingUidOf, requestBody, without, withValue } from "./document";
+import type { CreateStep, ReserveVolumeStep, UndeleteStep } from "../plan/undelete-plan";
+import { type Document, requestBody, without, withValue } from "./document";
+import { link } from "./link";
+import { idOf } from "./object-index";
+import { fixFor, printableMessage } from "./rejection";
+import { done, failed, isSuccess, type Outcome, patchRequest, type Response, type Send, sender } from "./send";
 
-export interface StepResult {
+export interface StepResult extends Outcome {
   readonly step: UndeleteStep;
-  /** "exists" means that someone else created the object after the preview. */
-  readonly outcome: "done" | "exists" | "failed" | "not-run";
-  readonly message: string;
+  /** The next step after a failure, if its cause is known. */
+  readonly fix?: string | undefined;
 }
 
 export interface ApplyOptions {
@@ -25,31 +27,13 @@ export interface ApplyOptions {
   readonly onEnd: (result: StepResult) => void;
 }
 
-/** Long enough for a webhook's pod to start, if the same undelete has brought it back. */
-const retrySecondsMax = 60;
-
-type Outcome = Omit<StepResult, "step">;
-
-interface Response {
-  /** 0 if there was no response. */
-  readonly status: number;
-  readonly body: JsonObject;
-  readonly message: string;
-}
-
-type Send = (request: ApiRequest, isTemporary?: (response: Response) => boolean) => Promise<Response>;
-
-const done: Outcome = { outcome: "done", message: "" };
-const isSuccess = ({ status }: Response): boolean => status >= 200 && status < 300;
-const failed = ({ message }: Pick<Response, "message">): Outcome => ({ outcome: "failed", message });
-
 /** Returns one result for each step. After an interruption or a failure, the same plan can be made and applied again. */
 export async function applyUndelete(
   api: ApiClient,
   steps: readonly UndeleteStep[],
   options: ApplyOptions,
 ): Promise<readonly StepResult[]> {
-  const send = sender(api, options);
+  const send = sender(api, options.clock, options.isCancelled);
   const results: StepResult[] = [];
   const failures: UndeleteStep[] = [];
   for (const step of steps) {
@@ -59,7 +43,9 @@ export async function applyUndelete(
       continue;
     }
     options.onStart(step);
-    const result = { step, ...(await applyStep(step, send)) };
+    const { outcome, message } = await applyStep(step, send, options.clock);
+    const fix = outcome === "failed" ? await fixFor(message, step, send) : undefined;
+    const result = { step, outcome, message: printableMessage(message, step), fix };
     if (result.outcome === "failed") failures.push(step);
     results.push(result);
     options.onEnd(result);
@@ -71,60 +57,21 @@ export async function applyUndelete(
 function reasonToHold(step: UndeleteStep, failures: readonly UndeleteStep[]): string | undefined {
   const isNeeded = (failure: UndeleteStep): boolean => {
     if (failure.kind === "link") return false;
+    if (failure.kind === "create" && failure.adopterId === idOf(step.object)) return true;
     if (failure.stage !== step.stage) return failure.stage === "definitions" || failure.stage === "data";
     return isCore(failure.object, "PersistentVolume") && isCore(step.object, "PersistentVolumeClaim");
   };
   return failures.some(isNeeded) ? "an object that it may need has failed" : undefined;
 }
 
-/** All requests share one retry period, which only a success of a retried request starts again. */
-function sender(api: ApiClient, { clock, isCancelled }: ApplyOptions): Send {
-  let waitedMs = 0;
-  let lost: Response | undefined;
-  return async (request, isTemporary = () => false) => {
-    if (lost !== undefined) return lost;
-    for (let pauseMs = 0; ; ) {
-      const startedAtMs = clock.nowMs();
-      const response = await sendOnce(api, request);
-      const { status } = response;
-      if (isSuccess(response) && pauseMs > 0) waitedMs = 0;
-      const mayPass = status === 0 || status === 429 || status >= 500 || isTemporary(response);
-      const isOver = waitedMs >= retrySecondsMax * 1000;
-      // Each further request would wait for its own timeout.
-      if (isOver && status === 0) lost = response;
-      if (!mayPass || isOver || isCancelled()) return response;
-      pauseMs = Math.min(2 * pauseMs || 100, 2000);
-      await clock.sleep(pauseMs);
-      waitedMs += clock.nowMs() - startedAtMs;
-    }
-  };
-}
-
-async function sendOnce(api: ApiClient, request: ApiRequest): Promise<Response> {
-  const answer = await api.request(request);
-  if (answer.kind === "failed") return { status: 0, body: {}, message: answer.message };
-  const body = objectAt(parsedJson(answer.body) as JsonValue | undefined);
-  const reason = body.kind === "Status" ? textAt(body, "message") : undefined;
-  const message = `HTTP ${answer.status}${reason === undefined ? "" : `: ${oneLine(reason).slice(0, 500)}`}`;
-  return { status: answer.status, body, message };
-}
-
-async function applyStep(step: UndeleteStep, send: Send): Promise<Outcome> {
-  // A webhook's message can quote the object that it rejects.
-  const sendQuietly: Send = async (...args) => {
-    const response = await send(...args);
-    const reason = textAt(response.body, "reason") ?? "error";
-    const message = `HTTP ${response.status} ${reason}; the message is not shown, because it may quote the Secret`;
-    return response.status === 0 ? response : { ...response, message };
-  };
-  const sendHere = isCore(step.object, "Secret") ? sendQuietly : send;
+async function applyStep(step: UndeleteStep, send: Send, clock: Clock): Promise<Outcome> {
   switch (step.kind) {
     case "create":
-      return create(step, step.document, sendHere);
+      return create(step, step.document, send);
     case "reserveVolume":
-      return reserveVolume(step, sendHere);
+      return reserveVolume(step, send);
     case "link":
-      return link(step, sendHere);
+      return link(step, send, clock);
     default:
       return unreachable(step);
   }
@@ -209,38 +156,4 @@ async function reserveVolume(step: ReserveVolumeStep, send: Send): Promise<Outco
   );
   if (isSuccess(response)) return done;
   return failed(response.status === 422 ? { message: "the volume has changed since the preview" } : response);
-}
-
-async function link(step: LinkStep, send: Send): Promise<Outcome> {
-  const current = await send({ method: "GET", path: step.path });
-  if (!isSuccess(current)) return failed(current);
-  // guard: undelete-link-foreign-object
-  if (pendingUidOf(current.body) !== step.formerUid)
-    return { outcome: "exists", message: "undelete did not create it" };
-  const references: JsonObject[] = [];
-  for (const { reference, path } of step.owners) {
-    const owner = await send({ method: "GET", path });
-    const uid = isSuccess(owner) ? textAt(owner.body, "metadata", "uid") : undefined;
-    if (uid === undefined) return failed({ message: `could not read its owner ${reference.name}: ${owner.message}` });
-    references.push({ ...reference, uid });
-  }
-  // Keep the owners that have adopted the object since its creation.
-  const adopters = objectsAt(current.body, "metadata", "ownerReferences").filter(
-    ({ uid }) => !references.some((reference) => reference.uid === uid),
-  );
-  const annotation = `/metadata/annotations/${pendingAnnotation.replace("/", "~1")}`;
-  const response = await send(
-    patchRequest(step.path, "json", [
-      // guard: undelete-link-replaced-object
-      { op: "test", path: annotation, value: step.formerUid },
-      { op: "remove", path: annotation },
-      { op: "add", path: "/metadata/ownerReferences", value: [...references, ...adopters] },
-    ]),
-  );
-  return isSuccess(response) ? done : failed(response);
-}
-
-function patchRequest(path: string, type: "json" | "merge", patch: JsonValue): ApiRequest {
-  const body = { contentType: `application/${type}-patch+json`, bytes: Buffer.from(JSON.stringify(patch)) };
-  return { method: "PATCH", path: `${path}?fieldManager=quorate-undelete`, body };
 }

@@ -39,8 +39,12 @@ export function requestBody({ format, json }: Document): NonNullable<ApiRequest[
     const bytes = toProtobuf(textAt(json, "apiVersion") ?? "", textAt(json, "kind") ?? "", json);
     return { contentType: "application/vnd.kubernetes.protobuf", bytes };
   }
-  const text = JSON.stringify(json).replace(/\{"\\u0000integer":"(-?[0-9]+)"\}/g, "$1");
-  return { contentType: "application/json", bytes: Buffer.from(text) };
+  return { contentType: "application/json", bytes: jsonBytes(json) };
+}
+
+/** Serializes a part of a document, with all digits of its long integers. */
+export function jsonBytes(value: JsonValue): Buffer {
+  return Buffer.from(JSON.stringify(value).replace(/\{"\\u0000integer":"(-?[0-9]+)"\}/g, "$1"));
 }
 
 /** Returns a copy with a value set at a path, or removed if it is undefined. */

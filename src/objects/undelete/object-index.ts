@@ -80,7 +80,12 @@ export function indexVersions(
   return new Map([...best.values()].map(({ object }) => [idOf(object.identity), object]));
 }
 
-function identityInScope(key: string, value: Buffer, { keys, namespaces }: IndexOptions): ObjectIdentity | undefined {
+/** Returns undefined for a key that is not an object, or that is not needed. */
+export function identityInScope(
+  key: string,
+  value: Buffer,
+  { keys, namespaces }: IndexOptions,
+): ObjectIdentity | undefined {
   const isInScope = (identity: ObjectIdentity): boolean =>
     !isTransient(identity) &&
     (namespaces.length === 0 || identity.namespace === "" || namespaces.includes(identity.namespace));

@@ -6,7 +6,7 @@ import type { PlannedStep } from "../../core/planned-step";
 import { oneLine, printable } from "../../core/printable";
 import { typeName } from "../identify";
 import { isCore, objectText } from "../plan/selection";
-import type { LeftOut, Note, UndeletePlan, UndeleteStep } from "../plan/undelete-plan";
+import type { LeftOut, LinkStep, Note, UndeletePlan, UndeleteStep } from "../plan/undelete-plan";
 import type { StepResult } from "./apply";
 
 /** Notes of one kind beyond this number are only counted. */
@@ -22,19 +22,26 @@ export function stepAction(step: UndeleteStep): string {
     case "reserveVolume":
       return `reserve ${object} for its claim ${safeLine(`${step.claim.namespace}/${step.claim.name}`)}`;
     case "link":
-      return `restore the owner references of ${object}`;
+      return `restore ${linkedParts(step)} of ${object}`;
     default:
       return unreachable(step);
   }
 }
 
-export function stepReason({ kind }: UndeleteStep): string {
+function linkedParts({ status, owners }: LinkStep): string {
+  if (status === undefined) return "the owner references";
+  const part = status.kind === "revision" ? "the current revision" : "the status";
+  return owners.length === 0 ? part : `${part} and the owner references`;
+}
+
+export function stepReason(step: UndeleteStep): string {
+  if (step.kind === "link" && step.status !== undefined) return "a creation ignores the status";
   const reasons = {
     create: "it was deleted",
     reserveVolume: "it still refers to the deleted claim",
     link: "its owner has a new UID",
   };
-  return reasons[kind];
+  return reasons[step.kind];
 }
 
 /** Returns a step without its object's content. */
@@ -64,7 +71,9 @@ export function renderUndeletePlan({ steps, existing, leftOut, notes, unmatched 
     ...(existing.length > 0
       ? [`In the cluster already, and not overwritten: ${countText(existing.length, "object")}.`]
       : []),
-    ...(steps.length > 0 ? ["Objects come back with new UIDs and without their status."] : []),
+    ...(steps.length > 0
+      ? ["Objects come back with new UIDs and, unless a step restores it, without their status."]
+      : []),
     ...(hasVolumes ? ["Undelete does not bring back the data in volumes."] : []),
   ];
 }
@@ -88,7 +97,7 @@ function noteLines(notes: readonly Note[]): readonly string[] {
   return [...new Set(notes.map(({ code }) => code))].flatMap((code) => {
     const same = notes.filter((note) => note.code === code);
     // The operator must see every volume before agreeing.
-    const shown = code.startsWith("volume-") ? same : same.slice(0, notesMax);
+    const shown = code.startsWith("volume-") || code === "rollout-held" ? same : same.slice(0, notesMax);
     const more = same.length > shown.length ? [`and ${same.length - shown.length} more; --json lists them all`] : [];
     return [...shown.map(({ object, text }) => safeLine(`${objectText(object)} ${text}`)), ...more];
   });

@@ -21,7 +21,7 @@ export interface LoopbackKubernetes {
 
 const controllers = [
   "namespace,garbagecollector,serviceaccount,serviceaccount-token,root-ca-cert-publisher,resourcequota",
-  "deployment,replicaset,job,endpoint,endpointslice,persistentvolume-binder,pvc-protection,pv-protection",
+  "deployment,replicaset,statefulset,daemonset,job,endpoint,endpointslice,persistentvolume-binder,pvc-protection,pv-protection",
 ].join(",");
 
 /** `programs` is the directory of the Kubernetes programs. The files are written to `directory`. */

@@ -9,12 +9,14 @@ import { systemClock } from "../../../src/adapters/system-clock";
 import { openSnapshot, type Snapshot } from "../../../src/etcd-data/snapshot";
 import type { ApiClient } from "../../../src/nodes/api-client";
 import { parseEncryptionConfig } from "../../../src/objects/encryption";
+import { findDeletions } from "../../../src/objects/plan/deletions";
 import { planUndelete } from "../../../src/objects/plan/plan-undelete";
 import { parseSelection } from "../../../src/objects/plan/selection";
 import type { UndeleteStep } from "../../../src/objects/plan/undelete-plan";
 import { applyUndelete } from "../../../src/objects/undelete/apply";
-import { datedRevisions, deletedVersions, historyOf, revisionAt } from "../../../src/objects/undelete/history";
-import { indexKeySpace, indexVersions } from "../../../src/objects/undelete/object-index";
+import { datedRevisions, revisionAt } from "../../../src/objects/undelete/history";
+import { type Lives, recordStretch } from "../../../src/objects/undelete/lives";
+import { indexKeySpace } from "../../../src/objects/undelete/object-index";
 import { renderStepResult, stepAction } from "../../../src/objects/undelete/undelete-text";
 import { createShop, describeShop, expectShop, type Kubectl } from "../../undelete/shop";
 import { installKubernetes } from "../lab/binaries";
@@ -32,6 +34,8 @@ describe("undelete against a real API server", function () {
   let etcd: LoopbackCluster;
   let kubernetes: LoopbackKubernetes;
   let api: ApiClient;
+  let startRevision = 0;
+  const origin = { kind: "history", name: "etcd" } as const;
   const kubectl: Kubectl = (command, input) => kubernetes.kubectl(command, input);
   const field = (object: string, path: string) => kubectl(`get ${object} -o jsonpath='{${path}}'`);
 
@@ -42,6 +46,9 @@ describe("undelete against a real API server", function () {
     etcd.start("one");
     kubernetes = await startKubernetes(directory, etcd.member("one").clientUrl, etcd.folder);
     api = openApiClient(link, ["/nonexistent/admin.conf", kubernetes.kubeconfig]);
+  });
+  beforeEach(async () => {
+    startRevision = (await takeSnapshot()).revision;
   });
   after(async () => {
     for (const snapshot of snapshots) snapshot.close();
@@ -59,11 +66,17 @@ describe("undelete against a real API server", function () {
     return snapshot;
   }
 
+  /** Plans from the newest deletion. */
   async function planFromHistory(namespaces: readonly string[], objects: readonly string[] = []) {
     const snapshot = await takeSnapshot();
     const options = { keys: parseEncryptionConfig(kubernetes.encryptionConfig), namespaces };
-    const source = indexVersions(deletedVersions(historyOf(snapshot, undefined)), options);
-    return planUndelete(source, indexKeySpace(snapshot, options), parseSelection(objects, namespaces, []));
+    const [live, selection] = [indexKeySpace(snapshot, options), parseSelection(objects, namespaces, [])];
+    const lives: Lives = new Map();
+    const at = (revision: number) => ({ revision, atMs: undefined, origin }) as const;
+    const stretch = recordStretch(lives, snapshot.entriesAt(startRevision), at(startRevision), options);
+    for (const event of snapshot.events(startRevision)) stretch.add(event, at(event.revision));
+    stretch.finish(at(snapshot.revision));
+    return planUndelete(findDeletions(lives, live, selection).at(-1)?.objects() ?? new Map(), live, selection);
   }
 
   /** Returns the results other than a plain success. */
@@ -78,12 +91,7 @@ describe("undelete against a real API server", function () {
     const original = await describeShop(kubectl, "shop");
     await kubectl("delete namespace/shop crd/widgets.example.com");
     const { steps, leftOut } = await planFromHistory(["shop"]);
-    expect(leftOut.map(({ object }) => object.kind)).to.include.members([
-      "ReplicaSet",
-      "Pod",
-      "Endpoints",
-      "EndpointSlice",
-    ]);
+    expect(leftOut.map(({ object }) => object.kind)).to.include.members(["Pod", "Endpoints", "EndpointSlice"]);
     // Each round applies one step and plans again, as a run after a killed one does.
     for (let done = 0; done <= steps.length; done += 1) {
       const rest = (await planFromHistory(["shop"])).steps;

@@ -7,6 +7,7 @@ import { expect } from "chai";
 import { journalReach } from "../../../src/backup/store/journal-reach";
 import { openStore } from "../../../src/backup/store/open-store";
 import { createShop, describeShop, expectShop, type Kubectl, password } from "../../undelete/shop";
+import { untilReached } from "../etcd/stream-site";
 import { CountingWriter } from "./counting-writer";
 import { declare } from "./etcd-project";
 import { declareStackedEtcd, kubeadmProject } from "./kubeadm-etcd";
@@ -82,7 +83,7 @@ describe("undelete on a real kubeadm node", function () {
     expect(preview).to.contain("create Deployment shop/web").and.to.contain("does not bring back the data in volumes");
     expect(preview).to.match(/Pod shop\/web-\S+: managed by a ReplicaSet/);
     const kept = await undelete(0, "-n", "shop", "--preview-only", "--snapshot", "kept.db");
-    expect(kept).to.contain("7 objects would come back");
+    expect(kept).to.contain("8 objects would come back");
     const wrongKubeconfig = await undelete(1, "-n", "shop", "--yes", "--node-kubeconfig", "/etc/hostname");
     expect(wrongKubeconfig).to.contain("no kubeconfig with a single cluster");
     expect(await kubectl("get namespace shop --ignore-not-found")).to.equal("");
@@ -122,12 +123,15 @@ describe("undelete on a real kubeadm node", function () {
     expect(names).to.contain("only-in-journal").and.to.contain("elsewhere").and.not.to.contain("too-late");
   });
 
-  it("takes one Secret from the newest backup when the history has been compacted", async () => {
+  it("takes one Secret from the journal when the history has been compacted", async () => {
     await kubectl("-n shop delete secret db");
-    await writer?.waitForWrites();
+    await untilReached(openStore({ kind: "directory", path: inProject("store") }, {}));
     await compact();
-    const output = await undelete(0, "secret/db", "-n", "shop", "--identity", "key.txt", "--yes", "--json");
-    const { details } = JSON.parse(output.slice(output.indexOf("{\n")));
+    const args = ["secret/db", "-n", "shop", "--identity", "key.txt", "--yes", "--json"];
+    const detailsOf = (output: string) => JSON.parse(output.slice(output.indexOf("{\n"))).details;
+    // The test above has deleted this Secret too.
+    const { revision } = detailsOf(await undelete(3, ...args)).deletions.at(-1);
+    const details = detailsOf(await undelete(0, ...args, "--deletion", String(revision)));
     expect(details.source.kind).to.equal("backup");
     expect(details.objects).to.deep.equal([
       { group: "", resource: "secrets", kind: "Secret", namespace: "shop", name: "db", outcome: "done" },
@@ -136,12 +140,14 @@ describe("undelete on a real kubeadm node", function () {
   });
 
   it("takes a Secret that is in no backup from the write-ahead log, but only when asked", async () => {
+    stream?.child.kill("SIGTERM");
+    await stream?.ended;
     await kubectl(`-n shop create secret generic unsaved --from-literal=password=${password}`);
     await kubectl("-n shop delete secret unsaved");
     await compact();
     const args = ["secret/unsaved", "-n", "shop", "--yes"];
     expect(await undelete(2, ...args, "--identity", "key.txt")).to.contain("--from wal");
-    await undelete(0, ...args, "--from", "wal");
+    await undelete(2, ...args, "--from", "wal");
     expect(await kubectl("-n shop get secret unsaved -o jsonpath={.data.password} | base64 -d")).to.equal(password);
   });
 

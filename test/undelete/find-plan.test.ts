@@ -1,0 +1,83 @@
+// An undelete does not plan from facts that are ambiguous, incomplete, or about another cluster.
+
+import { expect } from "chai";
+import { findPlan } from "../../src/cli/undelete/find-plan";
+import { readRequest } from "../../src/cli/undelete/request";
+import type { KeyEvent, KeyValue } from "../../src/etcd-data/key-space";
+import type { ApiRequest } from "../../src/nodes/api-client";
+import { listObjects } from "../../src/objects/undelete/list-objects";
+import { indexVersions } from "../../src/objects/undelete/object-index";
+import { TestContext } from "../cli/test-context";
+import { writeHistory } from "../etcd-data/key-spaces";
+import { useScratchDirectory } from "../etcd-data/scratch-directory";
+import { namespace, stored } from "./objects";
+
+describe("finding the plan of an undelete", () => {
+  const scratch = useScratchDirectory();
+  const system = stored("Namespace", "kube-system");
+  const secret = stored("Secret", "shop/db");
+
+  /** A string deletes that key. */
+  async function planFrom(writes: readonly (KeyValue | string)[], deletion?: string) {
+    const snapshot = scratch("history.db");
+    const events = writes.map((write, index): KeyEvent => {
+      const revision = index + 2;
+      if (typeof write === "string") return { kind: "delete", revision, key: write };
+      return { kind: "put", revision, entry: { ...write, createRevision: revision, modRevision: revision } };
+    });
+    writeHistory(snapshot, events);
+    const options = { keys: [], namespaces: ["shop"] };
+    const objects = indexVersions([system, namespace], options);
+    const unused = () => expect.fail("not needed");
+    const sources = { secrets: { identities: [] }, places: unused };
+    const target = { about: "", objects, options, sources, hasStore: false, connect: unused };
+    const request = readRequest(new TestContext(), [], { namespace: ["shop"], snapshot, deletion }, 0);
+    return findPlan({ directory: "", notify: unused, own: (open) => open }, target, request);
+  }
+
+  it("refuses to choose between deletions [guard: undelete-one-of-several-deletions]", async () => {
+    const writes = [system, namespace, secret, secret.key, secret, secret.key];
+    const { plan, source } = await planFrom(writes);
+    expect([plan.steps, plan.blockers[0]?.reason]).to.deep.equal([[], "undelete-several-deletions"]);
+    expect(source.others.map(({ began }) => began.revision)).to.deep.equal([5, 7]);
+    expect((await planFrom(writes, "5")).plan.steps).to.have.length(1);
+  });
+
+  it("takes no deletion from another cluster [guard: undelete-search-other-cluster]", async () => {
+    const other = stored("Namespace", "kube-system", {}, { uid: "other" });
+    const { plan } = await planFrom([other, namespace, secret, secret.key]);
+    expect([plan.steps, plan.blockers[0]?.reason]).to.deep.equal([[], "undelete-other-cluster"]);
+  });
+});
+
+describe("listing a cluster's objects", () => {
+  function list(failing: string, status: number, warnings: string[] = []) {
+    const served = (name: string) => ({ resources: [{ name, kind: name, verbs: ["create", "list"] }] });
+    const bodies: Readonly<Record<string, object>> = {
+      "/apis": { groups: [{ versions: [{ groupVersion: "example.com/v1" }] }] },
+      "/api/v1": served("persistentvolumes"),
+      "/apis/example.com/v1": served("widgets"),
+    };
+    const request = async ({ path }: ApiRequest) => {
+      const isFirst = path.endsWith("continue=");
+      const page = { items: [{ metadata: { name: `${isFirst}` } }], metadata: { continue: isFirst ? "next" : "" } };
+      const body = JSON.stringify(bodies[path] ?? page);
+      return { kind: "answered", status: path.includes(failing) ? status : 200, body } as const;
+    };
+    return listObjects({ request, close: async () => {} }, [], (text) => warnings.push(text));
+  }
+
+  it("reads every page, and warns about an extension that is down", async () => {
+    const warnings: string[] = [];
+    expect((await list("widgets", 503, warnings)).size).to.equal(2);
+    expect(warnings).to.have.length(1);
+  });
+
+  it("does not take the objects that it cannot list for deleted [guard: undelete-with-unlisted-objects]", async () => {
+    for (const [type, status] of [
+      ["persistentvolumes", 500],
+      ["widgets", 403],
+    ] as const)
+      expect(await list(type, status).catch(({ code }) => code)).to.equal("command-failed");
+  });
+});
