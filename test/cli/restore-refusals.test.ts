@@ -33,8 +33,8 @@ describe("a restore", () => {
   const directory = useDirectory();
   let changes: string[];
 
-  function sessionOf(faults: readonly Fault[], options: Partial<RestoreOptions>): RestoreSession {
-    const world = advance(faults.reduce(injectFault, kubeadmWorld(1)), 5);
+  function sessionOf(faults: readonly Fault[], options: Partial<RestoreOptions>, size = 1): RestoreSession {
+    const world = advance(faults.reduce(injectFault, kubeadmWorld(size)), 5);
     changes = [];
     const change = async ({ kind }) => {
       changes.push(kind);
@@ -91,6 +91,10 @@ describe("a restore", () => {
   it("does not roll back a serving cluster that it could not copy [guard: roll-back-without-copy]", async () => {
     await expectRejection(restoreBackup(sessionOf([], { rollBack: true })), "blocked");
     expect(changes).to.deep.equal([]);
+  });
+
+  it("leaves no undeclared quorum running [guard: restore-beside-undeclared-quorum]", async () => {
+    await expectRejection(restoreBackup(sessionOf([], {}, 3)), "blocked");
   });
 
   it("refuses a directory that is older than a backup [guard: restore-directory-behind-backup]", async () => {

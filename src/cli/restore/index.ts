@@ -98,7 +98,7 @@ function checkCombination({ backup, at, survivor, ...options }: RestoreOptions):
     (survivor !== undefined || options.rollBack === true || options.files !== "missing")
   )
     throw inputError("--files-only cannot be combined with --survivor, --roll-back or --files", {
-      hint: "--files-only writes only missing files; to replace a node's CAs, run `quorate restore-pki --replace-authorities`",
+      hint: "--files-only writes only missing files; to replace a node's CAs, run `quorate restore-pki --replace-authorities -n NODE`",
     });
   if (survivor !== undefined && options.rollBack === true)
     throw inputError("--roll-back cannot be combined with --survivor", {

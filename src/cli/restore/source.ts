@@ -209,7 +209,9 @@ function requireOwnCluster(session: RestoreSession, { file, keys }: SnapshotData
   // A directory that etcdutl restored with its defaults lists a member at localhost.
   if (options.dataDir !== undefined && compareUids(session, keys)?.isOther === false) return;
   const declared = Object.values({ ...etcd.members, ...etcd.retired });
-  const listed = options.derived === undefined ? [] : (readSnapshotMembers(file)?.members ?? []);
+  // The state has a newer member list than the snapshot.
+  const isUnrecorded = options.derived !== undefined || site.history().lastPeerUrls === undefined;
+  const listed = isUnrecorded ? (readSnapshotMembers(file)?.members ?? []) : [];
   const others = listed.filter(({ peerUrls }) => !declared.some((member) => isListedAt(peerUrls, member)));
   // A blank node does not know its peers. They may still serve, next to the restored cluster.
   // guard: restore-with-nodes-left-out
@@ -219,7 +221,7 @@ function requireOwnCluster(session: RestoreSession, { file, keys }: SnapshotData
     throw refusal("restore-other-cluster", {
       message: "the snapshot has members that are on none of these nodes, and may still be running",
       problems,
-      nextStep: "add their nodes with -n; if those machines are gone for good, pass --other-cluster",
+      nextStep: "declare their nodes, or add them with -n; if those machines are gone for good, pass --other-cluster",
     });
   }
   const members = foreignMembers(file, etcd, site.history().lastClusterId);

@@ -52,7 +52,7 @@ export function mismatchBlockers({ request }: RestoreInput, { nodes }: BackupFil
       message: `node ${node}: ${problem}`,
       nextStep:
         request === "files"
-          ? "choose a backup from after the CA was changed; if the node's CA is an accident, run `quorate restore-pki --replace-authorities` first"
+          ? `choose a backup from after the CA was changed; if the node's CA is an accident, first run \`quorate restore-pki --replace-authorities -n ${node}\``
           : `the restore needs the files that the cluster had: ${fromBackup}; ${without}, pass --files none`,
       nextActions: [{ kind: "fix-node", node, problem: "certificates" }],
     });

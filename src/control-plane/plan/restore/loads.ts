@@ -15,7 +15,6 @@ import type { RestoreInput } from "./request";
 const kubeletFile = /^\/var\/lib\/kubelet\/[^/]+$|^\/etc\/kubernetes\/kubelet[^/]*$/;
 
 /** Also counts the files that are about to be replaced. A kubelet that is not running stays so, and cannot restart a pod. */
-// guard: leave-old-ca-loaded
 export function restartsForFiles(
   { controlPlane, observations, request }: RestoreInput,
   own: NodeFiles,

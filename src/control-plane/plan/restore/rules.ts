@@ -37,6 +37,7 @@ export function holdNeedlessRestore({ steps }: Plan, { controlPlane, history, ne
   return { steps, blockers: [notNeededBlocker(needless, restore, lacksFiles)], supersedes: true };
 }
 
+// guard: restore-files-despite-blockers
 export function holdUntilFilesAreWritten(plan: Plan, facts: RestoreFacts): PlanHold {
   const { controlPlane, observations, history, chain, restores, request } = facts;
   const files = history.backupFiles;
@@ -55,7 +56,6 @@ export function holdUntilFilesAreWritten(plan: Plan, facts: RestoreFacts): PlanH
     ...checkFinalCertificates(facts, files.nodes),
   ];
   const blockers = found.length > 0 ? found : runningMemberBlockers(facts, plan, pending, stops);
-  // guard: restore-files-despite-blockers
   if (blockers.length > 0) return { steps: plan.steps, blockers, supersedes: true };
 
   const pauses = pending
@@ -70,6 +70,7 @@ export function holdUntilFilesAreWritten(plan: Plan, facts: RestoreFacts): PlanH
   return { steps: plan.steps, deferred, blockers: others, supersedes: true };
 }
 
+// guard: leave-old-ca-loaded
 export function holdUntilFilesAreLoaded(plan: Plan, facts: RestoreFacts): PlanHold {
   const { nodes = [] } = facts.history.backupFiles ?? {};
   const isRefused = plan.blockers.length > 0 && plan.steps.length === 0;
