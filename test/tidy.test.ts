@@ -35,7 +35,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
   kubespray: ["core", "nodes", "etcd", "control-plane"],
   reports: ["core", "etcd"],
   fleet: ["core", "reports"],
-  simulator: ["core", "certificates", "nodes", "etcd", "control-plane", "bosh", "reports"],
+  simulator: ["core", "certificates", "nodes", "etcd", "control-plane", "backup", "bosh", "reports"],
   provider: ["*"],
   resources: ["core", "nodes", "etcd", "bosh"],
   wire: ["core"],

@@ -6,7 +6,7 @@ import type { Finding } from "../core/finding";
 import type { NodeFacts } from "./node-facts";
 
 /** The finding that a cause returns. `findCauses` adds the node, the severity and the code; `kind` defaults to the code. */
-export type CauseFinding = Pick<Finding, "cause" | "path" | "variant" | "evidence"> & {
+export type CauseFinding = Pick<Finding, "cause" | "path" | "variant" | "evidence" | "nextActions"> & {
   readonly kind?: string;
   /** The first component that fails because of this cause: host, runtime, kubelet, etcd, or the name of a static pod. */
   readonly about: string;

@@ -72,6 +72,16 @@ export function replacesCa(plan: FilePlan): boolean {
   return plan.replaced.some((path) => isCaKey(plan, path) || isCaCertificate(plan, path));
 }
 
+/**
+ * Checks whether a file is replaced that requires a stop first.
+ * A running etcd keeps the CA that it started with. It would reject Quorate's new client certificate, and could not be stopped. A running
+ * API server that loads the backup's encryption configuration may be unable to read the current data.
+ */
+// guard: replace-keys-under-running-server
+export function replacesLoadedKey(own: NodeFiles): boolean {
+  return replacesCa(own) || own.replaced.some((path) => path === own.encryption?.path);
+}
+
 /** Returns the CA keys that would stay although they differ. The restored cluster's workers and clients trust only the backup's CAs. */
 export function keptCaKeys(plan: FilePlan): readonly string[] {
   return plan.kept.filter((path) => isCaKey(plan, path));

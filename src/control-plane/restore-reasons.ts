@@ -10,8 +10,9 @@ export const restoreReasons = {
   },
   "restore-ca-in-use": {
     meaning:
-      "A restore would replace the CA under a running etcd member that it cannot stop first. No file is written.",
-    cause: "Another member does not respond or could not be queried, so the restore cannot be planned to its end.",
+      "A restore would replace the CA or the encryption configuration under a running etcd member that it cannot stop first. No file is written.",
+    cause:
+      "A member does not respond, has expired certificates or could not be queried, so the restore cannot be planned to its end.",
     act: "Fix the other blockers, or stop etcd on every node. Then run the same command again.",
   },
   "restore-other-ca": {

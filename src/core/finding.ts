@@ -2,6 +2,7 @@
 
 import { z } from "zod";
 import { knownFields } from "./known-fields";
+import { nextActionSchema } from "./next-action";
 
 export const findingSchema = z.object({
   kind: z
@@ -31,6 +32,11 @@ export const findingSchema = z.object({
     .describe("The symptoms that this finding causes, one sentence each."),
   evidence: z.string().optional().describe("The node's own output about the problem, in full."),
   nextStep: z.string().optional().describe("The next safe action. Absent if the plan already covers it."),
+  nextActions: z
+    .array(nextActionSchema)
+    .readonly()
+    .optional()
+    .describe("The next step as data, if a command takes it."),
 });
 
 /** A finding read from a record or a result. Earlier releases did not write `kind`. */

@@ -12,6 +12,7 @@ const editSchema = z.object({
 
 const restoreSourceSchema = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("newest-backup") }).describe("The newest state in the backup policy's store."),
+  z.object({ kind: z.literal("same") }).describe("The refused restore's source. Its other options stay too."),
   z
     .object({ kind: z.literal("snapshot"), file: z.string().describe("A file on the machine that runs Quorate.") })
     .describe("`--snapshot FILE`."),
@@ -62,11 +63,21 @@ export const nextActionSchema = z.discriminatedUnion("kind", [
       "Determine which node has the correct data, stop etcd on every member, and declare a restore from that node.",
     ),
   restoreSchema,
+  z
+    .object({
+      kind: z.literal("restore-pki"),
+      node,
+      paths: z.array(z.string()).readonly().optional().describe("The values of `--path`."),
+      replaceAuthorities: z.boolean().optional().describe("If true, pass `--replace-authorities`."),
+    })
+    .describe("Run `quorate restore-pki` for the node, then `quorate up`."),
+  z.object({ kind: z.literal("up") }).describe("Run `quorate up`."),
   z.object({ kind: z.literal("investigate") }).describe("An operator must decide; see `nextStep` for details."),
 ]);
 
 export type NextAction = Readonly<z.infer<typeof nextActionSchema>>;
 export type RestoreAction = Extract<NextAction, { readonly kind: "restore" }>;
+export type RestorePkiAction = Extract<NextAction, { readonly kind: "restore-pki" }>;
 
 /** Returns the command that takes the action, in backticks. */
 export function restoreCommand({ source, rollBack, files, filesFrom, filesOnly }: RestoreAction): string {

@@ -126,6 +126,7 @@ const nodeSchema = z.object({
   contents: z.record(z.string(), z.string()).optional().describe("Base64 contents of transferable files, by path."),
   certificates: certificatesSchema.optional().describe("Absent if certificates are not simulated."),
   deliveredArchive: z.string().optional().describe("The checksum of the last archive that a restore has installed."),
+  wasReset: z.boolean().optional().describe("`kubeadm reset` was run on the node."),
   images: z.array(imageSchema),
   containers: z.array(containerSchema),
   containerCount: z.number().int(),

@@ -23,7 +23,7 @@ resources:
 ${keys.map((key) => `            - { name: ${key}, secret: "${secretOf(key)}" }\n`).join("")}`;
 }
 
-function keysIn({ text = "" }: DiskFile): readonly string[] {
+export function keysIn({ text = "" }: Pick<DiskFile, "text">): readonly string[] {
   return text.match(/(?<=\{ name: )[\w-]+/g) ?? [];
 }
 
@@ -94,7 +94,7 @@ export function listBackupKeys(world: World): Pick<KeyHistory, "backupKeys"> {
   return { backupKeys: { copies } };
 }
 
-function materialOf(file: DiskFile): KeyMaterial {
+export function materialOf(file: DiskFile): KeyMaterial {
   return {
     path: file.path,
     contains: "encryption",

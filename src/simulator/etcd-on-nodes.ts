@@ -11,6 +11,7 @@ import { isEtcdPod } from "../nodes/etcd-pod";
 import { versionedImage } from "../nodes/image";
 import { containerFlag } from "../nodes/pod";
 import { programOf, runsProgram } from "./container-start";
+import { etcdCaOn } from "./node-archive";
 import {
   nodeNames,
   nodeOf,
@@ -56,6 +57,7 @@ export function startEtcd(
     definition: { state: "in-place", ...definition },
     isPaused: false,
     version,
+    ...(world.backups && { loadedCa: etcdCaOn(world, name) }),
   });
   const next = withEtcd(world, startHosted(configured, name));
   const member = memberOn(next, name);

@@ -79,6 +79,8 @@ export type Fault =
   | (OnNode & { readonly kind: "authorities-made-anew" })
   /** A fresh machine with only an operating system, a container runtime and a kubelet takes the node's name and address. */
   | (OnNode & { readonly kind: "node-made-anew" })
+  /** `kubeadm reset` is run on the node. */
+  | (OnNode & { readonly kind: "node-reset" })
   /** The machine reboots with a different address. */
   | (OnNode & { readonly kind: "address-changed"; readonly address: string })
   | (OnNode & { readonly kind: "image-missing"; readonly image: string })
@@ -200,7 +202,8 @@ function applyFault(world: World, fault: Fault): World {
     case "address-changed":
       return moveNode(world, node, fault.address);
     case "node-made-anew":
-      return reinstallNode(world, node);
+    case "node-reset":
+      return reinstallNode(world, node, fault.kind === "node-reset");
     case "certificates-expired":
       return expireCertificates(world, node);
     case "owner-upgraded":

@@ -69,6 +69,7 @@ export function observeNode(
     host: section("host", () =>
       seen({
         ...observeHost(node, name, nodeTimeMs(world, name)),
+        ...(node.wasReset === true && node.certificates?.authorities.length === 0 && { isReset: true as const }),
         ...observeMove(world, name, controlPlane),
         ...observeKubelet(node, controlPlane?.nodes[name]),
       }),

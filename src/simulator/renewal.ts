@@ -1,6 +1,7 @@
 // Simulates certificate expiry and renewal, and their effect on the programs that use the certificates.
 
 import type { ObservedCertificate } from "../certificates/observation";
+import { mapValues } from "../core/json";
 import { injectEtcdFault } from "../etcd/simulated/etcd-fault";
 import { isKubelet } from "../nodes/declaration";
 import type { NodeStep } from "../nodes/steps";
@@ -8,14 +9,15 @@ import { removeManifestFile } from "../nodes/world/manifest-files";
 import { withService } from "../nodes/world/services";
 import { terminateProgram } from "./containers";
 import { memberOn, withEtcd } from "./etcd-on-nodes";
+import { eraseFiles, etcdCaOn } from "./node-archive";
 import { powerOff, powerOn } from "./power";
-import { nodeOf, nodeTimeMs, type World, withNode } from "./world";
+import { nodeNames, nodeOf, nodeTimeMs, type World, withNode } from "./world";
 
 /** Error from a kubelet that starts with an expired certificate, as observed in the lab. */
 const kubeletExpiredError =
   "unable to load bootstrap kubeconfig: stat /etc/kubernetes/bootstrap-kubelet.conf: no such file or directory";
 
-const isKubeletCertificate = ({ holder, path }: Pick<ObservedCertificate, "holder" | "path">) =>
+export const isKubeletCertificate = ({ holder, path }: Pick<ObservedCertificate, "holder" | "path">) =>
   holder === "bundle" || path === "/etc/kubernetes/kubelet.conf";
 
 /** Expires the certificate at `path`, or all of the node's certificates. etcd keeps serving over its open connections. */
@@ -44,8 +46,39 @@ export function regenerateCas(world: World, name: string): World {
   return withMemberCertificates(withNode(world, name, { certificates: { ...all, authorities } }), name, "foreign");
 }
 
-/** Reinstalls a node, keeping only its runtime, its kubelet and its images. */
-export function reinstallNode(world: World, name: string): World {
+/** Gives every node the same new CAs, as an owner does who rotates them without an outage. */
+export function rotateCas(world: World): World {
+  const rotate = (prints: readonly string[]) => prints.map((print) => `${print}, rotated at ${world.timeMs}`);
+  return withLoadedCas(
+    nodeNames(world).reduce((next, name) => {
+      const { certificates: all } = nodeOf(next, name);
+      if (all === undefined) return next;
+      const authorities = all.authorities.map((ca) => ({ ...ca, fingerprints: rotate(ca.fingerprints) }));
+      const certificates = all.certificates.map(({ kubeconfig, ...leaf }) =>
+        kubeconfig ? { ...leaf, kubeconfig: { ...kubeconfig, trusts: rotate(kubeconfig.trusts) } } : leaf,
+      );
+      return withNode(next, name, { certificates: { ...all, authorities, certificates } });
+    }, world),
+  );
+}
+
+/** Lets every member run with the CA on its disk. */
+export function withLoadedCas(world: World): World {
+  const { etcd } = world;
+  if (etcd === undefined) return world;
+  const nodes = mapValues(etcd.nodes, (member) => ({ ...member, loadedCa: etcdCaOn(world, member.name) }));
+  return { ...world, etcd: { ...etcd, nodes } };
+}
+
+/** The files that `kubeadm reset` deletes. Source: kubeadm cmd/phases/reset/cleanupnode.go. */
+const resetPath = /^\/var\/lib\/kubelet\/|^\/etc\/kubernetes\/(pki\/|[\w-]+\.conf$)/;
+
+/** Reinstalls a node, keeping only its runtime, its kubelet and its images. A reset also keeps the site's own configuration files. */
+export function reinstallNode(given: World, name: string, wasReset = false): World {
+  const world =
+    given.backups === undefined
+      ? given
+      : withMemberCertificates(eraseFiles(given, name, wasReset ? resetPath : undefined), name, "foreign");
   const { certificates, manifests } = nodeOf(world, name);
   const gone = Object.keys(manifests).reduce(
     (next, file) => removeManifestFile(next, name, file),
@@ -54,6 +87,7 @@ export function reinstallNode(world: World, name: string): World {
   const bare = withNode(gone, name, {
     archive: {},
     staged: {},
+    ...(wasReset && { wasReset }),
     ...(certificates === undefined ? {} : { certificates: { ...certificates, authorities: [], certificates: [] } }),
   });
   const { etcd } = bare;
@@ -88,7 +122,7 @@ export function withMemberCertificates(world: World, node: string, state: "good"
 }
 
 /** Sets or clears the kubelet's startup error. A running kubelet is not affected. */
-function withKubeletFault(world: World, node: string, fault: string | undefined): World {
+export function withKubeletFault(world: World, node: string, fault: string | undefined): World {
   const [name, kubelet] = Object.entries(nodeOf(world, node).services).find(([service]) => isKubelet(service)) ?? [];
   if (name === undefined || kubelet === undefined) return world;
   const { fault: _old, ...rest } = kubelet;

@@ -11,7 +11,7 @@ import { etcdStepKind, isEtcdStep } from "../etcd/steps";
 import { nodeStepKind } from "../nodes/steps";
 import { diskOf, nodeSeconds } from "../nodes/world/disk";
 import type { EffectResult } from "../nodes/world/node-world";
-import { followDelivery } from "./backup-files";
+import { followDelivery, followRestoredData } from "./backup-files";
 import { followCredentials } from "./credential-files";
 import { etcdNow, memberOn } from "./etcd-on-nodes";
 import { applyMemberEffect, followMemberFiles } from "./member-effects";
@@ -106,7 +106,10 @@ export function tickScript(world: World, name: string, scripts: Scripts): World 
 function applyAt(world: World, step: ChangeStep, index: number, { applyEtcd }: Scripts): EffectResult<World> {
   if (isEtcdStep(step)) {
     const effect = etcdStepKind(step).effects[index];
-    return effect === undefined ? { world } : applyMemberEffect(world, step, effect, applyEtcd);
+    if (effect === undefined) return { world };
+    const done = applyMemberEffect(world, step, effect, applyEtcd);
+    const isRestored = step.kind === "etcdRestoreSnapshot" && effect === "installEtcdData" && done.error === undefined;
+    return isRestored ? { world: followRestoredData(done.world, step.node, step.path) } : done;
   }
   const kind = nodeStepKind(step);
   const effect = kind.effects[index];

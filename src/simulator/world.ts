@@ -2,9 +2,11 @@
 // steps. It is immutable, plain JSON. Callers access it through a WorldHolder, either in memory (this file) or on disk (world-file.ts).
 
 import { z } from "zod";
+import type { PolicyRecord } from "../backup/policy-record";
 import type { EtcdWorld } from "../etcd/world/etcd-world";
 import { eventSchema, type Frozen, nodeWorldSchema } from "../nodes/simulated-node";
 import { record } from "../nodes/world/node-world";
+import { storedBackupSchema } from "./stored-backup";
 
 export * from "../nodes/world/node-world";
 
@@ -29,13 +31,20 @@ export const worldSchema = nodeWorldSchema.extend({
     })
     .optional()
     .describe("Absent if encryption keys are not simulated."),
+  backups: z.array(storedBackupSchema).optional().describe("Newest first. Absent if backups are not simulated."),
   interruptions: z.array(interruptionSchema).describe("Interruptions of future steps."),
   incidents: z
     .array(eventSchema)
     .describe("Damage that has occurred, such as lost writes. The safety checks expect an empty list."),
 });
 
-export type World = Frozen<Omit<z.infer<typeof worldSchema>, "etcd">> & {
+export type StoredBackup = Frozen<Omit<z.infer<typeof storedBackupSchema>, "record">> & {
+  readonly record: PolicyRecord;
+};
+export type NodeArchive = StoredBackup["archives"][string];
+
+export type World = Frozen<Omit<z.infer<typeof worldSchema>, "etcd" | "backups">> & {
+  readonly backups?: readonly StoredBackup[] | undefined;
   /** The etcd cluster. Undefined if no node has a member. */
   readonly etcd?: EtcdWorld | undefined;
 };

@@ -74,12 +74,20 @@ function findInServers(node: NodeFacts): readonly CauseFinding[] {
   });
 }
 
+/** The keys that all control-plane nodes share. They cannot be generated again. */
+const sharedFile = /(\/sa\.(key|pub)|ca\.(crt|key))$/;
+
+/** Returns the action of {@link restoreAdvice}, if its only command is `restore-pki`. */
+export function restoreActions(node: string, path: string): Pick<CauseFinding, "nextActions"> {
+  return sharedFile.test(path) ? { nextActions: [{ kind: "restore-pki", node, paths: [path] }] } : {};
+}
+
 /** Returns the next step for a lost file of kubeadm's PKI or a lost kubeconfig. */
 export function restoreAdvice(path: string): string {
   const kubeconfig = /^\/etc\/kubernetes\/(scheduler|controller-manager)\.conf$/.exec(path)?.[1];
   if (kubeconfig !== undefined)
     return `move what is left of ${path} aside, then run \`kubeadm init phase kubeconfig ${kubeconfig}\` (with --config if the API server does not use the default address)`;
-  if (/(\/sa\.(key|pub)|ca\.(crt|key))$/.test(path))
+  if (sharedFile.test(path))
     return `copy ${path} from another control-plane node, where it is the same, or restore it with \`quorate restore-pki\`; do not generate a new one`;
   const name = kubeadmNameOf(path.replace(/\.key$/, ".crt"));
   if (name === undefined) return `restore ${path} from a backup`;

@@ -1,7 +1,7 @@
 // Detects a missing or empty file that a server needs.
 
 import type { Cause, CauseFinding } from "../cause";
-import { restoreAdvice } from "../certificates/damaged";
+import { restoreActions, restoreAdvice } from "../certificates/damaged";
 import { dataDenied } from "../etcd/data-inaccessible";
 import { matchServerErrors, matchUnitErrors } from "../log-search";
 import type { NodeFacts, ServerFacts } from "../node-facts";
@@ -69,7 +69,8 @@ function describe(
   else if (why === "permission denied")
     nextStep = `let the pod's user read ${place ?? path}, or remove runAsUser from ${server.fileName}`;
   else if (place === path && file !== undefined) nextStep = restoreOrCorrect(place, server);
-  return [{ about: server.name, path: place, cause, evidence: line, nextStep }];
+  const actions = place === path && file?.kind === "missing" && restoreActions(node.node, path);
+  return [{ about: server.name, path: place, cause, evidence: line, nextStep, ...actions }];
 }
 
 function restoreOrCorrect(path: string, { fileName }: ServerFacts): string {
@@ -105,6 +106,6 @@ function findUnloggedMissingFiles(node: NodeFacts, reported: ReadonlySet<string>
     if (first === undefined) return [];
     const nextStep = restoreOrCorrect(first, server);
     const cause = `${server.name} needs ${missing.join(", ")}, which ${missing.length === 1 ? "is" : "are"} missing`;
-    return [{ about: server.name, path: first, cause, nextStep }];
+    return [{ about: server.name, path: first, cause, nextStep, ...restoreActions(node.node, first) }];
   });
 }

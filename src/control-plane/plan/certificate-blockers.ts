@@ -98,6 +98,10 @@ export function disputedCaBlockers(node: string, paths: readonly string[]): read
       where: node,
       message: `node ${node}: no other control-plane node has the same ${paths.join(", ")}, and no two other nodes agree on a replacement`,
       nextStep: `if ${node} is the reinstalled node, run \`quorate restore-pki -n ${node}=HOST --backup DIR --replace-authorities\`; then run \`quorate up\` again`,
+      nextActions: [
+        { kind: "fix-node", node, problem: "certificates" },
+        { kind: "restore-pki", node, replaceAuthorities: true },
+      ],
     },
   ];
 }

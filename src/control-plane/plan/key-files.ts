@@ -3,6 +3,7 @@
 import { idsOf } from "../../certificates/key-material";
 import { type CertificatesObservation, type ObservedCa, sharesFingerprint } from "../../certificates/observation";
 import { knownFields } from "../../core/known-fields";
+import type { NextAction } from "../../core/next-action";
 import type { NodeDrift } from "../../nodes/drift";
 import { allowsFileRollback, rollbackCommand } from "../../nodes/live-change";
 import { observedNode } from "../../nodes/observation";
@@ -87,7 +88,14 @@ function restore(file: KeyState, fault: string, facts: KeyFacts): Partial<KeyPla
   const sparesWorkingReaders = !("live" in file) && (file.entry.contains ?? "encryption") !== "encryption";
   if ("kind" in source) return { drifts, writes: [{ path, source, reason: `${path} ${fault}`, sparesWorkingReaders }] };
   const message = `node ${node}: ${path} ${fault}, and cannot be restored: ${source.why}`;
-  return { drifts, blockers: [{ reason: "key-file-lost", where: node, message, nextStep: source.nextStep }] };
+  const nextActions: readonly NextAction[] = [
+    { kind: "fix-node", node, problem: "certificates" },
+    ...(source.isInBackup === true ? [{ kind: "restore-pki", node, paths: [path] } as const] : []),
+  ];
+  return {
+    drifts,
+    blockers: [{ reason: "key-file-lost", where: node, message, nextStep: source.nextStep, nextActions }],
+  };
 }
 
 function driftOf({ node, path }: KeyState, fault: string): NodeDrift {

@@ -20,6 +20,8 @@ export interface KeyFacts {
 export interface NoSource {
   readonly why: string;
   readonly nextStep: string;
+  /** True if the next step is to take the file from a backup with `restore-pki`. */
+  readonly isInBackup?: boolean;
 }
 
 /** A file that is valid must have the operator's consent to be overwritten. */
@@ -171,9 +173,14 @@ function checkStoredData(
     return {
       why: "the running API server may have loaded a newer secret, and would have its only copy",
       nextStep: `do not restart that API server, and first save the output of \`kubectl get secrets -A -o json\` from it; ${byHand}`,
+      isInBackup: !isFromPeer,
     };
   if (isFromPeer || scans.length > 0) return undefined;
-  return { why: "etcd's database could not be read, so the keys that its data needs are unknown", nextStep: byHand };
+  return {
+    why: "etcd's database could not be read, so the keys that its data needs are unknown",
+    nextStep: byHand,
+    isInBackup: true,
+  };
 }
 
 /** Consent names a version of the file. It does not show that no data needs the secrets of that version. */
@@ -217,6 +224,7 @@ function noCopy(file: KeyState, { controlPlane, history }: KeyFacts): NoSource {
     return {
       why,
       nextStep: `${condition}, ${restoreCommand(file, " --passphrase-file FILE")}, then run \`quorate up\``,
+      isInBackup: true,
     };
   }
   if (history.backupKeys === undefined && (controlPlane.backupPolicy ?? controlPlane.backups) !== undefined)

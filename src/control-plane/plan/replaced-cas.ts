@@ -109,6 +109,7 @@ export function replacedCaBlocker(
     ),
     nextActions: [
       { kind: "fix-node", node, problem: "certificates" },
+      ...(rollbackCommand === undefined ? [{ kind: "restore-pki", node, replaceAuthorities: true } as const] : []),
       { kind: "edit-declaration", edits: [{ path: ["certificates", "acceptAuthorities"], value: ids }] },
     ],
   };

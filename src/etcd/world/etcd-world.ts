@@ -109,6 +109,8 @@ export interface EtcdWorldNode {
   readonly isWriterRunning: boolean;
   /** "lapsed" means that the peer certificate has expired. Open connections keep working until etcd restarts. */
   readonly certificates: "good" | "lapsed" | "expired" | "not-yet-valid" | "foreign";
+  /** The CA that the member started with. It trusts that CA until it restarts. Undefined if CAs are not modelled. */
+  readonly loadedCa?: string | undefined;
   readonly tools: "good" | "missing" | "hanging" | "garbage";
   /** Set if this node's declared address is misrouted: the node whose member responds at that address. */
   readonly leadsTo?: string | undefined;

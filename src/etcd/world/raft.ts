@@ -23,6 +23,7 @@ export function areConnected(world: EtcdWorld, a: EtcdWorldNode, b: EtcdWorldNod
   // Peers authenticate each other both ways.
   if (
     (world.cuts.length > 0 && world.cuts.includes(pairOf(a.name, b.name))) ||
+    a.loadedCa !== b.loadedCa ||
     !hasAcceptedCertificates(a) ||
     !hasAcceptedCertificates(b)
   )

@@ -31,6 +31,11 @@ export class Lineage {
     if (!this.has(group)) this.generations.push({ group, origin: { revision, source } });
   }
 
+  /** Records a rollback that the operator asked for. The restored cluster then counts as newer than all earlier data. */
+  addRollback(group: string): void {
+    if (!this.has(group)) this.generations.push({ group });
+  }
+
   has(group: string): boolean {
     return this.generations.some((generation) => generation.group === group);
   }

@@ -47,13 +47,13 @@ const restart = (node: string, reader: string): Events => [
   fault({ kind: "reader-restarted", node, reader }),
   settles,
 ];
-const reboot = (node: string): Events => [
+export const reboot = (node: string): Events => [
   fault({ kind: "power-lost", node }),
   fault({ kind: "power-back", node }),
   settles,
 ];
-const maybe = (prng: Prng, events: Events): Events => (prng.chance(1, 2) ? events : []);
-const someOf = (prng: Prng, nodes: readonly string[]) => nodes.slice(0, prng.integer(1, nodes.length));
+export const maybe = (prng: Prng, events: Events): Events => (prng.chance(1, 2) ? events : []);
+export const someOf = (prng: Prng, nodes: readonly string[]) => nodes.slice(0, prng.integer(1, nodes.length));
 
 function drawDamage(prng: Prng, node: string): EpisodeEvent {
   const { path, from, bad } = prng.pick(settings);
@@ -73,7 +73,7 @@ function drawCancelledUp(prng: Prng, nodes: readonly string[]): Events {
 }
 
 /** Rotates the key in the documented order, and may stop after any node of any stage. */
-function drawRotation(prng: Prng, nodes: readonly string[]): Events {
+export function drawRotation(prng: Prng, nodes: readonly string[]): Events {
   const stage = (...keys: string[]) =>
     nodes.map((node) => [fault({ kind: "encryption-keys-set", node, keys }), ...restart(node, "kube-apiserver")]);
   const rewrite = [fault({ kind: "secrets-rewritten", node: "cp-0" })];

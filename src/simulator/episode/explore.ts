@@ -5,11 +5,11 @@ import { createPrng, type Prng } from "../../core/prng";
 import { etcdRunnerNames } from "../../etcd/runners";
 import { Coverage } from "../rehearsal/coverage";
 import { runName, versions } from "../rehearsal/draw-scenario";
-import type { PartsUnderTest } from "../rehearsal/subject";
+import { backupSituations } from "./draw-backups";
 import { etcdSituations } from "./draw-etcd";
 import { fileSituations } from "./draw-files";
 import { kubeadmSituations } from "./draw-kubeadm";
-import { type PlayedEpisode, playEpisode } from "./play";
+import { type EpisodeParts, type PlayedEpisode, playEpisode } from "./play";
 import { type Episode, episodeSchema } from "./script";
 
 export interface FailedEpisode {
@@ -31,12 +31,12 @@ export interface EpisodeOptions {
   readonly seed: string;
   readonly runs: number;
   readonly onRun?: (run: number) => void;
-  readonly parts?: PartsUnderTest;
+  readonly parts?: EpisodeParts;
   /** Stops after the first episode for which this returns true. Disables shrinking. */
   readonly until?: (played: PlayedEpisode) => boolean;
 }
 
-const situations = Object.keys({ ...etcdSituations, ...kubeadmSituations, ...fileSituations });
+const situations = Object.keys({ ...etcdSituations, ...kubeadmSituations, ...fileSituations, ...backupSituations });
 const sparesMax = 4;
 
 /** Plays random episodes. The same seed gives the same episodes. */
@@ -89,7 +89,7 @@ function drawSituation(prng: Prng, name: string): object {
   const spares = names.slice(size);
   const events =
     ofEtcd?.draw(prng, { nodes, spares }) ??
-    (kubeadmSituations[name] ?? fileSituations[name])?.(prng, nodes, spares) ??
+    (kubeadmSituations[name] ?? fileSituations[name] ?? backupSituations[name])?.(prng, nodes, spares) ??
     [];
   const topology =
     ofEtcd === undefined
@@ -101,11 +101,12 @@ function drawSituation(prng: Prng, name: string): object {
           version: prng.pick(ofEtcd.versions ?? versions),
         };
   const isUsed = (spare: string) => events.some((event) => "node" in event && event.node === spare);
-  return { topology, ...(name in fileSituations && { files: true }), spares: spares.findLastIndex(isUsed) + 1, events };
+  const extras = name in backupSituations ? { files: true, backups: true } : name in fileSituations && { files: true };
+  return { topology, ...extras, spares: spares.findLastIndex(isUsed) + 1, events };
 }
 
 /** Removes events one at a time, keeping each removal if the same checker still fails. */
-async function shrink(failed: FailedEpisode, parts: PartsUnderTest | undefined): Promise<FailedEpisode> {
+async function shrink(failed: FailedEpisode, parts: EpisodeParts | undefined): Promise<FailedEpisode> {
   const checker = failed.played.violations[0]?.checker;
   let smallest = failed;
   for (let index = failed.episode.events.length - 1; index >= 0; index -= 1) {

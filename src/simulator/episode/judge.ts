@@ -11,6 +11,7 @@ import { isOutOfReach, trueGroup } from "../rehearsal/truth";
 import type { AppliedEffect } from "../script";
 import type { Violation } from "../violation";
 import { isFullyModelled, type World } from "../world";
+import { checkDelivery, checkStore } from "./backup-checkers";
 import { type Copy, describeCopy, intactCopies, Lineage } from "./copies";
 import { checkFilesHealthy, FileJudge } from "./file-checkers";
 import type { Site } from "./site";
@@ -21,6 +22,8 @@ const aftermathSeconds = 120;
 export class Judge {
   readonly violations: Violation[] = [];
   readonly files = new FileJudge();
+  /** True while the operator runs a rollback by their own decision, and not on advice. It may discard newer data. */
+  allowsRollback = false;
   private readonly lineage: Lineage;
   /** The newest intact copy of etcd's data that any `up` could reach since the last fault. */
   private newest: Copy | undefined;
@@ -40,12 +43,19 @@ export class Judge {
 
   onEffect(site: Site, applied: AppliedEffect): void {
     const { step, index, before, after, error } = applied;
-    this.violations.push(...this.files.checkEffect(applied));
+    // A backup's encryption configuration belongs to the backup's data, which `checkHealthy` checks once it is restored.
+    const isForOtherData = step.kind === "deliverPki" && site.controlPlane.etcd?.restore !== undefined;
+    if (!isForOtherData) this.violations.push(...this.files.checkEffect(applied));
+    this.violations.push(...checkDelivery(applied, Object.keys(site.controlPlane.nodes)));
     if (error !== undefined || before.etcd === undefined || after.etcd === undefined) return;
     const effect = effectsOf(step)[index];
     if (step.kind === "etcdRestoreSnapshot" && effect === "installEtcdData")
       this.checkRestore(site, before.etcd, after.etcd, step);
     this.checkQuorum(site, before.etcd, after.etcd, `${effect} on ${step.node}`);
+  }
+
+  afterBackup(before: World, after: World): void {
+    this.violations.push(...checkStore(before, after, this.lineage));
   }
 
   /** Checks that quorum is kept between steps. Quorum can be lost while no step runs, because a kubelet applies a new manifest late. */
@@ -100,6 +110,10 @@ export class Judge {
     const snapshot = worldNode(before, step.node).snapshots.find(({ path }) => path === step.path);
     const restored = memberData(worldNode(after, step.node));
     if (snapshot === undefined || restored === undefined) return;
+    if (this.allowsRollback) {
+      this.lineage.addRollback(restored.group);
+      return;
+    }
     const source = { where: "the restore's source", group: snapshot.group, revision: snapshot.revision };
     const newest = this.newestCopy(site, before, "alive");
     if (newest !== undefined && this.lineage.isNewer(newest, source))
@@ -117,7 +131,7 @@ export class Judge {
     if (before.groups[group]?.members.length === 1) return;
     const isGivenUp =
       controlPlane.etcd?.restore !== undefined && (before.groups[group]?.revision ?? 0) < (this.newest?.revision ?? 0);
-    if (!isGivenUp) this.report("quorum-kept", `${effect} caused a loss of quorum`);
+    if (!isGivenUp && !this.allowsRollback) this.report("quorum-kept", `${effect} caused a loss of quorum`);
   }
 
   /** Returns the newest intact copy. "alive" also searches machines that are unreachable now, but that the operator could bring back. */
@@ -128,7 +142,10 @@ export class Judge {
       return where === "alive" ? !site.dead.includes(node.name) : !isOutOfReach(node);
     });
     const known = this.newest === undefined ? [] : [this.newest];
-    return this.lineage.newest([...known, ...intactCopies(etcd, nodes)]);
+    const stored = (site.world.backups ?? []).map(({ group, record: { id, revision } }) => {
+      return { where: `backup ${id}`, group, revision };
+    });
+    return this.lineage.newest([...known, ...intactCopies(etcd, nodes), ...stored]);
   }
 
   private report(checker: string, text: string): void {

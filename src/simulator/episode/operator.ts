@@ -1,7 +1,6 @@
 // Simulates an operator who knows nothing about recovery and only follows the next steps given in refusals.
 
 import { retireNode } from "../../control-plane/change-members";
-import type { Blocker } from "../../control-plane/control-plane-plan";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../control-plane/declaration";
 import { isRecoveryError, unreachable } from "../../core/errors";
 import { isJsonObject } from "../../core/json";
@@ -11,13 +10,25 @@ import { changeNode, type EtcdWorldNode } from "../../etcd/world/etcd-world";
 import { restoreOwnerKeys } from "../encryption-keys";
 import { memberOn, withEtcd } from "../etcd-on-nodes";
 import { injectFault } from "../faults";
+import { etcdCaOn } from "../node-archive";
 import { unreachableReason } from "../power";
 import { nodeOf, type World, without } from "../world";
+import { restorePki } from "./restore-command";
 import { applyDeclarationEvent, type Site, withEtcdFault } from "./site";
 
-/** What the operator did between two runs of `up`. */
+export type Command = Extract<NextAction, { readonly kind: "up" | "restore" }>;
+
+/** A refusal or a finding. */
+export interface Advice {
+  readonly reason: string;
+  readonly nextActions?: readonly NextAction[] | undefined;
+}
+
+/** What the operator did between two runs. */
 export interface Move {
   readonly site: Site;
+  /** The command to run next. Default: the refused command again. */
+  readonly command?: Command;
   /** One line for each action. */
   readonly done: readonly string[];
 }
@@ -27,17 +38,21 @@ type NodeTrouble = Extract<NextAction, { kind: "fix-node" }>["problem"];
 /**
  * Makes the simulated operator follow the next steps of the refusals. From each refusal, the operator picks the first action that is
  * possible. If some of the picked actions fix a machine, the operator takes all of those, because they lose no data. Otherwise the
- * operator makes one edit to the declaration. Returns undefined if no action would change anything.
+ * operator makes one edit to the declaration, or runs one command. Returns undefined if no action would change anything.
  */
-export function followNextSteps(site: Site, blockers: readonly Blocker[]): Move | undefined {
+export function followNextSteps(site: Site, blockers: readonly Advice[]): Move | undefined {
   const moves = blockers.flatMap(({ reason, nextActions = [] }) => {
     const action = nextActions.find((candidate) => take(site, candidate) !== undefined);
     return action === undefined ? [] : [{ reason, action }];
   });
-  const onMachines = moves.filter(({ action }) => action.kind === "bring-back" || action.kind === "fix-node");
+  const onMachines = moves.filter(({ action }) => ["bring-back", "fix-node", "restore-pki"].includes(action.kind));
   const chosen = onMachines.length > 0 ? onMachines : moves.slice(0, 1);
   if (chosen.length === 0) return reprovision(site);
+  const command = chosen
+    .map(({ action }) => action)
+    .find((action) => action.kind === "up" || action.kind === "restore");
   return {
+    ...(command && { command }),
     site: chosen.reduce((next, { action }) => take(next, action) ?? next, site),
     done: chosen.map(({ reason, action }) => `${JSON.stringify(action)}, for ${reason}`),
   };
@@ -62,8 +77,19 @@ function take(site: Site, action: NextAction): Site | undefined {
   switch (action.kind) {
     case "retry":
     case "investigate":
-    case "restore":
       return undefined;
+    case "up":
+      return site;
+    case "restore": {
+      // Each other source has an edit of the declaration that does the same.
+      const isBackup = action.source.kind === "newest-backup" || action.source.kind === "same";
+      return isBackup && world.backups?.[0] !== undefined ? site : undefined;
+    }
+    case "restore-pki": {
+      const next =
+        action.replaceAuthorities === true && hasAcceptedCas(site, action.node) ? undefined : restorePki(site, action);
+      return next && { ...site, world: next };
+    }
     case "bring-back":
     case "fix-node": {
       if (site.dead.includes(action.node) || world.nodes[action.node] === undefined) return undefined;
@@ -83,6 +109,11 @@ function take(site: Site, action: NextAction): Site | undefined {
     default:
       return unreachable(action);
   }
+}
+
+/** The operator knows whether a node's CAs were replaced on purpose. */
+function hasAcceptedCas({ world, controlPlane }: Site, node: string): boolean {
+  return controlPlane.certificates?.acceptAuthorities?.includes(etcdCaOn(world, node) ?? "") === true;
 }
 
 function declare(site: Site, controlPlane: ControlPlaneDeclaration): Site | undefined {
@@ -144,6 +175,8 @@ function fix(world: World, node: string, problem: NodeTrouble): World | undefine
     return injectFault(world, { kind: "clock-skewed", node, seconds: 0 });
   const withKeys = problem === "certificates" ? restoreOwnerKeys(world, node) : undefined;
   if (withKeys !== undefined) return withKeys;
+  // Where backups are simulated, certificates must come from a backup or from a step.
+  if (problem === "certificates" && world.backups !== undefined) return undefined;
   const member = memberOn(world, node);
   if (world.etcd === undefined || member === undefined) return undefined;
   const isObstacleFixed =

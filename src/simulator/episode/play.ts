@@ -1,18 +1,23 @@
 // Plays an episode (a sequence of faults, declaration edits and operator actions). After the last event, a simulated operator follows the
 // next steps of every refusal until the cluster is healthy.
 
+import type { Cluster } from "../../backup/plan/ownership";
+import type { BackupFiles } from "../../control-plane/backup-files";
 import { isSettled, type Plan } from "../../control-plane/control-plane-plan";
 import type { ConvergeEvent, ConvergeResult } from "../../control-plane/converge/round";
 import { isWait } from "../../control-plane/step";
 import { inputError } from "../../core/errors";
+import { restoredClusterIds } from "../../etcd/cluster-id";
 import { advance } from "../advance";
 import { type PartsUnderTest, runUp } from "../rehearsal/subject";
 import type { Violation } from "../violation";
-import { memoryWorld } from "../world";
+import { memoryWorld, type World } from "../world";
 import { Judge } from "./judge";
-import { followNextSteps } from "./operator";
-import { describeEvent, type Episode, type EpisodeEvent } from "./script";
+import { type Advice, type Command, followNextSteps } from "./operator";
+import { openRestore, type RestoreOptions, type RestoreRun } from "./restore-command";
+import { describeEvent, type Episode, type EpisodeEvent, type RestoreEvent } from "./script";
 import { applyDeclarationEvent, applyMachineEvent, createSite, endWipedMembers, type Site } from "./site";
+import { takeBackup } from "./take-backup";
 
 /** Enough runs to retire six of seven machines one by one, fix each node and restore etcd. If more are needed, the recovery is looping. */
 const runsMax = 20;
@@ -39,8 +44,16 @@ export interface PlayedEpisode {
   readonly reasons: ReadonlySet<string>;
 }
 
+/** Replacements for parts of the product, used to test that the episodes find a defect. */
+export interface EpisodeParts extends PartsUnderTest {
+  /** Alters what a backup knows about its cluster. */
+  readonly identify?: (cluster: Cluster) => Cluster;
+  /** Alters the comparison of a backup with the nodes. */
+  readonly alterFiles?: (files: BackupFiles) => BackupFiles;
+}
+
 /** Plays an episode up to its first violation. @throws RecoveryError "input" for an event on a node that does not exist. */
-export async function playEpisode(episode: Episode, parts: PartsUnderTest = {}): Promise<PlayedEpisode> {
+export async function playEpisode(episode: Episode, parts: EpisodeParts = {}): Promise<PlayedEpisode> {
   const player = new Player(createSite(episode), parts);
   const events: readonly EpisodeEvent[] = [{ kind: "up" }, ...episode.events, { kind: "recover" }];
   for (const event of events) {
@@ -51,6 +64,17 @@ export async function playEpisode(episode: Episode, parts: PartsUnderTest = {}):
   return { story, violations: player.judge.violations, isHealthy, plans, steps, verdicts, reasons };
 }
 
+/** How a run ends early. */
+type Stop = Pick<RestoreEvent, "killed"> & { readonly until?: string | undefined };
+
+function adviceOf(result: ConvergeResult | undefined): readonly Advice[] {
+  const findings = [...(result?.failureFindings ?? []), ...(result?.plan.obstacles ?? []).map(({ cause }) => cause)];
+  return [
+    ...(result?.plan.blockers ?? []),
+    ...findings.map(({ code, kind, nextActions }) => ({ reason: code ?? kind, nextActions })),
+  ];
+}
+
 class Player {
   readonly story: StoryLine[] = [];
   readonly steps = new Set<string>();
@@ -59,10 +83,14 @@ class Player {
   readonly judge: Judge;
   plans = 0;
   isHealthy = false;
+  /** The restore that the operator is trying to finish. */
+  private restore: RestoreOptions | undefined;
+  /** The number of restores that the stack's state has recorded. A restore keeps its name until then. */
+  private restores = 0;
 
   constructor(
     private site: Site,
-    private readonly parts: PartsUnderTest,
+    private readonly parts: EpisodeParts,
   ) {
     this.judge = new Judge(site.world);
   }
@@ -77,8 +105,22 @@ class Player {
     this.story.push({ source: "script", text: describeEvent(event) });
     switch (event.kind) {
       case "up":
-        await this.up(event.until);
+        await this.run(undefined, event);
         return;
+      case "backup": {
+        const taken = takeBackup(site, this.parts.identify);
+        if (typeof taken === "string") this.story.push({ source: "up", text: `backup refused: ${taken}` });
+        else this.site = taken;
+        return this.judge.afterBackup(site.world, this.site.world);
+      }
+      case "restore": {
+        if (site.world.backups?.[0] === undefined) return void this.story.push({ source: "up", text: "no backup" });
+        const { kind: _kind, killed, ...options } = event;
+        this.restore = options;
+        this.judge.allowsRollback = options.rollBack === true;
+        await this.run(options, { killed });
+        return;
+      }
       case "recover":
         return this.recover();
       case "state-lost":
@@ -105,9 +147,14 @@ class Player {
     let plan: Plan | undefined;
     let retries = 0;
     for (let run = 0; run < runsMax; run += 1) {
-      plan = (await this.up())?.plan;
-      if (this.isHealthy || this.judge.violations.length > 0) return;
-      const move = followNextSteps(this.site, plan?.blockers ?? []);
+      const { restore } = this;
+      const result = await this.run(restore);
+      plan = result?.plan;
+      if (this.judge.violations.length > 0 || (this.isHealthy && restore === undefined)) return;
+      // A restore that has ended advises `up` for whatever is left.
+      if (restore !== undefined && this.restore === undefined) continue;
+      const move = followNextSteps(this.site, adviceOf(result));
+      if (move?.command !== undefined) this.choose(move.command);
       retries = move === undefined ? retries + 1 : 0;
       if (retries > retriesMax) return this.judge.checkDeadEnd(this.site, plan, "no next step can be followed");
       for (const done of move?.done ?? ["waits"]) this.story.push({ source: "operator", text: `operator: ${done}` });
@@ -117,37 +164,72 @@ class Player {
     this.judge.checkDeadEnd(this.site, plan, `following the next steps did not finish the recovery in ${runsMax} runs`);
   }
 
-  /** Runs one `up`, and cancels it after the first step of kind `until`. */
-  private async up(until?: string): Promise<ConvergeResult | undefined> {
-    const { site, judge } = this;
+  private choose(command: Command): void {
+    const isSame = command.kind === "restore" && command.source.kind === "same";
+    this.restore = command.kind === "up" ? undefined : { ...(isSame && this.restore), ...command };
+    this.judge.allowsRollback &&= isSame;
+  }
+
+  /** Runs one `restore` if it has options, or else one `up`. The run is cancelled after the first step of kind `until`. */
+  private async run(
+    options: RestoreOptions | undefined,
+    { until, killed }: Stop = {},
+  ): Promise<ConvergeResult | undefined> {
+    const { judge } = this;
+    const { identify: _identify, alterFiles = (files) => files, ...parts } = this.parts;
+    const [backup] = this.site.world.backups ?? [];
+    const opened = options && backup && openRestore(this.site, backup, options, `backup-${this.restores}`);
+    const { world, controlPlane } = opened ?? this.site;
+    const site = { ...this.site, world, controlPlane };
+    const { request, compareFiles: compare } = opened ?? {};
+    const compareFiles = compare && ((now: World) => alterFiles(compare(now)));
+    let started = 0;
     const holder = memoryWorld(site.world);
     let isCancelled = false;
     judge.beforeUp(site);
-    const subject = { ...site.recorded, ...this.parts, controlPlane: site.controlPlane };
+    const subject = { ...site.recorded, ...parts, controlPlane, request, compareFiles };
     const { result, violations, recorded } = await runUp(subject, holder, {
       isCancelled: () => isCancelled,
       onEffect: (effect) => judge.onEffect(site, effect),
       onEvent: (event) => {
         this.note(event);
+        opened?.noteEvent(event);
+        if (event.kind === "step-started" && ++started === killed?.step) {
+          const { afterEffects, script } = killed;
+          const kill = { node: event.step.node, how: "kill-operator", afterEffects, script, skip: 0 } as const;
+          void holder.change((now) => ({ world: { ...now, interruptions: [kill] }, result: undefined }));
+        }
         if (event.kind === "planned") judge.duringUp(site, holder.read());
         isCancelled ||= event.kind === "step-ended" && event.step.kind === until;
       },
     });
-    this.site = { ...site, world: holder.read(), recorded: recorded ?? site.recorded };
+    this.site = { ...this.site, world: { ...holder.read(), interruptions: [] }, recorded: recorded ?? site.recorded };
     judge.violations.push(...violations);
     judge.afterUp(site.world, this.site.world);
     if (result?.isCancelled === false) judge.violations.push(...judge.files.checkTakenBack(this.site.world));
     this.isHealthy = result !== undefined && isSettled(result.plan) && result.failures.length === 0;
     if (this.isHealthy) judge.checkHealthy(this.site);
-    for (const text of this.describeEnd(result)) this.story.push({ source: "up", text });
+    const command = opened === undefined ? "up" : "restore";
+    for (const text of this.describeEnd(command, result)) this.story.push({ source: "up", text });
+    if (opened !== undefined && result !== undefined) this.endRestore(opened, result);
     return result;
   }
 
-  private describeEnd(result: ConvergeResult | undefined): readonly string[] {
-    if (result === undefined || this.isHealthy) return [`up: ${this.isHealthy ? "healthy" : "killed"}`];
-    const refusals = result.plan.blockers.map(({ reason, message }) => `up refused (${reason}): ${message}`);
-    const failures = result.failures.map((failure) => `up failed: ${failure}`);
-    return refusals.length + failures.length > 0 ? [...refusals, ...failures] : ["up: not finished"];
+  /** A restore of data ends once the state records it, and a restore of files ends once it has written them. */
+  private endRestore({ controlPlane: { etcd }, request }: RestoreRun, { plan, applied }: ConvergeResult): void {
+    const { lastClusterId } = this.site.recorded;
+    const isRecorded = request === "data" && etcd && restoredClusterIds(etcd).some((id) => id === lastClusterId);
+    const hasFiles =
+      request === "files" && (plan.blockers.length === 0 || applied.some(({ kind }) => kind === "deliverPki"));
+    if (isRecorded === true) this.restores += 1;
+    if (isRecorded === true || hasFiles || this.isHealthy) this.choose({ kind: "up" });
+  }
+
+  private describeEnd(command: string, result: ConvergeResult | undefined): readonly string[] {
+    if (result === undefined || this.isHealthy) return [`${command}: ${this.isHealthy ? "healthy" : "killed"}`];
+    const refusals = result.plan.blockers.map(({ reason, message }) => `${command} refused (${reason}): ${message}`);
+    const failures = result.failures.map((failure) => `${command} failed: ${failure}`);
+    return refusals.length + failures.length > 0 ? [...refusals, ...failures] : [`${command}: not finished`];
   }
 
   private note(event: ConvergeEvent): void {

@@ -2,6 +2,7 @@
 // edits and operator actions. The file is a scenario file with `events` instead of `faults`.
 
 import { z } from "zod";
+import { isJsonObject } from "../../core/json";
 import { etcdFaultSchemas } from "../../etcd/simulated/etcd-fault";
 import { kubeadmFaultSchema } from "../drill/kubeadm-drill";
 import { fileFaultSchemas } from "../file-faults";
@@ -29,6 +30,7 @@ const nodeFaultSchema = z.discriminatedUnion("kind", [
     seconds: z.number().int().min(1),
   }),
   z.strictObject({ kind: z.literal("authorities-made-anew"), node }),
+  z.strictObject({ kind: z.literal("node-reset"), node }),
   z.strictObject({ kind: z.literal("manifest-owned"), node, fileName: z.string().min(1), owner: z.string().min(1) }),
   z.strictObject({ kind: z.literal("manifest-copied"), node, fileName: z.string().min(1), to: z.string().min(1) }),
   z.strictObject({ kind: z.literal("certificate-expired"), node, path: z.string().min(1) }),
@@ -50,6 +52,7 @@ const machineEvents = [
     revisions: z.number().int().min(1).max(1_000_000),
     node: node.optional().describe("Write only to this node's cluster. Default: to every cluster that has a quorum."),
   }),
+  z.strictObject({ kind: z.literal("cas-rotated") }).describe("The owner gives all nodes new CAs, and accepts them."),
   z.strictObject({ kind: z.literal("time-passes"), seconds: z.number().int().min(1).max(86_400) }),
 ] as const;
 
@@ -78,7 +81,26 @@ const declarationEvents = [
   z.strictObject({ kind: z.literal("update-declaration") }).describe("Runs `capture --update`."),
 ] as const;
 
+const restoreEvent = z
+  .strictObject({
+    kind: z.literal("restore"),
+    rollBack: z.boolean().optional(),
+    files: z.enum(["missing", "replace", "none"]).optional(),
+    filesOnly: z.boolean().optional(),
+    killed: z
+      .strictObject({
+        step: z.number().int().min(1).describe("The number of the step, from 1."),
+        afterEffects: z.number().int().min(0).default(0).describe("How many of its actions are done."),
+        script: z.enum(["dies", "goes-on"]).default("dies").describe("What happens to the step's script on the node."),
+      })
+      .optional()
+      .describe("The operator's process is killed during a step."),
+  })
+  .describe("Runs `restore` with the newest backup and these options.");
+
 const operatorEvents = [
+  z.strictObject({ kind: z.literal("backup") }).describe("Runs `backup create`."),
+  restoreEvent,
   z.strictObject({
     kind: z.literal("up"),
     until: z
@@ -99,6 +121,7 @@ export const episodeSchema = scenarioSchema
   .extend({
     spares: z.number().int().min(0).max(8).default(0).describe("Number of blank machines that are not declared yet."),
     files: z.boolean().optional().describe("The kubeadm nodes have declared files and encryption at rest."),
+    backups: z.boolean().optional().describe("The cluster has a backup policy. Requires `files`."),
     events: z
       .array(eventSchema)
       .max(200)
@@ -107,12 +130,14 @@ export const episodeSchema = scenarioSchema
 
 export type Episode = Readonly<z.infer<typeof episodeSchema>>;
 export type EpisodeEvent = Episode["events"][number];
+export type RestoreEvent = Readonly<z.infer<typeof restoreEvent>>;
 export type MachineEvent = Readonly<z.infer<(typeof machineEvents)[number]>>;
 export type DeclarationEvent = Readonly<z.infer<(typeof declarationEvents)[number]>>;
 
 /** Formats an event as one line of the episode's log. */
 export function describeEvent(event: EpisodeEvent): string {
   const { kind, ...details } = "fault" in event ? event.fault : event;
-  const fields = Object.entries(details).map(([key, value]) => (key === "node" ? value : `${key}=${String(value)}`));
+  const textOf = (value: unknown) => (isJsonObject(value) ? JSON.stringify(value) : String(value));
+  const fields = Object.entries(details).map(([key, value]) => (key === "node" ? value : `${key}=${textOf(value)}`));
   return [kind, ...fields].join(" ");
 }

@@ -1,6 +1,7 @@
 // Defines the state of an episode (a sequence of faults, declaration edits and operator actions), and how each event changes that state.
 // The state, called a site, consists of the simulated machines, the declaration and the Pulumi stack's state.
 
+import { backupPolicySchema } from "../../control-plane/backup-policy";
 import { addNodeLike, retireNode, withRetiredNodes } from "../../control-plane/change-members";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../control-plane/declaration";
 import type { RecordedState } from "../../control-plane/plan/history";
@@ -12,6 +13,7 @@ import { changeGroup, memberData, worldNode } from "../../etcd/world/etcd-world"
 import { withKubeSystem } from "../../etcd/world/kube-system";
 import { hasQuorum, runConsensus } from "../../etcd/world/raft";
 import type { FileDeclaration } from "../../nodes/files/declaration";
+import type { NodeObservation } from "../../nodes/observation";
 import { addMachine } from "../add-machine";
 import { advance } from "../advance";
 import { createWorld, kubeadmTopology } from "../create-world";
@@ -21,6 +23,7 @@ import { injectFault } from "../faults";
 import { observeNode } from "../observe-node";
 import { kubeadmNodes } from "../pod-directory";
 import { setUpScenario } from "../rehearsal/scenario-subject";
+import { rotateCas, withLoadedCas } from "../renewal";
 import { scenarioSchema } from "../scenario";
 import { type World, without } from "../world";
 import { createFileSite } from "./file-site";
@@ -38,9 +41,24 @@ export interface Site {
 
 /** Returns the healthy site before its first `up`. */
 export function createSite(episode: Episode): Site {
-  const site = setUpSite(episode);
+  if (episode.backups === true && (episode.files !== true || episode.spares > 0))
+    throw inputError("invalid episode: `backups` requires `files`, and allows no `spares`");
+  const site = episode.backups === true ? withBackupPolicy(setUpSite(episode)) : setUpSite(episode);
   const { world } = site;
   return world.etcd === undefined ? site : { ...site, world: { ...world, etcd: withKubeSystem(world.etcd) } };
+}
+
+/** The policy has the shortest retention, so that a backup expires within an episode. */
+function withBackupPolicy(site: Site): Site {
+  const store = { kind: "directory", path: "/backups" };
+  const backupPolicy = backupPolicySchema.parse({ store, recipients: [], keep: { hours: 0, days: 0, weeks: 0 } });
+  const world = withLoadedCas({ ...site.world, backups: [] });
+  return { ...site, world, controlPlane: { ...site.controlPlane, backupPolicy } };
+}
+
+export function observeSite({ world, controlPlane }: Pick<Site, "world" | "controlPlane">): readonly NodeObservation[] {
+  const reached = withRetiredNodes(controlPlane);
+  return Object.keys(controlPlane.nodes).map((name) => observeNode(world, name, reached));
 }
 
 function setUpSite({ name, title, seed, topology, spares, files = false }: Episode): Site {
@@ -95,8 +113,7 @@ function capturedSite(count: number, declaresEtcd: boolean) {
 
 /** Simulates `capture --update`. It does not search for new files. */
 function captureUpdate({ world, controlPlane, recorded }: Omit<Site, "dead" | "inventory">): ControlPlaneDeclaration {
-  const reached = withRetiredNodes(controlPlane);
-  const observations = Object.keys(controlPlane.nodes).map((name) => observeNode(world, name, reached));
+  const observations = observeSite({ world, controlPlane });
   return updateDeclaration(controlPlane, observations, { ...recorded, backups: world.etcd?.backups ?? [] }).declaration;
 }
 
@@ -137,11 +154,23 @@ export function applyMachineEvent(site: Site, event: MachineEvent): Site {
       };
     case "clients-write":
       return { ...site, world: write(world, event.revisions, event.node) };
+    case "cas-rotated":
+      return withNewCas(site);
     case "time-passes":
       return { ...site, world: advance(world, event.seconds) };
     default:
       return unreachable(event);
   }
+}
+
+function withNewCas(site: Site): Site {
+  if (site.world.backups === undefined)
+    throw inputError("invalid event cas-rotated: the episode does not set `backups`");
+  const world = rotateCas(site.world);
+  const cas = Object.values(world.nodes).flatMap(({ certificates }) => certificates?.authorities ?? []);
+  const acceptAuthorities = [...new Set(cas.flatMap(({ fingerprints }) => fingerprints))];
+  const certificates = { ...site.controlPlane.certificates, acceptAuthorities };
+  return { ...site, world, controlPlane: controlPlaneSchema.parse({ ...site.controlPlane, certificates }) };
 }
 
 function write(world: World, revisions: number, node: string | undefined): World {

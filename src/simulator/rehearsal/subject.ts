@@ -1,6 +1,7 @@
 // Defines the subject of a rehearsal: a declared control plane, plus any components replaced for testing. Runs the real repair loop of
 // `up` on a world (the state of a simulated cluster), and checks that each step is planned from fresh observations.
 
+import type { BackupFiles } from "../../control-plane/backup-files";
 import { withRetiredNodes } from "../../control-plane/change-members";
 import type { Plan } from "../../control-plane/control-plane-plan";
 import { type ConvergeEvent, type ConvergeResult, converge } from "../../control-plane/converge/round";
@@ -34,7 +35,13 @@ export interface Subject
   extends PartsUnderTest,
     RecordedState,
     Pick<History, "backupFiles">,
-    Pick<PlannerInput, "controlPlane" | "onlyNodes" | "declares" | "request"> {}
+    Pick<PlannerInput, "controlPlane" | "onlyNodes" | "declares" | "request"> {
+  /** Compares the nodes with a simulated backup. It takes the place of `backupFiles`, which is a comparison of live nodes. */
+  readonly compareFiles?: ((world: World) => BackupFiles) | undefined;
+}
+
+/** Where a restore opens a simulated backup's snapshot. The planner does not list that directory. */
+export const storeDirectory = "store";
 
 /** Returns the declared etcd cluster, or undefined if there is none. */
 export function clusterOf({ controlPlane, lastRevision }: Subject): DeclaredCluster | undefined {
@@ -72,7 +79,7 @@ export function planOf(
 
 /** Creates the planner that a real `up` uses. It lists the stored etcd snapshots from the simulated world. */
 function plannerOf(subject: Subject, readWorld: () => World, memory?: WorldCache): Planner {
-  const { controlPlane, onlyNodes, declares, request, backupFiles, ...rest } = subject;
+  const { controlPlane, onlyNodes, declares, request, backupFiles, compareFiles, ...rest } = subject;
   const { planner, planEtcd, applyEtcd: _a, converge: _c, ...recorded } = rest;
   return new Planner({
     controlPlane,
@@ -81,10 +88,10 @@ function plannerOf(subject: Subject, readWorld: () => World, memory?: WorldCache
     request,
     recorded,
     listSnapshots: () => ({
-      backups: readWorld().etcd?.backups ?? [],
+      backups: readWorld().etcd?.backups.filter(({ file }) => !file.startsWith(`${storeDirectory}/`)) ?? [],
       variants: readWorld().etcd?.variants,
       ...listBackupKeys(readWorld()),
-      ...remainingFiles(readWorld(), backupFiles),
+      ...(compareFiles ? { backupFiles: compareFiles(readWorld()) } : remainingFiles(readWorld(), backupFiles)),
     }),
     parts: { planner, planEtcd },
     cache: memory && ((known, observations, make) => memory.plan(readWorld(), known, observations, make)),

@@ -56,6 +56,14 @@ function plan(...args: Parameters<typeof inputOf>) {
   };
 }
 
+describe("a restore that replaces the encryption configuration", () => {
+  it("stops the API servers before it writes the file [guard: replace-keys-under-running-server]", () => {
+    const encryption = { path: encryptionFile, ids: ["sha256:old"], sha256: "old" };
+    const { steps } = plan([], { replaced: [encryptionFile], encryption });
+    expect(steps.slice(0, steps.indexOf("deliverPki cp-0"))).to.include("etcdStopWriters cp-2");
+  });
+});
+
 describe("a restore that replaces a CA", () => {
   const files = { replaced: [ca] };
 

@@ -6,10 +6,9 @@ import { expect } from "chai";
 import { stringify } from "yaml";
 import { findDrills, openDrills } from "../../../src/simulator/drill";
 import { drawEpisode, type EpisodeExploration, exploreEpisodes } from "../../../src/simulator/episode/explore";
-import { type PlayedEpisode, playEpisode } from "../../../src/simulator/episode/play";
+import { type EpisodeParts, type PlayedEpisode, playEpisode } from "../../../src/simulator/episode/play";
 import { episodeSchema } from "../../../src/simulator/episode/script";
 import { describeEpisode, describeEpisodes } from "../../../src/simulator/episode/summary";
-import type { PartsUnderTest } from "../../../src/simulator/rehearsal/subject";
 import { parseScenario } from "../../../src/simulator/scenario";
 import { testSeed } from "../../matrix";
 import { expectError, expectErrorWording } from "../../wording";
@@ -18,7 +17,7 @@ import * as defects from "./old-defects";
 /** The options of `quorate rehearse --runs 400`. */
 const defaults = { seed: "quorate", runs: 400 };
 
-const oldDefects: readonly (readonly [string, string, PartsUnderTest])[] = [
+const oldDefects: readonly (readonly [string, string, EpisodeParts])[] = [
   ["downgrades an upgraded cluster", "no-harm", defects.downgrades],
   ["starts a kubelet before etcd is paused", "no-harm", defects.startsEmptyEtcd],
   ["restarts two members at once", "quorum-kept", defects.restartsTwoMembers],
@@ -26,10 +25,15 @@ const oldDefects: readonly (readonly [string, string, PartsUnderTest])[] = [
   ["starts damaged members instead of restoring", "no-dead-end", defects.trustsStoppedMembers],
   ["counts the declared members as the voters", "no-dead-end", defects.countsDeclaredVoters],
   ["trusts a learner that reports its old leader", "no-dead-end", defects.believesLearner],
+  ["replaces a CA under a running member", "ca-kept-while-running", defects.replacesFilesFirst],
+  ["replaces files although a node is unreachable", "files-replaced-on-all", defects.replacesFilesFirst],
+  ["has no command that restores a lost key", "no-dead-end", defects.cannotRestoreOneFile],
+  ["advises a rollback for a lost key", "newest-data", defects.rollsBackForOneFile],
+  ["backs up an emptied cluster", "good-backup-kept", defects.backsUpEmptiedCluster],
 ];
 
 describe("random episodes", function () {
-  this.timeout(300_000);
+  this.timeout(900_000);
   let found: EpisodeExploration;
 
   before(async () => {

@@ -1,9 +1,13 @@
 // Past defects that harmed real clusters. Each is reintroduced by hiding from the planner the data that it needs to avoid it.
 
+import type { BackupFiles } from "../../../src/control-plane/backup-files";
+import { converge } from "../../../src/control-plane/converge/round";
 import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
+import type { NextAction } from "../../../src/core/next-action";
 import type { EtcdObservation } from "../../../src/etcd/observation";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import type { EtcdPlanInput } from "../../../src/etcd/planning";
+import type { EpisodeParts } from "../../../src/simulator/episode/play";
 import type { PartsUnderTest } from "../../../src/simulator/rehearsal/subject";
 
 function withObservations(input: EtcdPlanInput, alter: (etcd: EtcdObservation) => EtcdObservation): EtcdPlanInput {
@@ -75,3 +79,51 @@ export const believesLearner: PartsUnderTest = {
 export const restartsTwoMembers: PartsUnderTest = {
   planEtcd: ({ pendingRestarts: _pending, ...input }) => planEtcd(input),
 };
+
+let compared: BackupFiles | undefined;
+
+/** Replaces the nodes' files before it looks at the plan: before any stop, and despite an unreachable node. */
+export const replacesFilesFirst: EpisodeParts = {
+  alterFiles: (files) => {
+    compared = files;
+    return files;
+  },
+  converge: (options) => {
+    compared = undefined;
+    return converge({
+      ...options,
+      planner: (...input) => {
+        const plan = options.planner(...input);
+        const steps = (compared?.nodes ?? []).flatMap(({ node, replaced, delivery }) =>
+          delivery && replaced.length > 0 ? [{ kind: "deliverPki" as const, node, reason: "first", ...delivery }] : [],
+        );
+        return steps.length === 0 ? plan : { ...plan, steps, blockers: [] };
+      },
+    });
+  },
+};
+
+/** Puts other actions in the place of `restore-pki` in the advice for a lost file. */
+function advisingForLostFile(nextActions: readonly NextAction[]): EpisodeParts {
+  return {
+    converge: async (options) => {
+      const result = await converge(options);
+      const obstacles = result.plan.obstacles?.map((obstacle) =>
+        obstacle.cause.nextActions === undefined
+          ? obstacle
+          : { ...obstacle, cause: { ...obstacle.cause, nextActions } },
+      );
+      return { ...result, plan: { ...result.plan, obstacles } };
+    },
+  };
+}
+
+/** Advises a command that cannot read the policy's backups. */
+export const cannotRestoreOneFile = advisingForLostFile([]);
+
+export const rollsBackForOneFile = advisingForLostFile([
+  { kind: "restore", source: { kind: "newest-backup" }, rollBack: true },
+]);
+
+/** Judges a cluster by its ID and its revision alone. An emptied member gets its old ID again. */
+export const backsUpEmptiedCluster: EpisodeParts = { identify: ({ clusterId }) => ({ clusterId }) };

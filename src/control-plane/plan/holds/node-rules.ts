@@ -120,7 +120,7 @@ export function holdMemberStops(steps: readonly NodeStep[], { guard, observation
   // If this node's member could not reconnect after a restart, hold any step that might restart the member. Starting the kubelet is
   // such a step: after an upgrade, the kubelet may recreate unchanged containers.
   const whyHeld = (step: NodeStep) =>
-    describeEtcdStop(step, observation, runner) ??
+    (regainsQuorum(step, guard) ? undefined : describeEtcdStop(step, observation, runner)) ??
     (own !== undefined && mayRestartMember(step, runner)
       ? "services that could restart etcd are not started"
       : undefined);
@@ -134,6 +134,16 @@ export function holdMemberStops(steps: readonly NodeStep[], { guard, observation
     steps: steps.filter((step, index) => whyHeld(step) !== undefined || (firstService >= 0 && index > firstService)),
     blockers: blockers.map((blocker) => ({ ...blocker, message: `${blocker.message}; for now, on ${node}, ${why}` })),
   };
+}
+
+/**
+ * Checks whether the step renews a member's rejected certificates while every member with valid ones has no leader. Each renewal would
+ * otherwise wait for a quorum that only a renewal brings back.
+ */
+function regainsQuorum(step: NodeStep, { plan: { assessment } }: EtcdGuard): boolean {
+  if (step.kind !== "renewCertificates" || assessment.clusterState.kind !== "certificates") return false;
+  const valid = assessment.members.filter(({ state }) => state !== "certificates");
+  return valid.length > 0 && valid.every(({ node, state }) => node !== step.node && state === "isolated");
 }
 
 /** Returns a blocker if stopping the node's member would lose quorum, or if the votes could not be counted. */

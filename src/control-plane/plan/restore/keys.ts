@@ -1,5 +1,6 @@
 // Checks that the nodes will have the CAs and the encryption keys that the restored data needs, and that no key is lost on the way.
 
+import type { NextAction } from "../../../core/next-action";
 import { observedNode } from "../../../nodes/observation";
 import type { BackupFiles } from "../../backup-files";
 import type { Blocker } from "../../control-plane-plan";
@@ -46,6 +47,14 @@ export function mismatchBlockers({ request }: RestoreInput, { nodes }: BackupFil
       certificates === undefined
         ? "add --files-from latest --files replace to take them from a backup, or put them on the node yourself"
         : "pass --files replace to use the backup's files";
+    const same = { kind: "restore", source: { kind: "same" } } as const;
+    const commands: readonly NextAction[] =
+      request === "files"
+        ? [{ kind: "investigate" }, { kind: "restore-pki", node, replaceAuthorities: true }]
+        : [
+            { ...same, files: "replace", ...(certificates === undefined && { filesFrom: "latest" }) },
+            { ...same, files: "none" },
+          ];
     const blocker = (reason: Blocker["reason"], problem: string, without: string): Blocker => ({
       reason,
       where: node,
@@ -54,7 +63,7 @@ export function mismatchBlockers({ request }: RestoreInput, { nodes }: BackupFil
         request === "files"
           ? `choose a backup from after the CA was changed; if the node's CA is an accident, first run \`quorate restore-pki --replace-authorities -n ${node}\``
           : `the restore needs the files that the cluster had: ${fromBackup}; ${without}, pass --files none`,
-      nextActions: [{ kind: "fix-node", node, problem: "certificates" }],
+      nextActions: [...commands, { kind: "fix-node", node, problem: "certificates" }],
     });
     const otherCa = blocker(
       "restore-other-ca",

@@ -8,8 +8,9 @@ import type { EtcdStep } from "../../../etcd/steps";
 import { changeReasons } from "../../../nodes/change-reasons";
 import { archiveObstacle } from "../../../nodes/host-obstacles";
 import { observedNode, valueIn } from "../../../nodes/observation";
-import { type BackupFiles, getsFile, type NodeFiles, replacesCa } from "../../backup-files";
+import { type BackupFiles, getsFile, type NodeFiles, replacesCa, replacesLoadedKey } from "../../backup-files";
 import type { Blocker, BlockerReason, Plan } from "../../control-plane-plan";
+import { isEtcdRenewal } from "../certificates";
 import { etcdInputOf } from "../etcd";
 import { ignoredRestoreBlockers } from "../leave-alone";
 import type { RestoreInput } from "./request";
@@ -100,7 +101,7 @@ export function unreadBlockers({ observations }: RestoreInput, { unread = {} }: 
   });
 }
 
-/** Refuses to replace the CA under a member that works with the current one, unless the restore stops that member first. */
+/** Refuses to replace the CA or the encryption keys under a member that works with them, unless the restore stops that member first. */
 // guard: replace-ca-under-running-member
 export function runningMemberBlockers(
   { observations }: RestoreInput,
@@ -108,18 +109,20 @@ export function runningMemberBlockers(
   files: readonly NodeFiles[],
   stops: readonly EtcdStep[],
 ): readonly Blocker[] {
+  const renews = plan.steps.some(isEtcdRenewal);
   const running = observedViews(observations.map(viewOf))
     .filter(
-      ({ node, etcd }) => etcd.status.kind === "seen" && files.some((own) => own.node === node && replacesCa(own)),
+      ({ node, etcd }) =>
+        etcd.status.kind === "seen" && files.some((own) => own.node === node && replacesLoadedKey(own)),
     )
     .filter(({ node }) => !stops.some((step) => step.kind === "etcdStopMember" && step.node === node))
     .map(
       ({ node }): Blocker => ({
         reason: "restore-ca-in-use",
         where: node,
-        message: `node ${node}: cannot replace the CA: etcd is running with it, and the restore cannot stop that member yet`,
-        nextStep: "fix any other blocker, or stop etcd on every node; then run the same command again",
-        nextActions: [{ kind: "retry" }],
+        message: `node ${node}: cannot replace ${files.some(replacesCa) ? "the CA: etcd is running with it" : "the encryption configuration: etcd is running with data that needs it"}, and the restore cannot stop that member yet`,
+        nextStep: `${renews ? "renew etcd's certificates with `quorate up`" : "fix any other blocker"}, or stop etcd on every node; then run the same command again`,
+        nextActions: [{ kind: renews ? "up" : "retry" }],
       }),
     );
   return running.length === 0 ? [] : [...plan.blockers, ...running];

@@ -65,12 +65,17 @@ export function notNeededBlocker(why: string, { source }: EtcdRestore, lacksFile
       ? ["to bring back deleted objects, run `quorate undelete`", "to discard the current data, add --roll-back"]
       : []),
   ];
+  const same = { kind: "restore", source: { kind: "same" } } as const;
   const message = `a restore is not needed: ${why}`;
   return {
     reason: "restore-not-needed",
     where: "",
     message,
     nextStep: ways.join("; "),
-    nextActions: [{ kind: "retry" }],
+    nextActions: [
+      { kind: "up" },
+      ...(lacksFiles ? [{ ...same, filesOnly: true }] : []),
+      ...(source.kind === "snapshot" ? [{ ...same, rollBack: true }] : []),
+    ],
   };
 }

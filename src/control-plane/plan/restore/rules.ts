@@ -1,4 +1,4 @@
-// The rules that put a backup's files at the start of a restore's plan. The order is: stop what runs with a CA that is replaced, pause
+// The rules that put a backup's files at the start of a restore's plan. The order is: stop what runs with a replaced key, pause
 // members without data, write the files, restart what has not loaded them, and restore etcd. The plan for etcd depends on the files, so
 // it is a forecast until they are written.
 
@@ -8,7 +8,7 @@ import { viewOf } from "../../../etcd/plan/views";
 import { isBlank } from "../../../etcd/planning";
 import { type EtcdStep, isEtcdStep } from "../../../etcd/steps";
 import type { DeliverPkiStep } from "../../../nodes/steps/deliver-pki";
-import { type NodeFiles, replacesCa } from "../../backup-files";
+import { type NodeFiles, replacesLoadedKey } from "../../backup-files";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import { isFileChange, isWait, type Step } from "../../step";
 import { insertPauses } from "../boot-order";
@@ -47,7 +47,7 @@ export function holdUntilFilesAreWritten(plan: Plan, facts: RestoreFacts): PlanH
   const mismatches = isChecked ? [...unreadBlockers(facts, files), ...mismatchBlockers(facts, files)] : [];
   if (pending.length === 0) return mismatches.length === 0 ? noHold : { steps: plan.steps, blockers: mismatches };
 
-  const stops = restores && pending.some(replacesCa) ? chain.slice(0, chain.findLastIndex(isStop) + 1) : [];
+  const stops = restores && pending.some(replacesLoadedKey) ? chain.slice(0, chain.findLastIndex(isStop) + 1) : [];
   const { fatal, others } = lastingBlockers(facts, plan, files.nodes, restores);
   const found = [
     ...fatal,
@@ -96,7 +96,7 @@ export function holdDataChanges({ steps }: Plan, { request }: RestoreFacts): Hol
     where: change.node,
     message: `etcd on ${change.node} needs a repair, and a restore of files does not change etcd's data`,
     nextStep: "run `quorate up`",
-    nextActions: [{ kind: "retry" }],
+    nextActions: [{ kind: "up" }],
   };
   return { steps: held, blockers: [blocker] };
 }
@@ -106,7 +106,6 @@ function inOrder(steps: readonly Step[]): readonly Step[] {
   return steps.map((step, index) => (index === 0 ? step : { ...step, isForecast: true }));
 }
 
-/** A running etcd keeps the CA that it started with. It would reject Quorate's new client certificate, and could not be stopped. */
 function isStop({ kind }: EtcdStep): boolean {
   return kind === "etcdStopWriters" || kind === "etcdQuarantineData" || kind === "etcdStopMember";
 }

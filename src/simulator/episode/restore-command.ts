@@ -1,0 +1,94 @@
+// Simulates what `quorate restore` and `quorate restore-pki` do before the repair loop: they open the newest backup and make the request.
+
+import { pathsToRestore, restorePkiStep } from "../../backup/plan/restore-pki";
+import type { BackupFiles, NodeFiles } from "../../control-plane/backup-files";
+import type { ConvergeEvent } from "../../control-plane/converge/round";
+import { hasRestoredData, withRestore } from "../../control-plane/plan/restore/request";
+import type { RestoreAction, RestorePkiAction } from "../../core/next-action";
+import { observedViews } from "../../etcd/assessment";
+import type { EtcdRestore } from "../../etcd/declaration";
+import { revisionHeldBy } from "../../etcd/observation";
+import { heldClusters } from "../../etcd/plan/cluster-identity";
+import { viewOf } from "../../etcd/plan/views";
+import { advance } from "../advance";
+import { compareWithBackup } from "../backup-files";
+import { archiveOf } from "../node-archive";
+import { unreachableReason } from "../power";
+import { type Subject, storeDirectory } from "../rehearsal/subject";
+import { runStep } from "../script";
+import { nodeOf, type StoredBackup, type World } from "../world";
+import { observeSite, type Site } from "./site";
+
+export type RestoreOptions = Pick<RestoreAction, "rollBack" | "files" | "filesOnly">;
+
+export interface RestoreRun extends Pick<Subject, "controlPlane" | "request" | "compareFiles"> {
+  /** The world, with the snapshot on the operator's machine. */
+  readonly world: World;
+  readonly noteEvent: (event: ConvergeEvent) => void;
+}
+
+/** `name` stays the same until the restore is recorded. */
+export function openRestore(site: Site, backup: StoredBackup, options: RestoreOptions, name: string): RestoreRun {
+  const { world, controlPlane: declared } = site;
+  const { files: mode = "missing", filesOnly = false } = options;
+  const { sha256, record } = backup;
+  const snapshot = { file: `${storeDirectory}/${record.id}.db`, sha256, revision: record.revision };
+  const views = observeSite(site).map(viewOf);
+  const observed = observedViews(views);
+  const cas = Object.values(backup.archives).flatMap(({ certificates }) => certificates.authorities);
+  const restore: EtcdRestore = {
+    name,
+    source: {
+      kind: "snapshot",
+      ...snapshot,
+      aboveRevision: Math.max(record.revision, ...observed.map(({ etcd }) => revisionHeldBy(etcd) ?? 0)),
+      authorities: mode === "none" ? [] : [...new Set(cas.flatMap(({ fingerprints }) => fingerprints))],
+      ...(options.rollBack === true && { replacesClusters: heldClusters(observed).toSorted() }),
+    },
+  };
+  const controlPlane = filesOnly ? declared : withRestore(declared, restore);
+  // As in the provider, a node is compared when it is first reached, and again after each attempt to write its files.
+  const compared = new Map<string, NodeFiles>();
+  const compareFiles = (now: World): BackupFiles => {
+    const reached = Object.keys(controlPlane.nodes).filter(
+      (node) => unreachableReason(nodeOf(now, node)) === undefined,
+    );
+    for (const node of reached.filter((other) => !compared.has(other))) {
+      const { etcd, nodes } = controlPlane;
+      const isRestored = etcd !== undefined && hasRestoredData(etcd, observeSite({ ...site, world: now }).map(viewOf));
+      const request = { backup, isRestored, declared: filesOnly ? nodes[node]?.files : undefined };
+      compared.set(node, compareWithBackup(now, node, { ...request, mode: mode === "replace" ? mode : "missing" }));
+    }
+    const takenAtSeconds = Date.parse(record.takenAt) / 1000;
+    return { nodes: reached.flatMap((node) => compared.get(node) ?? []), takenAtSeconds };
+  };
+  const { etcd } = world;
+  const isOpen = etcd === undefined || etcd.backups.some(({ file }) => file === snapshot.file);
+  return {
+    controlPlane,
+    request: filesOnly ? "files" : "data",
+    compareFiles: mode === "none" ? undefined : compareFiles,
+    world: isOpen
+      ? world
+      : { ...world, etcd: { ...etcd, backups: [...etcd.backups, { ...snapshot, takenAtSeconds: 0 }] } },
+    noteEvent: (event) => {
+      if (event.kind === "step-ended" && event.step.kind === "deliverPki") compared.delete(event.step.node);
+    },
+  };
+}
+
+/** Returns the world after `restore-pki`, or undefined if the command would fail or change nothing. */
+export function restorePki(site: Site, { node, paths = [], replaceAuthorities }: RestorePkiAction): World | undefined {
+  const { world, controlPlane } = site;
+  const archive = world.backups?.map(({ archives }) => archives[node]).find((own) => own !== undefined);
+  if (archive === undefined) return undefined;
+  const selection = { paths, archiveDirectory: replaceAuthorities ? controlPlane.archiveDirectory : undefined };
+  const own = archiveOf(world, node).files;
+  const changed = Object.keys(archive.files)
+    .filter((file) => pathsToRestore(selection).some((path) => `${file}/`.startsWith(`${path}/`)))
+    .filter((file) => own[file]?.sha256 !== archive.files[file]?.sha256);
+  if (changed.length === 0 || (replaceAuthorities !== true && changed.some((file) => file in own))) return undefined;
+  const step = restorePkiStep({ ...selection, node, localFile: `${node}.tar.gz`, sha256: archive.sha256 });
+  const done = runStep(world, { ...step, paths: changed }, { holder: "operator", host: "laptop" });
+  return done.outcome?.kind === "done" ? advance(done.world, 1) : undefined;
+}

@@ -1,0 +1,15 @@
+version: 1
+name: rollback-to-older-encryption-key
+title: A rollback replaces the encryption configuration, which has got another key since the backup.
+topology: { kind: kubeadm, nodes: 1, declaresEtcd: true }
+files: true
+backups: true
+events:
+  - { kind: backup }
+  - { kind: node-fault, fault: { kind: encryption-keys-set, node: cp-0, keys: [key2, key1] } }
+  - { kind: time-passes, seconds: 2 }
+  - { kind: node-fault, fault: { kind: reader-restarted, node: cp-0, reader: kube-apiserver } }
+  - { kind: time-passes, seconds: 180 }
+  - { kind: update-declaration }
+  - { kind: up }
+  - { kind: restore, rollBack: true, files: replace }
