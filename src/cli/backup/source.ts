@@ -100,7 +100,7 @@ function givenPlaces(context: Context, options: SourceOptions, text: string): De
   throw inputError(`the URL of --store has an invalid ${part}`, { hint });
 }
 
-export function readSecrets(context: Context, options: SourceOptions): BackupSecrets {
+function readSecrets(context: Context, options: SourceOptions): BackupSecrets {
   const { passphraseFile, unsealed } = options;
   const passphrase =
     passphraseFile === undefined ? undefined : readPassphrase(pathOf(context, options, passphraseFile));
