@@ -36,8 +36,20 @@ export interface Delivery {
   readonly sha256: string;
 }
 
+/** The node in the backup whose shared files are used for a node that has no archive. */
+export interface Lender {
+  readonly node: string;
+  /** The name of its Node object, if its certificates show it. */
+  readonly kubeletName?: string | undefined;
+  /** Its certificates, with the name and address of the borrowing node. They are the models for that node's own. */
+  readonly certificates: CertificatesObservation;
+}
+
 export interface NodeFiles extends FilePlan {
   readonly node: string;
+  readonly lender?: Lender;
+  /** The pods and configuration files in which the backup differs from the declaration, without values. */
+  readonly settings?: readonly string[];
   /** Undefined if there is nothing to write. */
   readonly delivery?: Delivery | undefined;
   /** The files of CAs that would stay on the node, although the restored cluster has other CAs. */

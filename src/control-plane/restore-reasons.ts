@@ -26,6 +26,17 @@ export const restoreReasons = {
     cause: "Its encryption configuration is lost, lacks an older key, or is not named in the declared Pod.",
     act: "Pass --files replace to take the backup's configuration, or add the key on the node. To go on without it, pass --files none.",
   },
+  "restore-settings-differ": {
+    meaning: "The backup has other manifests or configuration files than the declaration. No node is changed.",
+    cause:
+      "Flags, files or static pods were changed on the nodes and never captured, or the declaration was edited after the backup.",
+    act: "Pass --settings backup to write the backup's settings into the project, or --settings declared to drop them.",
+  },
+  "restore-new-machine": {
+    meaning: "A node has no files in the backup, and the restore could not issue its certificates. Nothing is changed.",
+    cause: "The machine has a new name. `certificates` is not declared, or the backup lacks the key of a CA.",
+    act: "Set `quorate:certificates: {}`, or put the CA and its key on the node. Then run the same command again.",
+  },
   "restore-files-unread": {
     meaning: "A node's files could not be compared with the backup. Nothing is changed.",
     cause: "The node lacks tar or gzip, or the connection was lost.",

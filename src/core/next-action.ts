@@ -29,6 +29,7 @@ const restoreSchema = z
     rollBack: z.boolean().optional().describe("If true, pass `--roll-back`, which replaces the data on the nodes."),
     files: z.enum(["missing", "replace", "none"]).optional().describe("The value of `--files`. Default: missing."),
     filesFrom: z.string().optional().describe("The value of `--files-from`."),
+    settings: z.enum(["declared", "backup"]).optional().describe("The value of `--settings`."),
     filesOnly: z.boolean().optional().describe("If true, pass `--files-only`, which leaves etcd's data unchanged."),
   })
   .describe("Run `quorate restore`.");
@@ -80,7 +81,7 @@ export type RestoreAction = Extract<NextAction, { readonly kind: "restore" }>;
 export type RestorePkiAction = Extract<NextAction, { readonly kind: "restore-pki" }>;
 
 /** Returns the command that takes the action, in backticks. */
-export function restoreCommand({ source, rollBack, files, filesFrom, filesOnly }: RestoreAction): string {
+export function restoreCommand({ source, rollBack, files, filesFrom, filesOnly, settings }: RestoreAction): string {
   const words = [
     ...(source.kind === "snapshot" ? ["--snapshot", source.file] : []),
     ...(source.kind === "survivor" ? ["--survivor", source.node] : []),
@@ -89,6 +90,7 @@ export function restoreCommand({ source, rollBack, files, filesFrom, filesOnly }
     ...(filesOnly === true ? ["--files-only"] : []),
     ...(files === undefined ? [] : ["--files", files]),
     ...(filesFrom === undefined ? [] : ["--files-from", filesFrom]),
+    ...(settings === undefined ? [] : ["--settings", settings]),
   ];
   return `\`${["quorate", "restore", ...words.map(quoteWord)].join(" ")}\``;
 }

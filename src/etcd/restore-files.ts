@@ -9,6 +9,13 @@ const archive = z
       .string()
       .regex(/^[0-9a-f]{64}$/, "must be 64 lower-case hex digits")
       .describe("SHA-256 checksum of the file."),
+    from: z
+      .string()
+      .min(1)
+      .optional()
+      .describe(
+        "The archived node, if it is another one. Only the files that nodes share are used. Default: this node.",
+      ),
   })
   .meta({ id: "EtcdRestoreArchive", description: "The files of one node in a backup." });
 
@@ -21,6 +28,10 @@ export const restoreFilesSchema = z
       .enum(["missing", "replace"])
       .default("missing")
       .describe("Write only the files that a node lacks, or also archive and replace those that differ."),
+    settings: z
+      .literal("declared")
+      .optional()
+      .describe("Restore with the declared manifests and files, although the archives have others. Default: refuse."),
     takenAt: z.iso
       .datetime({ offset: true })
       .optional()

@@ -20,6 +20,8 @@ const scanned = new Map<string, SnapshotNeeds>();
 export class BackupFileComparison {
   found: Pick<History, "backupFiles"> = {};
   private readonly compared = new Map<string, NodeFiles>();
+  /** A restore moves manifests away. Those were the evidence that the declaration is newer than the backup. */
+  private hasStarted = false;
   private readonly request: FileRequest | undefined;
 
   /** `filesOnly` is set for a restore of files without etcd's data. */
@@ -29,7 +31,12 @@ export class BackupFileComparison {
     const source = isCurrent ? etcd.restore?.source : undefined;
     if (filesOnly !== undefined) this.request = { controlPlane, files: filesOnly, readNeeds: undefined };
     else if (source?.kind === "snapshot" && source.files !== undefined)
-      this.request = { controlPlane, files: source.files, readNeeds: () => scanOnce(source, etcd?.keyPrefix) };
+      this.request = {
+        controlPlane,
+        files: source.files,
+        readNeeds: () => scanOnce(source, etcd?.keyPrefix),
+        lastApplied: recorded.lastApplied,
+      };
   }
 
   /** @throws RecoveryError "input" if the backup's files cannot be read. */
@@ -48,9 +55,9 @@ export class BackupFileComparison {
       names
         .filter((node) => !compared.has(node))
         .map(async (node) => {
-          const result = await compareNode(request, nodes, node, isRestored);
+          const result = await compareNode({ ...request, observations }, nodes, node, isRestored);
           if (typeof result === "string") unread[node] = result;
-          else compared.set(node, result.files);
+          else compared.set(node, this.hasStarted ? { ...result.files, settings: [] } : result.files);
         }),
     );
     const { takenAt } = request.files;
@@ -59,6 +66,7 @@ export class BackupFileComparison {
   }
 
   noteEvent(event: ConvergeEvent): void {
+    this.hasStarted ||= event.kind === "step-ended";
     if (event.kind === "step-ended" && event.step.kind === "deliverPki") this.compared.delete(event.step.node);
   }
 }

@@ -1100,6 +1100,8 @@ export interface EtcdRestoreFilesArgs {
   readonly archives: pulumi.Input<Readonly<Record<string, pulumi.Input<EtcdRestoreArchiveArgs>>>>;
   /** Write only the files that a node lacks, or also archive and replace those that differ. Default: "missing". */
   readonly mode?: pulumi.Input<"missing" | "replace">;
+  /** Restore with the declared manifests and files, although the archives have others. Default: refuse. */
+  readonly settings?: "declared";
   /** When the backup was taken. It shows which API servers run with its encryption keys. Default: unknown. */
   readonly takenAt?: pulumi.Input<string>;
 }
@@ -1110,6 +1112,8 @@ export interface EtcdRestoreArchiveArgs {
   readonly file: pulumi.Input<string>;
   /** SHA-256 checksum of the file. */
   readonly sha256: pulumi.Input<string>;
+  /** The archived node, if it is another one. Only the files that nodes share are used. Default: this node. */
+  readonly from?: pulumi.Input<string>;
 }
 
 /** The data of a surviving member. */

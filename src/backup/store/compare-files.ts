@@ -1,9 +1,7 @@
 // Compares the files in a backup with those on a node, and with what the restored data needs. Changes nothing on the node.
 
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { Readable } from "node:stream";
-import { createGunzip } from "node:zlib";
 import { scratchDirectory } from "../../adapters/private-directory";
 import { identifyKeyFile, keyIdsIn } from "../../certificates/key-material";
 import { usualKeyPaths } from "../../certificates/key-paths";
@@ -13,17 +11,19 @@ import { isCaCertificate, keptCaKeys, type NodeFiles } from "../../control-plane
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
 import { flaggedPath } from "../../control-plane/plan/declared-credentials";
-import { inputError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import type { RestoreFiles } from "../../etcd/restore-files";
 import { encryptionFlag } from "../../nodes/encryption";
+import type { LastApplied } from "../../nodes/live-change";
+import type { NodeObservation } from "../../nodes/observation";
 import { entryFor } from "../../nodes/plan/file-drift";
 import { type EncryptionKeys, isEncryptionConfig, keyStatus, parseEncryptionConfig } from "../../objects/encryption";
 import { etcdFilesOf } from "../plan/etcd-files";
-import { type ArchiveListing, deliveredPaths, planFiles, restorablePaths, writtenSince } from "../plan/restore-files";
-import { type ArchivedFiles, encryptionConfigIn, encryptionKeysIn, readArchive, withKeptFiles } from "./file-archive";
+import { deliveredPaths, planFiles, restorablePaths, writtenSince } from "../plan/restore-files";
+import { compareSettings, contradicts, podsIn, type SettingDifference, summarize } from "../plan/restore-settings";
+import { type ArchivedFiles, encryptionConfigIn, encryptionKeysIn, withKeptFiles } from "./file-archive";
 import { finalCertificates } from "./final-certificates";
-import { listArchive } from "./restore-archive";
+import { type Archive, openNodeArchive, unpack } from "./restore-archives";
 import type { SnapshotNeeds } from "./snapshot-needs";
 
 export interface FileRequest {
@@ -31,6 +31,9 @@ export interface FileRequest {
   readonly files: RestoreFiles;
   /** Undefined if no snapshot is restored. Declared files are then left to the plan, which checks their versions. */
   readonly readNeeds: (() => SnapshotNeeds) | undefined;
+  readonly lastApplied?: LastApplied | undefined;
+  /** They show the names that the kubelets use. Default: the declared names. */
+  readonly observations?: readonly NodeObservation[];
 }
 
 export interface NodeComparison {
@@ -41,11 +44,7 @@ export interface NodeComparison {
   readonly authorities: readonly string[];
   /** The prefixes whose key is neither on the node nor in its backup. */
   readonly lostKeys: readonly string[];
-}
-
-interface Archive {
-  readonly listing: ArchiveListing;
-  readonly contents: ArchivedFiles;
+  readonly settings: readonly SettingDifference[];
 }
 
 const noArchive: Archive = { listing: new Map(), contents: new Map() };
@@ -55,19 +54,28 @@ const noArchive: Archive = { listing: new Map(), contents: new Map() };
  * @throws RecoveryError "input" if the backup's archive is damaged.
  */
 export async function compareNode(
-  { controlPlane, files: { archives, mode }, readNeeds }: FileRequest,
+  { controlPlane, files: { archives, mode, takenAt }, readNeeds, lastApplied, observations = [] }: FileRequest,
   nodes: Pick<NodeAccess, "collect">,
   node: string,
   isRestored = false,
 ): Promise<NodeComparison | string> {
-  const { staticPods = {}, files: declared = {} } = controlPlane.nodes[node] ?? {};
-  const archive = archives[node];
-  const backup = archive === undefined ? noArchive : await openArchive(archive);
-  const paths = restorablePaths(backup.listing, controlPlane.manifestDirectory);
+  const { manifestDirectory } = controlPlane;
+  const declaration = controlPlane.nodes[node];
+  const { staticPods = {}, files: declared = {} } = declaration ?? {};
+  const archive = await openNodeArchive(controlPlane, archives, node, observations);
+  const backup = archive ?? noArchive;
+  const original = archive?.original ?? noArchive.contents;
+  // The plan writes the declared version of these files.
+  const overruled = [...original]
+    .filter((file) => declaration && contradicts(declaration, ...file))
+    .map(([path]) => path);
+  const paths = restorablePaths(backup.listing, manifestDirectory).filter((path) => !overruled.includes(path));
+  const manifests = [...podsIn(original, manifestDirectory).keys()];
+  const compared = [...paths, ...overruled, ...manifests];
   const configPath = flaggedPath(staticPods["kube-apiserver"], encryptionFlag);
   const rootCaPath = flaggedPath(staticPods["kube-controller-manager"], "--root-ca-file");
   const used = readNeeds === undefined ? [] : [configPath, rootCaPath].filter((path) => path !== undefined);
-  const [own, linked] = await Promise.all([collect(nodes, node, paths), collect(nodes, node, used, true)]);
+  const [own, linked] = await Promise.all([collect(nodes, node, compared), collect(nodes, node, used, true)]);
   if (typeof own === "string") return own;
   if (typeof linked === "string") return linked;
 
@@ -98,8 +106,22 @@ export async function compareNode(
   const rootCa = keyIdsIn("certificate", String(finalAt(rootCaPath) ?? ""));
   const isOtherRoot = rootCa.length > 0 && rootCas.length > 0 && !sharesFingerprint(rootCa, rootCas);
   const delivered = deliveredPaths(plan, backup.listing);
+  const isAfterBackup = (path: string): boolean =>
+    (own.listing.get(path)?.modifiedAtSeconds ?? 0) > Date.parse(takenAt ?? "") / 1000;
+  // A backup's CAs can be put on a new installation, but its manifests never are.
+  const witnesses = manifests.length > 0 ? manifests : paths.filter((path) => isCaCertificate(kept, path));
+  // guard: take-new-installation-for-newer-settings
+  const isSameInstallation =
+    otherCas.length === 0 && witnesses.some((path) => own.listing.has(path) && !isAfterBackup(path));
+  const isNewer = (path: string): boolean => isSameInstallation && isAfterBackup(path);
+  const facts = { manifestDirectory, backup: original, live: own.contents, isNewer, applied: lastApplied?.[node] };
+  const settings =
+    declaration && archive && readNeeds && !isRestored
+      ? compareSettings({ ...facts, declared: declaration, renames: archive.renames })
+      : [];
   const files: NodeFiles = {
     node,
+    settings: settings.map(summarize),
     ...plan,
     delivery: archive && delivered && { ...delivered, localFile: archive.file, sha256: archive.sha256 },
     otherCas: [
@@ -108,6 +130,7 @@ export async function compareNode(
     lackingKeys: lacking.filter((values) => !lost.includes(values)).map(({ prefix }) => prefix),
     writtenAtSeconds: mode === "replace" ? writtenSince(paths, backup.listing, own.listing) : {},
     ...knownFields({
+      lender: archive?.lender,
       encryption: config && describeConfig(config),
       certificates: archive && finalCertificates(final, plan.replaced),
     }),
@@ -116,7 +139,7 @@ export async function compareNode(
     .filter(([path]) => isCaCertificate(plan, path))
     .flatMap(([, content]) => keyIdsIn("certificate", content.toString()));
   const lostKeys = lost.map(({ prefix }) => prefix);
-  return { files, encryptionKeys: [...backupKeys, ...finalKeys], authorities, lostKeys };
+  return { files, encryptionKeys: [...backupKeys, ...finalKeys], authorities, lostKeys, settings };
 }
 
 function keysIn(config: string): EncryptionKeys {
@@ -141,20 +164,6 @@ function areOtherKeys(left: Archive, right: Archive, path: string): boolean {
 function withLinkTargets(files: ArchivedFiles, paths: readonly string[]): readonly string[] {
   const contents = paths.map((path) => files.get(path));
   return [...files].filter(([, content]) => contents.includes(content)).map(([path]) => path);
-}
-
-function openArchive({ file, sha256 }: RestoreFiles["archives"][string]): Promise<Archive> {
-  const hint = "check `etcd.restore.source.files.archives`";
-  if (!existsSync(file)) throw inputError(`${file} not found`, { hint });
-  const packed = readFileSync(file);
-  // guard: restore-archive-wrong-checksum
-  if (sha256Of(packed) !== sha256) throw inputError(`${file} does not have the declared checksum`, { hint });
-  return unpack(packed, file);
-}
-
-async function unpack(packed: Buffer, name: string): Promise<Archive> {
-  const open = () => Readable.from([packed]).pipe(createGunzip());
-  return { listing: await listArchive(open(), name), contents: await readArchive(name, open()) };
 }
 
 /** Downloads the paths that exist on the node. Returns a sentence if that fails. */

@@ -9,6 +9,7 @@ import { openSnapshot, verifySnapshotHash } from "../../etcd-data/snapshot";
 import { decryptionProblem } from "../../objects/encryption";
 import { typeName } from "../../objects/identify";
 import { type Inventory, takeInventory } from "../../objects/inventory";
+import { compareSettings, summarize } from "../plan/restore-settings";
 import { keylessCaNotes } from "./etcd-ca-keys";
 import { type ArchivedFiles, encryptionKeysIn, etcdPrefixIn } from "./file-archive";
 import {
@@ -96,6 +97,7 @@ export async function verifyBackup(request: VerifyRequest): Promise<Verification
       ...origin(readSnapshotMembers(snapshotFile), [...nodes.values()]),
       ...recorded,
       ...opened.findings,
+      ...settingsFindings(backup, nodes, declared),
     ];
     if (programs === undefined) return { ...about, findings, content };
     const fetchSeconds = (fetchedMs - startMs) / 1000;
@@ -106,6 +108,24 @@ export async function verifyBackup(request: VerifyRequest): Promise<Verification
   } finally {
     directory.remove();
   }
+}
+
+/** The rehearsal starts the backup's API server, but a restore writes the declared one unless it is told otherwise. */
+function settingsFindings(
+  { id }: Named,
+  nodes: OpenedBackup["nodes"],
+  cluster: DeclaredCluster | undefined,
+): readonly Finding[] {
+  const { controlPlane, lastApplied } = cluster ?? {};
+  return [...nodes].flatMap(([node, backup]) => {
+    const declared = controlPlane?.nodes[node];
+    if (controlPlane === undefined || declared === undefined) return [];
+    const { manifestDirectory } = controlPlane;
+    const differences = compareSettings({ declared, manifestDirectory, backup, applied: lastApplied?.[node] });
+    const cause = `${node} has other settings than the declaration, so a restore may need --settings: ${differences.map(summarize).join(", ")}`;
+    const nextStep = `if the node's settings are right, declare them (\`quorate capture --update\`); otherwise run \`quorate up\`, and ${newBackup}`;
+    return differences.length === 0 ? [] : [note("backup-settings-differ", id, cause, { variant: node, nextStep })];
+  });
 }
 
 /** Returns what the record itself says is missing. */

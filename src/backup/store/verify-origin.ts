@@ -1,9 +1,11 @@
 // Checks that a backup comes from the declared cluster, by its members and by the CAs in the stack's state. No node is contacted.
 
 import type { RecordedCas } from "../../certificates/observation";
+import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import { type Finding, fault, note } from "../../core/finding";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import type { MemberId } from "../../etcd/member-id";
+import type { LastApplied } from "../../nodes/live-change";
 import { keyIdsByPath } from "../plan/ca-fingerprints";
 import { compareCas, ownBackups } from "../plan/ownership";
 import type { ArchivedFiles } from "./file-archive";
@@ -19,6 +21,9 @@ export interface DeclaredCluster {
   readonly recordedCas?: RecordedCas | undefined;
   /** No API server pod is declared, so `up` may never record a CA. */
   readonly isEtcdOnly?: boolean;
+  /** If given, the backup's settings are compared with it. */
+  readonly controlPlane?: ControlPlaneDeclaration;
+  readonly lastApplied?: LastApplied | undefined;
   /** All backups in the store, newest first. */
   readonly records: readonly NamedRecord[];
 }

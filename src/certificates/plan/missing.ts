@@ -103,7 +103,7 @@ function remedyOf(wanted: Expected, { authorities, canSign }: CertificatesObserv
 }
 
 /** Replaces complete names only: cp-1 does not match in cp-10, and 10.0.0.1 does not match in 10.0.0.11. */
-function replaceWord(text: string, from: string, to: string): string {
+export function replaceWord(text: string, from: string, to: string): string {
   if (isIPv6(from)) return replaceHost(text, from, to);
   return text.replace(new RegExp(`(?<![A-Za-z0-9.-])${quotePattern(from)}(?![A-Za-z0-9-]|\\.[A-Za-z0-9])`, "g"), to);
 }

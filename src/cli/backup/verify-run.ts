@@ -128,8 +128,8 @@ async function programsFor(context: CommandContext, options: VerifyOptions): Pro
 function declaredCluster(site: DeclaredControlPlane, records: DeclaredCluster["records"]): DeclaredCluster | undefined {
   const { etcd, nodes } = site.controlPlane;
   const isEtcdOnly = Object.values(nodes).every(({ staticPods }) => staticPods["kube-apiserver"] === undefined);
-  const { lastClusterId: recordedId, lastAuthorities: recordedCas } = site.history();
-  return etcd && { etcd, recordedId, recordedCas, isEtcdOnly, records };
+  const { lastClusterId: recordedId, lastAuthorities: recordedCas, lastApplied } = site.history();
+  return etcd && { etcd, recordedId, recordedCas, isEtcdOnly, records, controlPlane: site.controlPlane, lastApplied };
 }
 
 /** What to verify. */

@@ -55,12 +55,14 @@ function readDeclaration({ project, name }: Stack) {
 export function planFileUpdate(
   stack: Stack,
   declared: ControlPlaneDeclaration,
-  { adopted, etcdVersion }: DeclarationUpdate,
+  { adopted, etcdVersion }: Pick<DeclarationUpdate, "adopted" | "etcdVersion">,
 ): FileUpdate | undefined {
   const { settings, nodes, folder, files, basis } = readDeclaration(stack);
   const isFromFile = ({ node: name, pod }: (typeof adopted)[number]) => {
     const node = nodes.find((candidate) => candidate.name === name);
     const text = files.get(fileOfPod(files, pod, name) ?? "");
+    if (declared.nodes[name]?.staticPods[pod] === undefined)
+      return node !== undefined && folder !== undefined && text === undefined;
     return (
       node !== undefined && text !== undefined && rendersToPod(text, node, declared.nodes[name]?.staticPods[pod] ?? {})
     );
@@ -72,7 +74,7 @@ export function planFileUpdate(
   const updated = updateManifests(files, nodes, adopted);
   const modeOf = (file: string) => {
     const source = files.has(file) ? file : fileOfPod(files, path.parse(file).name);
-    return fs.statSync(path.join(folder, source ?? file)).mode & 0o777;
+    return source === undefined ? 0o600 : fs.statSync(path.join(folder, source)).mode & 0o777;
   };
   const reason = whyShared(stack.project, stack.name, folder, files);
   if (reason === undefined) return { edits: editsOf(folder, files, updated, modeOf), settings: version, basis };

@@ -1,7 +1,7 @@
 // Edits a stack's manifest file so that it produces the requested Pod on one node. The file is a template with `{{...}}` placeholders.
 // The edit preserves comments, key order and placeholders.
 
-import { type Document, isMap, isNode, isScalar, isSeq, type YAMLMap, type YAMLSeq } from "yaml";
+import { type Document, isMap, isNode, isScalar, isSeq, stringify, type YAMLMap, type YAMLSeq } from "yaml";
 import { templateText } from "../../control-plane/plan/capture";
 import { inputError, isRecoveryError } from "../../core/errors";
 import {
@@ -47,6 +47,12 @@ export function editManifest(file: string, text: string, node: TemplateNode, pod
   throw inputError(`could not edit ${file} to match the manifest on ${node.name}; nothing was written`, {
     hint: "edit the file by hand: either the live manifest contains `{{...}}` or the change removes a YAML anchor",
   });
+}
+
+/** Returns the text of a new manifest file. @throws RecoveryError "input" if no template produces the Pod. */
+export function createManifest(file: string, node: TemplateNode, pod: JsonObject): string {
+  const template = mapStrings(pod, (text) => templateText(text, node.name, node.values));
+  return editManifest(file, stringify(template, { version: "1.1", lineWidth: 0 }), node, pod);
 }
 
 class ManifestEditor {

@@ -4,7 +4,7 @@
 import type { JsonObject } from "../../core/json";
 import type { TemplateNode } from "../../nodes/pod-template";
 import { isControlPlaneRole } from "../../nodes/role";
-import { editManifest, rendersToPod } from "./manifest-edit";
+import { createManifest, editManifest, rendersToPod } from "./manifest-edit";
 
 /** Maps a path in the manifest directory to the file's content. */
 export type ManifestFiles = ReadonlyMap<string, string>;
@@ -34,6 +34,16 @@ export function updateManifests(
   const sharing = nodes.filter(({ role }) => isControlPlaneRole(role));
   for (const pod of new Set(adopted.map((entry) => entry.pod))) {
     const common = fileOfPod(before, pod);
+    const added = nodes.flatMap((node) => {
+      const manifest = adopted.find((entry) => entry.pod === pod && entry.node === node.name)?.manifest;
+      if (manifest === undefined || fileOfPod(before, pod, node.name) !== undefined) return [];
+      return [{ node, text: createManifest(`${pod}.yaml`, node, manifest) }];
+    });
+    const ofAll = added.find(({ text }) =>
+      sharing.every((node) => added.some((own) => own.node === node && own.text === text)),
+    );
+    for (const { node, text } of added)
+      files.set(ofAll !== undefined && sharing.includes(node) ? `${pod}.yaml` : `${node.name}/${pod}.yaml`, text);
     const edits = nodes.flatMap((node) => {
       const manifest = adopted.find((entry) => entry.pod === pod && entry.node === node.name)?.manifest;
       const source = fileOfPod(before, pod, node.name);

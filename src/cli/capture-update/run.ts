@@ -189,7 +189,7 @@ function editByHand(resource: string): Finding {
   );
 }
 
-function listEdits(
+export function listEdits(
   { project, name }: FoundStack,
   { edits, settings, tree, verified = [] }: FileUpdate,
   relative: (file: string) => string,

@@ -6,13 +6,16 @@ import { join, posix } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGzip } from "node:zlib";
 import { compareNode } from "../../backup/store/compare-files";
+import { apiServerFlag, readArchive } from "../../backup/store/file-archive";
 import { needsOf, type SnapshotNeeds } from "../../backup/store/snapshot-needs";
 import type { NodeFiles } from "../../control-plane/backup-files";
 import { countText } from "../../core/count";
 import { knownFields } from "../../core/known-fields";
 import type { RestoreFiles } from "../../etcd/restore-files";
+import type { NodeObservation } from "../../nodes/observation";
 import { type EncryptionKeys, keyStatus } from "../../objects/encryption";
 import type { RestoreSession } from "./session";
+import type { NodeDifference } from "./settings";
 import type { SnapshotData, SourceBackup } from "./source";
 
 export interface FileComparison {
@@ -24,6 +27,9 @@ export interface FileComparison {
   /** The key IDs of the CAs in the backup. */
   readonly authorities: readonly string[];
   readonly warnings: readonly string[];
+  readonly settings: readonly NodeDifference[];
+  /** The Node objects of the machines that were replaced under other names. */
+  readonly formerNodes: readonly string[];
 }
 
 export const noFiles: FileComparison = {
@@ -32,17 +38,22 @@ export const noFiles: FileComparison = {
   encryptionKeys: [],
   authorities: [],
   warnings: [],
+  settings: [],
+  formerNodes: [],
 };
 
 /** A node that cannot be compared is left out here, and refused by the planner. */
 export async function compareFiles(
   session: RestoreSession,
   { backup, keys }: SnapshotData,
-  reachable: readonly string[],
+  observations: readonly NodeObservation[],
   isRestored: boolean,
 ): Promise<FileComparison> {
   const { options, site, etcd } = session;
   if (options.files === "none") return noFiles;
+  const reachable = observations
+    .filter(({ kind, node }) => kind === "observed" && node in site.controlPlane.nodes)
+    .map(({ node }) => node);
   const archives = backup === undefined ? {} : await fetchArchives(session, backup);
   const declared = { archives, mode: options.files, ...knownFields({ takenAt: backup?.takenAt }) };
   let needs: SnapshotNeeds | undefined;
@@ -53,14 +64,20 @@ export async function compareFiles(
   const request = {
     controlPlane: site.controlPlane,
     files: declared,
+    observations,
+    lastApplied: site.history().lastApplied,
     readNeeds: options.filesOnly ? undefined : readNeeds,
   };
   const compared = await Promise.all(reachable.map((node) => compareNode(request, session.nodes, node, isRestored)));
   const found = compared.filter((node) => typeof node !== "string");
   const encrypted = needs?.encrypted ?? [];
   const unarchived = backup === undefined ? [] : reachable.filter((node) => archives[node] === undefined);
+  const lenders = found.flatMap(({ files }) => files.lender ?? []);
+  const former = lenders.filter(({ node }) => !(node in site.controlPlane.nodes));
   return {
     declared,
+    settings: found.flatMap(({ files: { node }, settings }) => settings.map((one) => ({ ...one, node }))),
+    formerNodes: [...new Set(former.flatMap(({ kubeletName }) => kubeletName ?? []))],
     nodes: found.map(({ files }) => files).filter(({ node }) => archives[node] !== undefined),
     encryptionKeys: found.flatMap(({ encryptionKeys }) => encryptionKeys),
     authorities: [...new Set(found.flatMap(({ authorities }) => authorities))],
@@ -79,17 +96,38 @@ export async function compareFiles(
   };
 }
 
+/** A node without an archive borrows that of a node with its role. The nodes that are no longer declared come first, one for each. */
 async function fetchArchives(
-  { site, directory }: RestoreSession,
+  { site, directory, etcd, options }: RestoreSession,
   backup: SourceBackup,
 ): Promise<RestoreFiles["archives"]> {
-  const nodes = Object.keys(site.controlPlane.nodes).filter((node) => backup.nodes.includes(node));
+  const { nodes } = site.controlPlane;
+  const hasApiServer = (node: string): boolean =>
+    "kube-apiserver" in { ...nodes[node]?.staticPods, ...nodes[node]?.services };
+  const borrowers = Object.keys(nodes)
+    .filter((node) => !backup.nodes.includes(node) && options.filesOnly !== true)
+    .filter((node) => hasApiServer(node) || node in etcd.members)
+    .sort();
   const fetch = async (node: string, index: number) => {
     const tarFile = join(directory, `backup-${index}.tar`);
     await backup.fetchArchive(node, tarFile);
-    return [node, await compress(tarFile)] as const;
+    const isApiServer =
+      borrowers.length > 0 && apiServerFlag(await readArchive(tarFile), "--etcd-servers") !== undefined;
+    return { node, isApiServer, archive: await compress(tarFile) };
   };
-  return Object.fromEntries(await Promise.all(nodes.map(fetch)));
+  const wanted = backup.nodes.filter((node) => node in nodes || borrowers.length > 0).sort();
+  const fetched = await Promise.all(wanted.map(fetch));
+  const own = fetched.filter(({ node }) => node in nodes);
+  const archives: RestoreFiles["archives"] = Object.fromEntries(own.map(({ node, archive }) => [node, archive]));
+  const unused = new Set(fetched.filter(({ node }) => !(node in nodes)));
+  for (const node of borrowers) {
+    // guard: borrow-from-other-role
+    const lender = [...unused, ...fetched].find(({ isApiServer }) => isApiServer === hasApiServer(node));
+    if (lender === undefined) continue;
+    unused.delete(lender);
+    archives[node] = { ...lender.archive, from: lender.node };
+  }
+  return archives;
 }
 
 async function compress(tarFile: string): Promise<RestoreFiles["archives"][string]> {
@@ -110,7 +148,12 @@ export function fileLines({ nodes, warnings }: FileComparison): readonly string[
     const lines = directories.map((directory) => `  ${directory}: ${namesIn(directory).join(" ")}`);
     return paths.length === 0 ? [] : [heading, ...lines];
   };
-  const lines = nodes.flatMap(({ node, missing, replaced, kept }) => [
+  const lines = nodes.flatMap(({ node, missing, replaced, kept, lender }) => [
+    ...(lender === undefined
+      ? []
+      : [
+          `${node}: has no files in the backup, so it gets the shared files of ${lender.node}, and certificates of its own`,
+        ]),
     ...section(`${node}: put back ${countText(missing.length, "missing file")}`, missing),
     ...section(`${node}: archive and replace ${countText(replaced.length, "file")}`, replaced),
     ...section(

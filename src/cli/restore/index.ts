@@ -45,6 +45,12 @@ export function register(parent: Command, context: CommandContext): void {
       "--files-from <backup>",
       'with --snapshot or --data-dir, take these files from a backup: its ID, its directory or "latest"',
     )
+    .addOption(
+      new Option(
+        "--settings <whose>",
+        "the manifests and configuration files to use if the backup's are not the declared ones",
+      ).choices(["declared", "backup"]),
+    )
     .option("--files-only", "put back the files that the nodes lack, and keep etcd's data")
     .option("--preview-only", "show what the restore would do and exit")
     .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
@@ -115,6 +121,11 @@ function checkCombination({ backup, at, survivor, ...options }: RestoreOptions):
   if ((survivor ?? snapshot) !== undefined && options.files === "replace" && options.filesFrom === undefined)
     throw inputError("--files replace needs a backup: a survivor or a snapshot file has only etcd's data", {
       hint: snapshot === undefined ? "remove --files" : "add --files-from latest, or remove --files",
+    });
+  const hasNoBackup = (survivor ?? snapshot) !== undefined && options.filesFrom === undefined;
+  if (options.settings !== undefined && (hasNoBackup || options.files === "none" || options.filesOnly === true))
+    throw inputError("--settings needs a restore of etcd's data with the files of a backup", {
+      hint: snapshot !== undefined && hasNoBackup ? "add --files-from, or remove --settings" : "remove --settings",
     });
   if (options.previewOnly === true && options.report !== undefined)
     throw inputError("--report cannot be used with a preview: a report lists the changes that were made", {

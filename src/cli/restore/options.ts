@@ -22,6 +22,7 @@ export type RestoreOptions = SiteOptions &
     readonly filesFrom?: string;
     readonly filesOnly?: boolean;
     readonly files: FileMode;
+    readonly settings?: "declared" | "backup";
     readonly previewOnly?: boolean;
     readonly yes?: boolean;
     readonly json?: boolean;

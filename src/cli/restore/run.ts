@@ -9,9 +9,10 @@ import { observeSkippingHashes } from "../../control-plane/converge/round";
 import { overrideProbeTimeout } from "../../control-plane/declaration";
 import { hasRestoredData } from "../../control-plane/plan/restore/request";
 import { inputError, isRecoveryError } from "../../core/errors";
-import { errorText } from "../../core/finding-text";
+import { errorText, nextStepLine } from "../../core/finding-text";
 import { majorityOf } from "../../core/majority";
 import { printable } from "../../core/printable";
+import { quoteWord } from "../../core/quote";
 import { findStack, withPassphrase } from "../../engine/stack";
 import { StackConfig } from "../../engine/stack-config";
 import { observedViews } from "../../etcd/assessment";
@@ -34,12 +35,13 @@ import { writeData } from "../screen";
 import { costOfSnapshot, costOfSurvivor, highestStoredRevision, type RestoreCost, salvageAdvice } from "./cost";
 import { compareWithPeers } from "./data-directory";
 import { requireSnapshotAccess, survivorAccessWarnings } from "./etcd-users";
-import { compareFiles, type FileComparison, fileLines, noFiles } from "./files";
+import { type FileComparison, fileLines, noFiles } from "./files";
 import type { RestoreOptions } from "./options";
 import { nameRestore } from "./pending";
 import { blockerOf, refusal } from "./refusal";
 import { restoreEtcd, restoreFiles } from "./restore-etcd";
 import type { ObservedSession, RestoreSession } from "./session";
+import { settleFiles } from "./settle-files";
 import { openSource, type RestoreData, requestedPoint, retryAdvice } from "./source";
 
 /** Returns the exit code. */
@@ -118,14 +120,21 @@ export async function restoreFrom(opened: RestoreSession, source: RestoreData): 
   const { warnings = [] } = source;
   print(...warnings.map((warning) => `warning: ${warning}`));
   const observations = await observeSkippingHashes(withRetiredNodes(site.controlPlane), nodes);
-  const session = { ...opened, views: observations.map(viewOf) };
-  const isUnderWay = hasRestoredData({ ...session.etcd, restore: declare(session, named.name, source) }, session.views);
-
-  const reachable = observations.filter(({ kind, node }) => kind === "observed" && node in site.controlPlane.nodes);
-  const names = reachable.map(({ node }) => node);
-  const files = source.kind === "snapshot" ? await compareFiles(session, source, names, isUnderWay) : noFiles;
+  const observed = { ...opened, views: observations.map(viewOf) };
+  const restore = declare(observed, named.name, source);
+  const isUnderWay = hasRestoredData({ ...observed.etcd, restore }, observed.views);
+  const { session, files, settings } =
+    source.kind === "snapshot"
+      ? await settleFiles(observed, source, observations, { restore, isUnderWay, isResumed: named.isResumed })
+      : { session: observed, files: noFiles, settings: [] };
   const lines = fileLines(files);
-  const listed = files.nodes.map(({ node, missing, replaced, kept }) => ({ node, missing, replaced, kept }));
+  const listed = files.nodes.map(({ node, missing, replaced, kept, lender }) => ({
+    node,
+    missing,
+    replaced,
+    kept,
+    from: lender?.node,
+  }));
   if (options.filesOnly === true) {
     print(...lines, "");
     await nodes.close();
@@ -165,12 +174,20 @@ export async function restoreFrom(opened: RestoreSession, source: RestoreData): 
     restore: { name: named.name, source: source.title, isResumed: named.isResumed },
     cost: { notes: cost.notes, groups: groupChanges(cost.diff?.changes ?? []) },
     files: listed,
+    settings,
     warnings: [...warnings, ...advice, ...files.warnings],
   };
   // The engine opens its own connections.
   await nodes.close();
   const result = await restoreEtcd(session, declared, named, cost.currentFile);
-  return { ...result, details: { ...details, ...result.details } };
+  const { formerNodes } = files;
+  if (formerNodes.length > 0 && result.details?.isRestored === true)
+    print(
+      nextStepLine(
+        `keep the replaced machines off, and remove their Node objects: kubectl delete node ${formerNodes.map(quoteWord).join(" ")}`,
+      ),
+    );
+  return { ...result, details: { ...details, formerNodes, ...result.details } };
 }
 
 /** `knownRevisions` come from the store and from the comparison. The nodes' own revisions are added here. */

@@ -142,8 +142,12 @@ function skippedFiles(node: ObservedNode): readonly string[] {
 
 /** Returns a node's template values. The address is the one that the control plane advertises, because ssh may use a different one. */
 export function valuesOf(node: ObservedNode): Readonly<Record<string, string>> {
-  const flag = (name: string) => manifestPods(node).flatMap((pod) => containerFlag(pod, name) ?? [])[0];
-  const etcd = mainEtcdPod(manifestPods(node));
+  return valuesOfPods(manifestPods(node));
+}
+
+export function valuesOfPods(pods: readonly JsonObject[]): Readonly<Record<string, string>> {
+  const flag = (name: string) => pods.flatMap((pod) => containerFlag(pod, name) ?? [])[0];
+  const etcd = mainEtcdPod(pods);
   const [peerUrl = ""] = (etcd && podSettings(etcd).read("initial-advertise-peer-urls"))?.split(",") ?? [];
   return knownFields({ address: flag("--advertise-address") ?? hostOfUrl(peerUrl) });
 }

@@ -24,9 +24,9 @@ import { certificateBlockers, disputedCaBlockers, lostCaBlocker } from "./certif
 import { identityOf, isApiServerStopped, moveOf, peersOf, serviceNamesOf } from "./certificate-names";
 import { describeForeign, planCaCopy } from "./copy-cas";
 import { issuedFactsOf } from "./declared-credentials";
-import type { KeyHistory } from "./history";
+import type { History, KeyHistory } from "./history";
 import { type KeyPlan, keyRollbackCommand, planKeyFiles, withRestoredCas } from "./key-files";
-import { checkNewMachine } from "./new-machine";
+import { checkNewMachine, modelInBackup } from "./new-machine";
 import { renewableWithRestart, renewal } from "./renewal-steps";
 import { replacedFault } from "./replaced-ca-findings";
 import { findReplacedCas, replacedCaBlocker } from "./replaced-cas";
@@ -48,7 +48,7 @@ export function planCertificates(
   controlPlane: ControlPlaneDeclaration,
   name: string,
   observations: readonly NodeObservation[],
-  history: KeyHistory = {},
+  history: KeyHistory & Pick<History, "backupFiles"> = {},
 ): CertificatePlan | undefined {
   const { certificates: declared } = controlPlane;
   const node = observedNode(observations, name);
@@ -114,14 +114,16 @@ export function planCertificates(
   const ownNames = declared?.nodeNames[name] ?? [];
   // Another new machine may not have all its certificates yet.
   const established = peers.filter((peer) => !isNew(peer.node));
-  const models = established.length > 0 ? established : peers;
+  const archived = modelInBackup(controlPlane, name, observations, history);
+  const models = archived ? [archived] : established.length > 0 ? established : peers;
+  const isSetUp = isNew(name) || archived !== undefined;
   const wanted = declared ? { ...declared, address: self?.address, ownNames, serviceNames, moves } : defaults;
   // A node's own list of certificates is better evidence than its peers'.
-  const isModeled = self !== undefined && (isNew(name) || Object.keys(issued.entries).length === 0);
+  const isModeled = self !== undefined && (isSetUp || Object.keys(issued.entries).length === 0);
   const faultyAt = (seconds: number) => {
     const found = [
       ...findFaultyCertificates(wanted, judged, seconds, (path) => readAt(node, path)),
-      ...(isModeled ? findMissingCertificates(judged, self, models, isNew(name)) : []),
+      ...(isModeled ? findMissingCertificates(judged, self, models, isSetUp) : []),
       ...findExpiringCas(wanted, judged, seconds),
     ].filter(({ path, fault }) => declared !== undefined || (path in issued.entries && isRejected(fault)));
     return mergeFaults(found, findDamagedIssued(issued, wanted, seconds));

@@ -1,6 +1,7 @@
 // Plans copying the CAs from another control-plane node. A new machine also gets the configuration files that it needs to start.
 
 import type { ForeignCa } from "../../certificates/plan/ca-comparison";
+import type { NodeDeclaration } from "../../nodes/declaration";
 import type { NodeObservation } from "../../nodes/observation";
 import { commandLineOf, containersIn, controlPlaneComponents, hostPathOf } from "../../nodes/pod";
 import type { CopyAuthoritiesStep } from "../../nodes/steps/copy-authorities";
@@ -26,9 +27,9 @@ export function planCaCopy(
   const [first] = foreign;
   const [from] = first?.others ?? [];
   if (first === undefined || from === undefined) return [];
-  // A reinstalled machine also has its own service account signing key, which must be replaced.
-  const serviceAccountKeys = foreign.flatMap(({ path }) =>
-    /\/(pki|ssl)\/ca\.crt$/.test(path) ? ["sa.key", "sa.pub"].map((name) => path.replace(/ca\.crt$/, name)) : [],
+  const shared = sharedFilesOf(
+    controlPlane.nodes[node]?.staticPods ?? {},
+    foreign.map(({ path }) => path),
   );
   const isNew = foreign.some(({ isMissing }) => isMissing);
   const [self, other] = [node, from].map((name) => identityOf(controlPlane, name, observations));
@@ -48,9 +49,9 @@ export function planCaCopy(
       authorities: foreign.map(({ path, right }) => {
         return { path, keyPath: right.keyPath, fingerprint: right.fingerprints[0] ?? "" };
       }),
-      others: serviceAccountKeys,
-      added: isNew ? kubeletFiles : [],
-      settings: isNew ? settingsOf(controlPlane, node) : [],
+      others: shared.others,
+      added: isNew ? shared.added : [],
+      settings: isNew ? shared.settings : [],
       replaced: isNew ? replaced : [],
       archiveDirectory: controlPlane.archiveDirectory,
     },
@@ -64,8 +65,20 @@ export function describeForeign({ isMissing, others }: ForeignCa): string {
     : `differs from the CA on ${where}`;
 }
 
-function settingsOf({ nodes }: ControlPlaneDeclaration, name: string): readonly string[] {
-  const pods = controlPlaneComponents.map((pod) => nodes[name]?.staticPods[pod]).filter((pod) => pod !== undefined);
+/** Returns the files that a new machine takes from another node, in addition to the CAs at `caPaths` and their keys. */
+export function sharedFilesOf(
+  staticPods: NodeDeclaration["staticPods"],
+  caPaths: readonly string[],
+): Pick<CopyAuthoritiesStep, "others" | "added" | "settings"> {
+  // A reinstalled machine also has its own service account signing key, which must be replaced.
+  const others = caPaths.flatMap((path) =>
+    /\/(pki|ssl)\/ca\.crt$/.test(path) ? ["sa.key", "sa.pub"].map((name) => path.replace(/ca\.crt$/, name)) : [],
+  );
+  return { others, added: kubeletFiles, settings: settingsOf(staticPods) };
+}
+
+function settingsOf(staticPods: NodeDeclaration["staticPods"]): readonly string[] {
+  const pods = controlPlaneComponents.map((pod) => staticPods[pod]).filter((pod) => pod !== undefined);
   const paths = pods.flatMap((pod) =>
     containersIn(pod)
       .flatMap(commandLineOf)

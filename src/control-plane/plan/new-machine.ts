@@ -1,6 +1,7 @@
 // Checks a new machine that replaces a control-plane node. Quorate installs no software. It reports missing prerequisites before it
 // copies any key to the machine and before it removes the node's old etcd member.
 
+import type { NamedPeer } from "../../certificates/plan/missing";
 import { type Finding, note } from "../../core/finding";
 import { quoteWord } from "../../core/quote";
 import { parseVersion } from "../../core/version";
@@ -13,6 +14,8 @@ import { manifestOf } from "../../nodes/plan/drift";
 import { containersIn } from "../../nodes/pod";
 import type { Blocker } from "../control-plane-plan";
 import { type ControlPlaneDeclaration, canBeSetUp } from "../declaration";
+import { identityOf } from "./certificate-names";
+import type { History } from "./history";
 
 export interface NewMachine {
   /** The machine is not changed while there are any blockers. */
@@ -62,6 +65,22 @@ export function checkNewMachine(
       ...uncheckedNotes(node),
     ],
   };
+}
+
+/** Returns the model for the certificates of a machine that a restore sets up with the files of another node. */
+export function modelInBackup(
+  controlPlane: ControlPlaneDeclaration,
+  name: string,
+  observations: readonly NodeObservation[],
+  { backupFiles }: Pick<History, "backupFiles">,
+): NamedPeer | undefined {
+  const lender = backupFiles?.nodes.find(({ node }) => node === name)?.lender;
+  if (lender === undefined) return undefined;
+  const identity = identityOf(controlPlane, name, observations);
+  const own = valueIn(observedNode(observations, name)?.certificates)?.certificates ?? [];
+  // etcd's certificates are issued first, in a step of their own.
+  const isNew = own.every(({ path }) => path.includes("/etcd/")) || checkNewMachine(controlPlane, name, observations);
+  return identity && isNew ? { node: lender.node, certificates: lender.certificates, identity } : undefined;
 }
 
 /**

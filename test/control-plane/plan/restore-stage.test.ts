@@ -136,6 +136,21 @@ describe("a restore with a backup's files", () => {
     );
   });
 
+  it("is refused until the operator has chosen between differing settings [guard: restore-with-other-settings]", () => {
+    const settings = ["kube-apiserver (--v)", "extra (only in the backup)"];
+    const texts = ["data", undefined].flatMap((request) =>
+      [{ settings }, { settings, ...missing }].map((files) => {
+        const input = { ...inputOf(wiped, files, { size: 1 }), request };
+        const { blockers, steps } = planOnce(input);
+        expect([steps, blockers.at(-1)?.reason]).to.deep.equal([[], "restore-settings-differ"]);
+        input.controlPlane.etcd.restore.source.files = { archives: {}, mode: "missing", settings: "declared" };
+        expect(planOnce(input).blockers).to.deep.equal([]);
+        return `${blockers.at(-1)?.message}\n${blockers.at(-1)?.nextStep}`;
+      }),
+    );
+    expectWording([...new Set(texts)].join("\n"));
+  });
+
   it("is refused if a node could not be compared [guard: restore-with-unread-files]", () => {
     expect(plan(wiped, {}, { size: 1, unread: { "cp-0": "tar failed" } }).reasons).to.deep.equal([
       "restore-files-unread",

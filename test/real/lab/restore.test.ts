@@ -74,6 +74,21 @@ for (const { name: etcdVersion } of chooseCases("quorate restore", versions, () 
       expect(expectExit(await restore("--roll-back", "--snapshot", truncated), 1)).to.contain("truncated");
     });
 
+    it("reports a pod that only the backup has, and drops it only when asked", async () => {
+      const manifest = "/etc/kubernetes/manifests/extra.yaml";
+      const spec = { containers: [{ name: "extra", image: "extra" }] };
+      const input = JSON.stringify({ apiVersion: "v1", kind: "Pod", metadata: { name: "extra" }, spec });
+      await host(0).run(`mkdir -p /etc/kubernetes/manifests && cat > ${manifest}`, { input });
+      await backUp();
+      await host(0).run(`rm ${manifest}`);
+      const verified = await project.succeed("backup", "verify", "-s", project.stack, "--identity", identity);
+      expect(verified).to.contain("extra (only in the backup)");
+      expect(expectExit(await restore("--settings", "backup"), 3)).to.contain("restore-not-needed");
+      expect(expectExit(await restore("--roll-back"), 3)).to.contain("restore-settings-differ");
+      expectExit(await restore("--roll-back", "--settings", "declared"), 0);
+      await host(0).run(`test ! -e ${manifest}`);
+    });
+
     it("refuses a backup that is older than the survivor, and resumes a killed restore from the survivor", async () => {
       await backUp();
       const writer = new CountingWriter(lab.hosts, kubesprayClient);

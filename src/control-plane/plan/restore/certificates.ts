@@ -3,8 +3,12 @@
 import { isIP } from "node:net";
 import type { CertificateFault } from "../../../certificates/fault";
 import { describeMemberFault } from "../../../certificates/fault-text";
+import { isSameCa, type ObservedCa } from "../../../certificates/observation";
 import { factsOf, keyIdOf, readCertificates } from "../../../certificates/pem";
+import { findMissingCertificates } from "../../../certificates/plan/missing";
+import { isSignable } from "../../../certificates/renewal";
 import { checkKey, checkNames, checkValidity, hostOfAltName, isTrusted } from "../../../certificates/rules";
+import type { NextAction } from "../../../core/next-action";
 import { hostOfUrl } from "../../../core/url";
 import { caFileFor, isCaRole } from "../../../etcd/declared-fields";
 import { resolveMember } from "../../../etcd/settings";
@@ -12,7 +16,9 @@ import { type NodeObservation, observedNode, seen, valueIn } from "../../../node
 import { containerFlag } from "../../../nodes/pod";
 import { type FinalCertificates, getsFile, type NodeFiles } from "../../backup-files";
 import type { Blocker, BlockerReason } from "../../control-plane-plan";
+import type { ControlPlaneDeclaration } from "../../declaration";
 import { planCertificates } from "../certificates";
+import { modelInBackup } from "../new-machine";
 import type { RestoreInput } from "./request";
 
 /** Returns a blocker for each certificate that would be rejected and that the restore would not renew. */
@@ -23,10 +29,61 @@ export function checkFinalCertificates(input: RestoreInput, nodes: readonly Node
   return nodes.flatMap((plan) => {
     const files = plan.certificates;
     if (files === undefined) return [];
-    const blockers = checkNode({ ...input, observations }, plan, files, apiServerHosts(input, plan.node, files));
+    const final = { ...input, observations, controlPlane: withBorrowedKeys(input.controlPlane, plan, files) };
+    const unissued = newMachineBlockers(final, plan.node);
+    if (unissued.length > 0) return unissued;
+    const blockers = checkNode(final, plan, files, apiServerHosts(input, plan.node, files));
     // The etcd plan checks a member's certificates itself if they stay as they are.
     return blockers.filter(({ reason }) => reason !== "etcd-certificates" || getsFile(nodes, plan.node, "certificate"));
   });
+}
+
+/** The observation still has these declared keys as lost, and the certificate plan would not sign with them. */
+function withBorrowedKeys(
+  controlPlane: ControlPlaneDeclaration,
+  { node, lender }: NodeFiles,
+  { pems }: FinalCertificates,
+): ControlPlaneDeclaration {
+  const declared = controlPlane.nodes[node];
+  if (lender === undefined || declared?.files === undefined) return controlPlane;
+  const files = Object.entries(declared.files).filter(([path, { kind }]) => kind !== "key" || !(path in pems));
+  return {
+    ...controlPlane,
+    nodes: { ...controlPlane.nodes, [node]: { ...declared, files: Object.fromEntries(files) } },
+  };
+}
+
+/** Refuses a machine that gets another node's shared files, if the plan could not issue all of its own certificates. */
+// guard: restore-to-machine-without-certificates
+function newMachineBlockers({ controlPlane, observations, history }: RestoreInput, node: string): readonly Blocker[] {
+  const model = modelInBackup(controlPlane, node, observations, history);
+  const own = valueIn(observedNode(observations, node)?.certificates);
+  if (model === undefined || own === undefined) return [];
+  const issued = (planCertificates(controlPlane, node, observations, history)?.steps ?? [])
+    .flatMap((step) => (step.kind === "renewCertificates" ? step.certificates : []))
+    .flatMap(({ path, isNew }) => [path, isNew?.kubeconfig]);
+  const left = findMissingCertificates(own, model.identity, [model], true).filter(({ path }) => !issued.includes(path));
+  if (left.length === 0) return [];
+  const [obstacle] = left.flatMap(({ remedy }) => (isSignable(remedy) ? [] : [remedy]));
+  const isDeclared = controlPlane.certificates !== undefined;
+  const why =
+    obstacle?.why ?? (isDeclared ? "the certificate plan has no step for them" : "`certificates` is not declared");
+  const fixes = [
+    ...(isDeclared ? [] : ["set `quorate:certificates: {}`"]),
+    ...(obstacle?.needs === "openssl" ? [`install openssl on ${node}`] : []),
+    ...(obstacle?.needs === "signature" ? [`put the certificate and the key of that CA on ${node}`] : []),
+  ];
+  const ways = [...(fixes.length > 0 ? [fixes.join(" and ")] : []), `put these files on ${node} yourself`];
+  const declare: NextAction = { kind: "edit-declaration", edits: [{ path: ["certificates"], value: {} }] };
+  return [
+    {
+      reason: "restore-new-machine",
+      where: node,
+      message: `node ${node} has no files in the backup, and cannot be issued ${left.map(({ path }) => path).join(", ")}: ${why}`,
+      nextStep: `${ways.join(", or ")}; then run the same command again`,
+      nextActions: [isDeclared || obstacle ? { kind: "fix-node", node, problem: "certificates" } : declare],
+    },
+  ];
 }
 
 function checkNode(
@@ -129,6 +186,14 @@ function withFiles(node: NodeObservation, files: FinalCertificates | undefined):
         after.authorities.some((ca) => ca.path === path && ca.fingerprints[0] === fingerprints[0])),
   );
   const written = after.authorities.filter(({ path }) => !unchanged.some((ca) => ca.path === path));
-  const certificates = [...after.certificates, ...before.certificates.filter(({ path }) => !(path in files.pems))];
+  // The node's own certificates lose their issuer if it is replaced.
+  const isReplaced = (ca: ObservedCa) => written.some((other) => other.path === ca.path && !isSameCa(other, ca));
+  const kept = before.certificates
+    .filter(({ path }) => !(path in files.pems))
+    .map((certificate) => {
+      const { authority, ...rest } = certificate;
+      return before.authorities.some((ca) => ca.path === authority && isReplaced(ca)) ? rest : certificate;
+    });
+  const certificates = [...after.certificates, ...kept];
   return { ...node, certificates: seen({ ...after, authorities: [...unchanged, ...written], certificates }) };
 }

@@ -77,7 +77,9 @@ function remainingRestoreBlockers(
   // A manifest is never taken from the backup, but a unit and its settings are.
   const isPod = podNameOf(input.etcd.runner) !== undefined;
   const afterFiles = (view: EtcdNodeView): EtcdNodeView => {
-    if (view.kind !== "observed" || isPod || !getsFile(files, view.node, "settings")) return view;
+    // Another node's unit and settings are never used.
+    const borrows = files.some(({ node, lender }) => node === view.node && lender !== undefined);
+    if (view.kind !== "observed" || isPod || borrows || !getsFile(files, view.node, "settings")) return view;
     const { obstacle: _obstacle, ...definition } = view.etcd.definition;
     return { ...view, etcd: { ...view.etcd, definition, settings: { running: view.etcd.settings?.running } } };
   };

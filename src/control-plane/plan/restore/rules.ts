@@ -19,6 +19,7 @@ import { loadedKeyBlockers, mismatchBlockers } from "./keys";
 import { restartsForFiles } from "./loads";
 import { lastingBlockers, runningMemberBlockers, unreadBlockers } from "./preflight";
 import { notNeededBlocker, type RestoreInput } from "./request";
+import { settingsBlockers } from "./settings";
 
 export interface RestoreFacts extends RestoreInput {
   /** The etcd steps, as they are planned if no certificate holds them back. */
@@ -44,7 +45,13 @@ export function holdUntilFilesAreWritten(plan: Plan, facts: RestoreFacts): PlanH
   if (files === undefined || facts.needless !== undefined) return noHold;
   const pending = files.nodes.filter(({ delivery }) => delivery !== undefined);
   const isChecked = restores || pending.length > 0 || request === "files";
-  const mismatches = isChecked ? [...unreadBlockers(facts, files), ...mismatchBlockers(facts, files)] : [];
+  const mismatches = isChecked
+    ? [
+        ...unreadBlockers(facts, files),
+        ...(restores ? settingsBlockers(facts, files) : []),
+        ...mismatchBlockers(facts, files),
+      ]
+    : [];
   if (pending.length === 0) return mismatches.length === 0 ? noHold : { steps: plan.steps, blockers: mismatches };
 
   const stops = restores && pending.some(replacesLoadedKey) ? chain.slice(0, chain.findLastIndex(isStop) + 1) : [];
