@@ -9,6 +9,7 @@ import { declaredControlPlanes } from "../../src/cli/declared-control-planes";
 import type { RestoreSession } from "../../src/cli/restore/session";
 import { adoptSettings, differenceLines } from "../../src/cli/restore/settings";
 import { findStack } from "../../src/engine/stack";
+import { expectExit } from "../real/lab/project";
 import { createSimulatedControlPlane, type SimulatedControlPlane } from "../scenarios/simulated-control-plane";
 import { expectRejection, expectWording } from "../wording";
 import { TestContext } from "./test-context";
@@ -77,5 +78,28 @@ describe("a backup with other settings", function () {
     await adoptSettings({ ...session, print: (...more) => lines.push(...more) }, differences);
     expectWording(lines.join("\n"));
     expect(differencesFrom(await load())).to.deep.equal([]);
+  });
+
+  it("brings its configuration files into the project", async () => {
+    const name = "/var/lib/kubelet/config.yaml";
+    for (const content of ["maxPods: 110\n", "maxPods: 50\n"]) {
+      const entry = { kind: "configuration", content, services: ["kubelet"] };
+      const differences = Object.keys(backups).map((node) => ({ node, kind: "file", name, entry, changes: [] }));
+      await adoptSettings({ ...session, site: await load() }, differences);
+      expect((await load()).controlPlane.nodes["cp-1"].files).to.deep.equal({ [name]: entry });
+    }
+  });
+
+  it("is left to the operator if the declaration does not come from the project's files", async () => {
+    const [before, site] = [projectFiles(), structuredClone({ controlPlane: session.site.controlPlane })];
+    site.controlPlane.nodes["cp-0"].staticPods["kube-apiserver"].spec.hostPID = true;
+    const adopted = adoptSettings({ ...session, site: { ...session.site, ...site } }, differencesFrom(site));
+    await expectRejection(adopted, "blocked");
+    expect(projectFiles()).to.deep.equal(before);
+  });
+
+  it("is not chosen for a source without files", async () => {
+    const words = ["restore", "-s", "prod", "--survivor", "cp-0", "--settings", "backup", "--yes"];
+    expectWording(expectExit(await simulated.project.run(...words), 1));
   });
 });

@@ -151,6 +151,18 @@ describe("a restore with a backup's files", () => {
     expectWording([...new Set(texts)].join("\n"));
   });
 
+  it("copies no other node's keys to a machine with the wrong hostname", () => {
+    const faults = ["cp-0", "cp-1", "cp-2"].map((node): Fault => ({ kind: "node-made-anew", node }));
+    const input = inputOf(faults, { missing: [ca, "/etc/audit.yaml"] }, { rollsBack: false });
+    const [, , machine] = input.observations;
+    machine.manifests.value = [];
+    machine.host.value.kubeletNodeName = "other";
+    const certificates = { canSign: true, authorities: [], certificates: [] };
+    input.history.backupFiles.nodes[2].lender = { node: "old-2", certificates };
+    const { blockers, steps } = planOnce(input);
+    expect([blockers.map(({ reason }) => reason), steps]).to.deep.equal([["machine-not-prepared"], []]);
+  });
+
   it("is refused if a node could not be compared [guard: restore-with-unread-files]", () => {
     expect(plan(wiped, {}, { size: 1, unread: { "cp-0": "tar failed" } }).reasons).to.deep.equal([
       "restore-files-unread",

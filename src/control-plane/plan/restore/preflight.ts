@@ -63,6 +63,8 @@ function isLasting({ reason, where, section }: Blocker, files: readonly NodeFile
   // guard: restore-with-unread-certificates
   if (reason === "observation-unknown" && (section === "certificates" || section === "host"))
     return section === "host" || files.some(({ replaced }) => replaced.length > 0);
+  // Another node's files install no program, and do not rename the machine.
+  if (reason === "machine-not-prepared" && files.some(({ node, lender }) => node === where && lender)) return true;
   const mayNeedSettings = reason === "machine-not-prepared" || Object.hasOwn(changeReasons, reason);
   return mayNeedSettings ? !getsFile(files, where, "settings") : lastingReasons.includes(reason);
 }
