@@ -175,7 +175,7 @@ describe("a restore onto machines with new names", function () {
     expectWording(plans.map(({ plan }) => `${plan.blockers[0]?.message}\n${plan.blockers[0]?.nextStep}`).join("\n"));
   });
 
-  it("takes nothing from a node with another role [guard: borrow-from-other-role]", async () => {
+  it("takes nothing from a node with another role", async () => {
     const { nodes, warnings } = await restore(["new-0"], {
       without: ["/etc/kubernetes/manifests/kube-apiserver.yaml"],
     });

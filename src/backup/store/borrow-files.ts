@@ -32,7 +32,6 @@ export async function borrowFiles({ controlPlane, node, packed, contents, rename
   const cas = authorities.map(({ path }) => path);
   const shared = [archived, controlPlane.nodes[node]?.staticPods ?? {}].map((own) => sharedFilesOf(own, cas));
   const edited = shared.flatMap(({ added }) => added);
-  // guard: borrow-own-credentials
   const wanted = [
     ...cas,
     ...authorities.flatMap(({ keyPath }) => keyPath ?? []),
@@ -58,6 +57,7 @@ export async function borrowFiles({ controlPlane, node, packed, contents, rename
   });
   const tar = pack();
   for (const [path, { name, type, linkname, mode, uid, gid, uname, gname, mtime }] of headers) {
+    // guard: borrow-own-credentials
     if (!kept.some((file) => `${file}/`.startsWith(`${path}/`))) continue;
     const header = { name, mode, uid, gid, uname, gname, mtime };
     const content = contents.get(path);

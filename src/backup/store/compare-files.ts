@@ -110,10 +110,13 @@ export async function compareNode(
     (own.listing.get(path)?.modifiedAtSeconds ?? 0) > Date.parse(takenAt ?? "") / 1000;
   // A backup's CAs can be put on a new installation, but its manifests never are.
   const witnesses = manifests.length > 0 ? manifests : paths.filter((path) => isCaCertificate(kept, path));
-  // guard: take-new-installation-for-newer-settings
   const isSameInstallation =
     otherCas.length === 0 && witnesses.some((path) => own.listing.has(path) && !isAfterBackup(path));
-  const isNewer = (path: string): boolean => isSameInstallation && isAfterBackup(path);
+  const isNewer = (path: string): boolean => {
+    // guard: take-new-installation-for-newer-settings
+    if (!isSameInstallation) return false;
+    return isAfterBackup(path);
+  };
   const facts = { manifestDirectory, backup: original, live: own.contents, isNewer, applied: lastApplied?.[node] };
   const settings =
     declaration && archive && readNeeds && !isRestored

@@ -121,7 +121,6 @@ async function fetchArchives(
   const archives: RestoreFiles["archives"] = Object.fromEntries(own.map(({ node, archive }) => [node, archive]));
   const unused = new Set(fetched.filter(({ node }) => !(node in nodes)));
   for (const node of borrowers) {
-    // guard: borrow-from-other-role
     const lender = [...unused, ...fetched].find(({ isApiServer }) => isApiServer === hasApiServer(node));
     if (lender === undefined) continue;
     unused.delete(lender);
