@@ -7,7 +7,7 @@ import { sha256Of } from "../nodes/files/record";
 import { fileAt, putFile, removeFile } from "../nodes/world/disk";
 import { type NodeArchive, nodeOf, type World, withNode } from "./world";
 
-export const etcdCaPath = "/etc/kubernetes/pki/etcd/ca.crt";
+const etcdCaPath = "/etc/kubernetes/pki/etcd/ca.crt";
 
 const archivedPath = /^\/(etc\/kubernetes|var\/lib\/kubelet)\//;
 const noCertificates: NodeArchive["certificates"] = { canSign: true, authorities: [], certificates: [] };

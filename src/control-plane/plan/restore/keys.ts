@@ -50,7 +50,7 @@ export function mismatchBlockers({ request }: RestoreInput, { nodes }: BackupFil
     const same = { kind: "restore", source: { kind: "same" } } as const;
     const commands: readonly NextAction[] =
       request === "files"
-        ? [{ kind: "investigate" }, { kind: "restore-pki", node, replaceAuthorities: true }]
+        ? [{ kind: "investigate" }, { kind: "restore-pki", node, replaceAuthorities: true }, { kind: "up" }]
         : [
             { ...same, files: "replace", ...(certificates === undefined && { filesFrom: "latest" }) },
             { ...same, files: "none" },
@@ -61,7 +61,7 @@ export function mismatchBlockers({ request }: RestoreInput, { nodes }: BackupFil
       message: `node ${node}: ${problem}`,
       nextStep:
         request === "files"
-          ? `choose a backup from after the CA was changed; if the node's CA is an accident, first run \`quorate restore-pki --replace-authorities -n ${node}\``
+          ? `choose a backup from after the CA was changed; if the node's CA is an accident, first run \`quorate restore-pki --replace-authorities -n ${node}\`; otherwise run \`quorate up\`, which repairs each lost file or says how to`
           : `the restore needs the files that the cluster had: ${fromBackup}; ${without}, pass --files none`,
       nextActions: [...commands, { kind: "fix-node", node, problem: "certificates" }],
     });
