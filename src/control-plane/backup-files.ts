@@ -89,9 +89,10 @@ export function replacesCa(plan: FilePlan): boolean {
  * A running etcd keeps the CA that it started with. It would reject Quorate's new client certificate, and could not be stopped. A running
  * API server that loads the backup's encryption configuration may be unable to read the current data.
  */
-// guard: replace-keys-under-running-server
 export function replacesLoadedKey(own: NodeFiles): boolean {
-  return replacesCa(own) || own.replaced.some((path) => path === own.encryption?.path);
+  // guard: replace-keys-under-running-server
+  if (own.replaced.some((path) => path === own.encryption?.path)) return true;
+  return replacesCa(own);
 }
 
 /** Returns the CA keys that would stay although they differ. The restored cluster's workers and clients trust only the backup's CAs. */
