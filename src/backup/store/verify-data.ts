@@ -56,7 +56,7 @@ export async function verifyData(request: Request): Promise<Verification> {
 }
 
 /** Returns a finding if a file is damaged. */
-async function readData({ id, data, sources }: Request, out: string) {
+async function readData({ data, sources }: Request, out: string) {
   try {
     const opened = await openData(data, sources);
     try {
