@@ -4,7 +4,7 @@ import { expect } from "chai";
 import { converge } from "../../../src/control-plane/converge/round";
 import { recordApplied } from "../../../src/control-plane/plan/changes/last-applied";
 import { noHistory } from "../../../src/control-plane/plan/etcd";
-import { forecastRestoreBlockers, planOnce } from "../../../src/control-plane/plan/planner";
+import { planOnce } from "../../../src/control-plane/plan/planner";
 import { advance, injectFault, memoryWorld, observeNode, simulatedClock, simulatedNodes } from "../../../src/simulator";
 import { rehearseLive } from "../../../src/simulator/rehearsal/live-subject";
 import { runUp } from "../../../src/simulator/rehearsal/subject";
@@ -109,7 +109,15 @@ describe("a repair with ignoreChanges", function () {
     const reasonsWith = (path) => {
       const controlPlane = { ...etcdDeclaration({ restore }), ignoreChanges: [path] };
       const observations = observe(broken([damaged("cp-1"), damaged("cp-2")]), controlPlane);
-      const blockers = forecastRestoreBlockers({ controlPlane, observations, history: noHistory }, (view) => view);
+      const missing = ["/etc/kubernetes/audit.yaml"];
+      const delivery = { paths: missing, links: [], localFile: "files.tar.gz", sha256: "a" };
+      const nodes = [{ node: "cp-0", missing, replaced: [], kept: [], delivery }];
+      const { blockers, steps } = planOnce({
+        controlPlane,
+        observations,
+        history: { ...noHistory, backupFiles: { nodes } },
+      });
+      expect(steps.some(({ kind }) => kind === "deliverPki")).to.equal(blockers.length === 0);
       return blockers.map(({ reason }) => reason);
     };
     expect(reasonsWith("nodes.cp-2.services")).to.deep.equal(["ignored-part-needed"]);
