@@ -29,7 +29,7 @@ export const restoreFilesSchema = z
       .default("missing")
       .describe("Write only the files that a node lacks, or also archive and replace those that differ."),
     settings: z
-      .literal("declared")
+      .enum(["declared"])
       .optional()
       .describe("Restore with the declared manifests and files, although the archives have others. Default: refuse."),
     takenAt: z.iso

@@ -1101,7 +1101,7 @@ export interface EtcdRestoreFilesArgs {
   /** Write only the files that a node lacks, or also archive and replace those that differ. Default: "missing". */
   readonly mode?: pulumi.Input<"missing" | "replace">;
   /** Restore with the declared manifests and files, although the archives have others. Default: refuse. */
-  readonly settings?: "declared";
+  readonly settings?: pulumi.Input<"declared">;
   /** When the backup was taken. It shows which API servers run with its encryption keys. Default: unknown. */
   readonly takenAt?: pulumi.Input<string>;
 }

@@ -153,13 +153,15 @@ for (const { name: etcdVersion } of chooseCases("quorate restore", versions, () 
       const wrongKey = path.join(project.folder, "wrong.txt");
       fs.writeFileSync(wrongKey, await (await import("age-encryption")).generateIdentity());
       expectExit(await project.run("restore", "-s", project.stack, "--yes", "--identity", wrongKey), 1);
-      expect(expectExit(await restore(), 3)).to.contain("node2: /etc/ssl/etcd/ssl/ca-key.pem is not the CA key");
+      expect(expectExit(await restore(), 3)).to.contain(
+        "node2: the restored cluster has another CA than /etc/ssl/etcd/ssl/ca-key.pem",
+      );
       expect(expectExit(await restore("--files", "replace", "--preview-only"), 0)).to.contain("/etc: etcd.env");
       await host(0).run("test ! -e /etc/etcd.env");
       expectExit(await restore("--files", "replace"), 0);
       await expectState("last");
       expectExit(await project.preview("--expect-no-changes"), 0);
-      expect(await project.succeed("history", "-s", project.stack)).to.match(/ restore [\s\S]* restore-files /);
+      expect(await project.succeed("history", "-s", project.stack)).to.match(/ restore .*regained quorum/);
     });
 
     it("prints the way back when a cancelled rollback is resumed", async () => {
