@@ -81,7 +81,10 @@ function checkOthers({ result }: CheckedRun): readonly Violation[] {
   const isLost = plan.etcd !== undefined && plan.etcd.assessment.quorum === undefined && failures.length > 0;
   const hasEtcdReason = isLost || plan.blockers.some(({ reason }) => nodeReasons[reason] === undefined);
   const members = hasEtcdReason ? (plan.etcd?.assessment.members ?? []) : [];
+  // A run changes no node while another operator holds the lock of one.
+  const isLocked = plan.blockers.some(({ reason }) => reason === "node-locked");
   const excused = new Set([
+    ...(isLocked ? plan.steps.map(({ node }) => node) : []),
     ...members.filter(({ state }) => state !== "voting").map(({ node }) => node),
     ...plan.blockers.map(({ where }) => where),
     ...plan.problems.map(({ where }) => where),

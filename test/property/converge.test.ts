@@ -33,4 +33,11 @@ describe("converge, from any mix of faults", function () {
       expect(isSettled(result.plan)).to.equal(true);
     }
   });
+
+  it("gives a reason for a kubelet that stays disabled, and for nodes that wait for another node's lock", async () => {
+    const locked = { kind: "locked", node: "cp-1", holder: "kim", host: "jump-1", seconds: 3600 } as const;
+    const disabled = { kind: "service-disabled", node: "cp-0", service: "kubelet" } as const;
+    for (const other of [{ kind: "etcd-data-lost", node: "cp-0", state: "empty" } as const, locked])
+      await settlesOrReports.check({ size: 3, faults: [other, disabled], seconds: 0 });
+  });
 });

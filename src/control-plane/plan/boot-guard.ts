@@ -60,12 +60,17 @@ function hasEtcdDefinition(node: ObservedNode, declared: NodeDeclaration): boole
   );
 }
 
-// A repair boots etcd if it starts etcd, starts a service that runs pods, or writes an etcd manifest.
+// A repair boots etcd if it starts etcd, starts or enables a service that runs pods, or writes an etcd manifest.
 function wouldBoot(node: ObservedNode, declared: NodeDeclaration, drifts: readonly NodeDrift[]): boolean {
   const isBooterDown = (valueIn(node.services) ?? []).some(
     ({ name, state }) => Object.hasOwn(declared.services, name) && canBootEtcdMember(name) && state !== "running",
   );
+  const isBooterDisabled = drifts.some(
+    (drift) => drift.kind === "service-not-enabled" && canBootEtcdMember(drift.service),
+  );
   return (
-    isBooterDown || drifts.some((drift) => isManifestDrift(drift) && isEtcdPod(declared.staticPods[drift.pod] ?? {}))
+    isBooterDown ||
+    isBooterDisabled ||
+    drifts.some((drift) => isManifestDrift(drift) && isEtcdPod(declared.staticPods[drift.pod] ?? {}))
   );
 }
