@@ -88,6 +88,14 @@ export interface AnsibleListing {
   readonly [group: string]: { readonly hosts?: readonly string[]; readonly children?: readonly string[] } | object;
 }
 
+/** Python prints NaN and Infinity, which JSON does not have. */
+function parseListing(text: string): AnsibleListing {
+  const quoted = text.replace(/"(?:[^"\\]|\\.)*"|(NaN|-?Infinity)/g, (token, number) =>
+    number === undefined ? token : `{"$float": "${number}"}`,
+  );
+  return JSON.parse(quoted, (_key, value) => (value?.$float === undefined ? value : Number(value.$float)));
+}
+
 /** Reads an inventory with the real Ansible. Vault values are not decrypted. */
 export async function listWithAnsible(
   tools: AnsibleTools & { readonly kind: "ready" },
@@ -97,7 +105,7 @@ export async function listWithAnsible(
     maxBuffer: 256 * 1024 * 1024,
     env: ansibleEnvironment(tools),
   });
-  return JSON.parse(stdout) as AnsibleListing;
+  return parseListing(stdout);
 }
 
 /** Lists many inventories, and loads Ansible only once. */
@@ -121,7 +129,7 @@ export function openLister(tools: AnsibleTools & { readonly kind: "ready" }): An
       if (answer.done === true) throw new Error(`${script} exited`);
       const [exitCode, output, errors] = JSON.parse(answer.value) as readonly [number, string, string];
       if (exitCode !== 0) throw new Error(`ansible-inventory failed for ${path}: exit ${exitCode}, ${errors}`);
-      return JSON.parse(output) as AnsibleListing;
+      return parseListing(output);
     },
     close: () => child.stdin.end(),
   };

@@ -136,6 +136,8 @@ describe("a faulty session or pipe on real etcd", function () {
             ? channel
             : withPipeFault(channel, pipe, isPipeDue);
         },
+        lock: () => link.lock(),
+        unlock: () => link.unlock(),
         close: () => link.close(),
       };
     });

@@ -84,6 +84,8 @@ describe("a faulty session on a real sshd", function () {
         run: (script) => link.run(script, 20),
         runSections: (request) => link.runSections(request),
         openChannel: (script, seconds) => link.openChannel(script, seconds),
+        lock: () => link.lock(),
+        unlock: () => link.unlock(),
         close: () => link.close(),
       }));
       return use(nodes).finally(() => nodes.close().finally(directory.remove));
