@@ -78,7 +78,7 @@ export const controlPlaneReasons = {
     meaning:
       "One node has an edit of a kubelet or runtime file that can break ordinary pods. The other nodes wait for your test.",
     cause:
-      "Static pods use the host network and already have their images, so no check of `up` can show such a mistake. Only a few settings, such as logging and `maxPods`, need no test.",
+      "Static pods use the host network and already have their images, so no check of `up` can show such a mistake. Only a few settings, such as logging and a higher `maxPods`, need no test.",
     act: "Start a pod with a new image on that node, and check that it reaches a Service. Then select the other nodes with `--node`, or add the printed entry to `allowRollback`.",
   },
   "file-not-loadable": {

@@ -5,6 +5,16 @@ import { answered, type EtcdObservation } from "./observation";
 /** The default of --quota-backend-bytes. Source: etcd server/storage/quota.go, DefaultQuotaBytes. */
 export const defaultQuotaBytes = 2 * 1024 ** 3;
 
+/** Stands for a quota that is turned off. */
+export const noQuotaBytes = Number.MAX_SAFE_INTEGER;
+
+/** Reads a value of --quota-backend-bytes. A negative one turns the quota off. Undefined if etcd uses its default, or exits. */
+export function parseQuota(value: string | undefined): number | undefined {
+  const bytes = Number(value);
+  if (!Number.isInteger(bytes) || bytes === 0) return undefined;
+  return bytes < 0 ? noQuotaBytes : Math.min(bytes, noQuotaBytes);
+}
+
 /** Above this share of the quota, writes are not enabled again: the database would be full again within an hour. */
 export const usedShareMax = 0.9;
 

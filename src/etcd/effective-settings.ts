@@ -24,7 +24,7 @@ const effectiveSettingsSchema = z.object({
   listenClientUrls: urls,
   serverTls: tlsSchema,
   peerTls: tlsSchema,
-  quotaBytes: z.number().int().min(1).optional().describe("Absent: etcd's default."),
+  quotaBytes: z.number().int().min(1).optional().describe("Absent: etcd's default. 2^53 - 1: the quota is turned off."),
   files: z
     .array(z.string())
     .describe("The files that configure etcd: unit, drop-ins, scripts, environment and configuration files."),

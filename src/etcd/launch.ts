@@ -6,6 +6,7 @@ import { posix } from "node:path";
 import { isJsonObject, type JsonObject } from "../core/json";
 import { knownFields } from "../core/known-fields";
 import { parseYamlText } from "../core/yaml-text";
+import { parseQuota } from "./database-size";
 import type { EffectiveSettings } from "./effective-settings";
 
 /** Stands for text that is known only at run time, such as the output of a command. No argument or variable can contain it. */
@@ -163,13 +164,13 @@ function withDefaults(given: ReadonlyMap<string, string>, launch: EtcdLaunch): E
   const name = text("name", "default");
   const listenPeerUrls = urls("listen-peer-urls", defaultPeerUrl);
   const listenClientUrls = urls("listen-client-urls", defaultClientUrl);
-  const quota = Number(text("quota-backend-bytes"));
+  const quotaBytes = parseQuota(text("quota-backend-bytes"));
   const settings = {
     ...knownFields({
       name,
       dataDirectory: path("data-dir", `${name ?? computed}.etcd`),
       walDirectory: path("wal-dir"),
-      quotaBytes: Number.isSafeInteger(quota) && quota > 0 ? quota : undefined,
+      quotaBytes,
     }),
     peerUrls: advertised("initial-advertise-peer-urls", listenPeerUrls, defaultPeerUrl),
     listenPeerUrls,

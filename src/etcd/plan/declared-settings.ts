@@ -15,10 +15,8 @@ export function comingPodQuota({ input }: Planning, node: string): number | unde
   const pod = input.pods[node];
   const isDue = input.definitionDrifts[node] !== undefined || input.pendingRestarts?.includes(node) === true;
   if (pod === undefined || !isDue) return undefined;
-  const { effective, read } = podSettings(pod);
-  // A negative value turns the quota off.
-  if (effective.unresolved?.includes("quota-backend-bytes") || Number(read("quota-backend-bytes")) < 0)
-    return undefined;
+  const { effective } = podSettings(pod);
+  if (effective.unresolved?.includes("quota-backend-bytes")) return undefined;
   return effective.quotaBytes ?? defaultQuotaBytes;
 }
 

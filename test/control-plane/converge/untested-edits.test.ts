@@ -72,6 +72,14 @@ describe("an edit that no check of up can test", function () {
       expect(nodesWith(cluster, path)).to.deep.equal(["cp-0"]);
     });
 
+  it("includes a lower limit of pods, but not a higher one", async () => {
+    const cluster = (await applied()).edit(config, "maxPods: 110", "maxPods: 200");
+    await cluster.repair();
+    expect(nodesWith(cluster, config, "maxPods: 200")).to.deep.equal(names);
+    await expectStop(cluster.edit(config, "maxPods: 200", "maxPods: 11"));
+    expect(nodesWith(cluster, config, "maxPods: 11")).to.deep.equal(["cp-0"]);
+  });
+
   it("includes a file that a static pod reads too, and a file without a reader", async () => {
     for (const readers of [{ services: ["kubelet"], pods: ["kube-scheduler"] }, {}]) {
       const entry = { kind: "configuration", content: "typo\n", ...readers };
@@ -180,8 +188,8 @@ describe("an edit that no check of up can test", function () {
     const cluster = await applied();
     cluster.declare(config, ({ content }, node) => ({ content: node === "cp-1" ? `${content}podCIDR: x\n` : content }));
     await cluster.repair();
-    await expectStop(withMirror(cluster).edit(config, "110", "99"));
-    expect(nodesWith(cluster, config, "99")).to.deep.equal(names);
+    await expectStop(withMirror(cluster).edit(config, "110", "999"));
+    expect(nodesWith(cluster, config, "999")).to.deep.equal(names);
   });
 
   it("is repaired everywhere by a plain up once it was applied, also without a state", async () => {

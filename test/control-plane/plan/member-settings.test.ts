@@ -189,6 +189,17 @@ describe("an edit whose effect cannot be worked out", () => {
     expect(steps.map(({ kind }) => kind)).to.include("writeFile");
   });
 
+  it("is refused for a stopped member's lost file before the first up", () => {
+    const site = unitSite(
+      () => wrapped("new"),
+      () => ({ ...wrapped("old"), [script]: undefined }),
+    );
+    for (const { etcd } of site.observations) etcd.value.status = { kind: "unknown", detail: "no answer" };
+    const { steps, blockers } = planOf(site);
+    expect(steps.map(({ kind }) => kind)).not.to.include("writeFile");
+    expect(blockers.map(({ message }) => message).join()).to.include("could not work out etcd's");
+  });
+
   it("is made if it only sets another variable", () => {
     const site = unitSite(
       (texts) => ({ ...wrapped("old"), ...adding("ETCD_MAX_WALS=7")(texts) }),
@@ -248,6 +259,19 @@ describe("an edit of etcd's manifest", () => {
     "--listen-client-urls=https://0.0.0.0:12379",
   ])
     it(`is refused before any write: ${flag}`, () => expectRefusal(withFlag(flag.split(" ")[0]), "etcd-node-unready"));
+
+  it("is refused if it turns on a quota that the database does not fit", () => {
+    const off = withFlag("--quota-backend-bytes=-1").controlPlane;
+    const site = withFlag("--snapshot-count=5");
+    for (const { node, etcd } of site.observations) {
+      const running = podSettings(off.nodes[node].staticPods.etcd).effective;
+      etcd.value.settings = { running };
+      etcd.value.service.quotaBytes = running.quotaBytes;
+      etcd.value.status.value.dbSizeBytes = 3 * 2 ** 30;
+    }
+    expect(planOf(site).steps).to.deep.equal([]);
+    expect(planOf(site).blockers[0].message).to.include("would refuse writes");
+  });
 });
 
 describe("a larger quota for a full database", () => {

@@ -2,7 +2,7 @@
 
 import type { JsonObject } from "../../../core/json";
 import { hostOfUrl, includesHost, includesUrl } from "../../../core/url";
-import { defaultQuotaBytes } from "../../../etcd/database-size";
+import { defaultQuotaBytes, parseQuota } from "../../../etcd/database-size";
 import { answered } from "../../../etcd/observation";
 import { encryptionFlag } from "../../../nodes/encryption";
 import { isEtcdPod } from "../../../nodes/etcd-pod";
@@ -139,7 +139,7 @@ function isOtherEtcd(live: readonly string[], declared: readonly string[], { con
 }
 
 function exceedsQuota(live: readonly string[], declared: readonly string[], { observations }: Cluster): boolean {
-  const quotaOf = (values: readonly string[]): number => Number(values.at(-1)) || defaultQuotaBytes;
+  const quotaOf = (values: readonly string[]): number => parseQuota(values.at(-1)) ?? defaultQuotaBytes;
   if (quotaOf(live) <= quotaOf(declared)) return false;
   return observations.some((node) => {
     const status = node.kind === "observed" ? answered(valueIn(node.etcd)?.status) : undefined;

@@ -8,7 +8,6 @@ import { parsePath } from "../../../core/property-path";
 const keys = [
   // The kubelet
   "logging",
-  "maxPods",
   "containerLogMaxFiles",
   "containerLogMaxSize",
   "enableProfilingHandler",
@@ -29,11 +28,18 @@ const keys = [
 ].map((key) => key.split("."));
 
 /** Flags in a command line or a variable. A variable that is added or removed is not covered: it may override another file's flags. */
-const flags = ["--v", "--vmodule", "--log-level", "--logging-format", "--log-flush-frequency", "--max-pods"];
+const flags = ["--v", "--vmodule", "--log-level", "--logging-format", "--log-flush-frequency"];
+
+/**
+ * A kubelet rejects the pods that exceed a lower limit, and exits with a negative one. A limit that is added or removed may replace a
+ * higher one.
+ */
+const podLimits = ["maxPods", "--max-pods"];
 
 export function isHarmlessChange({ path, observed, desired }: PropertyChange): boolean {
   // kubespray puts this variable on the command line, so it can hold any flag.
   if (path === "KUBE_LOG_LEVEL") return [observed, desired].every((value) => /^--v=\d+$/.test(String(value)));
   const parts = parsePath(path);
+  if (podLimits.includes(String(parts.at(-1)))) return Number(desired) < 0 || Number(desired) >= Number(observed);
   return flags.includes(String(parts.at(-1))) || keys.some((key) => key.every((name, at) => parts[at] === name));
 }

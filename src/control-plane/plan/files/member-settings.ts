@@ -2,7 +2,7 @@
 // with a quota that is too small, and a start in another directory must never be tried.
 
 import type { JsonObject } from "../../../core/json";
-import { defaultQuotaBytes, type QuotaShortfall, quotaShortfall } from "../../../etcd/database-size";
+import { defaultQuotaBytes, parseQuota, type QuotaShortfall, quotaShortfall } from "../../../etcd/database-size";
 import { directoryMismatch } from "../../../etcd/directories";
 import { changeByHand, findNewDisagreement, identityFlags } from "../../../etcd/disagreements";
 import { type FileSettings, isUnitOf, settingsOfPod, settingsOfUnit } from "../../../etcd/file-settings";
@@ -116,7 +116,10 @@ function findProblem(at: FileNode, changes: readonly FileChange[], facts: Facts)
   );
 }
 
-/** Finds an edit that cannot be judged. Putting back the last applied file, or removing a stray one, is not an edit. */
+/**
+ * Finds an edit that cannot be judged. Putting back the last applied file, or removing a stray one, is not an edit. Before the first
+ * `up`, nothing tells an edit from a repair.
+ */
 // guard: edit-etcd-file-with-unknown-effect
 function findUnknownEffect(
   at: FileNode,
@@ -124,12 +127,9 @@ function findUnknownEffect(
   launches: Launches,
   facts: Facts,
 ): Problem | undefined {
-  // Before the first `up`, nothing tells an edit from a repair. A stopped member still gets its lost files back.
-  const mayBeLost = facts.lastApplied?.[at.node.node] === undefined && !isWorking(at, memberOf(at) ?? "");
   for (const { path, step } of changes) {
     const live = observedFile(at.node, path);
     if (!at.declared.files?.[path] || isEdited(at, path, facts) === false) continue;
-    if (mayBeLost && (live?.state === "missing" || live?.text === "")) continue;
     const newText = step.kind === "writeFile" && step.source.kind === "text" ? step.source.text : "";
     const flags = flagsInDoubt({ path, oldText: live?.text ?? "", newText }, launches);
     if (flags.length > 0)
@@ -170,17 +170,16 @@ function findShortfall(
   return shortfall && { detail: shortfall.detail, intent, shortfall };
 }
 
-/** Returns the quota that the live files give. A quota that is turned off is larger than any other. */
+/** Returns the quota that the live files give. */
 function presentQuota({ read }: FileSettings): number {
-  const bytes = Number(read(quotaFlag));
-  return bytes < 0 ? Number.MAX_SAFE_INTEGER : bytes || defaultQuotaBytes;
+  return parseQuota(read(quotaFlag)) ?? defaultQuotaBytes;
 }
 
 /** A quota that only an unknown file could set is unknown, unless the change removes the known one. */
 function quotaAfter(before: FileSettings | undefined, after: FileSettings | undefined): number | undefined {
   const given = after?.given.get(quotaFlag);
-  // etcd has no quota with a negative value, and exits with one that is not a number.
-  if (given) return Number(given) >= 0 ? Number(given) || defaultQuotaBytes : undefined;
+  // etcd exits with a value that is not a number.
+  if (given) return Number.isNaN(Number(given)) ? undefined : (parseQuota(given) ?? defaultQuotaBytes);
   const isKnown = after !== undefined && !after.effective.unresolved?.includes(quotaFlag);
   return isKnown || before?.given.get(quotaFlag) ? defaultQuotaBytes : undefined;
 }
