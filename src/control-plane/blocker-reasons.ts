@@ -89,7 +89,8 @@ export const controlPlaneReasons = {
     avoid: "Do not restart the reader or reboot the node before that. The reader may not start again.",
   },
   "file-not-restorable": {
-    meaning: "A packaged file is missing, or a program cannot be executed. Quorate installs no packages.",
+    meaning:
+      "A packaged file is missing, or a program was altered or cannot be executed. Quorate installs no packages.",
     cause: "A package was removed, or its upgrade was interrupted or moved the file.",
     act: "Reinstall the package. If the file is no longer needed, run `quorate capture --update`.",
   },

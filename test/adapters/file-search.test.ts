@@ -1,5 +1,6 @@
 // Searches a temporary directory with the real scripts, and declares what they find.
 
+import { readFileSync } from "node:fs";
 import { expect } from "chai";
 import { searchFiles } from "../../src/adapters/file-search";
 import { discoverFiles, skippedFiles } from "../../src/control-plane/plan/discover-files";
@@ -73,6 +74,17 @@ describe("the search for a node's files", function () {
     ]);
     expect(files[node.path("config.yaml")]).to.include({ mode: "0640" }).and.to.have.property("owner");
     expect(files["/etc/systemd/system/kubelet.service.d/*.conf"]).to.include({ absent: true });
+  });
+
+  it("records the checksum of an intact binary, and of no other packaged file", async () => {
+    addUnit("kubelet", "");
+    const checksumOf = async (content: string | Buffer) => {
+      const path = node.write("bin/kubelet", content, 0o755);
+      return (await search()).files[path].checksum;
+    };
+    const whole = readFileSync("/bin/bash");
+    expect(await checksumOf(whole)).to.match(new RegExp(`^\\d+ ${whole.length}$`));
+    for (const other of [whole.subarray(0, 5000), "#!/bin/sh\n"]) expect(await checksumOf(other)).to.equal(undefined);
   });
 
   it("follows containerd's imports, and declares no pattern that an undeclared file matches", async () => {

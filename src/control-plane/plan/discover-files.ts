@@ -76,7 +76,8 @@ function declareFile(file: ObservedFile, references: readonly FoundFile[]): File
   const content = exactText(file);
   if (content !== undefined) return { kind: "configuration", content, ...common };
   const isKey = file.holdsKey === true || references.some(({ role }) => role === "key");
-  if (!isKey || file.sha256 === undefined) return { kind: "packaged", ...common };
+  if (!isKey || file.sha256 === undefined)
+    return { kind: "packaged", ...knownFields({ checksum: file.checksum }), ...common };
   // A load balancer passes the API's TLS through. Its certificates belong to other sites, and other tools renew them.
   if (references.every(({ services }) => services.some((name) => loadBalancerUnits.includes(name)))) return undefined;
   return { kind: "key", fingerprint: `sha256:${file.sha256}`, ...common };

@@ -14,7 +14,7 @@ import { isPattern, matchesPattern } from "../../nodes/files/patterns";
 import { observedFile, observedService, readerStart, withoutUnitSuffix } from "../../nodes/files/readers";
 import { entryDigest } from "../../nodes/files/tree/checksums";
 import { type ObservedNode, valueIn } from "../../nodes/observation";
-import { diffFiles, entryFor } from "../../nodes/plan/file-drift";
+import { diffFiles, entryFor, isAlteredProgram } from "../../nodes/plan/file-drift";
 import { isPodStable } from "../../nodes/plan/pod-stability";
 import { entryPath, liveDigest } from "./changes/applied-files";
 import { appliedFile, describeDamage, findUpgrades } from "./changes/file-changes";
@@ -57,7 +57,10 @@ export function updateNodeFiles(update: NodeUpdate, declaration: NodeDeclaration
   const files = { ...declared };
   const kept: KeptFile[] = [];
   const drifts = diffFiles(node, declaration);
-  const stamp = (path: string, file: FileDeclaration) => withVersions(node, path, file, comparison.places);
+  const stamp = (path: string, file: FileDeclaration) => {
+    const checksum = file.kind === "packaged" ? observedFile(node, path)?.checksum : undefined;
+    return withVersions(node, path, { ...file, ...knownFields({ checksum }) }, comparison.places);
+  };
   for (const path of new Set([...Object.keys(declared), ...Object.keys(found), ...drifts.map((drift) => drift.path)])) {
     const drift = drifts.find((candidate) => candidate.path === path);
     const old = drift === undefined ? declared[path] : entryFor(declared, path)?.[1];
@@ -114,6 +117,7 @@ function liveEntry(
   old: FileDeclaration | undefined,
 ): FileDeclaration | undefined {
   const { text, owner, mode } = observedFile(node, path) ?? {};
+  if (old !== undefined && isAlteredProgram(node, path, old)) return old;
   if (old?.kind === "shared" && text !== undefined) {
     const entries = mapValues(old.entries, (_, name) => [...hostAddresses(text, name)]);
     return { ...old, entries: { ...(found[path]?.kind === "shared" && found[path].entries), ...entries } };

@@ -73,7 +73,18 @@ const issuedFile = z
   .meta({ id: "IssuedFile", description: "A certificate or kubeconfig. `up` issues it again from the recorded CA." });
 
 const packagedFile = z
-  .strictObject({ kind: z.literal("packaged"), ...readers, ...attributes })
+  .strictObject({
+    kind: z.literal("packaged"),
+    checksum: z
+      .string()
+      .regex(/^\d+ \d+$/, 'must be the CRC and the size that `cksum` prints, such as "1219131554 3"')
+      .optional()
+      .describe(
+        "The CRC and the size, as `cksum` prints them. Another CRC at the same size is drift. Default: not compared.",
+      ),
+    ...readers,
+    ...attributes,
+  })
   .meta({ id: "PackagedFile", description: "A program or vendor unit. `up` restores only its mode." });
 
 const sharedFile = z

@@ -13,6 +13,10 @@ const observedFileSchema = z.object({
   mode: z.string().optional().describe("Octal, four digits."),
   changedAtSeconds: seconds.optional(),
   sha256: z.string().optional().describe("Of the bytes. Absent for a program."),
+  checksum: z
+    .string()
+    .optional()
+    .describe("A program's CRC and size, as `cksum` prints them. Absent if it is damaged."),
   text: z.string().optional().describe("Only for configuration and shared files. It may contain credentials."),
   damage: z.string().optional().describe("Why a program evidently cannot be executed."),
   holdsKey: z.literal(true).optional().describe("Set if the text stayed on the node because it contains a key."),

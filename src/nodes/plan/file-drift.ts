@@ -9,7 +9,7 @@ import { diffHosts } from "../files/formats/hosts";
 import { comparedPaths, issuedKeysOf } from "../files/issued-keys";
 import type { ObservedFile } from "../files/observation";
 import { isPattern, matchesPattern } from "../files/patterns";
-import { mustBeAbsent, observedFile, readersOf, readersOlderThan } from "../files/readers";
+import { mustBeAbsent, observedFile, observedUnit, readersOf, readersOlderThan } from "../files/readers";
 import { type ObservedNode, valueIn } from "../observation";
 
 /** Returns the drift of the files that could be read. `unreadFiles` lists the others. */
@@ -29,7 +29,7 @@ export function diffFiles(node: ObservedNode, { files = {} }: NodeDeclaration): 
     if (mustBeAbsent(file)) return [{ kind: "file-stray", ...subject, pattern, notLoadedBy: notLoadedBy() }];
     const changes = attributeChanges(live, file);
     const attributes = changes.length === 0 ? [] : [{ kind: "file-attributes", ...subject, changes } as const];
-    const content = diffContent(live, file);
+    const content = diffContent(node, live, file);
     if (content.kind === "equal") return attributes;
     return [{ changes: [], ...content, kind: "file-differs", ...subject, notLoadedBy: notLoadedBy() }, ...attributes];
   });
@@ -66,7 +66,25 @@ function isMissed(file: FileDeclaration): boolean {
   return file.kind === "packaged" || (file.kind === "configuration" && !mustBeAbsent(file));
 }
 
-function diffContent({ path, text, detail, damage }: ObservedFile, file: FileDeclaration): FileDifference {
+/** Checks for a program with other bytes that no upgrade explains. Another size, or another version of a reader, shows an upgrade. */
+// guard: altered-program
+export function isAlteredProgram(node: ObservedNode, path: string, file: FileDeclaration): boolean {
+  const live = observedFile(node, path)?.checksum;
+  if (file.kind !== "packaged" || file.checksum === undefined || live === undefined) return false;
+  const isUpgraded = Object.entries(file.versions ?? {}).some(([reader, captured]) => {
+    const version = observedUnit(node, reader)?.version;
+    return version !== undefined && version !== captured;
+  });
+  return live !== file.checksum && live.split(" ")[1] === file.checksum.split(" ")[1] && !isUpgraded;
+}
+
+function diffContent(
+  node: ObservedNode,
+  { path, text, detail, damage }: ObservedFile,
+  file: FileDeclaration,
+): FileDifference {
+  if (isAlteredProgram(node, path, file))
+    return { kind: "invalid", reason: "it has the same size, but another checksum" };
   // guard: damaged-program
   if (file.kind === "packaged" && damage !== undefined)
     return { kind: "invalid", reason: `it cannot be executed: ${damage}` };

@@ -31,6 +31,8 @@ export interface FilesRequest {
   readonly declared: DeclaredFiles;
   /** By path or pattern. */
   readonly depths: ReadonlyMap<string, Depth>;
+  /** A search reads the checksum of every packaged file. Other probes read only the declared ones. */
+  readonly isSearch: boolean;
   readonly readers: readonly { readonly service: string; readonly programs: readonly string[] }[];
 }
 
@@ -63,8 +65,14 @@ export function filesRequest(
   return {
     declared,
     depths: new Map(ordered.map(({ path, depth }) => [path, depth])),
+    isSearch: found.length > 0,
     readers: units.sort().map((service) => ({ service, programs: programsOf(service) })),
   };
+}
+
+export function declaredChecksum({ declared }: FilesRequest, path: string): string | undefined {
+  const file = declared[path];
+  return file?.kind === "packaged" ? file.checksum : undefined;
 }
 
 /** Returns the variables of templates/nodes/probe/files.hbs. */
@@ -76,7 +84,11 @@ export function filesVariables(request: FilesRequest, archiveDirectory: string) 
   const paths = all.filter(({ path }) => !isPattern(path));
   const packaged = paths
     .filter(({ depth }) => depth === "attributes")
-    .map(({ path }) => ({ path, hasReader: request.readers.some(({ programs }) => programs.includes(path)) }));
+    .map(({ path }) => ({
+      path,
+      hasReader: request.readers.some(({ programs }) => programs.includes(path)),
+      isSummed: request.isSearch || declaredChecksum(request, path) !== undefined,
+    }));
   return {
     paths,
     packaged,

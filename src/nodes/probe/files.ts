@@ -10,7 +10,7 @@ import { sha256Of } from "../files/record";
 import { parseTimestamp } from "../managers/systemd";
 import { ownerName } from "../names";
 import { parseFileRecords } from "./file-records";
-import { type FilesRequest, hashedBytesMax, textBytesMax } from "./files-request";
+import { declaredChecksum, type FilesRequest, hashedBytesMax, textBytesMax } from "./files-request";
 import { findProgramDamage } from "./program-damage";
 
 /** By the type bits of the mode. Source: inode(7). */
@@ -67,6 +67,10 @@ function indexOutput(text: string, records: readonly ProbeRecord[]) {
         { form: decodeText(form), header: Buffer.from(decodeText(header), "base64") },
       ]),
     ),
+    checksums: new Map([...text.matchAll(/^(\d+ \d+) (\/.*)$/gm)].map(([, sum, path]) => [path, sum])),
+    machine: valuesOf(records, "machine").map(([name]) => decodeText(name))[0],
+    ran: new Set(valuesOf(records, "ran").map(([path]) => decodeText(path))),
+    unchecked: pairs("unchecked"),
     damages: pairs("damaged"),
     problems: pairs("unknown"),
   };
@@ -101,9 +105,25 @@ function describeFile(
   if (depth === "attributes") {
     const start = output.starts.get(path);
     if (start === undefined) return unknown("it could not be read");
-    const file = { path, bytes, mode: stat.mode, hasDeclaredMode: declared !== undefined && "mode" in declared };
-    const damage = output.damages.get(path) ?? findProgramDamage(file, start);
-    return { state: "present", ...attributes, ...knownFields({ damage }) };
+    const machine = output.ran.has(path) ? undefined : output.machine;
+    const file = {
+      path,
+      bytes,
+      machine,
+      mode: stat.mode,
+      hasDeclaredMode: declared !== undefined && "mode" in declared,
+    };
+    const damage = findProgramDamage(file, start) ?? output.damages.get(path);
+    if (damage !== undefined) return { state: "present", ...attributes, damage };
+    const expected = declaredChecksum(request, path);
+    // The checksum of any other file could confirm a guessed password.
+    const isSummed = expected !== undefined || (request.isSearch && start.form === "binary");
+    const checksum = isSummed ? output.checksums.get(path) : undefined;
+    if (isSummed && checksum === undefined) return unknown("its checksum could not be read");
+    const doubt = expected !== undefined && checksum === expected ? undefined : output.unchecked.get(path);
+    // guard: unchecked-program
+    if (doubt !== undefined) return unknown(doubt);
+    return { state: "present", ...attributes, ...knownFields({ checksum }) };
   }
   if (bytes > hashedBytesMax) return unknown(`it is too large to read: ${bytes} bytes`);
   const sha256 = output.hashes.get(path);

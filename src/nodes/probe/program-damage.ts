@@ -16,6 +16,8 @@ interface PackagedFile {
   readonly mode: string;
   /** True if `up` restores the mode. */
   readonly hasDeclaredMode: boolean;
+  /** The node's `uname -m`. Undefined if the program has run, because a node may emulate another architecture. */
+  readonly machine: string | undefined;
 }
 
 /** Returns why the file cannot be executed. A packaged file may also be a unit, a library, or settings whose text is withheld. */
@@ -31,7 +33,23 @@ export function findProgramDamage(file: PackagedFile, { form, header }: FileStar
   if (form !== "binary") return undefined;
   const leastBytes = leastElfBytes(header);
   if (leastBytes === undefined) return "its ELF header is damaged";
+  if (isForeign(header, file.machine)) return `it is built for another architecture than ${file.machine}`;
   return bytes < leastBytes ? `it is truncated: it has ${bytes} of at least ${leastBytes} bytes` : undefined;
+}
+
+/** The values of e_machine that a kernel can run, by `uname -m`. Source: elf.h. */
+const elfMachines: Readonly<Record<string, readonly number[]>> = {
+  x86_64: [62, 3],
+  aarch64: [183, 40],
+  armv7l: [40],
+  ppc64le: [21],
+  s390x: [22],
+  riscv64: [243],
+};
+
+function isForeign(header: Buffer, machine: string | undefined): boolean {
+  const runnable = machine === undefined ? undefined : elfMachines[machine];
+  return runnable?.includes(header[5] === 2 ? header.readUInt16BE(18) : header.readUInt16LE(18)) === false;
 }
 
 /** The offsets of the fields, by ELF class. `counts` is e_phentsize, which e_phnum, e_shentsize and e_shnum follow. Source: elf(5). */

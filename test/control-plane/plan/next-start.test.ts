@@ -45,11 +45,13 @@ function cluster({
   text = content,
   member = ((etcd) => etcd) as Change,
   binary = {},
+  entry = {},
+  version = "3.5.1",
   records = [] as object[],
 }) {
   const files = {
     [env]: { kind: "configuration", content, services: ["etcd"] },
-    [program]: { kind: "packaged", services: ["etcd"] },
+    [program]: { kind: "packaged", services: ["etcd"], ...entry },
   };
   const node = (name: string) => ({ access: { kind: "ssh", host: name }, ...(hasFiles && { files }) });
   const nodes = Object.fromEntries(names.map((name) => [name, node(name)]));
@@ -65,7 +67,7 @@ function cluster({
           { path: env, state: "present", sha256: "0", text: isChanged ? text : content },
           { path: program, state: "present", ...(isChanged && binary) },
         ],
-        readers: [{ service: "etcd", startedAtSeconds: nowSeconds - 3600 }],
+        readers: [{ service: "etcd", version, startedAtSeconds: nowSeconds - 3600 }],
         records: isChanged ? records : [],
       }),
     });
@@ -211,7 +213,39 @@ describe("a program that cannot be executed", () => {
     const record = { path: env, state: "pending", digest: "", restart: ["etcd"], worked: ["etcd"] };
     const records = [{ ...record, writtenAtSeconds: nowSeconds - 5 }];
     expect(kindsOf(cluster({ records }).steps)).to.include("etcdStartMember");
-    for (const lost of [binary, { state: "missing" }])
-      expect(kindsOf(cluster({ records, binary: lost }).steps)).not.to.include("etcdStartMember");
+    for (const lost of [binary, { state: "missing" }, { state: "unknown" }, { checksum: "8 100" }])
+      expect(kindsOf(cluster({ records, binary: lost, entry: { checksum: "7 100" } }).steps)).not.to.include(
+        "etcdStartMember",
+      );
+  });
+});
+
+describe("a program with a declared checksum", () => {
+  const entry = { checksum: "7 100", versions: { etcd: "3.5.1" } };
+  const binary = { checksum: "8 100" };
+  const captured = (options: object) => cluster(options).capture().files["cp-1"][program].checksum;
+
+  it("is refused if only its bytes differ, and its reader is not restarted [guard: altered-program]", () => {
+    const { steps, blockers } = cluster({ entry, binary, text: content.replace("5", "6") });
+    expect(steps).to.deep.equal([]);
+    expect(blockers.map(({ reason }) => reason)).to.deep.equal(["file-not-restorable", "file-not-loadable"]);
+    expect(blockers[0].nextStep).to.match(/^reinstall .* changed on purpose, run `quorate capture --update`$/);
+    expect(captured({ entry, binary })).to.equal("8 100");
+  });
+
+  it("is in sync if it is unchanged or upgraded, or has no checksum, and a capture records the live one", () => {
+    for (const options of [
+      { entry, binary: { checksum: "7 100" } },
+      { entry, binary: { checksum: "8 101" } },
+      { entry, binary, version: "3.5.2" },
+      { binary },
+    ]) {
+      expect(isSettled(cluster(options))).to.equal(true);
+      expect(captured(options)).to.equal(options.binary.checksum);
+    }
+  });
+
+  it("is not captured if it is damaged", () => {
+    expect(captured({ entry, binary: { ...binary, damage: "its loader is missing" } })).to.equal("7 100");
   });
 });

@@ -1,5 +1,6 @@
 // Runs the probe's files section on a temporary directory.
 
+import { execFileSync } from "node:child_process";
 import { chmodSync, existsSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { expect } from "chai";
 import { declaredFilesSections } from "../../../src/control-plane/probe/files";
@@ -177,6 +178,35 @@ describe("the probe's files section", function () {
       expect(probe({ "bin/runc": { kind: "packaged" } }).files["bin/runc"]).not.to.have.property("damage");
     });
 
+    /** Returns bash with a text replaced by another of the same length. */
+    const patched = (from: RegExp, to: string) => Buffer.from(whole.toString("latin1").replace(from, to), "latin1");
+
+    it("is damaged if it is built for another architecture", () => {
+      const builtFor = (machine: number) => Buffer.from(whole).fill(machine, 18, 19);
+      expect(damageOf("bin/kubeadm", builtFor(22))).to.match(/another architecture/);
+      wrap("uname", "echo x86_64; exit");
+      expect(damageOf("bin/kubeadm", builtFor(3), 0o777)).to.equal(undefined);
+    });
+
+    it("is damaged if its loader or a library is missing", () => {
+      expect(damageOf("bin/kubeadm", patched(/ld-linux/, "ld-lunix"))).to.equal("its loader is missing");
+      for (const content of [patched(/libc\.so/, "libq.so"), patched(/GLIBC_2/g, "GLIBC_9")])
+        expect(damageOf("bin/kubeadm", content)).to.match(/library/);
+    });
+
+    it("is not given to the loader if other users can modify it [guard: libraries-of-untrusted-program]", () => {
+      expect(damageOf("bin/kubeadm", patched(/libc\.so/, "libq.so"), 0o777)).to.equal(undefined);
+    });
+
+    it("has a checksum if one is declared, and is unknown if that cannot be read", () => {
+      node.write("bin/a b\\c", "abc");
+      const declared = { "bin/a b\\c": { kind: "packaged", checksum: "1 3" } };
+      expect(probe(declared).files["bin/a b\\c"].checksum).to.equal("1219131554 3");
+      wrap("cksum", "exit 1");
+      expect(probe(declared).files["bin/a b\\c"].state).to.equal("unknown");
+      expect(damageOf("bin/other", whole)).to.equal(undefined);
+    });
+
     it("is unknown if it cannot be read, and a script's text stays on the node", () => {
       node.write("bin/other", "#!/bin/sh\nhunter2\n", 0o755);
       const declared = { "bin/other": { kind: "packaged" } };
@@ -240,12 +270,19 @@ describe("the probe's files section", function () {
       }
     });
 
-    it("is not damaged if its version check times out, is killed or lacks memory", () => {
+    it("is unknown if its version check does not finish, unless its checksum matches [guard: unchecked-program]", () => {
+      const stateWith = (checksum: string) =>
+        probe({ "bin/kubelet": { ...declared["bin/kubelet"], checksum } }).files["bin/kubelet"].state;
+      const own = execFileSync("cksum", { input: readFileSync("/bin/bash"), encoding: "utf8" }).trim();
       for (const end of ["exit 124", "exit 137", "echo Cannot allocate memory; exit 126"]) {
         node.write("tools/timeout", `#!/bin/sh\n[ "$3" != --version ] || { ${end}; }\nshift\nexec "$@"\n`, 0o755);
         const { files, readers } = probe(declared);
         expect(readers?.[0]).not.to.have.property("version");
-        expect(files["bin/kubelet"], end).not.to.have.property("damage");
+        expect([files["bin/kubelet"].state, stateWith("1 2"), stateWith(own)], end).to.deep.equal([
+          "unknown",
+          "unknown",
+          "present",
+        ]);
       }
     });
 

@@ -19,7 +19,7 @@ import { parseFile } from "../../../nodes/files/formats";
 import { isUnitFile, observedFile, readerStart, readersOf, withoutUnitSuffix } from "../../../nodes/files/readers";
 import { allowsFileRollback, rollbackCommand } from "../../../nodes/live-change";
 import { type ObservedNode, observedNode, valueIn } from "../../../nodes/observation";
-import { diffFiles } from "../../../nodes/plan/file-drift";
+import { diffFiles, isAlteredProgram } from "../../../nodes/plan/file-drift";
 import { podEvidence } from "../../../nodes/plan/pod-health";
 import { IgnoredParts } from "../ignored-parts";
 import { allKeyStates, consentOf, keyStatesOf } from "../key-states";
@@ -91,7 +91,8 @@ export function refuseFileReversals(comparison: Comparison): readonly HeldFile[]
     const drifts = diffFiles(node, declared);
     // Damage to a program or its unit explains why its version cannot be read.
     const damaged = drifts.flatMap(({ kind, path, readers, notLoadedBy = [] }) => {
-      if (declared.files?.[path]?.kind === "packaged") return readers;
+      const file = declared.files?.[path];
+      if (file?.kind === "packaged") return isAlteredProgram(node, path, file) ? [] : readers;
       if (!isUnitFile(path)) return [];
       return kind === "file-missing" ? readers : notLoadedBy;
     });

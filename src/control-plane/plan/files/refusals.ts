@@ -5,7 +5,7 @@ import { findMovedData } from "../../../etcd/plan/emptied";
 import { describeFileDrift, type FileDrift, isFileDrift } from "../../../nodes/files/drift";
 import { observedFile, observedService, observedUnit, readerStart, readersOf } from "../../../nodes/files/readers";
 import { valueIn } from "../../../nodes/observation";
-import { unreadFiles } from "../../../nodes/plan/file-drift";
+import { isAlteredProgram, unreadFiles } from "../../../nodes/plan/file-drift";
 import type { Blocker } from "../../control-plane-plan";
 import { declaredAt, type FileChange, isEncryptionFile } from "./changes";
 import { type FileNode, isPod, isWorking, memberOf, runsPods, statusOf } from "./components";
@@ -24,25 +24,40 @@ export function unreadBlockers({ node, declared }: Pick<FileNode, "node" | "decl
 export function packageBlockers(at: FileNode, drifts: readonly FileDrift[]): readonly Blocker[] {
   return drifts
     .filter(({ kind, path }) => kind !== "file-attributes" && declaredAt(at, path)?.kind === "packaged")
-    .map((drift) => ({
-      reason: "file-not-restorable",
-      where: drift.node,
-      message: `node ${drift.node}: ${describeFileDrift(drift)}, and the project has no copy of it`,
-      nextStep: `reinstall the package that has ${drift.path}, then run \`quorate up\`${drift.kind === "file-missing" ? ifRemoved : ""}`,
-      nextActions: [
-        { kind: "fix-node", node: drift.node, problem: "tools" },
-        ...(drift.kind === "file-missing" ? [{ kind: "update-declaration" } as const] : []),
-      ],
-    }));
+    .map((drift) => {
+      const file = declaredAt(at, drift.path);
+      const isAltered = file !== undefined && isAlteredProgram(at.node, drift.path, file);
+      const act = drift.kind === "file-missing" ? "removed" : isAltered ? "changed" : undefined;
+      const ifDeliberate =
+        act === undefined ? "" : `; if the file was ${act} on purpose, run \`quorate capture --update\``;
+      return {
+        reason: "file-not-restorable",
+        where: drift.node,
+        message: `node ${drift.node}: ${describeFileDrift(drift)}, and the project has no copy of it`,
+        nextStep: `reinstall the package that has ${drift.path}, then run \`quorate up\`${ifDeliberate}`,
+        nextActions: [
+          { kind: "fix-node", node: drift.node, problem: "tools" },
+          ...(act === undefined ? [] : [{ kind: "update-declaration" } as const]),
+        ],
+      };
+    });
 }
 
-const ifRemoved = "; if the file was removed on purpose, run `quorate capture --update`";
-
-/** Returns the drift of the programs that are damaged or gone. Their readers would not come back from a restart. */
+/** Returns the drift of the programs that are damaged, altered, gone or unknown. Their readers might not come back from a restart. */
 // guard: restart-onto-lost-program
 export function lostPrograms(at: FileNode): readonly FileDrift[] {
-  return at.drifts
-    .filter(isFileDrift)
+  const unknown = Object.entries(at.declared.files ?? {})
+    .filter(([path]) => isProgram(path) && observedFile(at.node, path)?.state === "unknown")
+    .map(
+      ([path, file]): FileDrift => ({
+        kind: "file-differs",
+        node: at.node.node,
+        path,
+        readers: readersOf(file),
+        changes: [],
+      }),
+    );
+  return [...at.drifts.filter(isFileDrift), ...unknown]
     .filter(({ kind, path }) => kind === "file-differs" || (kind === "file-missing" && isProgram(path)))
     .filter(({ path }) => declaredAt(at, path)?.kind === "packaged");
 }
@@ -195,6 +210,9 @@ function isInstalled(at: FileNode, reader: string): boolean {
 function lostFilesOf({ declared, node }: FileNode, reader: string): readonly string[] {
   return Object.entries(declared.files ?? {})
     .filter(([, file]) => file.kind !== "configuration" && file.kind !== "shared" && readersOf(file).includes(reader))
-    .map(([path]) => path)
-    .filter((path) => observedFile(node, path)?.state !== "present" || observedFile(node, path)?.damage !== undefined);
+    .filter(([path, file]) => {
+      const live = observedFile(node, path);
+      return live?.state !== "present" || live.damage !== undefined || isAlteredProgram(node, path, file);
+    })
+    .map(([path]) => path);
 }
