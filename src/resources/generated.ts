@@ -773,6 +773,8 @@ export interface IssuedFileArgs {
 /** A program or vendor unit. `up` restores only its mode. */
 export interface PackagedFileArgs {
   readonly kind: "packaged";
+  /** The CRC and the size, as `cksum` prints them. Another CRC at the same size is drift. Default: not compared. */
+  readonly checksum?: pulumi.Input<string>;
   /** The services that read the file. Default: none. */
   readonly services?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** The static pods that read the file. Default: none. */

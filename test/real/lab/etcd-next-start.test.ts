@@ -75,6 +75,24 @@ describe("the next start of etcd", function () {
     await preview(0);
   });
 
+  it("does not restart a member onto a program with altered bytes", async () => {
+    const before = await pid();
+    await site.host.run(`cd /usr/local/bin; mv etcd etcd.whole; cp -p etcd.whole etcd
+      printf altered | dd of=etcd bs=1 seek=$(($(stat -c %s etcd) - 7)) conv=notrunc`);
+    try {
+      expect(await preview(3))
+        .to.include("another checksum")
+        .and.include("file-not-restorable");
+      site.declare("ETCD_MAX_WALS=8");
+      await site.up(3);
+      expect(await pid()).to.equal(before);
+    } finally {
+      await site.host.run("mv /usr/local/bin/etcd.whole /usr/local/bin/etcd");
+    }
+    await site.up(0);
+    await preview(0);
+  });
+
   it("does not put ETCD_FORCE_NEW_CLUSTER back when it takes an edit back", async () => {
     for (const own of site.lab.hosts) await own.run(force);
     site.declare("ETCD_MAX_SNAPSHOTS=many");
