@@ -29,8 +29,8 @@ export function withFileChanges(files: FilePlans, makePlan: EtcdPlanner = planEt
 }
 
 function lostProgramBlocker(node: string, path: string): EtcdBlocker {
-  const what = `cannot restart or replace the member on ${node}: it could not start without a working ${path}`;
-  return blocker("etcd-node-unready", node, what, `reinstall the package that has ${path}, then run \`quorate up\``);
+  const what = `cannot restart or replace the member on ${node}: ${path} is missing, has changed, cannot be executed or could not be checked`;
+  return blocker("etcd-node-unready", node, what, `follow the next step that \`quorate preview\` gives for ${path}`);
 }
 
 const causedByFiles: readonly string[] = [
