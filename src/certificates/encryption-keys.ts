@@ -5,6 +5,9 @@ import { idOf } from "./pem";
 /** The salt of the digests that are compared between runs, and with the copies in backups. */
 export const keyDigestSalt = "quorate";
 
+/** Stands for the provider that reads unencrypted data, in a list of key names. */
+export const plainText = "identity";
+
 export interface ListedKey {
   readonly provider: string;
   readonly name: string;

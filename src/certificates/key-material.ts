@@ -2,7 +2,7 @@
 
 import { isJsonObject, type JsonObject, objectsAt, textAt } from "../core/json";
 import { parseYamlText } from "../core/yaml-text";
-import { digestOfSecret, keyDigestsOf } from "./encryption-keys";
+import { digestOfSecret, keyDigestsOf, plainText } from "./encryption-keys";
 import type { KeyMaterial } from "./observation";
 import { idOf, keyIdOf, publicKeyIdOf, readCertificates, readPublicKey } from "./pem";
 
@@ -65,6 +65,19 @@ export function encryptionKeyNames(text: string): string[] | undefined {
     return undefined;
   const names = lists.flatMap((providers) => (providers.length === 0 ? [undefined] : providers.flatMap(keyNamesOf)));
   return names.every((name) => name !== undefined) ? [...new Set(names)] : undefined;
+}
+
+/** Returns the keys of each resource other than Secrets in a valid encryption configuration, or undefined if it has none. */
+export function otherResourcesIn(text: string): Record<string, string[]> | undefined {
+  const keys = new Map<string, string[]>();
+  for (const entry of objectsAt(parseObject(text), "resources")) {
+    const names = objectsAt(entry, "providers")
+      .flatMap((provider) => (isJsonObject(provider.identity) ? [plainText] : keyNamesOf(provider)))
+      .filter((name) => name !== undefined);
+    for (const resource of [entry.resources].flat().map(String))
+      if (resource !== "secrets") keys.set(resource, [...new Set([...(keys.get(resource) ?? []), ...names])]);
+  }
+  return keys.size === 0 ? undefined : Object.fromEntries(keys);
 }
 
 function encryptionKeyDigests(text: string): string[] {

@@ -58,6 +58,14 @@ const materialSchema = z.object({
     .array(z.string())
     .optional()
     .describe("Its keys that have a secret, as PROVIDER:NAME:DIGEST. Read only if the file is not as declared."),
+  otherResources: z
+    .record(z.string(), z.array(z.string()))
+    .optional()
+    .describe("Its resources other than Secrets, each with its keys as PROVIDER:NAME or `identity`."),
+  swappedAtSeconds: z
+    .number()
+    .optional()
+    .describe("The latest time at which a link or directory on the way to it may have been swapped."),
 });
 
 const kubeconfigSchema = z.object({

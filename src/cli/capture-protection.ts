@@ -5,6 +5,7 @@ import type { DiscoveredControlPlane } from "../control-plane/converge/discover"
 import { skippingHash } from "../control-plane/node-access";
 import { planCertificates } from "../control-plane/plan/certificates";
 import { withLivePods } from "../control-plane/plan/findings";
+import { hasNewEncryption } from "../control-plane/plan/update-encryption";
 import { type JsonObject, objectAt } from "../core/json";
 import { observedNode, valueIn } from "../nodes/observation";
 import type { CapturedTree, CaptureTarget } from "./captured-files";
@@ -40,11 +41,12 @@ export async function captureProtection(
   if (settings["quorate:topology"] === "pks" || (!files && !certificates)) return { settings: {}, notes: [] };
   const controlPlane = { ...withLivePods(seen.controlPlane, seen.observations), certificates: renewal };
   const wish = { ...skippingHash, withFileSearch: files };
-  const searched = {
-    controlPlane,
-    healthy,
-    observations: await nodeObserver(undefined, seen.observations)(controlPlane, wish),
-  };
+  const observe = nodeObserver(undefined, seen.observations);
+  const first = await observe(controlPlane, wish);
+  // The API checks come with the clues.
+  const needsApiChecks = files && hasNewEncryption(controlPlane, first);
+  const observations = needsApiChecks ? await observe(controlPlane, { ...wish, withClues: true }) : first;
+  const searched = { controlPlane, healthy, observations };
   const declared = { nodes: objectAt(settings, "quorate:nodes"), etcd: objectAt(settings, "quorate:etcd") };
   const tree = files ? await captureTree(options, searched, declared, passphrase) : undefined;
   const notes = tree?.notes ?? [];

@@ -56,10 +56,11 @@ export const controlPlaneReasons = {
     act: "Correct the declared manifest. If it is already correct, fix the other node, or select the nodes to change with `--node`.",
   },
   "manifest-unverified": {
-    meaning: "Quorate does not replace the manifest of a running pod with one that was captured from a broken cluster.",
+    meaning:
+      "Quorate does not replace the manifest of a running pod with one that was captured from a broken cluster. Nor does it copy such a cluster's encryption configuration, or restart a working API server with it.",
     cause:
-      "`quorate init` adopted the cluster while it was broken, and the manifest has changed since, on the node or in the project.",
-    act: "Run `quorate capture --update` to adopt the node's manifest. To apply the declared one, remove `unverified` from the node in the stack config file.",
+      "`quorate init` adopted the cluster while it was broken, and the manifest has changed since, on the node or in the project, or a repair needs the encryption configuration.",
+    act: "Run `quorate capture --update` to adopt the node's manifest. To apply the declared one, or after you have checked the encryption keys, remove `unverified` from the node in the stack config file.",
   },
   "file-rejected": {
     meaning:

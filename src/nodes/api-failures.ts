@@ -213,9 +213,16 @@ function errorOf({ status, message }: ApiResponse): string | undefined {
 
 /** The check reads only the first Secrets. The API server's cache reads all of them, and logs an error every second until it can. */
 export function secretsError(node: ObservedNode): string | undefined {
-  const [newest, , third] = recentErrors(node, "kube-apiserver").filter(({ text }) =>
-    /cacher \(secrets\).*(transform|decode|decodable)/.test(text),
-  );
+  return repeatedError(node, /cacher \(secrets\).*(transform|decode|decodable)/);
+}
+
+/** Returns the error of a cache that cannot decrypt its resource, whichever that is. */
+export function decryptionError(node: ObservedNode): string | undefined {
+  return repeatedError(node, /cacher \(.*(transform|decrypt|no matching (prefix|key))/);
+}
+
+function repeatedError(node: ObservedNode, pattern: RegExp): string | undefined {
+  const [newest, , third] = recentErrors(node, "kube-apiserver").filter(({ text }) => pattern.test(text));
   const ageSeconds = (apiResultsOf(node)?.timeSeconds ?? 0) - (newest?.atSeconds ?? 0);
   return third !== undefined && ageSeconds <= 10 ? newest?.text : undefined;
 }

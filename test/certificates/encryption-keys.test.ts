@@ -2,14 +2,22 @@
 
 import { expect } from "chai";
 import { identifyKeyFile } from "../../src/certificates/key-material";
+import { describeWithCredentials } from "../../src/certificates/probe/credentials";
 import { recordFiles } from "../../src/control-plane/plan/changes/applied-files";
-import { planKeyFiles } from "../../src/control-plane/plan/key-files";
+import { planCaCopy } from "../../src/control-plane/plan/copy-cas";
+import { holdRestartWithoutKey, planKeyFiles } from "../../src/control-plane/plan/key-files";
 import { holdRestoreWithoutKey } from "../../src/control-plane/plan/keys-in-memory";
 import { planOnce } from "../../src/control-plane/plan/planner";
+import { holdUndeclaredEncryption } from "../../src/control-plane/plan/unverified";
 import { rotatedOnPeers } from "../../src/control-plane/plan/update-credentials";
-import { hasNewEncryption, objectToEncryption } from "../../src/control-plane/plan/update-encryption";
+import {
+  hasNewEncryption,
+  objectToEncryption,
+  withProvenEncryption,
+} from "../../src/control-plane/plan/update-encryption";
 import { updateFiles } from "../../src/control-plane/plan/update-files";
 import { seen } from "../../src/nodes/observation";
+import { parseCertificates } from "../../src/nodes/probe/diagnostics/certificates";
 import { observeNode } from "../../src/simulator";
 import { kubeadmWorld } from "../simulator/worlds";
 import { expectWording } from "../wording";
@@ -175,6 +183,34 @@ describe("encryption keys", () => {
     });
   });
 
+  describe("that are not proven", () => {
+    const flagged = (text: string) =>
+      text.replaceAll('"--tls-cert-file', `"--encryption-provider-config=${encryptionPath}",$&`);
+
+    it("are not copied to a new machine [guard: copy-changed-encryption]", () => {
+      const foreign = [{ path: "/ca.crt", isMissing: true, others: ["cp-0"], right: { fingerprints: ["a"] } }];
+      const isCopied = (peer) => {
+        const { controlPlane, observations } = factsOf([peer, intact], {}, flagged);
+        return planCaCopy(controlPlane, "cp-1", foreign, observations)[0].settings.includes(encryptionPath);
+      };
+      expect([isCopied(intact), isCopied(observeAfter(newSecret))]).to.deep.equal([true, false]);
+    });
+
+    it("are not loaded or copied on a node that was adopted while broken [guard: hold-undeclared-encryption]", () => {
+      const restart = { kind: "restartPod", node: "cp-0", pod: "kube-apiserver" };
+      const copy = { kind: "copyAuthorities", node: "cp-1", from: "cp-0", settings: [encryptionPath] };
+      const hold = (ready: boolean, marks: object) => {
+        const facts = factsOf([serving(intact, afterBackup, { ready }), intact], {}, flagged);
+        Object.assign(facts.controlPlane.nodes["cp-0"], marks);
+        return holdUndeclaredEncryption({ steps: [restart, copy] }, facts);
+      };
+      const marked = { unverified: "etcd is down", files: undefined };
+      const holds = [hold(true, marked), hold(false, marked), hold(true, { files: undefined })];
+      expect(holds.map(({ steps }) => steps)).to.deep.equal([[restart, copy], [copy], []]);
+      expectWording(holds[0].blockers.flatMap(({ message, nextStep }) => [message, nextStep]));
+    });
+  });
+
   describe("in `capture --update`", () => {
     function capture(nodes, edit?, origin?, lastApplied?) {
       const { controlPlane, observations } = factsOf(nodes, {}, edit);
@@ -252,6 +288,101 @@ describe("encryption keys", () => {
       const { isAdopted, entry } = capture([rotated], reloading);
       expect([isAdopted, entry.keyDigests]).to.deep.equal([true, materialOf(rotated).keyDigests]);
       expect(capture([observeAfter(`rm ${encryptionPath}`), rotated], reloading).entry).to.deep.equal(entry);
+    });
+
+    /** Writes a file whose second list has these resources and keys. Secrets keep all keys. */
+    const covering = (resources: string, keys = "key1", secretKeys = "key2 key1") =>
+      `encryption ${keys}; tail -n +5 ${encryptionPath} > list; encryption ${secretKeys}; printf '%s\\n' '- resources:' ${resources
+        .split(" ")
+        .map((name) => `'  - "${name}"'`)
+        .join(" ")} | cat - list >> ${encryptionPath}`;
+    const declaring = (entry: object | undefined) => (text: string) => {
+      const declared = JSON.parse(text);
+      for (const own of Object.values(declared.nodes)) own.files[encryptionPath] = entry;
+      return JSON.stringify(declared);
+    };
+
+    it("are not adopted if another resource may need a dropped key [guard: capture-dropped-key-of-other-resource]", () => {
+      const edited = (script: string, entry?: object) =>
+        capture([serving(observeAfter(script), afterChange)], entry && declaring(entry));
+      const { entry } = edited(covering("configmaps *.apps"));
+      const keys = ["aescbc:key1", "identity"];
+      expect(entry.otherResources).to.deep.equal({ configmaps: keys, "*.apps": keys });
+      const rotated = covering("configmaps *.apps", "key2", "key2");
+      const refused = [
+        rotated,
+        `${rotated}; : > /var/lib/etcd/member/snap/db; store key9`,
+        covering("configmaps *.apps", "key2"),
+        covering("configmaps"),
+        "encryption key2 key1",
+        `${covering("configmaps *.apps")}; ${newSecret}`,
+        `${covering("configmaps *.apps")}; sed -i '$d' ${encryptionPath}`,
+      ].map((script) => edited(script, entry));
+      expect(refused.map(({ isAdopted }) => isAdopted)).to.deep.equal(refused.map(() => false));
+      expectWording([...refused.map(({ objections }) => objections[0].reason), refused[0].objections[0].nextStep]);
+      const adopted = [
+        edited(covering("*.*", "key2 key1"), entry),
+        edited(rotated, { ...entry, retiredKeys: ["aescbc:key1"] }),
+        edited(`${rotated}; : > /var/lib/etcd/member/snap/db; store key2`, entry),
+      ];
+      expect(adopted.map(({ isAdopted }) => isAdopted)).to.deep.equal([true, true, true]);
+      expect(edited(`${rotated}; rm -r /var/lib/etcd`, entry).isAdopted).to.equal(false);
+    }).timeout(60_000);
+
+    it("are not adopted while a cache cannot decrypt its resource [guard: capture-undecryptable-resource]", () => {
+      const failing = serving(observeAfter("encryption key2 key1"), afterChange);
+      const text = `cacher (configmaps): unexpected ListAndWatch error: ${undecryptable}`;
+      const errors = [597, 598, 599].map((atSeconds) => ({ pod: "kube-apiserver", atSeconds, text }));
+      Object.assign(failing.api.value, { timeSeconds: 600, errors });
+      expect(capture([failing]).objections[0].reason).to.contain("cannot decrypt the stored configmaps");
+    });
+
+    it("are not adopted if a link or directory was swapped after the start [guard: trust-swapped-encryption]", () => {
+      node.change(`encryption key2 key1; mkdir $P/old; mv ${encryptionPath} $P/old/file`);
+      node.change(`ln -s old $P/current; ln -s current/file ${encryptionPath}`);
+      const stdout = node.probe();
+      // The links, the directory and the file behind them are all on the way.
+      const count = (text: string) => text.match(/^encryption-way \S+ \d+ \d+/gm).length;
+      expect(count(stdout)).to.be.greaterThan(3 * node.path(encryptionPath).split("/").length - 4);
+      const certificates = seen(describeWithCredentials(parseCertificates(stdout), stdout));
+      node.change(`rm ${encryptionPath}`);
+      const swapped = { ...observeAfter("encryption key2 key1"), certificates };
+      const { swappedAtSeconds } = materialOf(swapped);
+      expect(swappedAtSeconds).to.be.closeTo(Date.now() / 1000, 60);
+      const objection = (start: number) =>
+        objectToEncryption(factsOf([serving(swapped, start)]), "cp-0", encryptionPath);
+      expect([objection(afterChange)?.kind, objection(swappedAtSeconds)]).to.deep.equal(["unloaded", undefined]);
+    });
+
+    it("are not adopted from an API server that runs as a service [guard: capture-encryption-of-service]", () => {
+      const changed = observeAfter("encryption key2 key1");
+      changed.files.value.readers = [{ service: "kube-apiserver", startedAtSeconds: afterChange }];
+      const { nextStep } = objectToEncryption(factsOf([changed]), "cp-0", encryptionPath);
+      expect(nextStep).to.contain(materialOf(changed).ids[0]);
+    });
+
+    it("are first declared as unverified unless proven, so `up` does not use them [guard: declare-unproven-encryption]", () => {
+      const changed = observeAfter("encryption key2 key1");
+      changed.files.value.search = { found: [], hostNames: [] };
+      const { entry } = capture([serving(changed, afterChange)]);
+      const first = (observed) =>
+        withProvenEncryption(factsOf([observed], {}, declaring(undefined)), "cp-0", { [encryptionPath]: entry }).files[
+          encryptionPath
+        ];
+      expect(first(serving(changed, afterChange))).to.deep.equal(entry);
+      const unloaded = serving(changed, afterBackup);
+      const marked = first(unloaded);
+      expect(marked.fingerprint).to.equal("unverified");
+      expect(first(serving(changed, afterChange, { error: undecryptable }))).to.deep.equal(marked);
+      expect(capture([unloaded], declaring(undefined)).entry).to.deep.equal(marked);
+
+      const facts = factsOf([unloaded, observeAfter(`rm ${encryptionPath}`)], {}, declaring(marked));
+      const steps = [{ kind: "restartPod", node: "cp-0", pod: "kube-apiserver" }];
+      const { blockers } = planKeyFiles(facts, "cp-0");
+      expect(holdRestartWithoutKey({ steps, blockers }, facts).steps).to.deep.equal(steps);
+      expect(planKeyFiles(facts, "cp-1").writes).to.deep.equal([]);
+      expectWording([blockers[0].message, blockers[0].nextStep]);
+      expect(capture([serving(changed, afterChange)], declaring(marked)).entry.fingerprint).to.equal(entry.fingerprint);
     });
 
     it("need the API checks only if a file is new or changed", () => {

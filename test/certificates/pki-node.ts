@@ -90,7 +90,8 @@ export function usePkiNode() {
   }
 
   function observe(controlPlane = declare(), withFileSearch = false): ObservedNode {
-    const stdout = probe(controlPlane, withFileSearch);
+    // The tests set the times of the files themselves.
+    const stdout = probe(controlPlane, withFileSearch).replace(/^encryption-way .*\n/gm, "");
     const files = Object.keys(controlPlane.nodes["cp-0"].files ?? {}).map((path) => {
       if (!statSync(scratch.path(path), { throwIfNoEntry: false })?.isFile()) return { path, state: "missing" };
       return { path, state: "present", sha256: createHash("sha256").update(scratch.read(path)).digest("hex") };

@@ -4,7 +4,7 @@ import { type JsonObject, objectAt, objectsAt, textAt } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
 import { recordsOf, valuesOf } from "../../core/probe-output";
 import { keyDigestsOf, parseEncryptionKeys } from "../encryption-keys";
-import { encryptionKeyNames, keyIdsIn, parseObject } from "../key-material";
+import { encryptionKeyNames, keyIdsIn, otherResourcesIn, parseObject } from "../key-material";
 import type { CertificatesObservation, KeyMaterial, ObservedKubeconfig } from "../observation";
 import { commonNameOf, pemOfBlocks, readCertificates } from "../pem";
 import { checkKey, isRenamedCa } from "../rules";
@@ -29,7 +29,15 @@ export function describeWithCredentials(files: CertificateFiles, stdout: string)
     const tokens = valuesOf(records, "encryption-key").filter(([file]) => file === path);
     const keys = parseEncryptionKeys(tokens.map((values) => values.slice(1)));
     const digests = keys && { keyDigests: keyDigestsOf(keys) };
-    return [{ path, contains: "encryption", ids: [`sha256:${sum}`], keyNames, ...digests }];
+    // An entry whose times could not be read may have been swapped at any time.
+    const swaps = valuesOf(records, "encryption-way")
+      .filter(([file]) => file === path)
+      .map(([, ...times]) => Math.min(Number.MAX_SAFE_INTEGER, ...times.map(Number).filter((time) => time > 0)));
+    const details = knownFields({
+      otherResources: outline && otherResourcesIn(outline.text),
+      swappedAtSeconds: swaps.length === 0 ? undefined : Math.max(...swaps),
+    });
+    return [{ path, contains: "encryption", ids: [`sha256:${sum}`], keyNames, ...digests, ...details }];
   });
   const [storedKeys] = valuesOf(records, "stored-keys");
   return {

@@ -6,6 +6,7 @@ import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import { describeDamage } from "../../control-plane/plan/changes/file-changes";
 import { captureFiles } from "../../control-plane/plan/changes/file-versions";
 import { skippedFiles } from "../../control-plane/plan/discover-files";
+import { withProvenEncryption } from "../../control-plane/plan/update-encryption";
 import { countText } from "../../core/count";
 import { inputError } from "../../core/errors";
 import { type JsonObject, mapValues, textAt } from "../../core/json";
@@ -47,6 +48,7 @@ export async function captureTree(
   const before = fs.existsSync(join(folder, indexName)) ? readTree(folder, {}) : emptyTree;
   const found: Record<string, DeclaredFiles> = {};
   const skipped: string[] = [];
+  const doubts: string[] = [];
   for (const name of searched.healthy) {
     const node = observedNode(searched.observations, name);
     const unknown = [node?.files, node?.certificates].find((section) => section?.kind === "unknown");
@@ -54,7 +56,12 @@ export async function captureTree(
       throw inputError(`could not read the files of ${name}: ${unknown?.reason ?? "the node is unreachable"}`, {
         hint: "run the command again; or use --no-files, which leaves these files unprotected",
       });
-    const files = Object.entries(captureFiles(searched, node)).filter(([path]) => !isIgnored(before.index, path));
+    const proven = withProvenEncryption(searched, name, captureFiles(searched, node));
+    const files = Object.entries(proven.files).filter(([path]) => !isIgnored(before.index, path));
+    for (const { path, reason } of proven.doubts.filter((doubt) => !isIgnored(before.index, doubt.path)))
+      doubts.push(
+        printable(`not verified: ${name}: ${path}: ${reason}; \`quorate capture --update\` gives the next step`),
+      );
     const invalid = files
       .filter(([path, file]) => "content" in file && file.content?.trim() && describeDamage(node, path))
       .map(([path]) => path);
@@ -86,6 +93,7 @@ export async function captureTree(
     skipped: [...skipped, ...withheld.map((path) => `${describeWithheld(path)}; ${withheldStep}`)],
     notes: [
       `files: ${countText(count, "file")}, declared${crypter === undefined ? "" : `; encrypted: ${sensitive.join(", ")}`}`,
+      ...doubts,
       ...broken.map((name) => `files: none declared for ${name}; after its repair, run \`quorate capture --update\``),
     ],
   };

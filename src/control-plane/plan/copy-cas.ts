@@ -7,6 +7,7 @@ import { commandLineOf, containersIn, controlPlaneComponents, hostPathOf } from 
 import type { CopyAuthoritiesStep } from "../../nodes/steps/copy-authorities";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { identityOf } from "./certificate-names";
+import { isEncryption, keyStatesOf } from "./key-states";
 
 /** The kubelet configuration files that kubeadm writes. instance-config.yaml was added in 1.34. */
 const kubeletFiles = ["config.yaml", "kubeadm-flags.env", "instance-config.yaml"].map(
@@ -31,6 +32,11 @@ export function planCaCopy(
     controlPlane.nodes[node]?.staticPods ?? {},
     foreign.map(({ path }) => path),
   );
+  // The plan for key files finds a declared version instead, or refuses.
+  // guard: copy-changed-encryption
+  const unproven = keyStatesOf(controlPlane, from, observations)
+    .filter((file) => file.state !== "intact" && isEncryption(file, controlPlane))
+    .map(({ path }) => path);
   const isNew = foreign.some(({ isMissing }) => isMissing);
   const [self, other] = [node, from].map((name) => identityOf(controlPlane, name, observations));
   const replaced =
@@ -51,7 +57,7 @@ export function planCaCopy(
       }),
       others: shared.others,
       added: isNew ? shared.added : [],
-      settings: isNew ? shared.settings : [],
+      settings: isNew ? shared.settings.filter((path) => !unproven.includes(path)) : [],
       replaced: isNew ? replaced : [],
       archiveDirectory: controlPlane.archiveDirectory,
     },

@@ -48,7 +48,7 @@ export function declareCredentials(node: ObservedNode): DeclaredFiles {
 }
 
 function keyEntry(
-  { contains, ids, keyNames, keyDigests }: KeyMaterial,
+  { contains, ids, keyNames, keyDigests, otherResources }: KeyMaterial,
   { credentials }: CertificatesObservation,
 ): KeyEntry {
   const retired = keyNames && credentials?.storedKeys?.filter((name) => !keyNames.includes(name));
@@ -56,7 +56,7 @@ function keyEntry(
     kind: "key",
     contains,
     fingerprint: ids.join(","),
-    ...knownFields({ keyDigests: orNone(keyDigests), retiredKeys: orNone(retired) }),
+    ...knownFields({ keyDigests: orNone(keyDigests), otherResources, retiredKeys: orNone(retired) }),
   };
 }
 

@@ -15,7 +15,7 @@ import type { FileWrite } from "./files/changes";
 import type { ScopeFacts } from "./holds/facts";
 import type { Hold } from "./holds/hold";
 import { findKeySource, type KeyFacts } from "./key-sources";
-import { consentOf, isVerified, type KeyState, keyStatesOf, partnersOf } from "./key-states";
+import { consentOf, isVerified, type KeyState, keyStatesOf, partnersOf, unverifiedFingerprint } from "./key-states";
 import { isNewerThan } from "./loaded-keys";
 import { acceptedKeyIds, type ReplacedCa } from "./replaced-cas";
 
@@ -57,6 +57,7 @@ function planFile(file: KeyState, facts: KeyFacts): Partial<KeyPlan> {
   const source = controlPlane.etcd?.restore?.source;
   const isRestored = source?.kind === "snapshot" && source.authorities !== undefined;
   if (!isAllowed && (isRestored || sharesFingerprint(ids, accepted))) return {};
+  if (file.entry.fingerprint === unverifiedFingerprint) return unverifiedPlan(file);
   const apiServer = controlPlane.nodes[node]?.staticPods["kube-apiserver"];
   const rejectsTokens =
     path === flaggedPath(apiServer, "--service-account-signing-key-file") && !isVerified(file, observations);
@@ -78,6 +79,18 @@ function planFile(file: KeyState, facts: KeyFacts): Partial<KeyPlan> {
     return { drifts: [driftOf(file, fault)], blockers: [blocker], replaced };
   }
   return restore(file, fault, facts);
+}
+
+function unverifiedPlan(file: KeyState): Partial<KeyPlan> {
+  const fault = "was not proven to work when it was captured";
+  const blocker: Blocker = {
+    reason: "key-file-changed",
+    where: file.node,
+    message: `node ${file.node}: ${file.path} ${fault}`,
+    nextStep: "run `quorate capture --update`, which adopts the file or says what is missing",
+    nextActions: [{ kind: "update-declaration" }],
+  };
+  return { drifts: [driftOf(file, fault)], blockers: [blocker] };
 }
 
 function restore(file: KeyState, fault: string, facts: KeyFacts): Partial<KeyPlan> {
@@ -170,7 +183,7 @@ export function holdRestartWithoutKey({ steps, blockers }: Plan, facts: ScopeFac
   return { steps: steps.filter(isHeld) };
 }
 
-function restartedPods(step: Step): readonly string[] {
+export function restartedPods(step: Step): readonly string[] {
   if (step.kind === "renewCertificates") return step.restarted?.programs ?? [];
   return step.kind === "restartPod" || step.kind === "writeManifest" ? [step.pod] : [];
 }

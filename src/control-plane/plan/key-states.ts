@@ -9,8 +9,12 @@ import { type NodeObservation, observedNode, valueIn } from "../../nodes/observa
 import type { ControlPlaneDeclaration } from "../declaration";
 import { filesOfKind, flaggedPath, type KeyEntry } from "./declared-credentials";
 
+/** The fingerprint of an encryption configuration that no API server had proven when it was first captured. No copy matches it. */
+export const unverifiedFingerprint = "unverified";
+
 /** One valid version of a key file. */
-export interface KeyVersion extends Pick<KeyMaterial, "ids" | "keyNames" | "keyDigests" | "publicKey"> {
+export interface KeyVersion
+  extends Pick<KeyMaterial, "ids" | "keyNames" | "keyDigests" | "otherResources" | "publicKey"> {
   readonly sha256: string;
   /** Set if the ID must not be shown, because it would confirm a guessed password. */
   readonly consent?: string;

@@ -1,6 +1,7 @@
 // Judges which keys a running API server has in memory. After its encryption configuration is lost, that may be their only copy.
 
-import { apiResultsOf, secretsError } from "../../nodes/api-failures";
+import { materialAt } from "../../certificates/observation";
+import { apiResultsOf, decryptionError, secretsError } from "../../nodes/api-failures";
 import { encryptionFlag } from "../../nodes/encryption";
 import { observedFile, readerStart, readersOlderThan } from "../../nodes/files/readers";
 import { containersOf, type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
@@ -58,7 +59,9 @@ export function readsStoredData(file: Pick<KeyState, "node" | "path">, facts: Fa
   // guard: trust-read-after-reload
   if (isNewerThan(apiServer, file, facts)) return false;
   const response = apiResultsOf(node)?.responses.find(({ check }) => check === "secrets");
-  return (response === undefined || response.status === 200) && secretsError(node) === undefined;
+  return (
+    (response === undefined || response.status === 200) && (secretsError(node) ?? decryptionError(node)) === undefined
+  );
 }
 
 /** Checks whether the node's API server reports that it cannot decrypt a stored Secret. */
@@ -85,7 +88,7 @@ function isReady(node: ObservedNode): boolean {
   return readyz?.status === undefined ? containersOf(node, apiServer)?.[0]?.ready !== false : readyz.status === 200;
 }
 
-/** Checks whether the file was changed after the pod had started. */
+/** Checks whether the file was changed after the pod had started. For an encryption configuration, the way to it counts too. */
 export function isNewerThan(
   pod: string,
   { node: name, path }: Pick<KeyState, "node" | "path">,
@@ -93,7 +96,16 @@ export function isNewerThan(
 ): boolean {
   const node = observedNode(observations, name);
   const file = node && observedFile(node, path);
-  return node !== undefined && file !== undefined && readersOlderThan(node, [pod], file).length > 0;
+  if (node === undefined || file === undefined) return false;
+  const seen = valueIn(node.certificates);
+  const swappedAtSeconds = seen && materialAt(seen, path, "encryption")?.swappedAtSeconds;
+  // guard: trust-swapped-encryption
+  if (
+    swappedAtSeconds !== undefined &&
+    readersOlderThan(node, [pod], { ...file, changedAtSeconds: swappedAtSeconds }).length > 0
+  )
+    return true;
+  return readersOlderThan(node, [pod], file).length > 0;
 }
 
 /** Checks whether the API server reloads the file by itself, as declared or as it runs. */

@@ -61,12 +61,13 @@ export function rotatedOnPeers(facts: KeyFacts, node: string): DeclaredFiles {
     // etcd's free pages keep the name of a removed key long after the rotation.
     const stored = [...new Set(storedKeyScans(observations).flat())];
     const retiredKeys = stored.filter((name) => version.keyNames?.includes(name) === false);
-    const { keyDigests: _keyDigests, ...rest } = entry;
-    const { ids, keyDigests = [] } = version;
+    const { keyDigests: _keyDigests, otherResources: _otherResources, retiredKeys: _retiredKeys, ...rest } = entry;
+    const { ids, keyDigests = [], otherResources } = version;
     entries[path] = {
       ...rest,
       fingerprint: ids.join(","),
       ...(keyDigests.length > 0 && { keyDigests }),
+      ...(otherResources && { otherResources }),
       ...(retiredKeys.length > 0 && { retiredKeys }),
     };
   }

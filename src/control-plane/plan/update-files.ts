@@ -20,7 +20,7 @@ import { discoverFiles } from "./discover-files";
 import type { History } from "./history";
 import type { KeyFacts } from "./key-sources";
 import { objectToUpdate, rotatedOnPeers } from "./update-credentials";
-import { objectToEncryption } from "./update-encryption";
+import { asUnverified, objectToEncryption } from "./update-encryption";
 import {
   type FileOrigin,
   findIdleReader,
@@ -111,6 +111,7 @@ function updateCredentials(facts: KeyFacts, update: NodeUpdate) {
     const [stale] = needsLoad ? readersOlderThan(node, readersOf(old), observed) : [];
     const isReplaced = isCredential(declared[path]) && live !== undefined && entryDigest(live) !== entryDigest(old);
     const unproven = objectToEncryption(facts, node.node, path);
+    if (unproven !== undefined && live !== undefined && declared[path] === undefined) files[path] = asUnverified(live);
     // guard: capture-over-edited-credential
     if (isReplaced && hasUnappliedEdit(update, path, old)) kept.push(editConflict(node.node, path, old));
     else if (reason !== undefined) kept.push({ node: node.node, path, kind: "faulty", reason });
@@ -141,7 +142,9 @@ function keepingAttributes(old: FileDeclaration, live: FileDeclaration): FileDec
   const { owner: _owner, mode: _mode, ...rest } = live;
   const isSameKey = old.kind === "key" && live.kind === "key" && old.fingerprint === live.fingerprint;
   return {
-    ...(isSameKey ? { ...old, ...knownFields({ keyDigests: live.keyDigests }) } : rest),
+    ...(isSameKey
+      ? { ...old, ...knownFields({ keyDigests: live.keyDigests, otherResources: live.otherResources }) }
+      : rest),
     ...knownFields({ owner: old.owner, mode: old.mode }),
     ...(old.kind === "issued" && knownFields({ keyOwner: old.keyOwner, keyMode: old.keyMode })),
     ...mergeReaders(old, live),

@@ -52,10 +52,16 @@ const keyFile = z
       .describe(
         "The encryption keys as PROVIDER:NAME:DIGEST, to detect a new secret under an old name. Default: unknown.",
       ),
+    otherResources: z
+      .record(z.string(), z.array(z.string()))
+      .optional()
+      .describe("The encrypted resources other than Secrets, each with the names of its keys. Default: none."),
     retiredKeys: z
       .array(z.string())
       .optional()
-      .describe("Removed encryption keys whose names still occur in etcd's database, as PROVIDER:NAME. Default: none."),
+      .describe(
+        "Encryption keys that no data needs, although etcd's database may name them, as PROVIDER:NAME. Default: none.",
+      ),
     ...readers,
     ...attributes,
   })

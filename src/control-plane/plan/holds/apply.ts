@@ -23,7 +23,7 @@ import {
 } from "../restore/rules";
 import { holdUnproven } from "../unproven";
 import { holdUnrehearsed } from "../unrehearsed";
-import { holdUnverified } from "../unverified";
+import { holdUndeclaredEncryption, holdUnverified } from "../unverified";
 import { holdDefeated } from "./cause-rules";
 import { holdChainForUnreadyNodes, holdChainWhileLocked, holdWaitsWithoutQuorum } from "./etcd-rules";
 import type { ScopeFacts } from "./facts";
@@ -85,6 +85,7 @@ export const applyScopeRules = planStage<ScopeFacts>([
   holdIgnored,
   holdUnproven,
   holdUnverified,
+  holdUndeclaredEncryption,
   holdOtherNodes,
   holdUnapproved,
 ]);
