@@ -719,7 +719,9 @@ export interface KeyFileArgs {
   readonly contains?: pulumi.Input<"certificate" | "private-key" | "public-key" | "encryption">;
   /** The encryption keys as PROVIDER:NAME:DIGEST, to detect a new secret under an old name. Default: unknown. */
   readonly keyDigests?: pulumi.Input<readonly pulumi.Input<string>[]>;
-  /** Removed encryption keys whose names still occur in etcd's database, as PROVIDER:NAME. Default: none. */
+  /** The encrypted resources other than Secrets, each with the names of its keys. Default: none. */
+  readonly otherResources?: pulumi.Input<Readonly<Record<string, pulumi.Input<readonly pulumi.Input<string>[]>>>>;
+  /** Encryption keys that no data needs, although etcd's database may name them, as PROVIDER:NAME. Default: none. */
   readonly retiredKeys?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** The services that read the file. Default: none. */
   readonly services?: pulumi.Input<readonly pulumi.Input<string>[]>;

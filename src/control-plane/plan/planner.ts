@@ -114,7 +114,7 @@ export class Planner {
     const staged = mayRestore ? this.restore.apply(full, this.inputFor(observed)) : full;
     const own = narrowReports(staged, declares, observations);
     const readHistory = () => withRestoredKeys(this.inputFor(observations).history);
-    const facts = { controlPlane, observations, declares, onlyNodes, readHistory, agreed: this.agreed };
+    const facts = { controlPlane, observations, declares, onlyNodes, mayRestore, readHistory, agreed: this.agreed };
     const stopsKeyHolder = own.steps.some(({ kind }) => kind === "etcdStopWriters") && mayHaveKeyInMemory(facts);
     const checks = (stopsKeyHolder || mayRollBackEncryption(controlPlane, observations)) && {
       needsApiChecks: true as const,

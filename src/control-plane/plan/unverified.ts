@@ -7,7 +7,7 @@ import type { Blocker, Plan } from "../control-plane-plan";
 import { isAboutPod } from "../step";
 import { flaggedPath } from "./declared-credentials";
 import type { ScopeFacts } from "./holds/facts";
-import type { Hold } from "./holds/hold";
+import { type Hold, noHold } from "./holds/hold";
 import { restartedPods } from "./key-files";
 
 // guard: hold-unverified
@@ -34,7 +34,11 @@ export function holdUnverified({ drifts, steps }: Plan, { controlPlane: { nodes 
 
 /** `init` declares no files for a broken cluster, so nothing shows that an API server has loaded its encryption configuration. */
 // guard: hold-undeclared-encryption
-export function holdUndeclaredEncryption({ steps }: Plan, { controlPlane: { nodes }, observations }: ScopeFacts): Hold {
+export function holdUndeclaredEncryption({ steps }: Plan, facts: ScopeFacts): Hold {
+  // A restore restarts every API server, and checks the keys against its data.
+  if (facts.mayRestore === true) return noHold;
+  const { observations } = facts;
+  const { nodes } = facts.controlPlane;
   const apiServer = "kube-apiserver";
   const held = Object.entries(nodes).flatMap(([node, { unverified, staticPods, files }]) => {
     const path = unverified === undefined ? undefined : flaggedPath(staticPods[apiServer], encryptionFlag);

@@ -27,6 +27,8 @@ export interface ScopeFacts {
   readonly onlyNodes?: readonly string[] | undefined;
   /** Default: an entire control plane. */
   readonly declares?: DeclaredPart | undefined;
+  /** True if a restore is declared or requested. */
+  readonly mayRestore?: boolean;
   /** Lists the stored snapshots, so a rule calls it only when needed. Default: no history. */
   readonly readHistory?: () => KeyHistory;
   /** Compares a plan with the preview of this run. */
