@@ -67,7 +67,6 @@ function isMissed(file: FileDeclaration): boolean {
 }
 
 /** Checks for a program with other bytes that no upgrade explains. Another size, or another version of a reader, shows an upgrade. */
-// guard: altered-program
 export function isAlteredProgram(node: ObservedNode, path: string, file: FileDeclaration): boolean {
   const live = observedFile(node, path)?.checksum;
   if (file.kind !== "packaged" || file.checksum === undefined || live === undefined) return false;
@@ -83,6 +82,7 @@ function diffContent(
   { path, text, detail, damage }: ObservedFile,
   file: FileDeclaration,
 ): FileDifference {
+  // guard: altered-program
   if (isAlteredProgram(node, path, file))
     return { kind: "invalid", reason: "it has the same size, but another checksum" };
   // guard: damaged-program
