@@ -26,6 +26,11 @@ export const clusterIdentitySchema = z.object({
     .number()
     .optional()
     .describe("Only if etcd has purged the start of its WAL: when the oldest member directory was created."),
+  isLogPurged: z.boolean().optional().describe("True if a member has purged the start of its WAL."),
+  marks: z
+    .array(z.number())
+    .optional()
+    .describe("Numbers that identify the members' WALs. They change when a member starts empty."),
   etcdCas: z.array(z.string()).describe("SHA-256 of each etcd CA certificate. Empty if unknown."),
   etcdCaKeyIds: z
     .record(z.string(), z.array(z.string()))

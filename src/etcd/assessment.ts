@@ -60,6 +60,8 @@ export interface EtcdHistory {
   readonly lastKubeSystem?: string;
   /** Without that UID: the cluster existed at this time, in Unix seconds. A cluster with its ID that was created later is another one. */
   readonly lastCreatedBySeconds?: number;
+  /** Without that UID: the `marks` that the cluster had. */
+  readonly lastMarks?: readonly number[];
   /** True if this is a stack's state, even an empty one. Only a stack adopts a cluster, and only a stack can record consent. */
   readonly isOfStack?: true;
   /** The value of `etcd.acceptRevision` in the last recorded run. Later runs ignore this same value, because it applies only once. */
@@ -191,6 +193,8 @@ export interface EtcdQuorum {
   readonly oldestDataSeconds?: number;
   /** True if a counted node has purged the start of its write-ahead log. */
   readonly isLogPurged?: boolean;
+  /** Numbers that change when a member starts empty, whatever its clock shows: the creation time in each log, and each directory's marks. Sorted. */
+  readonly marks?: readonly number[];
 }
 
 export interface EtcdEvidence {

@@ -137,7 +137,7 @@ function previewOnlyList(contents: string) {
 const clusterName = z
   .string()
   .regex(
-    new RegExp(`^[1-9a-f][0-9a-f]{0,15}(@[0-9]{1,11})?$|${uidPattern.source}`),
+    new RegExp(`^[1-9a-f][0-9a-f]{0,15}(@[0-9]{1,11}([+][0-9]{1,11})*)?$|${uidPattern.source}`),
     "must be a cluster ID in lower-case hex, in quotes, or the UID of kube-system",
   );
 
@@ -215,12 +215,12 @@ export const etcdDeclarationSchema = z
     identity: clusterName
       .optional()
       .describe(
-        "The UID of the kube-system namespace or, without Kubernetes, the cluster ID, optionally with `@` and a Unix time by which the cluster was created. `init` writes it, and it identifies the cluster until the stack's state does. Default: the first `up` adopts the running cluster.",
+        "The UID of the kube-system namespace or, without Kubernetes, the cluster ID, optionally with `@` and a Unix time by which the cluster was created, and with `+` before each mark of its logs. `init` writes it, and it identifies the cluster until the stack's state does. Default: the first `up` adopts the running cluster.",
       ),
     acceptCluster: clusterName
       .optional()
       .describe(
-        "The ID of the cluster to keep when the nodes belong to different clusters. The other nodes' data is archived, and they rejoin this cluster. To keep an emptied etcd, give the name from the message: the new UID of kube-system, or the ID with `@` and the creation time. Default: a fork blocks the plan.",
+        "The ID of the cluster to keep when the nodes belong to different clusters. The other nodes' data is archived, and they rejoin this cluster. To keep an emptied etcd, give the name from the message: the new UID of kube-system, or the ID with `@` and a number. Default: a fork blocks the plan.",
       ),
     acceptRevision: z
       .number()

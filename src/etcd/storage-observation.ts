@@ -31,7 +31,13 @@ export const storageFields = {
   directoryCreatedAtSeconds: z
     .number()
     .optional()
-    .describe("When the member directory was created. Absent if the file system does not report it."),
+    .describe("When the WAL's directory was created. Absent if the file system does not report it."),
+  directoryMarks: z
+    .array(z.number())
+    .optional()
+    .describe(
+      "The creation time and the inode generation of the WAL's directory or, without both, when the member directory was modified.",
+    ),
   isLogPurged: z.boolean().optional().describe("True if etcd has purged the first file of its WAL."),
   others: z
     .array(z.object({ path: z.string(), writtenAtSeconds: z.number(), clusterId: z.string(), createdAtSeconds }))

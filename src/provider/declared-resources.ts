@@ -81,6 +81,10 @@ export const declaredResources = {
         .describe(
           "Without kube-system: the Unix time by which that cluster was created. A later one is not accepted as this cluster.",
         ),
+      etcdLastMarks: z
+        .array(z.number())
+        .optional()
+        .describe("Without kube-system: numbers that identify the members' write-ahead logs. One of them must remain."),
       etcdAcceptedRevision: z
         .number()
         .optional()

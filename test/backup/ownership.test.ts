@@ -52,11 +52,13 @@ for (const format of ["policy", "stack"] as const) {
     let nowMs: number;
     let createdAtSeconds: number | undefined;
     let directoryCreatedAtSeconds: number | undefined;
+    let directoryMarks: number[] | undefined;
     const clock = { nowMs: () => nowMs, sleep: async () => undefined };
     beforeEach(() => {
       nowMs = startMs;
       createdAtSeconds = undefined;
       directoryCreatedAtSeconds = undefined;
+      directoryMarks = undefined;
     });
 
     /** Backs up a single member a day after the last backup. The retention is one backup. */
@@ -71,7 +73,8 @@ for (const format of ["policy", "stack"] as const) {
         memberData({
           createdAtSeconds,
           directoryCreatedAtSeconds,
-          isLogPurged: directoryCreatedAtSeconds !== undefined,
+          directoryMarks,
+          isLogPurged: (directoryCreatedAtSeconds ?? directoryMarks) !== undefined,
         }),
       );
       nodes.entries = entries;
@@ -136,6 +139,18 @@ for (const format of ["policy", "stack"] as const) {
       expect(stored()).to.have.length(1);
       directoryCreatedAtSeconds = nowMs / 1000 + 60;
       await expectRefused(1, 5000, keys("app"));
+    });
+
+    it("prunes only the backups that marks lead to [guard: prune-untraced-backup]", async () => {
+      const counts = [];
+      // The third has replaced a member, the fourth was emptied, and the last was emptied with the clock set back.
+      for (const marks of [[1], [1, 2], [2, 3], [4], [4], [5]]) {
+        directoryMarks = marks;
+        if (marks.includes(5)) directoryCreatedAtSeconds = 5;
+        await backUp(1, 1000, keys("app"));
+        counts.push(stored().length);
+      }
+      expect(counts).to.deep.equal([1, 1, 1, 2, 2, 3]);
     });
 
     it("refuses an emptied member with the same cluster ID and a higher revision", async () => {

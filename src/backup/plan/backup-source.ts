@@ -32,7 +32,7 @@ export type SnapshotPlan =
   | (Extract<SnapshotSources, { kind: "ready" }> & { readonly planning: Planning })
   | Extract<SnapshotSources, { kind: "blocked" }>;
 
-/** Adds the cluster's creation time to the identity from its snapshot, which does not contain that time. */
+/** Adds the cluster's creation time and marks to the identity from its snapshot, which contains neither. */
 export function withCreationTime(
   identity: ClusterIdentity,
   clusterId: string,
@@ -40,8 +40,11 @@ export function withCreationTime(
   views: readonly EtcdNodeView[],
 ): ClusterIdentity {
   const quorum = servingClusters(etcd, observedViews(views)).find((cluster) => cluster.clusterId === clusterId);
-  const oldestDataSeconds = quorum && ageOfDirectories(quorum);
-  return { ...identity, ...knownFields({ createdAtSeconds: quorum?.createdAtSeconds, oldestDataSeconds }) };
+  if (quorum === undefined) return identity;
+  const { createdAtSeconds, isLogPurged } = quorum;
+  const oldestDataSeconds = ageOfDirectories(quorum);
+  const marks = quorum.marks && [...quorum.marks];
+  return { ...identity, ...knownFields({ createdAtSeconds, oldestDataSeconds, isLogPurged, marks }) };
 }
 
 export const acceptOlderAdvice = "run `quorate backup create --accept-older`";

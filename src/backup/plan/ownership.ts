@@ -5,6 +5,7 @@ import { toMinute } from "../../certificates/fault-text";
 import { sharesFingerprint } from "../../certificates/observation";
 import { oneLine } from "../../core/printable";
 import { includesUrl } from "../../core/url";
+import { mayHaveStartedEmpty, sharesMark } from "../../etcd/plan/cluster-identity";
 import type { BackupRecord } from "../backup";
 import { type ClusterIdentity, oldestKeysMax } from "../cluster-identity";
 
@@ -115,13 +116,8 @@ function ownerOf(backup: Backup, cluster: Cluster, all: readonly Backup[]): Owne
     const isReplaced = hasSameId && byData.kind === "own" && live.kubeSystem !== undefined;
     return isReplaced ? unknown : foreign("etcd has a different CA");
   }
-  const since = live.kubeSystem === undefined ? existsSince(cluster, all) : 0;
-  // guard: back-up-cluster-of-new-directories
-  if (byData.kind !== "foreign" && since > Date.parse(backup.takenAt) / 1000)
-    return {
-      ...foreign(`etcd may have started empty: it has no directory from before ${toMinute(since)} UTC`),
-      mayBeRollback: true,
-    };
+  const doubt = byData.kind === "foreign" ? undefined : doubtByOrigin(backup, cluster, all);
+  if (doubt !== undefined) return doubt;
   // A CA that was not read may be another one.
   const isCaUnread = (stored.etcdCas.length === 0) !== (live.etcdCas.length === 0);
   if (byData.kind === "own" && isCaUnread && !(hasSameId && live.kubeSystem !== undefined)) return unknown;
@@ -129,14 +125,42 @@ function ownerOf(backup: Backup, cluster: Cluster, all: readonly Backup[]): Owne
   return byData.kind === "own" && !hasSameId && hasMoved(stored, live) ? unknown : byData;
 }
 
+/** Returns the owner if a cluster without kube-system may have been emptied since the backup. */
+function doubtByOrigin(backup: Backup, cluster: Cluster, all: readonly Backup[]): Owner | undefined {
+  const { identity: live } = cluster;
+  if (live === undefined || live.kubeSystem !== undefined) return undefined;
+  const marks = backup.identity?.marks;
+  if (sharesMark(marks, tracedMarks(live, all))) return undefined;
+  const since = existsSince(cluster, all);
+  // guard: back-up-cluster-of-new-directories
+  if (since !== undefined && since > Date.parse(backup.takenAt) / 1000)
+    return {
+      ...foreign(`etcd may have started empty: it has no directory from before ${toMinute(since)} UTC`),
+      mayBeRollback: true,
+    };
+  // Times depend on the clock, so they decide only for a backup that has no marks.
+  const isOldEnough = marks === undefined && (live.createdAtSeconds ?? since) !== undefined;
+  // guard: prune-untraced-backup
+  return mayHaveStartedEmpty(live) && !isOldEnough ? unknown : undefined;
+}
+
+/** Returns the cluster's marks, and those of its earlier members, which the backups taken while they were replaced lead to. */
+function tracedMarks(live: ClusterIdentity, newestFirst: readonly Backup[]): readonly number[] {
+  const traced = new Set(live.marks);
+  for (const { identity } of newestFirst)
+    if (identity?.marks?.some((mark) => traced.has(mark))) for (const mark of identity.marks) traced.add(mark);
+  return [...traced];
+}
+
 /** Returns how far back a cluster with a purged log can be traced: to its oldest directory, and on through the backups taken since. */
-function existsSince({ clusterId, identity }: Cluster, newestFirst: readonly Backup[]): number {
+function existsSince({ clusterId, identity }: Cluster, newestFirst: readonly Backup[]): number | undefined {
+  if (identity?.oldestDataSeconds === undefined) return undefined;
   return newestFirst
     .filter((backup) => backup.clusterId === clusterId)
     .reduce((since, { takenAt, identity: then }) => {
-      const traced = then?.oldestDataSeconds ?? then?.createdAtSeconds ?? 0;
+      const traced = then?.oldestDataSeconds ?? then?.createdAtSeconds ?? since;
       return Date.parse(takenAt) / 1000 >= since ? Math.min(since, traced) : since;
-    }, identity?.oldestDataSeconds ?? 0);
+    }, identity.oldestDataSeconds);
 }
 
 function hasMoved(stored: ClusterIdentity, live: ClusterIdentity): boolean {
@@ -184,6 +208,7 @@ function ownerWithoutIdentity(backup: Backup, cluster: Cluster, all: readonly Ba
   const identified = withSameId.filter(({ identity }) => identity !== undefined);
   if (identified.some((other) => ownerOf(other, cluster, all).kind !== "own")) return unknown;
   if (!hasSameId && identified.length === 0) return unknown;
+  if (doubtByOrigin(backup, cluster, all) !== undefined) return unknown;
   // Without a creation time, the member may have been emptied since the last of these backups.
   const last = withSameId.find(({ identity, missingNodes }) => identity === undefined && missingNodes.length === 0);
   return backup === last && cluster.identity !== undefined && createdAtMs === undefined ? unknown : own;

@@ -7,7 +7,7 @@ import { observedViews } from "../../etcd/assessment";
 import { unrecordedRevisionKind } from "../../etcd/etcd-plan";
 import { adoptableRevision } from "../../etcd/plan/adopt";
 import { recordOf, voterUrlsOf } from "../../etcd/plan/cluster-identity";
-import { createdBy, withDeclaredIdentity } from "../../etcd/plan/emptied";
+import { originToRecord, withDeclaredIdentity } from "../../etcd/plan/emptied";
 import { planEtcd } from "../../etcd/plan/plan";
 import { viewOf } from "../../etcd/plan/views";
 import type { EtcdPlanInput } from "../../etcd/planning";
@@ -150,16 +150,16 @@ export class Planner {
   }
 
   /** Returns the UID or the creation time to record after a refresh, if the state has a cluster without one. */
-  adoptIdentity(plan: Plan): Pick<RecordedState, "lastKubeSystem" | "lastCreatedBySeconds"> {
+  adoptIdentity(plan: Plan): Pick<RecordedState, "lastKubeSystem" | "lastCreatedBySeconds" | "lastMarks"> {
     const { lastRevision, lastKubeSystem } = this.options.recorded;
     const isDoubtful = plan.drifts.length + plan.blockers.length > 0;
     if (lastRevision === undefined || lastKubeSystem !== undefined || isDoubtful) return {};
     return this.identityOf(plan);
   }
 
-  private identityOf(plan: Plan): Pick<RecordedState, "lastKubeSystem" | "lastCreatedBySeconds"> {
-    const { lastKubeSystem, lastCreatedBySeconds } = this.settleEtcd(plan);
-    return knownFields({ lastKubeSystem, lastCreatedBySeconds });
+  private identityOf(plan: Plan): Pick<RecordedState, "lastKubeSystem" | "lastCreatedBySeconds" | "lastMarks"> {
+    const { lastKubeSystem, lastCreatedBySeconds, lastMarks } = this.settleEtcd(plan);
+    return knownFields({ lastKubeSystem, lastCreatedBySeconds, lastMarks });
   }
 
   /** A resource for one pod or service records none, because it has no input that could accept a new CA. */
@@ -175,8 +175,8 @@ export class Planner {
     const quorum = plan.etcd?.assessment.quorum;
     if (etcd === undefined || quorum === undefined) return this.known;
     const known = withDeclaredIdentity(etcd, this.known);
-    const lastCreatedBySeconds = createdBy(observedViews(this.lastObservations.map(viewOf)), quorum, known);
-    return { ...recordOf(etcd, quorum, known.lastKubeSystem), ...knownFields({ lastCreatedBySeconds }) };
+    const origin = originToRecord(observedViews(this.lastObservations.map(viewOf)), quorum, known);
+    return { ...recordOf(etcd, quorum, known.lastKubeSystem), ...origin };
   }
 
   /**

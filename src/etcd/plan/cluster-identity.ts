@@ -107,19 +107,32 @@ function acceptedCluster(etcd: EtcdDeclaration, history: EtcdHistory, held: read
   return held.find((id) => id === etcd.acceptCluster);
 }
 
-type Age = { readonly [Key in "createdAtSeconds" | "oldestDataSeconds" | "isLogPurged"]?: EtcdQuorum[Key] | undefined };
+type Age = {
+  readonly [Key in "createdAtSeconds" | "oldestDataSeconds" | "isLogPurged" | "marks"]?: EtcdQuorum[Key] | undefined;
+};
+
+/** Checks whether a cluster may have started empty. Otherwise its logs start at a snapshot, as they do after a restore. */
+export function mayHaveStartedEmpty({ createdAtSeconds, isLogPurged }: Age): boolean {
+  return createdAtSeconds !== undefined || isLogPurged === true;
+}
+
+/** Checks whether two observations have a log or a directory in common, which proves that the cluster was not emptied between them. */
+export function sharesMark(left: Age["marks"], right: Age["marks"]): boolean {
+  return left?.some((mark) => right?.includes(mark)) === true;
+}
 
 /** Returns the age of the data if only its directories show it. A restored cluster has new directories, but has not purged its log yet. */
 export function ageOfDirectories({ createdAtSeconds, oldestDataSeconds, isLogPurged }: Age): number | undefined {
   return createdAtSeconds === undefined && isLogPurged === true ? oldestDataSeconds : undefined;
 }
 
-/** Returns the name that no emptied cluster shares: the UID of kube-system or, without one, the cluster ID and the creation time. */
+/** Returns the name that no emptied cluster shares: the UID of kube-system or, without one, the cluster ID and the creation time or another mark. */
 export function uniqueNameOf(
   cluster: Age & { readonly clusterId: MemberId | undefined; readonly kubeSystem?: KubeSystem | undefined },
 ): string | undefined {
-  const seconds = cluster.createdAtSeconds ?? ageOfDirectories(cluster);
-  return cluster.kubeSystem?.uid ?? (seconds === undefined ? undefined : `${cluster.clusterId}@${seconds}`);
+  const { createdAtSeconds, isLogPurged, marks } = cluster;
+  const mark = createdAtSeconds ?? ageOfDirectories(cluster) ?? (isLogPurged === true ? marks?.[0] : undefined);
+  return cluster.kubeSystem?.uid ?? (mark === undefined ? undefined : `${cluster.clusterId}@${mark}`);
 }
 
 export function isAcceptedByName({ acceptCluster }: EtcdDeclaration, quorum: EtcdQuorum): boolean {
@@ -138,9 +151,9 @@ export function acceptedByName(
   if (acceptCluster === undefined || acceptCluster === recorded || acceptCluster === used) return undefined;
   const isNamed = ({ etcd }: ObservedView): boolean =>
     etcd.kubeSystem?.uid === acceptCluster ||
-    [etcd.data.createdAtSeconds, etcd.data.directoryCreatedAtSeconds].some(
-      (createdAtSeconds) => uniqueNameOf({ clusterId: clusterHeldBy(etcd), createdAtSeconds }) === acceptCluster,
-    );
+    [etcd.data.createdAtSeconds, etcd.data.directoryCreatedAtSeconds, etcd.data.directoryMarks]
+      .flat()
+      .some((createdAtSeconds) => uniqueNameOf({ clusterId: clusterHeldBy(etcd), createdAtSeconds }) === acceptCluster);
   return heldClusters(views.filter(isNamed))[0];
 }
 

@@ -1,9 +1,8 @@
 // Recognizes an etcd that was emptied and then filled again by its clients. It keeps its cluster ID, and in time passes the recorded
 // revision. The UID of kube-system shows that it is a new cluster. Without Kubernetes, the creation time in its write-ahead log does,
-// and once that is purged, the age of its directories.
+// and once that is purged, the age of its directories. A clock can be set back and an age can be unknown, so one recorded mark must also remain.
 
 import { toMinute } from "../../certificates/fault-text";
-import { type Finding, note } from "../../core/finding";
 import { knownFields } from "../../core/known-fields";
 import type { EtcdHistory, EtcdQuorum, ObservedView } from "../assessment";
 import type { EtcdDeclaration } from "../declaration";
@@ -17,6 +16,8 @@ import {
   identifyCluster,
   isAcceptedByName,
   isRestoreLeftOver,
+  mayHaveStartedEmpty,
+  sharesMark,
   uniqueNameOf,
 } from "./cluster-identity";
 import { describeEarlier, findEarlierData, isServingElsewhere } from "./unused-data";
@@ -34,9 +35,10 @@ export function withDeclaredIdentity<History extends Omit<EtcdHistory, "backups"
 ): History {
   if (identity === undefined || history.lastClusterId !== undefined) return history;
   if (uidPattern.test(identity)) return { lastKubeSystem: identity, ...history };
-  const [clusterId = "", time] = identity.split("@");
+  const [clusterId = "", time, ...marks] = identity.split(/[@+]/);
   const lastCreatedBySeconds = time === undefined ? undefined : Number(time);
-  return { ...history, lastClusterId: parseHexId(clusterId), ...knownFields({ lastCreatedBySeconds }) };
+  const lastMarks = marks.length === 0 ? undefined : marks.map(Number);
+  return { ...history, lastClusterId: parseHexId(clusterId), ...knownFields({ lastCreatedBySeconds, lastMarks }) };
 }
 
 /** Returns the value of `etcd.identity` for a cluster. Undefined if its store could not be read, or if it may have been emptied. */
@@ -44,14 +46,30 @@ export function identityToDeclare(views: readonly ObservedView[], quorum: EtcdQu
   // guard: declare-emptied-cluster
   if (findEarlierData(views, quorum, undefined) !== undefined) return undefined;
   if (quorum.kubeSystem === undefined) return undefined;
-  return uniqueNameOf({ ...quorum, createdAtSeconds: createdBy(views, quorum, {}) });
+  const { lastCreatedBySeconds, lastMarks } = originToRecord(views, quorum, {});
+  const name = uniqueNameOf({ ...quorum, createdAtSeconds: lastCreatedBySeconds });
+  return lastMarks === undefined ? name : [name, ...lastMarks].join("+");
+}
+
+type Origin = Pick<EtcdHistory, "lastCreatedBySeconds" | "lastMarks">;
+
+/** Returns what to record about a cluster without kube-system. The recorded marks are kept if none could be read. */
+export function originToRecord(
+  views: readonly ObservedView[],
+  quorum: EtcdQuorum,
+  known: Origin & Pick<EtcdHistory, "lastClusterId">,
+): Origin {
+  const lastCreatedBySeconds = createdBy(views, quorum, known);
+  if (lastCreatedBySeconds === undefined) return {};
+  const lastMarks = quorum.marks ?? (known.lastClusterId === quorum.clusterId ? known.lastMarks : undefined);
+  return { lastCreatedBySeconds, ...knownFields({ lastMarks }) };
 }
 
 /**
  * Returns the time to record for a cluster without kube-system: its creation time or, if the log no longer has that, the time of the first
  * observation. The time moves on as members are replaced, so that one directory always proves it. Returns undefined if the cluster may have kube-system.
  */
-export function createdBy(
+function createdBy(
   views: readonly ObservedView[],
   { clusterId, kubeSystem, createdAtSeconds, oldestDataSeconds = 0, nodes }: EtcdQuorum,
   known: Pick<EtcdHistory, "lastClusterId" | "lastCreatedBySeconds">,
@@ -117,20 +135,14 @@ function compareCreation({ history }: Facts, quorum: EtcdQuorum, recordedSeconds
   // guard: trust-cluster-of-new-directories
   if (isLater(oldest))
     return `it may have started empty: no member's directory is older than ${toMinute(oldest)} UTC, but ${existed}`;
+  if (!mayHaveStartedEmpty(quorum) || sharesMark(quorum.marks, history.lastMarks)) return undefined;
+  // guard: trust-cluster-without-recorded-mark
+  if (history.lastMarks !== undefined)
+    return "it may have started empty: no member's write-ahead log is recognized as one of the stack's cluster";
+  // guard: trust-cluster-of-unknown-age
+  if ((quorum.createdAtSeconds ?? oldest) === undefined)
+    return `it may have started empty: its log is purged and its directories have no creation time, but ${existed}`;
   return undefined;
-}
-
-/** Says so if nothing would show that a cluster without Kubernetes was emptied. */
-export function unknownAgeNotes(
-  { history }: Pick<Facts, "history">,
-  quorum: EtcdQuorum | undefined,
-): readonly Finding[] {
-  const [node] = quorum?.nodes ?? [];
-  if (node === undefined || history.lastCreatedBySeconds === undefined || quorum?.isLogPurged !== true) return [];
-  if ((quorum.createdAtSeconds ?? quorum.oldestDataSeconds) !== undefined) return [];
-  const message =
-    "cannot check that etcd was never emptied: its log is purged, and `stat` reports no creation time for its member directory";
-  return [note("etcd-age-unknown", node, message, { nextStep: "check that an old key of yours is still in etcd" })];
 }
 
 /** Judges a cluster whose identity is not recorded. */

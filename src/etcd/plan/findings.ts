@@ -8,7 +8,6 @@ import { etcdOf, keptMembers, type Planning, runnerOf, settingsOf } from "../pla
 import { canBumpRevision, fileToolFor } from "../version";
 import { accessBlockers } from "./access";
 import { expiredCertificates, expiringCertificates } from "./certificates";
-import { unknownAgeNotes } from "./emptied";
 import { wantedPeerUrls } from "./peer-urls";
 import { firstNode } from "./plan-part";
 import { retirementDrifts, retirementNotes } from "./retired-state";
@@ -58,7 +57,6 @@ export function driftsOf(planning: Planning): readonly EtcdDrift[] {
 export function notesOf(planning: Planning): readonly Finding[] {
   return [
     ...startedEmptyNotes(planning.input),
-    ...unknownAgeNotes(planning.input, planning.assessment.quorum),
     ...adoptionNotes(planning),
     ...definitionNotes(planning),
     ...certificateNotes(planning),

@@ -67,10 +67,13 @@ export function findEarlierData(
 ): EarlierData | undefined {
   const startedAtSeconds = Math.min(kubeSystem?.createdAtSeconds ?? Infinity, createdAtSeconds ?? Infinity);
   if (startedAtSeconds === Infinity) return undefined;
-  // Copying a directory can change the times of its files, so prefer the times in the two logs.
+  // Copying a directory can change the times of its files, so prefer the times in the two logs. A log from the future shows that the
+  // clock was set back since.
+  const isAhead = ({ node, writtenAtSeconds }: UnusedData): boolean =>
+    views.some((view) => view.node === node && writtenAtSeconds > view.timeSeconds + 60);
   const isEarlier = (data: UnusedData): boolean =>
     startedAtSeconds === createdAtSeconds && data.createdAtSeconds !== undefined
-      ? data.createdAtSeconds < startedAtSeconds
+      ? data.createdAtSeconds < startedAtSeconds || (data.createdAtSeconds > startedAtSeconds && isAhead(data))
       : data.writtenAtSeconds <= startedAtSeconds;
   const candidates = findUnusedData(views, recordedId).filter(({ isOwn }) => isOwn || recordedId === undefined);
   const data = candidates.find(isEarlier);

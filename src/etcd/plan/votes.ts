@@ -93,7 +93,10 @@ function ageOf(group: readonly Vote[]) {
     .map(({ etcd }) => etcd.data)
     .filter(({ writtenAtSeconds }) => writtenAtSeconds === undefined);
   const earliest = (times: readonly number[]) => (times.length === 0 ? undefined : Math.min(...times));
+  const marks = used.flatMap((data) => [data.createdAtSeconds, data.directoryMarks].flat());
+  const known = [...new Set(marks)].filter((mark) => mark !== undefined).sort((a, b) => a - b);
   return {
+    marks: known.length === 0 ? undefined : known,
     createdAtSeconds: earliest(used.flatMap((data) => data.createdAtSeconds ?? [])),
     oldestDataSeconds: earliest(used.flatMap((data) => data.directoryCreatedAtSeconds ?? [])),
     isLogPurged: used.some((data) => data.isLogPurged) || undefined,

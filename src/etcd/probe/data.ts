@@ -105,7 +105,7 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
       writtenAtSeconds: positive(valuesOf(records, "written")[0]?.[0]),
       databaseBytes: positive(valuesOf(records, "database-bytes")[0]?.[0]),
       createdAtSeconds: parseCreationTime(valuesOf(records, "wal-start")[0]?.[0] ?? ""),
-      directoryCreatedAtSeconds: positive(valuesOf(records, "member-created")[0]?.[0]),
+      ...parseDirectoryAge(records),
       isLogPurged: valuesOf(records, "wal-purged").length > 0 || undefined,
       lockedOutUserId: positive(valuesOf(records, "locked-out")[0]?.[0]),
       others: parseOtherData(records),
@@ -119,6 +119,17 @@ export function parseMemberData(output: ToolOutput | undefined): EtcdData {
       obstacle,
     }),
   };
+}
+
+function parseDirectoryAge(
+  records: readonly ProbeRecord[],
+): Pick<EtcdData, "directoryCreatedAtSeconds" | "directoryMarks"> {
+  const [created, generation, modified] = ["wal-created", "wal-generation", "member-modified"].map((key) =>
+    positive(valuesOf(records, key)[0]?.[0]),
+  );
+  const lasting = [created, generation].filter((mark) => mark !== undefined);
+  if (lasting.length > 0) return { directoryCreatedAtSeconds: created, directoryMarks: lasting };
+  return modified === undefined ? {} : { directoryMarks: [modified] };
 }
 
 /** Parses the output of templates/etcd/parts/etcd-user.hbs. */

@@ -3,7 +3,7 @@
 import { expect } from "chai";
 import { type EtcdHistory, observedViews } from "../../../src/etcd/assessment";
 import { bootstrapClusterId } from "../../../src/etcd/cluster-id";
-import { createdBy, identityToDeclare, withDeclaredIdentity } from "../../../src/etcd/plan/emptied";
+import { identityToDeclare, originToRecord, withDeclaredIdentity } from "../../../src/etcd/plan/emptied";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import { servingClusters } from "../../../src/etcd/plan/votes";
 import { etcdStateOutputs, recordedState } from "../../../src/provider/etcd-history";
@@ -50,6 +50,8 @@ function serving(...changes: readonly Change[]) {
   return [views, servingClusters(declare(1), views)[0] ?? expect.fail("no cluster serves")] as const;
 }
 
+const createdBy = (...args: Parameters<typeof originToRecord>) => originToRecord(...args).lastCreatedBySeconds;
+
 describe("an etcd without Kubernetes", () => {
   it("is refused if it was created again, above the recorded revision [guard: trust-cluster-created-again]", () => {
     const { assessment, steps, blockers } = plan(recorded, [created(justNow)]);
@@ -81,11 +83,34 @@ describe("an etcd without Kubernetes", () => {
       expect(refusals({ ...recorded, lastCreatedBySeconds }, [purged(justNow)])).to.deep.equal([]);
     });
 
-    it("gets a note if its directories have no creation time", () => {
-      const isNoted = (time?: number) =>
-        plan(recorded, [purged(time)]).notes.some(({ kind }) => kind === "etcd-age-unknown");
-      expect([isNoted(), isNoted(longAgo)]).to.deep.equal([true, false]);
+    const marked = (...directoryMarks: number[]) => data({ isLogPurged: true, directoryMarks });
+
+    it("needs consent once if nothing shows its age [guard: trust-cluster-of-unknown-age]", () => {
+      const acceptCluster = `${clusterId}@77`;
+      expect(plan(recorded, [marked(77)]).blockers[0]?.nextStep).to.contain(`acceptCluster ${acceptCluster}`);
+      expect(refusals(recorded, [marked(77)], { acceptCluster })).to.deep.equal([]);
+      const outputs = etcdStateOutputs({ ...recorded, ...originToRecord(...serving(marked(77)), recorded) });
+      expect(refusals({ ...recordedState(outputs), backups: [] }, [marked(77)])).to.deep.equal([]);
     });
+
+    it("is identified by its marks from init on", () => {
+      const identity = identityToDeclare(...serving(marked(77)));
+      const history = withDeclaredIdentity(declare(1, "systemd", { identity }), newStack);
+      expect([77, 78].map((mark) => refusals(history, [marked(mark)]))).to.deep.equal([[], ["etcd-forked"]]);
+    });
+  });
+
+  it("is refused if it was emptied with the clock set back [guard: trust-cluster-without-recorded-mark]", () => {
+    const history = { ...recorded, lastMarks: [77, longAgo] };
+    const before = longAgo - day;
+    const purged = data({ isLogPurged: true, directoryCreatedAtSeconds: before, directoryMarks: [78, before] });
+    for (const emptied of [created(before), purged]) {
+      expect(refusals(history, [emptied])).to.deep.equal(["etcd-forked"]);
+      expect(refusals(history, [emptied], { acceptCluster: `${clusterId}@${before}` })).to.deep.equal([]);
+    }
+    const copied = data({ createdAtSeconds: longAgo, directoryMarks: [78] });
+    const restored = data({ directoryMarks: [78] });
+    for (const intact of [copied, restored]) expect(refusals(history, [intact])).to.deep.equal([]);
   });
 
   it("is kept by its own name at any revision, or by an unused acceptRevision", () => {
@@ -108,7 +133,7 @@ describe("an etcd without Kubernetes", () => {
 
   it("is identified from init on", () => {
     const identity = identityToDeclare(...serving(created(longAgo)));
-    expect(identity).to.equal(`${clusterId}@${longAgo}`);
+    expect(identity).to.equal(`${clusterId}@${longAgo}+${longAgo}`);
     const history = withDeclaredIdentity(declare(1, "systemd", { identity }), newStack);
     expect([longAgo, justNow].map((time) => refusals(history, [created(time)]))).to.deep.equal([[], ["etcd-forked"]]);
   });
@@ -154,10 +179,16 @@ describe("a cluster without a recorded identity", () => {
     expect(refusals(newStack, [created(justNow), namespace(justNow + 5), copied])).to.deep.equal(["etcd-forked"]);
   });
 
+  it("needs it also if the clock was set back, but not next to a later cluster's data", () => {
+    const besideLater = (writtenAtSeconds: number) =>
+      refusals(newStack, [created(longAgo), beside({ writtenAtSeconds, createdAtSeconds: justNow })]);
+    expect([besideLater(nowSeconds + day), besideLater(nowSeconds)]).to.deep.equal([["etcd-forked"], []]);
+  });
+
   it("is not declared by init next to earlier data [guard: declare-emptied-cluster]", () => {
     for (const { store, name } of emptied) {
       expect(identityToDeclare(...serving(store, beside()))).to.equal(undefined);
-      expect(identityToDeclare(...serving(store))).to.equal(name);
+      expect(identityToDeclare(...serving(store))?.split("+")[0]).to.equal(name);
     }
   });
 

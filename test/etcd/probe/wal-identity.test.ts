@@ -31,6 +31,14 @@ function request(index: number, startSeconds: number): Buffer {
 const commit = (index: number): Buffer => frame(3, writeMessage({ 3: index }));
 const timeIn = (...frames: readonly Buffer[]) => parseCreationTime(Buffer.concat(frames).toString("base64"));
 
+describe("the marks of a member's directory", () => {
+  it("are its creation time and generation or, without both, the time of the last start", () => {
+    const marksOf = (lines: string) => parseMemberData(toolOutput(`${lines}\nmember-modified 9\n`)).directoryMarks;
+    const outputs = ["wal-created 5\nwal-generation 7", "wal-created 0\nwal-generation 7", "wal-created ?"];
+    expect(outputs.map(marksOf)).to.deep.equal([[5, 7], [7], [9]]);
+  });
+});
+
 describe("the creation time in a write-ahead log", () => {
   for (const { version, origin, startedAtSeconds, start } of samples) {
     it(`is ${origin === "new" ? "the first start" : "absent after a restore"} with etcd ${version}`, () => {
