@@ -29,6 +29,7 @@ export class ControlPlane extends resourceClass<ControlPlaneArgs, ControlPlaneOu
   "etcdLastCluster",
   "etcdLastKubeSystem",
   "etcdLastCreatedBy",
+  "etcdLastMarks",
   "etcdAcceptedRevision",
   "etcdAcceptedCluster",
   "etcdLastRestore",
@@ -109,6 +110,8 @@ export interface ControlPlaneOutputs {
   readonly etcdLastKubeSystem: pulumi.Output<string | undefined>;
   /** Without kube-system: the Unix time by which that cluster was created. A later one is not accepted as this cluster. */
   readonly etcdLastCreatedBy: pulumi.Output<number | undefined>;
+  /** Without kube-system: numbers that identify the members' write-ahead logs. One of them must remain. */
+  readonly etcdLastMarks: pulumi.Output<readonly number[] | undefined>;
   /** The value of `etcd.acceptRevision` when `etcdLastRevision` was recorded. The setting is ignored while it keeps this value. */
   readonly etcdAcceptedRevision: pulumi.Output<number | undefined>;
   /** The value of `etcd.acceptCluster` when `etcdLastRevision` was recorded. */
@@ -938,9 +941,9 @@ export interface EtcdArgs {
   readonly replaceMemberIds?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** The API server's `--etcd-prefix`. Default: /registry. */
   readonly keyPrefix?: pulumi.Input<string>;
-  /** The UID of the kube-system namespace or, without Kubernetes, the cluster ID, optionally with `@` and a Unix time by which the cluster was created. `init` writes it, and it identifies the cluster until the stack's state does. Default: the first `up` adopts the running cluster. */
+  /** The UID of the kube-system namespace or, without Kubernetes, the cluster ID, optionally with `@` and a Unix time by which the cluster was created, and with `+` before each mark of its logs. `init` writes it, and it identifies the cluster until the stack's state does. Default: the first `up` adopts the running cluster. */
   readonly identity?: pulumi.Input<string>;
-  /** The ID of the cluster to keep when the nodes belong to different clusters. The other nodes' data is archived, and they rejoin this cluster. To keep an emptied etcd, give the name from the message: the new UID of kube-system, or the ID with `@` and the creation time. Default: a fork blocks the plan. */
+  /** The ID of the cluster to keep when the nodes belong to different clusters. The other nodes' data is archived, and they rejoin this cluster. To keep an emptied etcd, give the name from the message: the new UID of kube-system, or the ID with `@` and a number. Default: a fork blocks the plan. */
   readonly acceptCluster?: pulumi.Input<string>;
   /** Accepts the loss of data above this revision. Set it after a manual restore, or to restore from a source that is not the newest. Applies only to the next `up`. */
   readonly acceptRevision?: pulumi.Input<number>;
