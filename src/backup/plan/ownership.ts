@@ -141,7 +141,8 @@ function doubtByOrigin(backup: Backup, cluster: Cluster, all: readonly Backup[])
   // Times depend on the clock, so they decide only for a backup that has no marks.
   const isOldEnough = marks === undefined && (live.createdAtSeconds ?? since) !== undefined;
   // guard: prune-untraced-backup
-  return mayHaveStartedEmpty(live) && !isOldEnough ? unknown : undefined;
+  if (mayHaveStartedEmpty(live) && !isOldEnough) return unknown;
+  return undefined;
 }
 
 /** Returns the cluster's marks, and those of its earlier members, which the backups taken while they were replaced lead to. */

@@ -136,7 +136,7 @@ describe("an emptied etcd on a real host", function () {
       };
       await purge();
       expectExit(await project.up(), 0);
-      await startEmpty("sleep 1; rm -r /var/lib/etcd/member", false);
+      await startEmpty("sleep 1; rm -r /var/lib/etcd/member/*", false);
       await purge();
       await project.succeed(...(await printedCommand("config")));
       expectExit(await project.up(), 0);
