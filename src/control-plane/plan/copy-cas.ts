@@ -32,11 +32,7 @@ export function planCaCopy(
     controlPlane.nodes[node]?.staticPods ?? {},
     foreign.map(({ path }) => path),
   );
-  // The plan for key files finds a declared version instead, or refuses.
-  // guard: copy-changed-encryption
-  const unproven = keyStatesOf(controlPlane, from, observations)
-    .filter((file) => file.state !== "intact" && isEncryption(file, controlPlane))
-    .map(({ path }) => path);
+  const unproven = changedEncryptionPaths(controlPlane, from, observations);
   const isNew = foreign.some(({ isMissing }) => isMissing);
   const [self, other] = [node, from].map((name) => identityOf(controlPlane, name, observations));
   const replaced =
@@ -62,6 +58,18 @@ export function planCaCopy(
       archiveDirectory: controlPlane.archiveDirectory,
     },
   ];
+}
+
+/** The plan for key files finds the declared version of these files instead, or refuses. */
+// guard: copy-changed-encryption
+function changedEncryptionPaths(
+  controlPlane: ControlPlaneDeclaration,
+  node: string,
+  observations: readonly NodeObservation[],
+): readonly string[] {
+  return keyStatesOf(controlPlane, node, observations)
+    .filter((file) => file.state !== "intact" && isEncryption(file, controlPlane))
+    .map(({ path }) => path);
 }
 
 export function describeForeign({ isMissing, others }: ForeignCa): string {
