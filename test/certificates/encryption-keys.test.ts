@@ -280,6 +280,7 @@ describe("encryption keys", () => {
     it("are not adopted from a peer whose API server is down [guard: capture-encryption-of-stopped-server]", () => {
       const nodes = [observeAfter(`rm ${encryptionPath}`), observeAfter("encryption key2")];
       expect(rotatedOnPeers(factsOf(nodes), "cp-0")).to.deep.equal({});
+      expect(objectToEncryption(factsOf(nodes), "cp-1", encryptionPath).reason).to.contain("is not running");
     });
 
     it("are adopted after a restart, also for a node that has lost the file", () => {
