@@ -1,19 +1,18 @@
-// Chooses the backup that `quorate restore-pki` uses, and unpacks a node's archive from a policy's backup.
+// Chooses the backup that `quorate restore-pki` uses, and unpacks a node's archive from it.
 
 import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import type { PolicyFile } from "../backup/policy-record";
 import type { ArchivedFiles } from "../backup/store/file-archive";
 import {
   type BackupPlaces,
   type BackupSecrets,
+  fetchPart,
   findBackups,
   type NodeBackup,
   readNodeFiles,
 } from "../backup/store/node-backups";
-import { fetchBackupFile } from "../backup/store/repository";
 import { identifyKeyFile, idsOf, keyIdsIn } from "../certificates/key-material";
 import { sharesFingerprint } from "../certificates/observation";
 import { isCaCertificatePath } from "../certificates/rules";
@@ -109,14 +108,9 @@ export async function sharedCasOf(backup: NodeBackup, secrets: BackupSecrets): P
 }
 
 /** Writes a node's archive to the private `directory`, as the tar.gz that the step reads. */
-export async function fetchArchive(
-  { store, record }: Extract<NodeBackup, { kind: "policy" }>,
-  file: PolicyFile,
-  { identities }: BackupSecrets,
-  directory: string,
-) {
+export async function fetchArchive(backup: NodeBackup, node: string, secrets: BackupSecrets, directory: string) {
   const localFile = join(directory, "files.tar.gz");
-  await fetchBackupFile(store, record, file, identities, localFile);
+  await fetchPart(backup, node, secrets, localFile);
   const packed = gzipSync(readFileSync(localFile));
   writeFileSync(localFile, packed);
   return { localFile, sha256: createHash("sha256").update(packed).digest("hex") };

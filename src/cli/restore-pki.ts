@@ -1,10 +1,8 @@
 // `quorate restore-pki`: restores certificates and keys from a backup to a node that lost them. Run it before the node generates new ones.
 
-import { createWriteStream, existsSync } from "node:fs";
+import { existsSync } from "node:fs";
 import * as path from "node:path";
-import { pipeline } from "node:stream/promises";
 import type { Command } from "commander";
-import { localFiles } from "../adapters/local-files";
 import { scratchDirectory } from "../adapters/private-directory";
 import { systemClock } from "../adapters/system-clock";
 import type { BackupFile, BackupRecord } from "../backup/backup";
@@ -13,11 +11,9 @@ import { defaultPkiPaths, type PkiRestore, pathsToRestore, restorePkiStep } from
 import { isBackupId, type PolicyFile } from "../backup/policy-record";
 import { authenticate, type BackupSecrets, backupAt, type NodeBackup } from "../backup/store/node-backups";
 import { type DataSources, findBackup } from "../backup/store/open-data";
-import { missingPassphrase } from "../backup/store/stack-backup";
 import { knownCas } from "../control-plane/plan/declared-credentials";
 import { renderStep } from "../control-plane/text/step-command";
 import { inputError } from "../core/errors";
-import { knownFields } from "../core/known-fields";
 import { withVerboseSetting } from "../core/verbose";
 import { openNodes } from "../provider/real-nodes";
 import { findSite, type SiteOptions, withSite } from "./backup/site";
@@ -155,22 +151,18 @@ async function openArchive(
   { needsSharedCas, from, dryRun }: RestoreOptions & { readonly needsSharedCas: boolean },
   directory: string,
 ): Promise<Pick<PkiRestore, "localFile" | "sha256">> {
-  const { passphrase } = secrets;
   const backup = await authenticate(found, secrets);
-  if (backup.kind === "policy") {
-    if (needsSharedCas) requireSharedCas({ authorities: await sharedCasOf(backup, secrets), files: [] });
-    return fetchArchive(backup, archiveOf(backup.record.files, node, from === undefined), secrets, directory);
-  }
-  const { record } = backup;
   // guard: restore-pki-unshared-cas
-  if (needsSharedCas) requireSharedCas(record);
-  const file = archiveOf(record.files, node, from === undefined);
-  const localFile = path.join(backup.folder, file.name);
-  if (dryRun === true) return { localFile, sha256: file.dataSha256 };
-  if (record.isEncrypted && passphrase === undefined) throw missingPassphrase();
-  const opened = path.join(directory, "files.tar.gz");
-  await copyArchive(localFile, passphrase, file, opened);
-  return { localFile: opened, sha256: file.dataSha256 };
+  if (needsSharedCas)
+    requireSharedCas(
+      backup.kind === "stack" ? backup.record : { authorities: await sharedCasOf(backup, secrets), files: [] },
+    );
+  if (backup.kind === "stack" && dryRun === true) {
+    const file = archiveOf(backup.record.files, node, from === undefined);
+    return { localFile: path.join(backup.folder, file.name), sha256: file.dataSha256 };
+  }
+  archiveOf<BackupFile | PolicyFile>(backup.record.files, node, from === undefined);
+  return fetchArchive(backup, node, secrets, directory);
 }
 
 function requireSharedCas({ authorities, files }: Pick<BackupRecord, "authorities" | "files">): void {
@@ -198,24 +190,4 @@ function archiveOf<File extends BackupFile | PolicyFile>(
       ? "use --from to select the node whose CAs and keys to restore; certificates issued for that node's name are restored too"
       : "use --from to select one of these nodes",
   });
-}
-
-// Detects a damaged archive or a wrong passphrase locally, before anything is changed on the node.
-async function copyArchive(
-  file: string,
-  passphrase: string | undefined,
-  recorded: BackupFile,
-  into: string,
-): Promise<void> {
-  const { data, sums } = localFiles.read({ path: file, ...knownFields({ passphrase }) });
-  try {
-    await pipeline(data, createWriteStream(into, { mode: 0o600 }));
-  } catch (error) {
-    throw inputError(`could not open ${file}: ${error instanceof Error ? error.message : String(error)}`);
-  }
-  // guard: restore-pki-wrong-checksum
-  if (sums().sha256 !== recorded.dataSha256)
-    throw inputError(`${file} does not match its recorded checksum: the passphrase is wrong or the file is damaged`, {
-      hint: "use another backup",
-    });
 }

@@ -50,6 +50,8 @@ export interface NodeFiles extends FilePlan {
   readonly lender?: Lender;
   /** The pods and configuration files in which the backup differs from the declaration, without values. */
   readonly settings?: readonly string[];
+  /** What could not be compared or delivered. Each entry is a clause. */
+  readonly unchecked?: readonly string[];
   /** Undefined if there is nothing to write. */
   readonly delivery?: Delivery | undefined;
   /** The files of CAs that would stay on the node, although the restored cluster has other CAs. */

@@ -63,10 +63,11 @@ export const restoreReasons = {
     act: "Restore a backup, or copy the directory to your machine and run `quorate salvage` on it.",
   },
   "restore-other-cluster": {
-    meaning: "The data to restore may be from another cluster.",
+    meaning:
+      "The data to restore may be from another cluster, or undeclared voters could keep the old cluster running.",
     cause:
       "Its members or its kube-system namespace are not the stack's. The machines may also have new names or addresses.",
-    act: "Check the stack and the source. If they are right, pass --other-cluster.",
+    act: "Check the stack and the source. If they are right, pass --other-cluster; in a declared restore, set `otherCluster: true`.",
   },
   "restore-access-denied": {
     meaning: "The snapshot has etcd's authentication enabled, and would deny Quorate's requests.",

@@ -31,6 +31,7 @@ const restoreSchema = z
     filesFrom: z.string().optional().describe("The value of `--files-from`."),
     settings: z.enum(["declared", "backup"]).optional().describe("The value of `--settings`."),
     filesOnly: z.boolean().optional().describe("If true, pass `--files-only`, which leaves etcd's data unchanged."),
+    otherCluster: z.boolean().optional().describe("If true, pass `--other-cluster`."),
   })
   .describe("Run `quorate restore`.");
 
@@ -81,7 +82,8 @@ export type RestoreAction = Extract<NextAction, { readonly kind: "restore" }>;
 export type RestorePkiAction = Extract<NextAction, { readonly kind: "restore-pki" }>;
 
 /** Returns the command that takes the action, in backticks. */
-export function restoreCommand({ source, rollBack, files, filesFrom, filesOnly, settings }: RestoreAction): string {
+export function restoreCommand(action: RestoreAction): string {
+  const { source, rollBack, files, filesFrom, filesOnly, settings, otherCluster } = action;
   const words = [
     ...(source.kind === "snapshot" ? ["--snapshot", source.file] : []),
     ...(source.kind === "survivor" ? ["--survivor", source.node] : []),
@@ -91,6 +93,7 @@ export function restoreCommand({ source, rollBack, files, filesFrom, filesOnly, 
     ...(files === undefined ? [] : ["--files", files]),
     ...(filesFrom === undefined ? [] : ["--files-from", filesFrom]),
     ...(settings === undefined ? [] : ["--settings", settings]),
+    ...(otherCluster === true ? ["--other-cluster"] : []),
   ];
   return `\`${["quorate", "restore", ...words.map(quoteWord)].join(" ")}\``;
 }

@@ -125,6 +125,12 @@ export const etcdRestoreSchema = z
         "A unique name for this restore. The new cluster token is derived from the name, so each name can be used only once.",
       ),
     source: restoreSource.describe("The data to restore from."),
+    otherCluster: z
+      .boolean()
+      .optional()
+      .describe(
+        "Confirms that the undeclared voters in the nodes' data are gone for good. Default: the restore is refused if they could keep a quorum of their own.",
+      ),
   })
   .meta({ id: "EtcdRestore", description: "Opt-in to rebuild the cluster when its quorum is lost." });
 

@@ -3,6 +3,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { gzipSync } from "node:zlib";
 import { expect } from "chai";
 import { Command } from "commander";
 import type { BackupRecord } from "../../src/backup/backup";
@@ -104,10 +105,10 @@ describe("quorate restore-pki", function () {
     await restore(folder, "--passphrase-file", answer, "--unsealed");
   });
 
-  it("refuses a damaged archive before it contacts the node [guard: restore-pki-wrong-checksum]", async () => {
+  it("refuses a damaged archive before it contacts the node", async () => {
     const file = { ...record.files[0], name: "pki-cp-0.tar.gz" };
     const folder = await store({ ...record, isEncrypted: false, files: [file] }, undefined);
-    writeFileSync(join(folder, file.name), "x");
+    writeFileSync(join(folder, file.name), gzipSync("x"));
     writeFileSync(join(root, "ssh"), '#!/bin/sh\n: >"$0.called"\nexit 1\n', { mode: 0o700 });
     const program = new Command().exitOverride();
     register(program, new TestContext());

@@ -93,10 +93,6 @@ describe("a restore", () => {
     expect(changes).to.deep.equal([]);
   });
 
-  it("leaves no undeclared quorum running [guard: restore-beside-undeclared-quorum]", async () => {
-    await expectRejection(restoreBackup(sessionOf([], {}, 3)), "blocked");
-  });
-
   it("refuses a directory that is older than a backup [guard: restore-directory-behind-backup]", async () => {
     const session = sessionOf(wiped, { dataDir: "cp-0:/var/lib/etcd-old" });
     const path = join(directory(), "newer");

@@ -27,18 +27,18 @@ describe("the source of a restore", () => {
     });
   }
 
-  for (const { release, format, path } of releasedStores) {
+  for (const { release, format, path, isUnsealed } of releasedStores) {
     it(`can be a ${format}'s backup that ${release} wrote`, async () => {
       const context = Object.assign(new TestContext(), { cwd: directory(), env: {} });
       writeFileSync(join(directory(), "passphrase"), releasedPassphrase);
       const passphraseFile = format === "stack" ? "passphrase" : undefined;
-      const options = { files: "missing", store: path, passphraseFile } as const;
+      const options = { files: "missing", store: path, passphraseFile, unsealed: isUnsealed } as const;
       const data = await openSnapshotData({ context, options, directory: directory() }, { kind: "latest" });
       const value = String(data.keys.get("/fixture")?.value);
       data.keys.close();
       expect([value, verifySnapshotHash(data.file).sha256]).to.deep.equal(["from the backup", data.sha256]);
       const archive = join(directory(), "files.tar");
-      await data.backup?.fetchArchive("cp-0", archive);
+      await data.backup?.fetchArchive(data.backup.nodes[0], archive);
       expect(String((await readArchive(archive)).get("/tmp/site/pki/ca.key"))).to.equal("a placeholder\n");
     });
   }

@@ -15,12 +15,15 @@ export const releases = ["2c9218c", "c042a489"] as const;
 export const releasesWithStacks = [...releases, "22fcb509"] as const;
 export type Release = (typeof releasesWithStacks)[number];
 
-/** The stores that 22fcb509 filled from a real etcd. The backups of the earlier releases have a placeholder as their snapshot. */
-export const releasedStores = ["stack", "policy"].map((format) => ({
-  release: "22fcb509",
-  format,
-  path: path.join(releasesDirectory, "22fcb509", "real-backups", format),
-}));
+/** The stores that the releases filled from a real etcd. 2c9218c did not seal its records. */
+export const releasedStores = [...releasesWithStacks.map((release) => [release, "stack"]), ["22fcb509", "policy"]].map(
+  ([release, format]) => ({
+    release,
+    format,
+    path: path.join(releasesDirectory, release, "real-backups", format),
+    isUnsealed: release === "2c9218c",
+  }),
+);
 export const releasedPassphrase = "fixture-backup";
 
 /** Where the releases wrote their sites. */

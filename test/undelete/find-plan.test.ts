@@ -18,7 +18,7 @@ describe("finding the plan of an undelete", () => {
   const secret = stored("Secret", "shop/db");
 
   /** A string deletes that key. */
-  async function planFrom(writes: readonly (KeyValue | string)[], deletion?: string) {
+  async function planFrom(writes: readonly (KeyValue | string)[], deletion?: string, live = [system, namespace]) {
     const snapshot = scratch("history.db");
     const events = writes.map((write, index): KeyEvent => {
       const revision = index + 2;
@@ -27,7 +27,7 @@ describe("finding the plan of an undelete", () => {
     });
     writeHistory(snapshot, events);
     const options = { keys: [], namespaces: ["shop"] };
-    const objects = indexVersions([system, namespace], options);
+    const objects = indexVersions(live, options);
     const unused = () => expect.fail("not needed");
     const sources = { secrets: { identities: [] }, places: unused };
     const target = { about: "", objects, options, sources, hasStore: false, connect: unused };
@@ -41,6 +41,13 @@ describe("finding the plan of an undelete", () => {
     expect([plan.steps, plan.blockers[0]?.reason]).to.deep.equal([[], "undelete-several-deletions"]);
     expect(source.others.map(({ began }) => began.revision)).to.deep.equal([5, 7]);
     expect((await planFrom(writes, "5")).plan.steps).to.have.length(1);
+  });
+
+  it("is partial if a namespace was emptied before it was deleted [guard: undelete-after-earlier-deletion]", async () => {
+    const writes = [system, namespace, secret, secret.key, secret, secret.key, namespace.key];
+    const { source } = await planFrom(writes, undefined, [system]);
+    expect(source.doubts.join()).to.match(/Secret shop\/db .* is not reverted.* --deletion 5/);
+    expect((await planFrom(writes, "8", [system])).source.doubts).to.deep.equal([]);
   });
 
   it("takes no deletion from another cluster [guard: undelete-search-other-cluster]", async () => {

@@ -13,6 +13,7 @@ import { diffFile, isMembershipChange } from "../../nodes/files/formats";
 import { entryDigest } from "../../nodes/files/tree/checksums";
 import type { LastApplied } from "../../nodes/live-change";
 import { parseManifest } from "../../nodes/manifest-reader";
+import type { ManifestContent } from "../../nodes/observation";
 import { alignPod, canonicalPod } from "../../nodes/plan/canonical-pod";
 import { podChanges } from "../../nodes/plan/drift";
 import { entryFor } from "../../nodes/plan/file-drift";
@@ -53,13 +54,25 @@ export function compareSettings(input: SettingsInput): readonly SettingDifferenc
 /** Returns the Pods that the kubelet would run, by path. */
 export function podsIn(files: Files, manifestDirectory: string): ReadonlyMap<string, JsonObject> {
   return new Map(
-    [...files]
-      .filter(([path]) => posix.dirname(path) === manifestDirectory && /\/[^./][^/]*\.(ya?ml|json)$/.test(path))
-      .flatMap(([path, bytes]) => {
-        const content = parseManifest(bytes);
-        return content.kind === "pod" ? [[path, content.pod] as const] : [];
-      }),
+    manifestsIn(files, manifestDirectory).flatMap(([path, content]) =>
+      content.kind === "pod" ? [[path, content.pod] as const] : [],
+    ),
   );
+}
+
+/** Describes the backup's manifests that a kubelet may have run, but that cannot be compared or declared. */
+export function uncomparedManifests(files: Files, manifestDirectory: string): readonly string[] {
+  return manifestsIn(files, manifestDirectory).flatMap(([path, content]) => {
+    const isInvalid = content.kind === "pod" && !podSchema.safeParse(canonicalPod(content.pod)).success;
+    const why = "reason" in content ? content.reason : isInvalid ? "Quorate cannot declare this Pod" : undefined;
+    return why === undefined ? [] : [`the backup's ${path} is neither compared nor restored: ${why}`];
+  });
+}
+
+function manifestsIn(files: Files, manifestDirectory: string): readonly (readonly [string, ManifestContent])[] {
+  return [...files]
+    .filter(([path]) => posix.dirname(path) === manifestDirectory && /\/[^./][^/]*\.(ya?ml|json|manifest)$/.test(path))
+    .map(([path, bytes]) => [path, parseManifest(bytes)]);
 }
 
 /** Returns the name and address of the node that these files come from. */
@@ -89,7 +102,8 @@ function comparePods(input: SettingsInput): readonly SettingDifference[] {
     // A restore leaves an undeclared manifest where it is.
     if (wanted === undefined)
       return live.has(path) ? [] : [{ kind: "pod", name, manifest: canonicalPod(pod), changes: [] }];
-    if (posix.basename(path) !== manifestFileName(name) || podChanges(archived, wanted).length === 0) return [];
+    const usualPath = posix.join(manifestDirectory, manifestFileName(name));
+    if ((path !== usualPath && backup.has(usualPath)) || podChanges(archived, wanted).length === 0) return [];
     const changes = podChanges(pod, wanted);
     const current = running.get(path);
     if (current !== undefined && isNewer?.(path) === true && podChanges(current, wanted).length === 0) return [];

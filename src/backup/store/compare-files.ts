@@ -20,11 +20,19 @@ import { entryFor } from "../../nodes/plan/file-drift";
 import { type EncryptionKeys, isEncryptionConfig, keyStatus, parseEncryptionConfig } from "../../objects/encryption";
 import { etcdFilesOf } from "../plan/etcd-files";
 import { deliveredPaths, planFiles, restorablePaths, writtenSince } from "../plan/restore-files";
-import { compareSettings, contradicts, podsIn, type SettingDifference, summarize } from "../plan/restore-settings";
+import {
+  compareSettings,
+  contradicts,
+  podsIn,
+  type SettingDifference,
+  summarize,
+  uncomparedManifests,
+} from "../plan/restore-settings";
 import { type ArchivedFiles, encryptionConfigIn, encryptionKeysIn, withKeptFiles } from "./file-archive";
 import { finalCertificates } from "./final-certificates";
 import { type Archive, openNodeArchive, unpack } from "./restore-archives";
 import type { SnapshotNeeds } from "./snapshot-needs";
+import { unborrowedFiles, uncheckedKeys } from "./unchecked-files";
 
 export interface FileRequest {
   readonly controlPlane: ControlPlaneDeclaration;
@@ -122,8 +130,15 @@ export async function compareNode(
     declaration && archive && readNeeds && !isRestored
       ? compareSettings({ ...facts, declared: declaration, renames: archive.renames })
       : [];
+  const needs = isRestored ? undefined : readNeeds?.();
+  const hasArchivedCa = [...backup.contents.keys()].some((path) => isCaCertificate(plan, path));
   const files: NodeFiles = {
     node,
+    unchecked: [
+      ...(needs && declaration ? uncheckedKeys(declaration, needs, { isApiServer, hasArchivedCa, rootCa }) : []),
+      ...uncomparedManifests(original, manifestDirectory),
+      ...(archive === undefined ? [] : unborrowedFiles(archive, manifestDirectory, declared)),
+    ],
     settings: settings.map(summarize),
     ...plan,
     delivery: archive && delivered && { ...delivered, localFile: archive.file, sha256: archive.sha256 },

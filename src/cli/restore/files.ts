@@ -50,7 +50,11 @@ export async function compareFiles(
   isRestored: boolean,
 ): Promise<FileComparison> {
   const { options, site, etcd } = session;
-  if (options.files === "none") return noFiles;
+  if (options.files === "none")
+    return {
+      ...noFiles,
+      warnings: ["With --files none, the CA, the encryption keys and the settings are not checked."],
+    };
   const reachable = observations
     .filter(({ kind, node }) => kind === "observed" && node in site.controlPlane.nodes)
     .map(({ node }) => node);
@@ -72,6 +76,8 @@ export async function compareFiles(
   const found = compared.filter((node) => typeof node !== "string");
   const encrypted = needs?.encrypted ?? [];
   const unarchived = backup === undefined ? [] : reachable.filter((node) => archives[node] === undefined);
+  const used = Object.entries(archives).map(([node, { from }]) => from ?? node);
+  const unused = options.filesOnly === true ? undefined : backup?.nodes.filter((node) => !used.includes(node));
   const lenders = found.flatMap(({ files }) => files.lender ?? []);
   const former = lenders.filter(({ node }) => !(node in site.controlPlane.nodes));
   return {
@@ -82,6 +88,7 @@ export async function compareFiles(
     encryptionKeys: found.flatMap(({ encryptionKeys }) => encryptionKeys),
     authorities: [...new Set(found.flatMap(({ authorities }) => authorities))],
     warnings: [
+      ...(unused ?? []).map((node) => `No node gets the files of ${node}, so its pods and settings are left out.`),
       ...unarchived.map((node) => `The backup has no files of ${node}.`),
       ...encrypted
         .filter(({ prefix }) => found.some(({ lostKeys }) => lostKeys.includes(prefix)))

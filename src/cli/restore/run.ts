@@ -10,7 +10,6 @@ import { overrideProbeTimeout } from "../../control-plane/declaration";
 import { hasRestoredData } from "../../control-plane/plan/restore/request";
 import { inputError, isRecoveryError } from "../../core/errors";
 import { errorText, nextStepLine } from "../../core/finding-text";
-import { majorityOf } from "../../core/majority";
 import { printable } from "../../core/printable";
 import { quoteWord } from "../../core/quote";
 import { findStack, withPassphrase } from "../../engine/stack";
@@ -20,7 +19,6 @@ import type { EtcdRestore } from "../../etcd/declaration";
 import { revisionHeldBy } from "../../etcd/observation";
 import { heldClusters } from "../../etcd/plan/cluster-identity";
 import { viewOf } from "../../etcd/plan/views";
-import { describeVoter, findMembership, isRetiredVoter, undeclaredVoters } from "../../etcd/plan/voters";
 import { groupChanges } from "../../objects/diff-summary";
 import { renderRestoreCost } from "../../objects/text/diff-text";
 import { openNodes } from "../../provider/open-nodes";
@@ -165,7 +163,6 @@ export async function restoreFrom(opened: RestoreSession, source: RestoreData): 
   const knownRevisions = [stored, cost.diff?.fromRevision].filter((revision) => revision !== undefined);
   const declared = declare(session, named.name, source, knownRevisions, files);
   if (source.kind === "snapshot" && !isUnderWay) requireSnapshotAccess(session, source.file);
-  if (!isUnderWay && options.otherCluster !== true) requireAllVoters(session);
   // guard: roll-back-without-copy
   if (options.rollBack === true && !isUnderWay) requireCopy(session, cost);
   if (lines.length > 0) print(...lines, "");
@@ -198,7 +195,8 @@ function declare(
   knownRevisions: readonly number[] = [],
   { authorities, declared: files }: FileComparison = noFiles,
 ): EtcdRestore {
-  if (source.kind === "survivor") return { name, source: { kind: "survivor", node: source.node } };
+  const named = { name, ...(session.options.otherCluster === true && { otherCluster: true }) };
+  if (source.kind === "survivor") return { ...named, source: { kind: "survivor", node: source.node } };
   const { file, sha256, keys } = source;
   const held = observedViews(session.views).map(({ etcd }) => revisionHeldBy(etcd) ?? 0);
   const aboveRevision = Math.max(0, ...knownRevisions, ...held);
@@ -206,20 +204,7 @@ function declare(
     replacesClusters: heldClusters(observedViews(session.views)).toSorted(),
   };
   const snapshot = { kind: "snapshot", file, sha256, revision: keys.revision, aboveRevision } as const;
-  return { name, source: { ...snapshot, authorities: [...authorities], ...rollBack, ...(files && { files }) } };
-}
-
-/** Refuses if the voters that the restore would not stop could keep a quorum of their own. */
-// guard: restore-beside-undeclared-quorum
-function requireAllVoters({ etcd, views, site }: ObservedSession): void {
-  const membership = findMembership(etcd, views, site.history());
-  const others = undeclaredVoters(etcd, views, membership).filter((voter) => !isRetiredVoter(etcd, voter));
-  if (others.length < majorityOf(membership.voters.length)) return;
-  throw refusal("restore-other-cluster", {
-    message: "most of etcd's voters are not declared, and may still be running",
-    problems: others.map(describeVoter),
-    nextStep: "declare their nodes; if those machines are gone for good, pass --other-cluster",
-  });
+  return { ...named, source: { ...snapshot, authorities: [...authorities], ...rollBack, ...(files && { files }) } };
 }
 
 /** Refuses to discard a serving cluster of which there is no copy on this machine. */

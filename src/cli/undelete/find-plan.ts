@@ -16,6 +16,9 @@ export interface SourcedPlan {
   readonly plan: UndeletePlan;
 }
 
+/** An earlier deletion may belong to the same accident if it is at most this old. */
+const relatedMs = 3_600_000;
+
 /** The WAL is never chosen automatically: it also has objects that were deleted on purpose long ago. */
 export async function findPlan(workspace: Workspace, target: Target, request: UndeleteRequest): Promise<SourcedPlan> {
   const { source: wanted, atMs, selection } = request;
@@ -72,9 +75,38 @@ function sourceOf(chosen: Deletion | undefined, found: SearchResult, request: Un
     description: `${began.origin.name}, ${state} the deletion of ${deletionText(chosen)}`,
     objects: chosen.objects(),
     warnings: [...new Set([...found.warnings, ...(isCertain ? unsearched : [])])],
-    doubts: [...staleness(chosen), ...(isCertain ? [] : unsearched)],
+    doubts: [
+      ...staleness(chosen),
+      ...(isCertain ? [] : unsearched),
+      ...(request.deletion === undefined ? [...earlierDeletions(chosen, others), ...laterGaps(chosen, found)] : []),
+    ],
     others,
   };
+}
+
+/** One accident may empty a namespace first, and delete it later. */
+// guard: undelete-after-earlier-deletion
+function earlierDeletions({ began }: Deletion, others: readonly Deletion[]): readonly string[] {
+  const isLongBefore = ({ began: { atMs } }: Deletion): boolean =>
+    atMs !== undefined && began.atMs !== undefined && began.atMs - atMs > relatedMs;
+  return others
+    .filter((other) => other.isOpen && !isLongBefore(other))
+    .map(
+      (other) =>
+        `the earlier deletion of ${deletionText(other)} is not reverted; if it was a mistake too, run the command again with --deletion ${other.began.revision}`,
+    );
+}
+
+/** Objects that were created and deleted within a gap leave no trace. */
+// guard: undelete-before-gap
+function laterGaps({ began, staleSince }: Deletion, { gaps }: SearchResult): readonly string[] {
+  if (staleSince !== undefined) return [];
+  return gaps
+    .filter(({ from }) => from.revision >= began.revision)
+    .map(
+      ({ from, until }) =>
+        `nothing is recorded from ${momentText(from)} to ${momentText(until)}, so there may be a later deletion`,
+    );
 }
 
 function staleness({ staleSince, isCut }: Deletion): readonly string[] {

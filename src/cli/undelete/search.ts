@@ -22,10 +22,17 @@ const hourMs = 3_600_000;
 /** The search goes at least this far back, in case an earlier deletion is the one that is meant. */
 const depthMs = { named: hourMs, open: 24 * hourMs };
 
+/** A time between two sources, of which no write is recorded. */
+export interface Gap {
+  readonly from: Moment;
+  readonly until: Moment;
+}
+
 export interface SearchResult {
   readonly deletions: readonly Deletion[];
   /** The oldest state that was searched. */
   readonly since: Moment | undefined;
+  readonly gaps: readonly Gap[];
   /** The kube-system namespace of a source that is from another cluster. */
   readonly foreign: ObjectIndex | undefined;
   /** Why parts of the store were not searched. */
@@ -43,6 +50,7 @@ export class Search {
   private readonly lives: Lives = new Map();
   private readonly errors: RecoveryError[] = [];
   private readonly warnings: string[] = [];
+  private readonly gaps: Gap[] = [];
   private since: Moment | undefined;
   private foreign: ObjectIndex | undefined;
 
@@ -64,8 +72,8 @@ export class Search {
     }
     if (source.kind === "backup" || (source.kind === "automatic" && hasStore))
       await this.tolerating(() => this.readStore());
-    const { since, foreign, errors, warnings } = this;
-    return { deletions: this.deletions(), since, foreign, errors, warnings };
+    const { since, gaps, foreign, errors, warnings } = this;
+    return { deletions: this.deletions(), since, gaps, foreign, errors, warnings };
   }
 
   private deletions(): readonly Deletion[] {
@@ -127,6 +135,7 @@ export class Search {
     try {
       this.warnings.push(...data.warnings);
       const takenAtMs = data.origin.kind === "backup" ? data.origin.atMs : undefined;
+      const newer = this.since;
       const read = this.readSnapshot(data.snapshot, originOf(data), await optionsFor(data, this.target), takenAtMs);
       if (read === undefined) return;
       let { end } = read;
@@ -144,6 +153,7 @@ export class Search {
         });
       }
       read.stretch.finish(end);
+      if (newer !== undefined && end.revision < newer.revision) this.gaps.push({ from: end, until: newer });
     } finally {
       data.close();
     }

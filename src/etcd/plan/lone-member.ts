@@ -19,5 +19,9 @@ export function mayHaveOwnWrites(quorum: EtcdQuorum, views: readonly ObservedVie
   const isRestarting = peer.service.hasProcess || peer.service.state === "starting";
   // guard: trust-member-that-dropped-its-peers
   if (isForced(quorum, views) || (isRestarting && isUnread(peer))) return true;
+  // The flag may have been removed since. Of three or more voters, the others had a quorum without the remaining member.
+  const voters = peer.loggedMembers?.filter(({ isLearner }) => isLearner !== true);
+  // guard: trust-member-that-left-a-quorum
+  if (voters !== undefined && voters.length > 2) return true;
   return false;
 }

@@ -19,7 +19,7 @@ import { runStep } from "../script";
 import { nodeOf, type StoredBackup, type World } from "../world";
 import { observeSite, type Site } from "./site";
 
-export type RestoreOptions = Pick<RestoreAction, "rollBack" | "files" | "filesOnly">;
+export type RestoreOptions = Pick<RestoreAction, "rollBack" | "files" | "filesOnly" | "otherCluster">;
 
 export interface RestoreRun extends Pick<Subject, "controlPlane" | "request" | "compareFiles"> {
   /** The world, with the snapshot on the operator's machine. */
@@ -38,6 +38,7 @@ export function openRestore(site: Site, backup: StoredBackup, options: RestoreOp
   const cas = Object.values(backup.archives).flatMap(({ certificates }) => certificates.authorities);
   const restore: EtcdRestore = {
     name,
+    ...(options.otherCluster === true && { otherCluster: true }),
     source: {
       kind: "snapshot",
       ...snapshot,

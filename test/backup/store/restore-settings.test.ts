@@ -30,11 +30,12 @@ describe("the settings in a backup", () => {
   const directory = useDirectory();
 
   async function compare(changed, { live = {}, newer = [] as string[], applied = {}, isRestored = false } = {}) {
-    const archive = await writeArchive(join(directory(), "b.tgz"), { ...asDeclared, ...changed });
+    const archived = Object.entries({ ...asDeclared, ...changed }).filter(([, text]) => text !== undefined);
+    const archive = await writeArchive(join(directory(), "b.tgz"), Object.fromEntries(archived));
     const request = {
       controlPlane: controlPlaneSchema.parse({ nodes: { "cp-0": { access: { kind: "local" }, staticPods, files } } }),
       files: { mode: "missing", archives: { "cp-0": archive }, takenAt: new Date(5000).toISOString() },
-      readNeeds: () => ({ encrypted: [], rootCas: [] }),
+      readNeeds: () => ({ encrypted: [], rootCas: [], isKubernetes: true }),
       lastApplied: { "cp-0": applied },
     };
     const timeOf = (path: string) => new Date(newer.includes(path) ? 9000 : 0);
@@ -61,6 +62,19 @@ describe("the settings in a backup", () => {
       [config]: "# Edited.\nmaxPods:   110\n",
     };
     expect(await compare(same)).to.deep.include({ settings: [], missing: [config] });
+  });
+
+  it("are compared under any file name, and a manifest that cannot be read is named", async () => {
+    const [own, other] = [pathOf("kube-apiserver"), "/etc/kubernetes/manifests/apiserver.manifest"];
+    const { settings, unchecked } = await compare({ [own]: undefined, [other]: edited[own], [pathOf("odd")]: "a: [" });
+    expect(settings).to.deep.equal(["kube-apiserver (--v)"]);
+    expect(unchecked.join()).to.contain("odd.yaml is neither compared nor restored");
+  });
+
+  it("say so if nothing shows the cluster's CA", async () => {
+    expect((await compare({})).unchecked).to.deep.equal([
+      "cannot check that this node has the restored cluster's CA: the snapshot does not show its CA",
+    ]);
   });
 
   it("do not count once the data is restored", async () => {

@@ -97,7 +97,37 @@ describe("a restore that replaces a CA", () => {
   });
 });
 
+describe("a restore of one node out of three", () => {
+  const killed = (node: string): Fault => ({ kind: "unreachable", node, level: "connect", message: "refused" });
+  function planAlone(request: "data" | undefined, more = {}) {
+    const world = advance(
+      [...wiped.slice(0, 2), killed("cp-1"), killed("cp-2")].reduce(injectFault, kubeadmWorld(3)),
+      5,
+    );
+    const restore = { name: "back", source: { kind: "survivor", node: "cp-0" }, ...more };
+    const controlPlane = etcdDeclaration({ restore }, 1);
+    const observations = [observeNode(world, "cp-0", controlPlane)];
+    return planOnce({ controlPlane, observations, history: { lastRevision: 2, backups: [] }, request });
+  }
+
+  it("leaves no undeclared quorum running, also if it is declared [guard: restore-beside-undeclared-quorum]", () => {
+    for (const request of ["data", undefined] as const) {
+      const { steps, blockers } = planAlone(request);
+      expect([steps, blockers.map(({ reason }) => reason)]).to.deep.equal([[], ["restore-other-cluster"]]);
+      expect(blockers[0].nextStep).to.contain(request ? "--other-cluster" : "etcd.restore.otherCluster");
+      expect(planAlone(request, { otherCluster: true }).steps.map(({ kind }) => kind)).to.include(
+        "etcdRestoreSnapshot",
+      );
+    }
+  });
+});
+
 describe("a restore with a backup's files", () => {
+  it("says what was not checked", () => {
+    const { notes } = planOnce(inputOf([], { unchecked: ["cannot check the CA"] }));
+    expect(notes.filter(({ kind }) => kind === "restore-unchecked")).to.have.length(3);
+  });
+
   const missing = { missing: [ca] };
 
   it("writes none while a member's node is unreachable [guard: restore-files-despite-blockers]", () => {

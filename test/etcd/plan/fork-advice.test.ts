@@ -101,6 +101,13 @@ describe("a member that was started with --force-new-cluster", () => {
     expect(forkAt(29, restarting, (etcd) => etcd)?.reason).to.equal("etcd-forked");
   });
 
+  it("is not trusted by its revision after the flag was removed [guard: trust-member-that-left-a-quorum]", () => {
+    const logging: Change = (etcd) => ({ ...exited(etcd), loggedMembers: nodeNames(3).map((node) => memberOf(node)) });
+    const blocker = forkAt(31, logging, (etcd) => etcd);
+    expect(blocker?.reason).to.equal("etcd-forked");
+    expect(blocker?.snippet?.choices?.[0]?.title).to.include("running on cp-2");
+  });
+
   it("is named, and is the first choice if it has the newest data [guard: trust-member-that-dropped-its-peers]", () => {
     const blocker = forkAt(31);
     expect(blocker?.message).to.include("cp-2 was started with --force-new-cluster");

@@ -76,6 +76,17 @@ describe("undelete's search for a deletion", function () {
     expect(await password("gap")).to.equal("old");
   });
 
+  it("exits with 2 if a gap in the records may hide a later deletion [guard: undelete-before-gap]", async () => {
+    await createNamespace("hidden");
+    await kubectl("-n hidden delete secret db");
+    await backUp();
+    await kubectl("-n hidden create secret generic db --from-literal=password=new");
+    await kubectl("-n hidden delete secret db");
+    await compact();
+    const output = await inProject(2, "secret/db", "-n", "hidden", "--preview-only");
+    expect(output).to.match(/STALE OR PARTIAL: nothing is recorded from 20/);
+  });
+
   it("lists several deletions with their times, changes nothing, and reverts the chosen one", async () => {
     await createNamespace("twice");
     await kubectl("-n twice delete secret db");

@@ -24,11 +24,11 @@ describe("quorate restore of a released backup", function () {
     await lab?.close();
   });
 
-  for (const { release, format, path: store } of releasedStores) {
+  for (const { release, format, path: store, isUnsealed } of releasedStores) {
     it(`restores a ${format}'s backup that ${release} wrote`, async () => {
       await lab.etcdctl("put /fixture changed", lab.hosts[0]);
       const secrets = format === "stack" ? ["--passphrase-file", "passphrase"] : [];
-      const source = ["--store", store, ...secrets];
+      const source = ["--store", store, ...secrets, ...(isUnsealed ? ["--unsealed"] : [])];
       const consent = ["--roll-back", "--other-cluster", "--files", "none", "--yes"];
       expectExit(await project.run("restore", "-s", project.stack, ...source, ...consent), 0);
       for (const member of lab.hosts)

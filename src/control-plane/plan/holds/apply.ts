@@ -19,8 +19,10 @@ import {
   holdNeedlessRestore,
   holdUntilFilesAreLoaded,
   holdUntilFilesAreWritten,
+  noteUnchecked,
   type RestoreFacts,
 } from "../restore/rules";
+import { holdBesideUndeclaredQuorum } from "../restore/voters";
 import { holdUnproven } from "../unproven";
 import { holdUnrehearsed } from "../unrehearsed";
 import { holdUndeclaredEncryption, holdUnverified } from "../unverified";
@@ -74,6 +76,8 @@ export const applyRestoreRules = planStage<RestoreFacts>([
   holdUntilFilesAreWritten,
   holdUntilFilesAreLoaded,
   holdDataChanges,
+  holdBesideUndeclaredQuorum,
+  noteUnchecked,
 ]);
 
 /** 7. Steps that this resource or this run is not allowed to run. */

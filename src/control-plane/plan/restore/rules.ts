@@ -2,6 +2,7 @@
 // members without data, write the files, restart what has not loaded them, and restore etcd. The plan for etcd depends on the files, so
 // it is a forecast until they are written.
 
+import { note } from "../../../core/finding";
 import { observedViews } from "../../../etcd/assessment";
 import { forecastRestore } from "../../../etcd/plan/plan";
 import { viewOf } from "../../../etcd/plan/views";
@@ -86,6 +87,15 @@ export function holdUntilFilesAreLoaded(plan: Plan, facts: RestoreFacts): PlanHo
   if (restarts.length === 0) return noHold;
   const first = plan.etcd === undefined ? restarts : insertPauses(restarts, plan.etcd.boot);
   return { steps: plan.steps, deferred: inOrder([...first, ...plan.steps]), blockers: plan.blockers, supersedes: true };
+}
+
+/** Says what the comparison with the backup has left out, while the operator can still decline. */
+export function noteUnchecked(_plan: Plan, { history, restores, needless }: RestoreFacts): PlanHold {
+  if (history.backupFiles === undefined || !restores || needless !== undefined) return noHold;
+  const notes = history.backupFiles.nodes.flatMap(({ node, unchecked = [] }) =>
+    unchecked.map((cause) => note("restore-unchecked", node, cause)),
+  );
+  return { steps: [], notes };
 }
 
 const pauseKinds: readonly Step["kind"][] = ["etcdPauseMember", "etcdMakeMemberDirectory"];

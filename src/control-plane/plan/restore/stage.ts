@@ -20,8 +20,8 @@ export class RestoreStage {
 
   apply(plan: Plan, input: RestoreInput): Plan {
     const { controlPlane, observations, history, request } = input;
-    if (history.backupFiles === undefined && request === undefined) return plan;
     const { etcd } = controlPlane;
+    if (history.backupFiles === undefined && request === undefined && etcd?.restore === undefined) return plan;
     const restores =
       request !== "files" && etcd?.restore !== undefined && !hasRestoredData(etcd, observations.map(viewOf));
     const hasWrites = history.backupFiles?.nodes.some(({ delivery }) => delivery !== undefined) === true;
