@@ -6,7 +6,7 @@ import { answered, type EtcdObservation } from "./observation";
 export const defaultQuotaBytes = 2 * 1024 ** 3;
 
 /** Stands for a quota that is turned off. */
-export const noQuotaBytes = Number.MAX_SAFE_INTEGER;
+const noQuotaBytes = Number.MAX_SAFE_INTEGER;
 
 /** Reads a value of --quota-backend-bytes. A negative one turns the quota off. Undefined if etcd uses its default, or exits. */
 export function parseQuota(value: string | undefined): number | undefined {
