@@ -22,6 +22,8 @@ export type EtcdNodeView =
       /** The node's clock, Unix seconds. */
       readonly timeSeconds: number;
       readonly etcd: EtcdObservation;
+      /** When the API server's manifest was last written. */
+      readonly apiServerSinceSeconds?: number;
     };
 
 export type ObservedView = Extract<EtcdNodeView, { readonly kind: "observed" }>;

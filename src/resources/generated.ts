@@ -1078,6 +1078,8 @@ export interface EtcdRestoreArgs {
   readonly name: pulumi.Input<string>;
   /** The data to restore from. */
   readonly source: UnionInput<EtcdSnapshotSourceArgs | EtcdSurvivorSourceArgs>;
+  /** Confirms that the undeclared voters in the nodes' data are gone for good. Default: the restore is refused if they could keep a quorum of their own. */
+  readonly otherCluster?: pulumi.Input<boolean>;
 }
 
 /** A snapshot file. */

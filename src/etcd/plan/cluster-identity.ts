@@ -130,8 +130,7 @@ export function ageOfDirectories({ createdAtSeconds, oldestDataSeconds, isLogPur
 export function uniqueNameOf(
   cluster: Age & { readonly clusterId: MemberId | undefined; readonly kubeSystem?: KubeSystem | undefined },
 ): string | undefined {
-  const { createdAtSeconds, isLogPurged, marks } = cluster;
-  const mark = createdAtSeconds ?? ageOfDirectories(cluster) ?? (isLogPurged === true ? marks?.[0] : undefined);
+  const mark = cluster.createdAtSeconds ?? ageOfDirectories(cluster) ?? cluster.marks?.[0];
   return cluster.kubeSystem?.uid ?? (mark === undefined ? undefined : `${cluster.clusterId}@${mark}`);
 }
 

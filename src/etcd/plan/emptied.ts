@@ -45,7 +45,7 @@ export function withDeclaredIdentity<History extends Omit<EtcdHistory, "backups"
 export function identityToDeclare(views: readonly ObservedView[], quorum: EtcdQuorum): string | undefined {
   // guard: declare-emptied-cluster
   if (findEarlierData(views, quorum, undefined) !== undefined) return undefined;
-  if (quorum.kubeSystem === undefined) return undefined;
+  if (quorum.kubeSystem === undefined || compareWithManifests(views, quorum) !== undefined) return undefined;
   const { lastCreatedBySeconds, lastMarks } = originToRecord(views, quorum, {});
   const name = uniqueNameOf({ ...quorum, createdAtSeconds: lastCreatedBySeconds });
   return lastMarks === undefined ? name : [name, ...lastMarks].join("+");
@@ -135,12 +135,12 @@ function compareCreation({ history }: Facts, quorum: EtcdQuorum, recordedSeconds
   // guard: trust-cluster-of-new-directories
   if (isLater(oldest))
     return `it may have started empty: no member's directory is older than ${toMinute(oldest)} UTC, but ${existed}`;
-  if (!mayHaveStartedEmpty(quorum) || sharesMark(quorum.marks, history.lastMarks)) return undefined;
+  if (sharesMark(quorum.marks, history.lastMarks)) return undefined;
   // guard: trust-cluster-without-recorded-mark
   if (history.lastMarks !== undefined)
-    return "it may have started empty: no member's write-ahead log is recognized as one of the stack's cluster";
+    return "it may have been emptied or restored: no member's write-ahead log is recognized as one of the stack's cluster";
   // guard: trust-cluster-of-unknown-age
-  if ((quorum.createdAtSeconds ?? oldest) === undefined)
+  if (mayHaveStartedEmpty(quorum) && (quorum.createdAtSeconds ?? oldest) === undefined)
     return `it may have started empty: its log is purged and its directories have no creation time, but ${existed}`;
   return undefined;
 }
@@ -153,6 +153,24 @@ function compareWithUnusedData(facts: Facts, quorum: EtcdQuorum): string | undef
   const earlier = findEarlierData(views, quorum, history.lastClusterId);
   // guard: adopt-cluster-beside-earlier-data
   if (earlier !== undefined && history.isOfStack === true) return describeEarlier(earlier);
+  return compareWithManifests(views, quorum);
+}
+
+/** An installation creates kube-system within this time of writing the API server's manifest. */
+const installSeconds = 3600;
+/** A cluster that has served for this long is the one that its owner wants. */
+const settledSeconds = 7 * 24 * 3600;
+
+/** Finds a recent kube-system that no installation explains. A new installation, or an upgrade, rewrites the manifests. */
+// guard: adopt-cluster-younger-than-its-manifests
+function compareWithManifests(views: readonly ObservedView[], quorum: EtcdQuorum): string | undefined {
+  const { kubeSystem } = quorum;
+  const created = kubeSystem?.createdAtSeconds;
+  if (kubeSystem === undefined || created === undefined || !mayHaveStartedEmpty(quorum)) return undefined;
+  for (const { node, timeSeconds, apiServerSinceSeconds: since } of views) {
+    if (since === undefined || created - since <= installSeconds || timeSeconds - created > settledSeconds) continue;
+    return `${describeNamespace(kubeSystem)}, but the API server on ${node} was set up at ${toMinute(since)} UTC`;
+  }
   return undefined;
 }
 

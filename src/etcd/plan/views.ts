@@ -1,7 +1,8 @@
 // Converts probe results into the etcd planner's input: one view for each node. A view is the etcd part of the node's probe result.
 // Also assesses the members from these views, for callers that do not plan a repair.
 
-import type { NodeObservation } from "../../nodes/observation";
+import { knownFields } from "../../core/known-fields";
+import { type NodeObservation, valueIn } from "../../nodes/observation";
 import type { EtcdHistory, EtcdNodeView } from "../assessment";
 import type { EtcdDeclaration } from "../declaration";
 import { type Planning, planningOf } from "../planning";
@@ -20,7 +21,9 @@ export function viewOf(observation: NodeObservation): EtcdNodeView {
     const timeout = observation.timedOut?.includes("host") === true ? ({ isTimedOut: true } as const) : {};
     return { kind: "unseen", node, reason: host.reason, ...timeout };
   }
-  return { kind: "observed", node, timeSeconds: host.value.timeSeconds, etcd: etcd.value };
+  const manifest = valueIn(observation.manifests)?.find(({ fileName }) => fileName === "kube-apiserver.yaml");
+  const since = knownFields({ apiServerSinceSeconds: manifest?.modifiedAtSeconds });
+  return { kind: "observed", node, timeSeconds: host.value.timeSeconds, etcd: etcd.value, ...since };
 }
 
 /** Assesses the members from these views. `lastRevision` is a revision that the cluster has served before, if one is known. */

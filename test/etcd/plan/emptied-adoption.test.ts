@@ -110,7 +110,11 @@ describe("an etcd without Kubernetes", () => {
     }
     const copied = data({ createdAtSeconds: longAgo, directoryMarks: [78] });
     const restored = data({ directoryMarks: [78] });
-    for (const intact of [copied, restored]) expect(refusals(history, [intact])).to.deep.equal([]);
+    expect(refusals(history, [copied])).to.deep.equal([]);
+    // An emptied cluster looks like this too, once all its members were replaced.
+    expect(refusals(history, [restored])).to.deep.equal(["etcd-forked"]);
+    expect(plan(history, [restored]).blockers[0]?.nextStep).to.contain(`acceptCluster ${clusterId}@78`);
+    expect(refusals(history, [restored], { acceptCluster: `${clusterId}@78` })).to.deep.equal([]);
   });
 
   it("is kept by its own name at any revision, or by an unused acceptRevision", () => {
@@ -172,6 +176,24 @@ describe("a cluster without a recorded identity", () => {
           "healthy",
         );
       }
+  });
+
+  it("needs it if kube-system is newer than the API server's manifest [guard: adopt-cluster-younger-than-its-manifests]", () => {
+    const judge = (sinceSeconds: number, changes: readonly Change[], declared: object = {}) => {
+      const views = viewsOf(changes).map((view) => ({ ...view, apiServerSinceSeconds: sinceSeconds }));
+      const { blockers } = planEtcd(planInput(declare(1, "systemd", declared), views, { history: noHistory }));
+      const identity = identityToDeclare(observedViews(views), serving(...changes)[1]);
+      return [blockers.map(({ reason }) => reason), identity];
+    };
+    const fresh = [created(justNow), namespace(justNow)];
+    expect(judge(longAgo, fresh)).to.deep.equal([["etcd-forked"], undefined]);
+    expect(judge(longAgo, fresh, { acceptCluster: uid })[0]).to.deep.equal([]);
+    const [installed, restored, settled] = [
+      judge(justNow - 600, fresh),
+      judge(longAgo, [namespace(justNow)]),
+      judge(longAgo, [created(longAgo + day), namespace(longAgo + day)]),
+    ];
+    for (const result of [installed, restored, settled]) expect(result).to.deep.equal([[], uid]);
   });
 
   it("needs it also if the earlier data was copied later", () => {

@@ -142,7 +142,7 @@ describe("an emptied etcd on a real host", function () {
       expectExit(await project.up(), 0);
     });
 
-    it("is not suspected after maintenance, a copy of its directory, or a restore by hand", async () => {
+    it("is not suspected after maintenance or a copy of its directory, and is kept with consent after a restore by hand", async () => {
       expectExit(await project.up(), 0);
       await lab.etcdctl("compact 2", host);
       await lab.etcdctl("defrag", host);
@@ -159,6 +159,7 @@ describe("an emptied etcd on a real host", function () {
           --initial-advertise-peer-urls "$ETCD_INITIAL_ADVERTISE_PEER_URLS" &&
         rm -r /var/lib/etcd/member && mv /var/tmp/by-hand/member /var/lib/etcd && chown -R "$owner" /var/lib/etcd && systemctl start etcd`);
       await lab.waitHealthy();
+      await project.succeed(...(await printedCommand("config")));
       expectExit(await project.up(), 0);
     });
   });
