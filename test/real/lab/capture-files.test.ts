@@ -3,6 +3,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
+import { stringify } from "yaml";
 import { type EtcdLab, labOrSkip, openSystemdEtcdLab, openTimeoutMs } from "./lab";
 import { expectExit, Project } from "./project";
 
@@ -59,5 +60,25 @@ describe("capturing the files of hosts with etcd as a unit", function () {
         .to.contain("ETCD_DATA_DIR")
         .and.contain("secure:")
         .and.not.match(/hunter22|PRIVATE KEY|AGE-SECRET/);
+  });
+
+  it("does not trust the encryption configuration of an API server that runs as a service", async () => {
+    const keys = [{ name: "key1", secret: btoa("a".repeat(32)) }];
+    const resources = [{ resources: ["secrets"], providers: [{ aescbc: { keys } }] }];
+    const input = stringify({ apiVersion: "apiserver.config.k8s.io/v1", kind: "EncryptionConfiguration", resources });
+    // Only the process's name and its flag matter.
+    const unit = `[Service]
+ExecStart=/usr/local/bin/kube-apiserver -c "sleep infinity; :" --encryption-provider-config=/etc/encryption.yaml
+[Install]
+WantedBy=multi-user.target`;
+    for (const host of lab.hosts) {
+      await host.run("cat > /etc/encryption.yaml; cp /bin/dash /usr/local/bin/kube-apiserver", { input });
+      await host.run("cat > /etc/systemd/system/kube-apiserver.service; systemctl enable --now kube-apiserver", {
+        input: unit,
+      });
+    }
+    const nodes = lab.hosts.flatMap(({ name }) => ["--node", `${name}=root@${name}`]);
+    await project.succeed("init", "other", "--service", "kube-apiserver", ...nodes, "--ssh-config", lab.sshConfig);
+    expect(storedIn("other/stacks")).to.contain("/etc/encryption.yaml").and.contain("fingerprint: unverified");
   });
 });
