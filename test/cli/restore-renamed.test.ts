@@ -179,6 +179,9 @@ describe("a restore onto machines with new names", function () {
     const { nodes, warnings } = await restore(["new-0"], {
       without: ["/etc/kubernetes/manifests/kube-apiserver.yaml"],
     });
-    expect([nodes, warnings]).to.deep.equal([[], ["The backup has no files of new-0."]]);
+    expect([nodes, warnings]).to.deep.equal([
+      [],
+      ["No node gets the files of old-0, so its pods and settings are left out.", "The backup has no files of new-0."],
+    ]);
   });
 });

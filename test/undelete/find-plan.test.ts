@@ -1,12 +1,17 @@
 // An undelete does not plan from facts that are ambiguous, incomplete, or about another cluster.
 
+import { createHash } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { expect } from "chai";
+import { directoryStore } from "../../src/backup/store/stores/directory";
 import { findPlan } from "../../src/cli/undelete/find-plan";
 import { readRequest } from "../../src/cli/undelete/request";
+import { encodeRevision } from "../../src/etcd-data/key-record";
 import type { KeyEvent, KeyValue } from "../../src/etcd-data/key-space";
 import type { ApiRequest } from "../../src/nodes/api-client";
 import { listObjects } from "../../src/objects/undelete/list-objects";
 import { indexVersions } from "../../src/objects/undelete/object-index";
+import { storeBackup } from "../backup/store/stored-backups";
 import { TestContext } from "../cli/test-context";
 import { writeHistory } from "../etcd-data/key-spaces";
 import { useScratchDirectory } from "../etcd-data/scratch-directory";
@@ -18,14 +23,18 @@ describe("finding the plan of an undelete", () => {
   const secret = stored("Secret", "shop/db");
 
   /** A string deletes that key. */
-  async function planFrom(writes: readonly (KeyValue | string)[], deletion?: string, live = [system, namespace]) {
-    const snapshot = scratch("history.db");
+  function historyOf(name: string, writes: readonly (KeyValue | string)[], buckets = {}) {
     const events = writes.map((write, index): KeyEvent => {
       const revision = index + 2;
       if (typeof write === "string") return { kind: "delete", revision, key: write };
       return { kind: "put", revision, entry: { ...write, createRevision: revision, modRevision: revision } };
     });
-    writeHistory(snapshot, events);
+    writeHistory(scratch(name), events, buckets);
+    return scratch(name);
+  }
+
+  async function planFrom(writes: readonly (KeyValue | string)[], deletion?: string, live = [system, namespace]) {
+    const snapshot = historyOf("history.db", writes);
     const options = { keys: [], namespaces: ["shop"] };
     const objects = indexVersions(live, options);
     const unused = () => expect.fail("not needed");
@@ -48,6 +57,33 @@ describe("finding the plan of an undelete", () => {
     const { source } = await planFrom(writes, undefined, [system]);
     expect(source.doubts.join()).to.match(/Secret shop\/db .* is not reverted.* --deletion 5/);
     expect((await planFrom(writes, "8", [system])).source.doubts).to.deep.equal([]);
+  });
+
+  it("is partial if the records have a gap after the deletion [guard: undelete-before-gap]", async () => {
+    const bytes = readFileSync(historyOf("backup.db", [system, namespace, secret, secret.key]));
+    const store = directoryStore(scratch("store"));
+    await storeBackup(
+      store,
+      Date.now(),
+      { revision: 5 },
+      Buffer.concat([bytes, createHash("sha256").update(bytes).digest()]),
+    );
+    const doubtsIfCompactedAt = async (revision: number) => {
+      const meta = [{ key: Buffer.from("finishedCompactRev"), value: encodeRevision(revision, 0, false) }];
+      const file = historyOf(`live-${revision}.db`, [system, namespace, "/a", "/a", "/a", "/a", "/a"], { meta });
+      const options = { keys: [], namespaces: ["shop"] };
+      const sources = { secrets: { identities: [] }, places: async () => ({ store }) };
+      const objects = indexVersions([system, namespace], options);
+      const target = { about: "", objects, options, sources, hasStore: true, etcd: { file } };
+      const request = readRequest(new TestContext(), [], { namespace: ["shop"] }, 0);
+      const opened = [];
+      const own = (open) => opened[opened.push(open) - 1];
+      const { source } = await findPlan({ directory: "", notify: () => undefined, own }, target, request);
+      for (const open of opened) open.close();
+      return source.doubts;
+    };
+    expect(await doubtsIfCompactedAt(5)).to.deep.equal([]);
+    expect((await doubtsIfCompactedAt(8)).join()).to.contain("there may be a later deletion");
   });
 
   it("takes no deletion from another cluster [guard: undelete-search-other-cluster]", async () => {

@@ -76,7 +76,7 @@ describe("undelete's search for a deletion", function () {
     expect(await password("gap")).to.equal("old");
   });
 
-  it("exits with 2 if a gap in the records may hide a later deletion [guard: undelete-before-gap]", async () => {
+  it("exits with 2 if a gap in the records may hide a later deletion", async () => {
     await createNamespace("hidden");
     await kubectl("-n hidden delete secret db");
     await backUp();
