@@ -83,6 +83,9 @@ export const readme: readonly TypedRow<Reader>[] = [
   { types: "cd site && quorate stack init prod && quorate up -s prod", shows: /in sync; nothing was changed/ },
 ];
 
+/** These pages repair what the previous page has left broken. */
+export const continuesOutage = ["docs/how-to/second-operator.md", "docs/how-to/restore.md"];
+
 export const realPages: Readonly<Record<string, readonly TypedRow<Reader>[]>> = {
   "docs/how-to/adopt-a-cluster.md": [
     {

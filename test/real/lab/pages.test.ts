@@ -1,7 +1,7 @@
 // Runs the documented commands that name nodes, exactly as printed, against three real nodes.
 
 import { fullRunOnly } from "../../matrix";
-import { readme, realPages } from "../../pages/real-pages";
+import { continuesOutage, readme, realPages } from "../../pages/real-pages";
 import { typePage } from "../../pages/typed-row";
 import { type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";
 import { Reader } from "./reader";
@@ -28,7 +28,7 @@ describe("documented commands on real nodes", function () {
   // This takes 15 minutes. A default run tests the same commands on simulated nodes.
   for (const { name, rows } of fullRunOnly("pages typed at real nodes", pages))
     it(`${name} works as printed`, async () => {
-      await lab.waitHealthy();
+      if (!continuesOutage.includes(name)) await lab.waitHealthy();
       const own = name === "README.md" ? new Reader(lab) : undefined;
       try {
         await typePage(name, rows, own ?? reader);
