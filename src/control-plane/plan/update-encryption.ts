@@ -118,6 +118,15 @@ export function objectToEncryption(facts: Facts, node: string, path: string): Ob
       kind: "faulty",
       reason: `${apiServer} has not shown that it is ready and reads the stored Secrets with it`,
     };
+  const [writeKey] = live?.keyNames ?? [];
+  const lacking = writeKey === undefined ? "" : nodesWithoutKey(writeKey, path, facts).join(", ");
+  // guard: capture-key-that-peers-lack
+  if (lacking !== "")
+    return {
+      kind: "faulty",
+      reason: `${apiServer} writes with ${writeKey}, which the file on ${lacking} lacks`,
+      nextStep: `add that key on ${lacking}, restart the API server there, and run this command again`,
+    };
   const dropped = droppedKeys(declared?.entry, live, facts).join(", ");
   // guard: capture-dropped-key-of-other-resource
   if (dropped !== "")
@@ -127,6 +136,15 @@ export function objectToEncryption(facts: Facts, node: string, path: string): Ob
       nextStep: `put ${dropped} back, restart the API server, and run this command again; or, if the API server lists every resource that is or was encrypted, add ${dropped} to \`retiredKeys\` in the file's entry first`,
     };
   return undefined;
+}
+
+function nodesWithoutKey(name: string, path: string, { observations }: Facts): readonly string[] {
+  return observations
+    .map(({ node }) => node)
+    .filter((node) => {
+      const seen = valueIn(observedNode(observations, node)?.certificates);
+      return seen !== undefined && materialAt(seen, path, "encryption")?.keyNames?.includes(name) === false;
+    });
 }
 
 /** Returns the keys that stored values other than Secrets may need, and that the live file does not have for them. */

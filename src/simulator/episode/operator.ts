@@ -7,14 +7,14 @@ import { isJsonObject } from "../../core/json";
 import type { NextAction } from "../../core/next-action";
 import type { EtcdFault } from "../../etcd/simulated/etcd-fault";
 import { changeNode, type EtcdWorldNode } from "../../etcd/world/etcd-world";
-import { restoreOwnerKeys } from "../encryption-keys";
+import { encryptionFile, findUnreadable, restoreOwnerKeys } from "../encryption-keys";
 import { memberOn, withEtcd } from "../etcd-on-nodes";
 import { injectFault } from "../faults";
 import { etcdCaOn } from "../node-archive";
 import { unreachableReason } from "../power";
 import { nodeOf, type World, without } from "../world";
 import { restorePki } from "./restore-command";
-import { applyDeclarationEvent, type Site, withEtcdFault } from "./site";
+import { applyDeclarationEvent, captureUpdate, type Site, withEtcdFault } from "./site";
 
 export type Command = Extract<NextAction, { readonly kind: "up" | "restore" }>;
 
@@ -101,7 +101,7 @@ function take(site: Site, action: NextAction): Site | undefined {
       return declare(site, controlPlaneSchema.parse(edited));
     }
     case "update-declaration":
-      return declare(site, applyDeclarationEvent(site, action));
+      return updateDeclaration(site);
     case "choose-survivor":
       return chooseSurvivor(site);
     case "retire-node":
@@ -109,6 +109,17 @@ function take(site: Site, action: NextAction): Site | undefined {
     default:
       return unreachable(action);
   }
+}
+
+/** If `capture --update` asks for it, the operator checks an encryption configuration's keys, and restarts its API server. */
+function updateDeclaration(site: Site): Site | undefined {
+  const { declaration, nodeFiles } = captureUpdate(site);
+  const unloaded = nodeFiles.kept.find(
+    ({ kind, node, path }) =>
+      kind === "unloaded" && path === encryptionFile && findUnreadable(site.world, node).length === 0,
+  );
+  const restarted = unloaded && { kind: "reader-restarted" as const, node: unloaded.node, reader: "kube-apiserver" };
+  return declare(site, declaration) ?? (restarted && { ...site, world: injectFault(site.world, restarted) });
 }
 
 /** The operator knows whether a node's CAs were replaced on purpose. */

@@ -5,7 +5,7 @@ import { backupPolicySchema } from "../../control-plane/backup-policy";
 import { addNodeLike, retireNode, withRetiredNodes } from "../../control-plane/change-members";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../control-plane/declaration";
 import type { RecordedState } from "../../control-plane/plan/history";
-import { updateDeclaration } from "../../control-plane/plan/update-declaration";
+import { type DeclarationUpdate, updateDeclaration } from "../../control-plane/plan/update-declaration";
 import { inputError, unreachable } from "../../core/errors";
 import { type JsonObject, mapStrings, mapValues } from "../../core/json";
 import type { EtcdFault } from "../../etcd/simulated/etcd-fault";
@@ -108,13 +108,13 @@ function plainSite(count: number, declaresEtcd: boolean) {
 /** The capture adds the versions of each file's readers. */
 function capturedSite(count: number, declaresEtcd: boolean) {
   const site = createFileSite(count, declaresEtcd);
-  return { ...site, controlPlane: captureUpdate({ ...site, recorded: { lastRevision: undefined } }) };
+  return { ...site, controlPlane: captureUpdate({ ...site, recorded: { lastRevision: undefined } }).declaration };
 }
 
 /** Simulates `capture --update`. It does not search for new files. */
-function captureUpdate({ world, controlPlane, recorded }: Omit<Site, "dead" | "inventory">): ControlPlaneDeclaration {
+export function captureUpdate({ world, controlPlane, recorded }: Omit<Site, "dead" | "inventory">): DeclarationUpdate {
   const observations = observeSite({ world, controlPlane });
-  return updateDeclaration(controlPlane, observations, { ...recorded, backups: world.etcd?.backups ?? [] }).declaration;
+  return updateDeclaration(controlPlane, observations, { ...recorded, backups: world.etcd?.backups ?? [] });
 }
 
 export function withEtcdFault(world: World, fault: EtcdFault): World {
@@ -187,7 +187,7 @@ function write(world: World, revisions: number, node: string | undefined): World
 export function applyDeclarationEvent(site: Site, event: DeclarationEvent): ControlPlaneDeclaration {
   const { controlPlane } = site;
   const { etcd, nodes } = controlPlane;
-  if (event.kind === "update-declaration") return captureUpdate(site);
+  if (event.kind === "update-declaration") return captureUpdate(site).declaration;
   if (event.kind === "edit-files") {
     const edit = (file: FileDeclaration) =>
       "content" in file ? { ...file, content: file.content?.replaceAll(event.from, event.to) } : file;

@@ -71,18 +71,30 @@ const cases = [
 describe("an episode with declared files", function () {
   this.timeout(60_000);
 
+  function play(nodes: number, events: readonly object[]) {
+    const topology = { kind: "kubeadm", nodes, declaresEtcd: true };
+    return playEpisode(
+      episodeSchema.parse({ version: 1, name: "files", title: "Files", topology, files: true, events }),
+    );
+  }
+
+  it("restarts the API server, as capture asks, after a rotated key file was lost and put back", async () => {
+    const { violations, isHealthy } = await play(1, lostDuringRotation.slice(0, -2));
+    expect([violations, isHealthy]).to.deep.equal([[], true]);
+  });
+
+  it("does not adopt a key that the other API servers lack [guard: capture-key-that-peers-lack]", async () => {
+    const { story } = await play(3, [
+      ...lostDuringRotation.slice(0, 3),
+      { kind: "update-declaration" },
+      { kind: "up" },
+    ]);
+    const afterCapture = story.slice(story.findIndex(({ text }) => text === "update-declaration"));
+    expect(afterCapture.find(({ source }) => source === "up")?.text).to.contain("refused (key-file-changed)");
+  });
+
   it("follows the refusal of an untested edit to a healthy cluster", async () => {
-    const topology = { kind: "kubeadm", nodes: 3, declaresEtcd: true };
-    const events = [{ kind: "edit-files", from: "maxPods: 110", to: "maxPods: 110\nclusterDomain: a" }];
-    const episode = episodeSchema.parse({
-      version: 1,
-      name: "untested",
-      title: "An edit",
-      topology,
-      files: true,
-      events,
-    });
-    const played = await playEpisode(episode);
+    const played = await play(3, [{ kind: "edit-files", from: "maxPods: 110", to: "maxPods: 110\nclusterDomain: a" }]);
     expect([played.violations, played.isHealthy]).to.deep.equal([[], true]);
     expect(describeEpisode(played).join("\n")).to.contain("file-needs-test");
   });
