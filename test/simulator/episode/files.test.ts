@@ -93,6 +93,21 @@ describe("an episode with declared files", function () {
     expect(afterCapture.find(({ source }) => source === "up")?.text).to.contain("refused (key-file-changed)");
   });
 
+  it("keeps a repair although pods that ran for a moment without their API server have exited again", async () => {
+    const reboot = (node: string) => ["power-lost", "power-back"].map((kind) => fault(kind, { node }));
+    const { violations, isHealthy } = await play(3, [
+      fault("file-removed", { node: "cp-1", path: paths.runtimeConfiguration }),
+      ...reboot("cp-1"),
+      { kind: "time-passes", seconds: 180 },
+      fault("file-edited", { path: paths.kubeletFlags, from: "--v=2", to: "--no-such-flag" }),
+      ...reboot("cp-0"),
+      fault("file-emptied", { node: "cp-2", path: "/etc/systemd/system/kubelet.service.d/10-kubeadm.conf" }),
+      ...reboot("cp-2"),
+      { kind: "time-passes", seconds: 360 },
+    ]);
+    expect([violations, isHealthy]).to.deep.equal([[], true]);
+  });
+
   it("follows the refusal of an untested edit to a healthy cluster", async () => {
     const played = await play(3, [{ kind: "edit-files", from: "maxPods: 110", to: "maxPods: 110\nclusterDomain: a" }]);
     expect([played.violations, played.isHealthy]).to.deep.equal([[], true]);

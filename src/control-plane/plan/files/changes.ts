@@ -17,7 +17,16 @@ import { asObserved } from "../../../nodes/steps/file-step";
 import type { FileSource } from "../../../nodes/steps/write-file";
 import { etcdFileContent } from "../etcd-file-content";
 import { IgnoredParts } from "../ignored-parts";
-import { affectedBy, type FileNode, hasManifestDrift, isPod, isWorking, memberOf, runsPods } from "./components";
+import {
+  affectedBy,
+  type FileNode,
+  hasManifestDrift,
+  isPod,
+  isWorking,
+  memberOf,
+  runsPods,
+  statusOf,
+} from "./components";
 import { configurationDigest, hasRunDeclaredFiles, runsDeclaredFiles } from "./loaded";
 import { changingManifests } from "./manifests";
 import { exposedTo } from "./without-restart";
@@ -125,6 +134,12 @@ function writeFor(at: FileNode, drift: FileDrift, sources: ChangeSources): FileW
   return write;
 }
 
+/** These pods keep exiting while their API server is down, so it proves nothing that one of them is running. */
+function lacksApiServer(at: FileNode, component: string): boolean {
+  const isClient = component === "kube-controller-manager" || component === "kube-scheduler";
+  return isClient && isPod(at, "kube-apiserver") && statusOf(at, "kube-apiserver").state === "stopped";
+}
+
 function changeFor(at: FileNode, write: FileWrite, sources: ChangeSources): FileChange {
   const { lastApplied } = sources;
   const { path, source, reason } = write;
@@ -136,7 +151,7 @@ function changeFor(at: FileNode, write: FileWrite, sources: ChangeSources): File
   const loading = readers.filter((reader) => !isWorking(at, reader) || !hasContent(reader));
   const restart = [...loading, ...(file?.kind === "configuration" ? canaryFor(at, loading, lastApplied) : [])];
   const affected = new Set([...affectedBy(at, restart), ...exposedTo(at, path, sources)]);
-  const working = [...affected].filter((component) => isWorking(at, component));
+  const working = [...affected].filter((component) => isWorking(at, component) && !lacksApiServer(at, component));
   const earlier = openRecords(at).find((record) => record.path === path);
   const manifests = {
     ...(earlier?.state === "pending" && earlier.manifests),
