@@ -185,6 +185,7 @@ export class Planner {
    */
   private planAndAdopt(observations: readonly NodeObservation[]): Plan {
     const plan = this.planUnscoped(observations);
+    this.followMarks(plan);
     if (this.known.lastRevision !== undefined || plan.etcd === undefined) return plan;
     const { quorum } = plan.etcd.assessment;
     if (quorum !== undefined && this.options.controlPlane.etcd !== undefined) {
@@ -205,6 +206,14 @@ export class Planner {
     // Only the first plan has the note that asks the operator to check the adopted revision.
     const notes = plan.notes.filter(({ kind }) => kind === unrecordedRevisionKind);
     return { ...adopted, notes: [...adopted.notes, ...notes] };
+  }
+
+  /** One run may replace every member, so it also recognizes the cluster by the members that have joined. */
+  private followMarks({ etcd }: Plan): void {
+    const { lastMarks, lastClusterId } = this.known;
+    const { clusterId, marks } = etcd?.assessment.quorum ?? {};
+    if (lastMarks === undefined || marks === undefined || clusterId !== lastClusterId) return;
+    this.known = { ...this.known, lastMarks: [...new Set([...lastMarks, ...marks])] };
   }
 
   private planUnscoped(observations: readonly NodeObservation[]): Plan {

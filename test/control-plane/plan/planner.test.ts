@@ -2,7 +2,7 @@
 
 import { expect } from "chai";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
-import { planOnce } from "../../../src/control-plane/plan/planner";
+import { Planner, planOnce } from "../../../src/control-plane/plan/planner";
 import { advance, injectFault, memoryWorld, observeNode, type World } from "../../../src/simulator";
 import { rehearseLive } from "../../../src/simulator/rehearsal/live-subject";
 import { runUp } from "../../../src/simulator/rehearsal/subject";
@@ -18,6 +18,23 @@ const sample = { casesMax: 3, seed: "planner" };
 const observe = (world: World) => Object.keys(correct.nodes).map((node) => observeNode(world, node, correct));
 
 describe("the planner", () => {
+  it("still recognizes an etcd without Kubernetes after one run has replaced all its members", () => {
+    const seen = observe(kubeadmWorld());
+    const { clusterId } = seen[0].etcd.value.status.value;
+    const recorded = { lastRevision: 1000, lastClusterId: clusterId, lastCreatedBySeconds: 5, lastMarks: [1, 2, 3] };
+    const refusals = (...rounds: readonly (readonly number[])[]) => {
+      const planner = new Planner({ controlPlane: correct, recorded, listSnapshots: () => ({ backups: [] }) });
+      const marked = (marks: readonly number[]) =>
+        structuredClone(seen).map((node, index) => {
+          node.etcd.value.data.directoryMarks = [marks[index]];
+          return node;
+        });
+      return rounds.flatMap((marks) => planner.plan(marked(marks)).blockers.map(({ reason }) => reason));
+    };
+    expect(refusals([4, 5, 3], [4, 5, 6])).to.deep.equal([]);
+    expect(refusals([4, 5, 6])).to.deep.equal(["etcd-forked"]);
+  });
+
   it("rehearses the refusal of a declared typo that has failed on one node, and no write to the others", async () => {
     const world = advance(injectFault(kubeadmWorld(), misspeltScheduler("cp-0")), 300);
     const input = { controlPlane: withTypo, observations: observe(world), history };
