@@ -68,4 +68,25 @@ describe("quorate restore without a project on a single real kubeadm node", func
     expect(Buffer.from(password, "base64").toString()).to.equal("swordfish");
     await waitUntil("doctor finds no problem", () => user.expect(0, doctor), { deadlineMs: 180_000 });
   });
+
+  it("recognizes an etcd that was emptied and filled again, and restores it by the printed command", async () => {
+    const host = lab.hosts[0] ?? expect.fail("the lab has no host");
+    const doctor = `quorate doctor -n ${host.name}=root@${host.name} --ssh-config ${lab.sshConfig}`;
+    await lab.kubectl("create configmap kept");
+    await lab.etcdctl("snapshot save /root/later.db", host);
+    fs.writeFileSync(user.at("later.db"), Buffer.from(await host.run("base64 /root/later.db"), "base64"));
+    await host.run(`touch -d yesterday /etc/kubernetes/manifests/kube-apiserver.yaml
+      rm -rf /var/lib/etcd/member /var/lib/etcd-*; kill -KILL $(pidof etcd kube-apiserver)`);
+    let output = "";
+    const isNamed = async () => {
+      output = (await user.start(doctor).ended).output;
+      return output.includes("kube-system was created again") || expect.fail(output);
+    };
+    await waitUntil("doctor names the new kube-system", isNamed, { deadlineMs: 240_000 });
+    const [restore = expect.fail(output)] = user.restoreCommandsIn(output);
+    await user.expect(0, `${restore.replace("FILE", "later.db")} --yes`);
+    await lab.waitHealthy();
+    await lab.kubectl("get configmap kept");
+    await waitUntil("doctor finds no problem", () => user.expect(0, doctor), { deadlineMs: 180_000 });
+  });
 });
