@@ -14,12 +14,13 @@ import { checkRecoveryOnce, planOnce } from "../control-plane/plan/planner";
 import { type RecoveryCheck, recoveryNotChecked } from "../control-plane/plan/recoverability";
 import { withRepairAdvice } from "../control-plane/plan/repaired-causes";
 import { withoutRetired } from "../control-plane/plan/retirement";
-import { type Finding, note, shellDeniedCode } from "../core/finding";
+import { type Finding, fault, note, shellDeniedCode } from "../core/finding";
 import { pendingCode } from "../core/inconclusive-codes";
 import { mapValues } from "../core/json";
 import { knownFields } from "../core/known-fields";
 import type { EtcdHistory } from "../etcd/assessment";
 import { findDisagreements } from "../etcd/disagreements";
+import { answered } from "../etcd/observation";
 import { resolveMembers } from "../etcd/settings";
 import { isKubelet } from "../nodes/declaration";
 import { type NodeObservation, observedNode, seen, valueIn } from "../nodes/observation";
@@ -155,7 +156,7 @@ async function examineUndeclared(
     manifestDirectory: controlPlane.manifestDirectory,
     hasEtcd: etcd.kind !== "none",
     causes: [...causes, ...findFileFaults(controlPlane, observations, causes)],
-    remarks: [...events, ...(areAllBare(observations) ? [] : etcdNotAssessed(etcd))],
+    remarks: [...events, ...(areAllBare(observations) ? [] : etcdNotAssessed(etcd, observations))],
     offers,
     declarable: needsEtcdRepair(symptoms, causes) && etcd.kind === "seen" ? etcd.etcd : undefined,
     checkRecovery: () =>
@@ -194,8 +195,15 @@ function areAllBare(observations: readonly NodeObservation[]): boolean {
   return observations.every((observation) => observation.kind === "observed" && isBare(observation));
 }
 
-function etcdNotAssessed(etcd: DiscoveredEtcd): readonly Finding[] {
+function etcdNotAssessed(etcd: DiscoveredEtcd, observations: readonly NodeObservation[]): readonly Finding[] {
   if (etcd.kind !== "unclear") return [];
-  const { reason, nextStep } = etcd;
-  return [note("etcd-not-assessed", "etcd", "could not assess the members", { evidence: reason, nextStep })];
+  const details = { evidence: etcd.reason, nextStep: etcd.nextStep };
+  const leaderless = observations.filter((node) => {
+    const status = node.kind === "observed" ? answered(valueIn(node.etcd)?.status) : undefined;
+    return status !== undefined && status.leaderId === undefined;
+  });
+  const cause = "could not assess the members";
+  if (leaderless.length === 0) return [note("etcd-not-assessed", "etcd", cause, details)];
+  const names = leaderless.map(({ node }) => node).join(", ");
+  return [fault("etcd-not-assessed", "etcd", `etcd on ${names} has no leader; ${cause}`, details)];
 }

@@ -6,6 +6,7 @@ export const toolsSchema = z.object({
   etcdctl: z.string().optional().describe("The version. Absent if the tool is not installed."),
   etcdutl: z.string().optional(),
   server: z.string().optional().describe("Version of the etcd binary."),
+  brokenServer: z.string().optional().describe("The path of the etcd binary, if it crashes or cannot be loaded."),
   execOnly: z
     .array(z.enum(["etcdctl", "etcdutl"]))
     .optional()

@@ -10,9 +10,9 @@ import type { BrokenClusterMode } from "../../src/cli/capture-health";
 import { findRestoreOffers } from "../../src/cli/doctor-restore";
 import { writeProject } from "../../src/cli/init";
 import { declareNodes, nodeObserver, observeUndeclaredNodes } from "../../src/cli/node-option";
+import { pendingFileOf } from "../../src/cli/pending-restore";
 import { deriveControlPlane } from "../../src/cli/restore/derive";
 import { DerivedProject } from "../../src/cli/restore/derived-project";
-import { pendingFileOf } from "../../src/cli/restore/pending";
 import { discoverControlPlane } from "../../src/control-plane/converge/discover";
 import { withBackupFiles } from "../../src/control-plane/plan/discover-backup";
 import { withEtcdDefaults } from "../../src/control-plane/plan/discover-etcd";
@@ -185,6 +185,28 @@ describe("a broken kubeadm cluster without a project", function () {
     await discover(1, removed("cp-0", "etcd"), diskLost("cp-0"));
     const derived = deriveControlPlane(new TestContext(), { survivor: "cp-0", files: "missing" }, nodesOf(1));
     expect(await messageOf(derived)).to.contain("no node has etcd's manifest or unit");
+  });
+
+  it("is not derived while another run has a node's lock [guard: derive-during-other-run]", async () => {
+    await discover(1, { kind: "locked", node: "cp-0", holder: "kim", host: "laptop", seconds: 600 });
+    const derived = deriveControlPlane(new TestContext(), { survivor: "cp-0", files: "missing" }, nodesOf(1));
+    expect(await messageOf(derived)).to.contain("kim on laptop");
+  });
+
+  it("is not derived without the nodes that an emptied member does not list [guard: derive-without-installed-member]", async () => {
+    const stopped = (node: string): readonly Fault[] => [
+      { kind: "service-stopped", node, service: "kubelet" },
+      { kind: "member-fault", node, fault: { kind: "etcd-killed", node } },
+    ];
+    await discover(
+      3,
+      ...stopped("cp-1"),
+      ...stopped("cp-2"),
+      { kind: "etcd-data-lost", node: "cp-0", state: "empty" },
+      stopped("cp-0")[1],
+    );
+    const derived = deriveControlPlane(new TestContext(), { survivor: "cp-1", files: "missing" }, nodesOf(3));
+    expect(await messageOf(derived)).to.contain("etcd on cp-1, cp-2 is in neither");
   });
 
   it("keeps its derived project only while a recent restore is pending [guard: reuse-old-derivation]", () => {

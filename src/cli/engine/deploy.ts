@@ -1,5 +1,6 @@
 // Runs preview, up, refresh and destroy: shows the plan, asks for confirmation, applies it and records the run in the history.
 
+import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { inputError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
@@ -27,6 +28,7 @@ import {
   requireConsent,
   screenOf,
 } from "../context";
+import { pendingFileOf } from "../pending-restore";
 import type { ProbeTimeoutOptions } from "../probe-timeout-option";
 import { writeControls, writeData } from "../screen";
 import { Details } from "./display/details";
@@ -261,6 +263,8 @@ export async function deploy(given: CommandContext, action: DeploymentKind, opti
   if (!(await engine.exists())) throw missingStackError(stack);
   // Ask for the passphrase only once. Do it now, because the progress line would overwrite a later prompt.
   const context = { ...given, env: await withPassphrase(location, stack) };
+  if (existsSync(pendingFileOf(stack)))
+    context.stderr.write("note: a `quorate restore` of this stack has not finished; to resume it, run it again\n");
   const { signal, stop } = listenForInterrupts(context);
   try {
     const kind = action === "preview" ? "up" : action;

@@ -6,9 +6,11 @@ import { type ArchivedFiles, readArchive } from "../../backup/store/file-archive
 import { readSnapshotMembers } from "../../backup/store/snapshot-members";
 import { type DiscoveredControlPlane, discoverControlPlane } from "../../control-plane/converge/discover";
 import { withBackupFiles } from "../../control-plane/plan/discover-backup";
+import { findInstallations } from "../../control-plane/plan/discover-installations";
 import { findLostPods } from "../../control-plane/plan/discover-manifests";
 import type { ControlPlaneWithRoles } from "../../control-plane/plan/discover-roles";
-import { inputError } from "../../core/errors";
+import { lockBlockers } from "../../control-plane/plan/node-blockers";
+import { blockedError, inputError } from "../../core/errors";
 import type { CommandContext } from "../context";
 import { nodeObserver, observeUndeclaredNodes } from "../node-option";
 import type { RestoreOptions } from "./options";
@@ -30,8 +32,15 @@ export async function deriveControlPlane(
 ): Promise<Derivation> {
   const seen = await observeUndeclaredNodes(nodes);
   const isReachable = seen.observations.some(({ kind }) => kind === "observed");
+  const [locked] = seen.observations.flatMap((node) => (node.kind === "observed" ? lockBlockers(node) : []));
+  // guard: derive-during-other-run
+  if (locked !== undefined)
+    throw blockedError(`cannot derive a declaration while another run changes the nodes: ${locked.message}`, [], {
+      hint: "wait for that run to finish, then run `quorate doctor` again",
+    });
   const isComplete =
     seen.etcd.kind === "seen" &&
+    unlistedNodes(seen).length === 0 &&
     findLostPods(seen.controlPlane, seen.observations).every(({ from }) => from !== undefined);
   const hasSource = options.survivor === undefined && options.dataDir === undefined;
   const derived =
@@ -43,7 +52,23 @@ export async function deriveControlPlane(
     throw inputError("cannot derive a declaration: no node has etcd's manifest or unit", {
       hint: `if etcd.yaml was moved away, move it back to ${nodes.manifestDirectory}; for reinstalled nodes, restore a backup that has their files (--store), under the node names in that backup; to resume an interrupted restore, repeat its command on the same machine`,
     });
+  const unlisted = unlistedNodes(derived.seen).join(", ");
+  // guard: derive-without-installed-member
+  if (unlisted !== "")
+    throw inputError(
+      `cannot derive a declaration: etcd on ${unlisted} is in neither the source nor the running cluster`,
+      {
+        hint: `if another node has started a cluster of its own, stop etcd there and run the same command again; if ${unlisted} belongs to another cluster, leave it out`,
+      },
+    );
   return derived;
+}
+
+/** Returns the nodes that have etcd's manifest or unit, and that a restore with this declaration would leave as they are. */
+function unlistedNodes({ controlPlane: { etcd }, observations }: DiscoveredControlPlane): readonly string[] {
+  if (etcd === undefined) return [];
+  const { installed } = findInstallations(observations, etcd.runner);
+  return installed.map(({ node }) => node).filter((node) => !(node in etcd.members));
 }
 
 async function deriveWithSource(

@@ -14,7 +14,7 @@ import { readConfigDocument } from "../../engine/stack-config";
 import { listRuns } from "../../stack/run-history";
 import { stackFileOf } from "../captured-files";
 import { writeProject } from "../init";
-import { pendingFileOf } from "./pending";
+import { pendingFileOf } from "../pending-restore";
 
 export const derivedStack = "prod";
 

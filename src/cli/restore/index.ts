@@ -12,7 +12,8 @@ import type { ProjectlessOptions, RestoreOptions } from "./options";
 
 const help = `
 Without a source, restores the newest state in the backup policy's store. Nothing is deleted:
-the old data is archived on each node. If a restore is interrupted, run the same command again.
+the old data is archived on each node. If a restore is interrupted, run the same command again,
+unless it has printed that etcd was restored; \`quorate up\` then does the rest.
 Exits with code 3 if the restore is refused, and with code 4 if a node is unreachable.
 With the node options of \`doctor\`, it needs no project: the declaration is derived from the nodes.
 

@@ -3,11 +3,12 @@
 
 import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import { z } from "zod";
 import { replaceFile } from "../../core/durable-file";
 import { parsedJson } from "../../core/json";
 import { etcdRestoreSchema } from "../../etcd/declaration";
+import { pendingFileOf } from "../pending-restore";
 import type { RestoreSession } from "./session";
 
 const pendingSchema = z.object({
@@ -22,10 +23,6 @@ export interface NamedRestore {
   /** Call this before the first change. */
   remember(): void;
   forget(): void;
-}
-
-export function pendingFileOf({ backend, project, name }: RestoreSession["stack"]): string {
-  return join(backend.root, ".quorate", "restores", project.name, `${name}.json`);
 }
 
 export function nameRestore({ stack, site }: RestoreSession, sourceKey: string): NamedRestore {

@@ -81,6 +81,7 @@ async function runPlan(
       ({ kind }) => options.filesOnly === true || kind?.startsWith("etcd") || kind === "deliverPki",
     );
     if (blockers.length > 0 && !restores) return asRefusal(before.result, hints);
+    if (blockers.length > 0) print("The refusals above do not hold up the restore. Their faults remain after it.");
     if (!before.deployment.succeeded || options.previewOnly === true) return before.result;
     if (options.yes !== true && !(await confirm(context, "Do you want to perform this restore?")))
       return declined(session);
@@ -188,6 +189,7 @@ function closingLines(
     options.derived?.command(words) ?? `${commandName()} ${words} --stack ${stack.name}`;
   const undo = replacedData && command(`restore --roll-back --snapshot ${quoteWord(replacedData)}`);
   const lines = ["etcd was restored.", ...(undo ? [`to return to the data from before the restore: ${undo}`] : [])];
-  if (!isHealthy) return [...lines, nextStepLine(`finish the repair with \`${command("up")}\``)];
+  if (!isHealthy)
+    return [...lines, nextStepLine(`finish the repair with \`${command("up")}\`; another restore would start over`)];
   return site.controlPlane.backupPolicy === undefined ? lines : [...lines, nextStepLine(command("backup create"))];
 }

@@ -61,7 +61,18 @@ export function findMembers(
   const views = viewsOf(controlPlane.etcd, observations);
   const site = { hosts: hostsOf(controlPlane, observations), views, installed };
   const list = commonList(views);
-  return list === undefined ? withoutList(site, controlPlane.etcd, known) : byList(site, list);
+  const seen = list === undefined ? withoutList(site, controlPlane.etcd, known) : byList(site, list);
+  if (seen.kind !== "members") return seen;
+  // The member that responds may have started a cluster of its own, or be the first one of a restore.
+  const unlisted = installed.flatMap((own) => {
+    const member = memberOf(own);
+    const isKnown = member !== undefined && known.some(({ peerUrls }) => includesUrl(peerUrls, member.peerUrl));
+    return isKnown ? [[own.node, member] as const] : [];
+  });
+  return {
+    ...seen,
+    members: { ...seen.members, ...Object.fromEntries(unlisted.filter(([node]) => !(node in seen.members))) },
+  };
 }
 
 /** Returns the nodes that answer as members of the cluster. */

@@ -72,6 +72,7 @@ export function startBlocker(
   const isForced = definition?.isForcingNewCluster === true && definition.obstacle !== undefined;
   return (
     heldStart(planning, node) ??
+    brokenProgramBlocker(planning, node) ??
     expiredCertificateBlocker(planning, node) ??
     undeclaredPod(planning, node) ??
     invalidPeerUrlBlocker(planning, node) ??
@@ -79,6 +80,17 @@ export function startBlocker(
     (elsewhere && unready(node, elsewhere)) ??
     (isForced && definition.obstacle !== undefined ? unready(node, definition.obstacle) : undefined)
   );
+}
+
+// guard: start-broken-etcd-program
+function brokenProgramBlocker(planning: Planning, node: string): EtcdBlocker | undefined {
+  const path = etcdOf(planning, node)?.tools.brokenServer;
+  if (path === undefined) return undefined;
+  const what = `cannot start, replace or restore the member on ${node}: ${path} crashes or cannot be loaded`;
+  return {
+    ...blocker("etcd-node-unready", node, what, `reinstall ${path} on ${node}, then run the same command again`),
+    nextActions: [{ kind: "fix-node", node, problem: "tools" }],
+  };
 }
 
 /** Returns an obstacle if a start would use other directories than the observed ones. The declared Pod replaces the node's manifest. */

@@ -146,7 +146,10 @@ export function adviseSources(
     ({ kind, clusterId, revision = 0 }) =>
       kind === "serving" && (isForeign(identity, clusterId) || revision < minimumRevision),
   );
-  const lost = mayLackData ? "if this cluster lacks your data, run `quorate restore`; otherwise " : "";
+  // The plan does not open the policy's store.
+  const newer = sources[0]?.kind === "snapshot" ? "`quorate backup list` shows newer data" : undefined;
+  const doubt = mayLackData ? "this cluster lacks your data" : newer;
+  const lost = doubt === undefined ? "" : `if ${doubt}, run \`quorate restore\`; otherwise `;
   const replay = replayFirst(planning, sources);
   const replayed =
     replay &&

@@ -34,6 +34,7 @@ export function parseToolVersions(output: ToolOutput | undefined): EtcdTools {
     etcdctl: versionAfter("etcdctl version"),
     etcdutl: versionAfter("etcdutl version"),
     server: versionAfter("etcd Version"),
+    brokenServer: /^broken-server (.+)$/m.exec(output?.stdout ?? "")?.[1],
   });
 }
 

@@ -8,6 +8,7 @@ import { isForecast } from "../../../src/control-plane/step";
 import { observedViews } from "../../../src/etcd/assessment";
 import { heldClusters } from "../../../src/etcd/plan/cluster-identity";
 import { viewOf } from "../../../src/etcd/plan/views";
+import { seen } from "../../../src/nodes/observation";
 import { advance, type Fault, injectFault, observeNode } from "../../../src/simulator";
 import { encryptionFile } from "../../../src/simulator/encryption-keys";
 import { rehearseLive, summariseLive } from "../../../src/simulator/rehearsal/live-subject";
@@ -28,8 +29,8 @@ function inputOf(faults: readonly Fault[], files: Partial<NodeFiles>, more = {})
   const { size = 3, rollsBack = size === 3, request = "data", edit = (text) => text, ...backup } = more;
   const world = advance(faults.reduce(injectFault, kubeadmWorld(size)), 5);
   const declare = (etcd = {}) => controlPlaneSchema.parse({ ...etcdDeclaration(etcd, size), certificates: {} });
-  const seen = Object.keys(declare().nodes).map((name) => observeNode(world, name, declare()));
-  const observations = JSON.parse(edit(JSON.stringify(seen)));
+  const observed = Object.keys(declare().nodes).map((name) => observeNode(world, name, declare()));
+  const observations = JSON.parse(edit(JSON.stringify(observed)));
   const views = observedViews(observations.map(viewOf));
   const snapshot = { kind: "snapshot", file: "/s.db", sha256: "a".repeat(64), revision: 900 };
   const restore = {
@@ -94,6 +95,25 @@ describe("a restore that replaces a CA", () => {
   it("restarts the clients that are older than the files after an interruption [guard: leave-old-ca-loaded]", () => {
     expect(plan([], { writtenAtSeconds: { [ca]: 4e9 } }).runnable).to.deep.equal(["restartPod"]);
     expect(plan([], { writtenAtSeconds: { [ca]: 1 } }).steps.join()).not.to.contain("restart");
+  });
+});
+
+describe("a rollback", () => {
+  it("stops nothing if a member's program crashes [guard: start-broken-etcd-program]", () => {
+    const edit = (text: string) => text.replace('"tools":{', '"tools":{"brokenServer":"/usr/local/bin/etcd",');
+    for (const files of [{}, { missing: [ca] }])
+      expect(plan([], files, { edit }).reasons).to.deep.equal(["etcd-node-unready"]);
+  });
+
+  it("stops nothing if a declared program was altered [guard: restore-onto-damaged-program]", () => {
+    const path = "/usr/bin/kubelet";
+    for (const files of [{}, { missing: [ca] }]) {
+      const input = inputOf([], files);
+      input.controlPlane.nodes["cp-1"].files = { [path]: { kind: "packaged", checksum: "1 9", services: ["kubelet"] } };
+      input.observations[1].files = seen({ files: [{ path, state: "present", checksum: "2 9" }], readers: [] });
+      const { steps, blockers } = planOnce(input);
+      expect([steps, blockers.map(({ reason }) => reason)]).to.deep.equal([[], ["file-not-restorable"]]);
+    }
   });
 });
 

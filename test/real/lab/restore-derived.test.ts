@@ -104,4 +104,37 @@ describe("a broken cluster without a project, with etcd under systemd", function
     expectExit(await user.start(`${undo} --yes`).ended, 0);
     await expectState("newer");
   });
+
+  describe("with a snapshot of the healthy cluster", () => {
+    const restore = () => `quorate restore --snapshot now.db ${nodes} --yes`;
+    before(async () => {
+      await lab.waitHealthy();
+      await put("whole");
+      await lab.etcdctl("snapshot save /root/now.db", host(0));
+      fs.writeFileSync(user.at("now.db"), Buffer.from(await host(0).run("base64 /root/now.db"), "base64"));
+    });
+
+    it("is not rolled back onto an etcd program that crashes", async () => {
+      await host(0).run(`cd /usr/local/bin; cp etcd etcd.bad; ln etcd etcd.good
+        dd if=/dev/zero of=etcd.bad bs=4096 seek=20 count=200 conv=notrunc status=none; mv etcd.bad etcd`);
+      expect(await user.expect(3, `${restore()} --roll-back`)).to.contain("crashes or cannot be loaded");
+      expect(await user.expect(2, `quorate doctor --preflight ${nodes}`)).to.contain("crashes or cannot be loaded");
+      await host(0).run("mv /usr/local/bin/etcd.good /usr/local/bin/etcd");
+      await expectState("whole");
+    });
+
+    it("gets no all-clear from doctor on the only node that is left", async () => {
+      await Promise.all([wipe(host(1)), wipe(host(2))]);
+      const doctor = `quorate doctor -n node1=root@node1 --ssh-config ${lab.sshConfig}`;
+      await waitUntil("doctor reports the lost leader", () => user.expect(2, doctor));
+    });
+
+    it("gets all its members back although one has started a cluster of its own", async () => {
+      await wipe(host(0));
+      await host(0).run(`sed -i -e s/=existing/=new/ -e '/^ETCD_INITIAL_CLUSTER=/d' /etc/etcd.env
+        echo ETCD_INITIAL_CLUSTER=etcd1=https://${host(0).address}:2380 >> /etc/etcd.env; systemctl start etcd`);
+      expect(await user.expect(0, restore())).to.contain("3 of 3 voters agree");
+      await expectState("whole");
+    });
+  });
 });

@@ -16,6 +16,7 @@ import { holdUndeclared } from "../partial-plans";
 import { holdForReplacedCa } from "../replaced-cas";
 import {
   holdDataChanges,
+  holdForDamagedProgram,
   holdNeedlessRestore,
   holdUntilFilesAreLoaded,
   holdUntilFilesAreWritten,
@@ -76,6 +77,7 @@ export const applyRestoreRules = planStage<RestoreFacts>([
   holdUntilFilesAreWritten,
   holdUntilFilesAreLoaded,
   holdDataChanges,
+  holdForDamagedProgram,
   holdBesideUndeclaredQuorum,
   noteUnchecked,
 ]);

@@ -8,6 +8,7 @@ import { forecastRestore } from "../../../etcd/plan/plan";
 import { viewOf } from "../../../etcd/plan/views";
 import { isBlank } from "../../../etcd/planning";
 import { type EtcdStep, isEtcdStep } from "../../../etcd/steps";
+import { describeFileDrift } from "../../../nodes/files/drift";
 import type { DeliverPkiStep } from "../../../nodes/steps/deliver-pki";
 import { type NodeFiles, replacesLoadedKey } from "../../backup-files";
 import type { Blocker, Plan } from "../../control-plane-plan";
@@ -87,6 +88,33 @@ export function holdUntilFilesAreLoaded(plan: Plan, facts: RestoreFacts): PlanHo
   if (restarts.length === 0) return noHold;
   const first = plan.etcd === undefined ? restarts : insertPauses(restarts, plan.etcd.boot);
   return { steps: plan.steps, deferred: inOrder([...first, ...plan.steps]), blockers: plan.blockers, supersedes: true };
+}
+
+/** Refuses to stop anything while a node that must start the restored data has a damaged etcd, kubelet or runtime. */
+// guard: restore-onto-damaged-program
+export function holdForDamagedProgram({ steps, drifts }: Plan, facts: RestoreFacts): PlanHold {
+  const { controlPlane, restores, needless } = facts;
+  const source = controlPlane.etcd?.restore?.source;
+  if (!restores || needless !== undefined || !steps.some(isEtcdStep)) return noHold;
+  // A rollback must not stop a member that could not return.
+  const isRollBack = source?.kind === "snapshot" && source.replacesClusters !== undefined;
+  const isNeeded = (node: string): boolean =>
+    steps.some((step) => step.node === node && step.kind === (isRollBack ? "etcdStopMember" : "etcdRestoreSnapshot"));
+  const blockers = drifts.flatMap((drift): readonly Blocker[] => {
+    if (drift.kind !== "file-differs" || drift.readers.length === 0 || !isNeeded(drift.node)) return [];
+    const { node, path } = drift;
+    if (controlPlane.nodes[node]?.files?.[path]?.kind !== "packaged") return [];
+    return [
+      {
+        reason: "file-not-restorable",
+        where: node,
+        message: `node ${node}: not starting the restore: ${describeFileDrift(drift)}`,
+        nextStep: `reinstall the package that has ${path}, then run the same command again; if the file was changed on purpose, remove its \`checksum\` from the declaration`,
+        nextActions: [{ kind: "fix-node", node, problem: "tools" }],
+      },
+    ];
+  });
+  return blockers.length === 0 ? noHold : { steps, blockers, supersedes: true };
 }
 
 /** Says what the comparison with the backup has left out, while the operator can still decline. */
