@@ -70,6 +70,8 @@ describe("quorate restore without a project on a single real kubeadm node", func
   });
 
   it("recognizes an etcd that was emptied and filled again, and restores it by the printed command", async () => {
+    // After a restore, the manifest no longer lets an empty member start.
+    await lab.reset();
     const host = lab.hosts[0] ?? expect.fail("the lab has no host");
     const doctor = `quorate doctor -n ${host.name}=root@${host.name} --ssh-config ${lab.sshConfig}`;
     await lab.kubectl("create configmap kept");
