@@ -47,14 +47,16 @@ export function findRestoreOffers({ controlPlane, observations }: DiscoveredCont
   const isEmpty = state?.kind === "unknown" && serving !== undefined && isEmptyStore(serving.revision, 0);
   // guard: doctor-offers-needless-restore
   if (sources.length === 0 && !isLost && !isEmpty) return [];
+  const isRefilled = !isEmpty && actions.some((action) => action.kind === "restore" && action.rollBack === true);
+  const consent = isRefilled ? " --roll-back" : "";
   const survivor = sources.find((source) => source.kind === "survivor")?.node;
   return [
     ...(survivor === undefined
       ? findUnusedData(views, undefined)
           .slice(0, 1)
-          .map((data) => directory(data))
+          .map((data) => directory(data, consent))
       : [{ source: `--survivor ${quoteWord(survivor)}`, title: `from the data that ${survivor} still has` }]),
-    { source: "--snapshot FILE", title: "from a snapshot, plain or gzipped; later writes are lost" },
+    { source: `--snapshot FILE${consent}`, title: "from a snapshot, plain or gzipped; later writes are lost" },
   ];
 }
 
