@@ -27,7 +27,7 @@ export const restoreFilesSchema = z
     mode: z
       .enum(["missing", "replace"])
       .default("missing")
-      .describe("Write only the files that a node lacks, or also archive and replace those that differ."),
+      .describe("Write only the files that a node lacks, or also archive and replace the files that differ."),
     settings: z
       .enum(["declared"])
       .optional()

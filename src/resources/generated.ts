@@ -1107,7 +1107,7 @@ export interface EtcdSnapshotSourceArgs {
 export interface EtcdRestoreFilesArgs {
   /** Node name -> its files. A node without an entry is only checked. */
   readonly archives: pulumi.Input<Readonly<Record<string, pulumi.Input<EtcdRestoreArchiveArgs>>>>;
-  /** Write only the files that a node lacks, or also archive and replace those that differ. Default: "missing". */
+  /** Write only the files that a node lacks, or also archive and replace the files that differ. Default: "missing". */
   readonly mode?: pulumi.Input<"missing" | "replace">;
   /** Restore with the declared manifests and files, although the archives have others. Default: refuse. */
   readonly settings?: pulumi.Input<"declared">;

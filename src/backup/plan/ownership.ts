@@ -145,7 +145,7 @@ function doubtByOrigin(backup: Backup, cluster: Cluster, all: readonly Backup[])
   return undefined;
 }
 
-/** Returns the cluster's marks, and those of its earlier members, which the backups taken while they were replaced lead to. */
+/** Returns the marks of the cluster's present and earlier members. Backups that share a mark link them. */
 function tracedMarks(live: ClusterIdentity, newestFirst: readonly Backup[]): readonly number[] {
   const traced = new Set(live.marks);
   for (const { identity } of newestFirst)

@@ -192,7 +192,7 @@ async function collect(
   followsLinks?: true,
 ): Promise<Archive | string> {
   if (paths.length === 0) return noArchive;
-  const reason = "the node's files are compared with those that the restore needs";
+  const reason = "the node's files are compared with the files that the restore needs";
   // The step fails if none of its paths exists, as on a reinstalled machine.
   const step = { kind: "collectPki", node, reason, paths: [...paths, "/dev/null"], excluded: [] } as const;
   const directory = scratchDirectory();

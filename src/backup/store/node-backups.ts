@@ -1,4 +1,4 @@
-// Finds backups of either format, those of a backup policy and those of a backup stack, and reads their files.
+// Finds the backups of a backup policy or a backup stack, and reads their files.
 
 import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";

@@ -26,7 +26,7 @@ import {
 import { journalEndMs, openPoint } from "./point-in-time";
 import { type CheckedFile, checkSnapshotFile } from "./snapshot-file";
 
-/** A path is that of a file, or of a backup's directory. */
+/** A path names a file or a backup's directory. */
 export type DataRequest = PointRequest | { readonly kind: "path"; readonly path: string };
 
 export interface DataSources {

@@ -33,7 +33,7 @@ export function uncheckedKeys(
   ];
 }
 
-/** A node with a new name gets only the shared files. Those of another static pod may be specific to the old machine. */
+/** A node with a new name gets only the shared files. Another static pod's files may be specific to the old machine. */
 export function unborrowedFiles(
   { lender, original, contents }: NodeArchive,
   manifestDirectory: string,

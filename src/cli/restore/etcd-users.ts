@@ -31,7 +31,7 @@ export function requireSnapshotAccess(session: Session, file: string): void {
     throw refusal("restore-access-denied", {
       message: "the snapshot has etcd's authentication enabled, and would deny Quorate's requests",
       problems: [...problems, listed],
-      nextStep: `${loginAdvice}; if the snapshot's password is lost or is not that of the running cluster, add --disable-etcd-auth`,
+      nextStep: `${loginAdvice}; if the snapshot's password is lost or differs from the running cluster's, add --disable-etcd-auth`,
     });
   if (checks.some(({ isPassed }) => isPassed === undefined))
     session.print(

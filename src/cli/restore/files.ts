@@ -103,7 +103,7 @@ export async function compareFiles(
   };
 }
 
-/** A node without an archive borrows that of a node with its role. The nodes that are no longer declared come first, one for each. */
+/** A node without an archive borrows one from a node with its role. The nodes that are no longer declared come first, one for each. */
 async function fetchArchives(
   { site, directory, etcd, options }: RestoreSession,
   backup: SourceBackup,

@@ -1,4 +1,4 @@
-// The refusals of `quorate restore` that concern its source or the operator's machine. The planner makes those that concern the nodes.
+// The refusals of `quorate restore` that concern its source or the operator's machine. The planner makes the refusals about the nodes.
 
 import type { Blocker } from "../../control-plane/control-plane-plan";
 import type { restoreReasons } from "../../control-plane/restore-reasons";

@@ -51,7 +51,7 @@ export async function chooseSettings({ context, options }: RestoreSession): Prom
 }
 
 /**
- * Writes the backup's settings into the project, as `capture --update` does with those of a node. A preview only lists the files.
+ * Writes the backup's settings into the project, as `capture --update` does with a node's settings. A preview only lists the files.
  * @throws RecoveryError "blocked", before any write, if the project cannot take them.
  */
 export async function adoptSettings(session: RestoreSession, differences: readonly NodeDifference[]): Promise<void> {

@@ -19,7 +19,7 @@ export interface Deletion {
   readonly revisions: readonly number[];
   /** The objects whose removal was not caused by another's. */
   readonly roots: readonly ObjectIdentity[];
-  /** The selected objects that it removed, without those that are left out. */
+  /** The selected objects that it removed, except the left-out ones. */
   readonly removed: readonly ObjectIdentity[];
   /** True if one of them is not in the cluster, or not finished. */
   readonly isOpen: boolean;

@@ -32,7 +32,7 @@ export function revisionKeepers(dependents: readonly Dependent[]): readonly Depe
   const [newest] = intact
     .filter(({ object }) => isApps(object, "ControllerRevision"))
     .sort((a, b) => numberOf(b) - numberOf(a));
-  // The label of a StatefulSet's pod has the revision's name, and that of a DaemonSet's pod has its hash.
+  // A StatefulSet's pod is labelled with the revision's name, and a DaemonSet's pod with its hash.
   const isOutdated = (pod: Dependent): boolean =>
     newest !== undefined && hashOf(pod) !== undefined && ![newest.object.name, hashOf(newest)].includes(hashOf(pod));
   return intact.filter((dependent) => !isCore(dependent.object, "Pod") || isOutdated(dependent));

@@ -15,7 +15,7 @@ interface ServedType extends ResourceType {
 }
 
 /**
- * Lists the cluster-scoped objects, and those of `namespaces`, or of all if it is empty.
+ * Lists the cluster-scoped objects and the objects in `namespaces`. An empty list means all namespaces.
  * @throws RecoveryError if a list is denied or fails, because a plan would take its objects for deleted.
  */
 export async function listObjects(

@@ -20,7 +20,7 @@ export interface Moment {
   readonly origin: Origin;
 }
 
-/** The moment is that of the write, or the start of a stretch: after a restore, an older version can be the current one again. */
+/** The moment is the time of the write, or the start of a stretch: after a restore, an older version can be the current one again. */
 export interface Version extends Moment, IndexedObject {
   readonly modRevision: number;
   /** True if the object's deletion has begun. */

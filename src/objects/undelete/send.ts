@@ -1,4 +1,4 @@
-// Sends the requests of an undelete, and retries those that fail for a temporary reason.
+// Sends the requests of an undelete, and retries after temporary failures.
 
 import type { Clock } from "../../core/clock";
 import { type JsonObject, type JsonValue, objectAt, parsedJson, textAt } from "../../core/json";
