@@ -119,7 +119,7 @@ describe("a rollback", () => {
 
 describe("a restore of one node out of three", () => {
   const killed = (node: string): Fault => ({ kind: "unreachable", node, level: "connect", message: "refused" });
-  function planAlone(request: "data" | undefined, more = {}) {
+  function planAlone(request: "data" | undefined, more = {}, recorded = {}) {
     const world = advance(
       [...wiped.slice(0, 2), killed("cp-1"), killed("cp-2")].reduce(injectFault, kubeadmWorld(3)),
       5,
@@ -127,8 +127,14 @@ describe("a restore of one node out of three", () => {
     const restore = { name: "back", source: { kind: "survivor", node: "cp-0" }, ...more };
     const controlPlane = etcdDeclaration({ restore }, 1);
     const observations = [observeNode(world, "cp-0", controlPlane)];
-    return planOnce({ controlPlane, observations, history: { lastRevision: 2, backups: [] }, request });
+    return planOnce({ controlPlane, observations, history: { lastRevision: 2, backups: [], ...recorded }, request });
   }
+
+  it("runs if it is declared, and the recorded members were removed from the declaration", () => {
+    const lastPeerUrls = Object.values(etcdDeclaration().etcd.members).map(({ peerUrl }) => peerUrl);
+    expect(planAlone(undefined, {}, { lastPeerUrls }).blockers).to.deep.equal([]);
+    expect(planAlone("data", {}, { lastPeerUrls }).steps).to.deep.equal([]);
+  });
 
   it("leaves no undeclared quorum running, also if it is declared [guard: restore-beside-undeclared-quorum]", () => {
     for (const request of ["data", undefined] as const) {

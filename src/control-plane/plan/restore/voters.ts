@@ -1,6 +1,7 @@
 // Refuses a restore if the voters that it would not stop could keep a quorum of their own.
 
 import { majorityOf } from "../../../core/majority";
+import { includesUrl } from "../../../core/url";
 import { describeVoter, findMembership, isRetiredVoter, undeclaredVoters } from "../../../etcd/plan/voters";
 import { isEtcdStep } from "../../../etcd/steps";
 import type { Blocker, Plan } from "../../control-plane-plan";
@@ -19,9 +20,13 @@ export function holdBesideUndeclaredQuorum({ steps }: Plan, facts: RestoreFacts)
   if (input === undefined || input.etcd.restore?.otherCluster === true) return noHold;
   const { etcd, views } = input;
   const membership = findMembership(etcd, views, input.history);
-  const others = undeclaredVoters(etcd, views, membership).filter((voter) => !isRetiredVoter(etcd, voter));
-  if (others.length < majorityOf(membership.voters.length)) return noHold;
   const isDeclared = request === undefined;
+  // An operator who removes a recorded member from the declaration, and declares a restore, has given that member up.
+  const givenUp = isDeclared ? history.lastPeerUrls : undefined;
+  const others = undeclaredVoters(etcd, views, membership)
+    .filter((voter) => !isRetiredVoter(etcd, voter))
+    .filter(({ peerUrls }) => !givenUp?.some((url) => includesUrl(peerUrls, url)));
+  if (others.length < majorityOf(membership.voters.length)) return noHold;
   const confirm = isDeclared ? `set \`${consent.join(".")}\` to true` : "pass --other-cluster";
   const blocker: Blocker = {
     reason: "restore-other-cluster",
