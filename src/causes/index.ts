@@ -40,6 +40,7 @@ export function findCauses(
   const nodes = observed.map((node) => ({
     ...nodeFacts(node, faultyComponents(node), manifestDirectory),
     etcdClient: etcd && resolveMember(etcd, node.node)?.client,
+    hasUnreachablePeer: observed.length < observations.length,
   }));
   const failures: Finding[] = [];
   const found = nodes.flatMap((node) => {

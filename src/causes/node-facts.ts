@@ -53,6 +53,7 @@ export interface NodeFacts {
   readonly clues: NodeDiagnostics;
   /** How Quorate queries the node's etcd member, as declared or discovered. */
   readonly etcdClient?: EtcdClient | undefined;
+  readonly hasUnreachablePeer?: boolean;
   /** The directory from which the kubelet should read static pods. */
   readonly manifestDirectory: string;
   readonly pods: readonly PodFacts[];

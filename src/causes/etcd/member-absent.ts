@@ -18,7 +18,7 @@ export const etcdMemberAbsent: Cause = {
     if (etcd?.status.kind !== "seen" || etcd.status.value.leaderId !== undefined) return [];
     const known = [node, ...peers].map(memberIds);
     // If a node lost its data or was not observed, its member ID is unknown. The member that seems absent could be on that node.
-    if (known.some((ids) => ids.length === 0)) return [];
+    if (node.hasUnreachablePeer === true || known.some((ids) => ids.length === 0)) return [];
     const absent = (etcd.loggedMembers ?? []).filter(({ id }) => !known.flat().includes(id));
     if (absent.length === 0) return [];
     const where = absent.flatMap(({ peerUrls }) => peerUrls).join(", ");
