@@ -262,4 +262,29 @@ describe("recovery without a quorum under real systemd", function () {
       await outage.up();
       await play(outage);
     });
+
+  it("offers the restored cluster first if it has an undeclared voter when the old machines return", async function () {
+    lab = labOrSkip(this, await openSystemdEtcdLab({ spareNames: ["node4"] }));
+    project = await systemdProject(lab);
+    writer = new CountingWriter(lab.hosts, kubesprayClient);
+    const outage = new Outage(lab, project, writer);
+    const { node1, node2, node3 } = outage;
+    const [node4] = lab.spares;
+    await outage.up();
+    await outage.leadFromNode1();
+    await Promise.all([node2.powerOff(), node3.powerOff(), node4.powerOn()]);
+    await outage.untilLeaderless(node1);
+    outage.declareOnly(node1);
+    await outage.followAdvice("etcd-quorum-lost");
+    await outage.up();
+    await writer.stop();
+    const [first, fourth] = [node1, node4].map(({ address }) => `https://${address}:2380`);
+    await lab.etcdctl(`member add etcd4 --peer-urls=${fourth}`, node1);
+    await node4.run(`sed -i 's|^ETCD_INITIAL_CLUSTER=.*|ETCD_INITIAL_CLUSTER=etcd1=${first},etcd4=${fourth}|' /etc/etcd.env
+      systemctl restart etcd`);
+    await Promise.all([node2.powerOn(), node3.powerOn()]);
+    await lab.waitMembers(3, node2);
+    outage.declareOnly(...lab.hosts);
+    expect(expectExit(await project.up(), 3)).to.match(/\(etcd-forked\)\s+next: to keep the data on node1/);
+  });
 });
