@@ -119,6 +119,7 @@ describe("a broken cluster without a project, with etcd under systemd", function
         dd if=/dev/zero of=etcd.bad bs=4096 seek=20 count=200 conv=notrunc status=none; mv etcd.bad etcd`);
       expect(await user.expect(3, `${restore()} --roll-back`)).to.contain("crashes or cannot be loaded");
       expect(await user.expect(2, `quorate doctor --preflight ${nodes}`)).to.contain("crashes or cannot be loaded");
+      expect(await user.expect(2, `quorate doctor ${nodes}`)).to.contain("crashes or cannot be loaded");
       await host(0).run("mv /usr/local/bin/etcd.good /usr/local/bin/etcd");
       await expectState("whole");
     });

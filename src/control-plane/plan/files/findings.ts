@@ -1,6 +1,6 @@
 // Reports the drift of declared files for `quorate doctor`.
 
-import type { Finding } from "../../../core/finding";
+import { type Finding, fault } from "../../../core/finding";
 import { mentionsFile } from "../../../core/finding-text";
 import { describeFileDrift, type FileDrift } from "../../../nodes/files/drift";
 import { isMembershipChange } from "../../../nodes/files/formats";
@@ -49,7 +49,20 @@ export function findFileFaults(
       const cause = `${describeFileDrift(drift)}${keys.length === 0 ? "" : ` at ${keys.join(", ")}`}`;
       return [{ ...driftFinding(drift), cause, nextStep: nextStepFor(drift, isDamaged || isHarmful) }];
     });
-  return withoutResetEffects(faults, observations);
+  const programs = brokenServerFaults(observations).filter(
+    ({ where, path }) => ![...causes, ...faults].some((other) => other.where === where && other.path === path),
+  );
+  return withoutResetEffects([...faults, ...programs], observations);
+}
+
+/** etcd's program is checked even if no file is declared. */
+function brokenServerFaults(observations: readonly NodeObservation[]): readonly Finding[] {
+  return observations.flatMap((node) => {
+    const path = node.kind === "observed" ? valueIn(node.etcd)?.tools.brokenServer : undefined;
+    if (path === undefined) return [];
+    const details = { path, nextStep: `reinstall ${path}; until then, do not restart etcd on this node` };
+    return [fault("etcd-program-broken", node.node, `${path} crashes or cannot be loaded`, details)];
+  });
 }
 
 /** `capture --update` takes in neither damage nor a changed owner or mode. */
