@@ -44,8 +44,8 @@ export function holdUndeclaredEncryption({ steps }: Plan, facts: ScopeFacts): Ho
     const path = unverified === undefined ? undefined : flaggedPath(staticPods[apiServer], encryptionFlag);
     if (path === undefined || files?.[path] !== undefined) return [];
     const observed = observedNode(observations, node);
-    const { state, ready } = (observed && containersOf(observed, apiServer)?.[0]) ?? {};
-    const works = state === "running" && ready !== false;
+    const containers = observed && containersOf(observed, apiServer);
+    const mayWork = containers === undefined || (containers[0]?.state === "running" && containers[0].ready !== false);
     const targets = steps
       .filter((step) => step.kind === "copyAuthorities" && step.from === node && step.settings.includes(path))
       .map((step) => step.node);
@@ -53,7 +53,7 @@ export function holdUndeclaredEncryption({ steps }: Plan, facts: ScopeFacts): Ho
     const risky = steps.filter(
       (step) =>
         targets.includes(step.node) ||
-        (works && step.node === node && step.kind !== "writeManifest" && restartedPods(step).includes(apiServer)),
+        (mayWork && step.node === node && step.kind !== "writeManifest" && restartedPods(step).includes(apiServer)),
     );
     return risky.length === 0 ? [] : [{ node, path, risky }];
   });
