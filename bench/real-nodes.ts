@@ -2,10 +2,10 @@
 
 import { ok } from "node:assert/strict";
 import { join } from "node:path";
-import { recordedControlPlane } from "../src/cli/recorded-control-plane";
 import { quoteWord } from "../src/core/quote";
 import { findStack, openStack } from "../src/engine/stack";
 import { parseUrn } from "../src/engine/urn";
+import { recordedControlPlane } from "../src/stack/recorded-control-plane";
 import { findRun, runIds } from "../src/stack/run-history";
 import { ansibleTools } from "../test/real/ansible/ansible";
 import type { LabHost, Site } from "../test/real/lab/lab";

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { availableParallelism, cpus, release, tmpdir, totalmem } from "node:os";
 import { join } from "node:path";
 import { Argument, Command } from "commander";
-import { parseCount } from "../src/cli/count-option";
+import { parseCount } from "../src/cli/options/count";
 import { tableLines } from "../src/core/table";
 import { type BenchReport, type BenchResult, figureRows, hasFailed } from "./figure";
 import { type Bench, measure, quorate } from "./measure";

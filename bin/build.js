@@ -40,8 +40,8 @@ const external = ["esbuild", "source-map-support", "@pulumi/pulumi/package.json"
 
 /** Modules that most commands never load. Each is compiled into a separate file. */
 const late = {
-  "report-charts": "src/reports/text/report-charts.ts",
-  "aws-providers": "src/backup/store/stores/aws-providers.ts",
+  "report-charts": "src/reports/text/html/report-charts.ts",
+  "aws-providers": "src/backup/stores/s3/aws-providers.ts",
   "age-encryption": require.resolve("age-encryption"),
   minio: require.resolve("minio"),
   selfsigned: require.resolve("selfsigned"),
@@ -121,7 +121,7 @@ async function build(forPackage = false) {
   const { outputFiles, metafile } = await compile({
     quorate: "src/cli/main.ts",
     plugin: "src/provider/index.ts",
-    "rehearsal-thread": "src/provider/rehearsal-thread.ts",
+    "rehearsal-thread": "src/runs/rehearsal-thread.ts",
     ...late,
   });
   // The SDK stays external: the library must share one SDK instance with the user's program.

@@ -44,7 +44,7 @@ function findCycles(sources: Sources): readonly string[] {
 describe("import cycles", () => {
   it("do not exist in src and stacks", () => {
     const sources = readSources(["src", "stacks"]);
-    expect(importsOf("src/cli/drill.ts", sources)).to.include("src/cli/drill-run.ts");
+    expect(importsOf("src/cli/drill/index.ts", sources)).to.include("src/cli/drill/run.ts");
     expect(findCycles(sources), "move what the files share into a file that both import").to.deep.equal([]);
   });
 

@@ -6,6 +6,17 @@ import { expect } from "chai";
 
 const root = path.resolve(__dirname, "..");
 
+const domain = [
+  ...["core", "certificates", "nodes", "etcd", "control-plane", "causes", "adapters", "bosh", "etcd-data", "objects"],
+  ...["backup", "kubespray", "reports", "fleet", "simulator"],
+];
+
+/** Features that connect the others to Pulumi and to the user. They have no layers, and may do I/O. */
+const outer = ["runs", "provider", "project", "watch", "resources", "wire", "engine", "stack", "cli"];
+
+/** The directories of src/backup that do I/O. Together they are the "store" layer. */
+const backupStore = /^backup\/(create|journal|repository|restore|snapshot|stores|verify)\//;
+
 /** Feature (a directory of src) -> the features or single files that it may import. */
 const features: Readonly<Record<string, readonly string[]>> = {
   core: [],
@@ -30,19 +41,24 @@ const features: Readonly<Record<string, readonly string[]>> = {
   adapters: ["core", "nodes", "etcd", "control-plane"],
   bosh: ["core", "nodes", "etcd", "control-plane", "adapters"],
   "etcd-data": ["core"],
-  objects: ["core", "etcd-data", "nodes/api-client"],
+  objects: ["core", "etcd-data", "nodes/api/client"],
   backup: ["core", "certificates", "nodes", "etcd", "etcd-data", "objects", "control-plane", "adapters"],
   kubespray: ["core", "nodes", "etcd", "control-plane"],
   reports: ["core", "etcd"],
   fleet: ["core", "reports"],
   simulator: ["core", "certificates", "nodes", "etcd", "control-plane", "backup", "bosh", "reports"],
-  provider: ["*"],
+  // What the commands and the plugin share: opening nodes, the state that a run records, and the run record.
+  runs: [...domain, "wire"],
+  provider: [...domain, "runs", "wire", "stack/plugin-history"],
+  // A user's project files.
+  project: [...domain, "runs", "engine", "stack"],
+  watch: ["core", "reports"],
   resources: ["core", "nodes", "etcd", "bosh"],
   wire: ["core"],
   // The engine knows nothing of control planes.
   engine: ["core", "wire", "adapters/private-directory", "adapters/exit-command", "adapters/process-identity"],
-  stack: ["core", "wire", "engine", "provider", "reports", "adapters"],
-  cli: ["*"],
+  stack: ["core", "wire", "engine", "runs", "provider", "reports", "adapters", "control-plane", "nodes", "etcd"],
+  cli: [...domain, "runs", "project", "watch", "engine", "stack", "wire"],
 };
 
 /**
@@ -152,19 +168,16 @@ describe("source files", () => {
   const featureOf = (file: string) => file.split("/")[0] ?? "";
   const layerOf = (file: string) => {
     if (madeOfSteps.includes(file)) return "steps";
+    if (backupStore.test(file)) return "store";
     const [feature = "", folder = "", ...rest] = file.split("/");
-    if (rest.length > 0 && folder in layers && !(feature in layers)) return folder;
-    return feature in layers || ["provider", "resources", "wire", "engine", "stack", "cli"].includes(feature)
-      ? feature
-      : "model";
+    if (rest.length > 0 && folder in layers && !(feature in layers) && !outer.includes(feature)) return folder;
+    return feature in layers || outer.includes(feature) ? feature : "model";
   };
 
   it("import only from allowed features", () => {
     const wrong = imports.filter(({ from, to }) => {
       const allowed = features[featureOf(from)] ?? [];
-      return (
-        featureOf(to) !== featureOf(from) && !allowed.some((one) => one === "*" || one === featureOf(to) || one === to)
-      );
+      return featureOf(to) !== featureOf(from) && !allowed.some((one) => one === featureOf(to) || one === to);
     });
     expect(wrong).to.deep.equal([]);
   });
@@ -192,7 +205,7 @@ describe("source files", () => {
     const bypasses = imports.filter(({ from, to }) => inner.includes(to) && featureOf(from) !== "control-plane");
     expect(bypasses).to.deep.equal([]);
     const users = imports.filter(({ to }) => to === "control-plane/plan/planner").map(({ from }) => from);
-    expect(users).to.include.members(["provider/control-plane-part", "simulator/rehearsal/subject"]);
+    expect(users).to.include.members(["provider/control-plane/part", "simulator/rehearsal/subject"]);
   });
 
   /** The top-level functions, classes and constants of a file. */
@@ -201,7 +214,7 @@ describe("source files", () => {
       .split(/^(?=(?:export )?(?:async )?(?:function|class|const) )/m)
       .map((code) => ({ file: file.name, name: /(?:function|class|const) (\w+)/.exec(code)?.[1] ?? "", code }));
   const planning = files
-    .filter(({ name }) => /^src\/(control-plane|provider|cli)\//.test(name))
+    .filter(({ name }) => /^src\/(control-plane|runs|provider|cli)\//.test(name))
     .flatMap(declarationsOf);
   const isHoldRule = ({ code }: { code: string }) => /\): (Plan)?Hold \{/.test(code);
 
@@ -217,7 +230,7 @@ describe("source files", () => {
       "src/control-plane/plan/etcd.ts joinEtcd",
       "src/control-plane/plan/holds/apply.ts without",
       // Finds the steps that holdUnrelatedToUndo lets through.
-      "src/control-plane/plan/undo-etcd.ts limitToRestarts",
+      "src/control-plane/plan/undo/etcd.ts limitToRestarts",
     ]);
   });
 
@@ -252,8 +265,8 @@ describe("source files", () => {
       "src/adapters/script-run.ts",
       "src/adapters/verbose-nodes.ts",
       "src/bosh/director/bosh-nodes.ts",
-      "src/provider/real-nodes.ts",
-      "src/simulator/rehearsal/freshness-checker.ts",
+      "src/runs/open/real-nodes.ts",
+      "src/simulator/checkers/freshness.ts",
       "src/simulator/simulated-nodes.ts",
       // Calls Function.prototype.apply.
       "src/simulator/rehearsal/operator.ts",
@@ -296,7 +309,7 @@ describe("source files", () => {
   });
 
   it("create temporary files only in private directories that are cleaned up on exit", () => {
-    const own = ["adapters/private-directory.ts", "cli/demo.ts"].map((name) => path.join("src", name));
+    const own = ["adapters/private-directory.ts", "cli/demo/index.ts"].map((name) => path.join("src", name));
     const others = files.filter((file) => /\btmpdir\b/.test(codeOf(file)) && !own.includes(file.name));
     expect(others.map((file) => file.name)).to.deep.equal([]);
   });
@@ -333,7 +346,7 @@ describe("source files", () => {
   });
 
   it("use no randomness or wall clock in deterministic layers", () => {
-    const real = ["adapters", "director", "store", "provider", "resources", "wire", "engine", "stack", "cli"];
+    const real = ["adapters", "director", "store", ...outer];
     const offenders = files
       .filter((file) => !real.includes(layerOf(file.name.slice("src/".length))))
       .filter((file) =>

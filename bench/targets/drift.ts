@@ -3,7 +3,7 @@
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { controlPlaneOfNodes } from "../../src/cli/node-option";
+import { controlPlaneOfNodes } from "../../src/cli/options/nodes";
 import { mapValues } from "../../src/core/json";
 import { emptyProject } from "../../test/cli/simulated-fleet";
 import { ansibleEnvironment } from "../../test/real/ansible/ansible";

@@ -18,7 +18,7 @@ import type { ProbeSections } from "../core/probe-output";
 import { answered } from "../etcd/observation";
 import { loggedMembersScripts } from "../etcd/probe/script";
 import { etcdSectionName, loggedMembersSection } from "../etcd/probe-sections";
-import type { ApiCheckRequest } from "../nodes/api-checks";
+import type { ApiCheckRequest } from "../nodes/api/checks";
 import { type NodeObservation, type ObservedNode, unknown, valueIn } from "../nodes/observation";
 import { openMemberQueries, withAnswers } from "./etcd-client";
 import type { EtcdVotes } from "./etcd-client/queries";

@@ -5,7 +5,7 @@ import type { JsonValue } from "../core/json";
 import { withoutPasswords } from "../core/password";
 import type { EtcdDeclaration } from "../etcd/declaration";
 import { resolveMember } from "../etcd/settings";
-import { clusterNoteKinds } from "../nodes/api-checks";
+import { clusterNoteKinds } from "../nodes/api/checks";
 import { type NodeObservation, type ObservedNode, observedNode } from "../nodes/observation";
 import type { Cause } from "./cause";
 import { distanceTo } from "./dependencies";

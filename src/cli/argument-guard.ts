@@ -2,7 +2,7 @@
 
 import type { Command, OptionValues } from "commander";
 import type { Output } from "./context";
-import { refuseRepeatedOptions } from "./repeated-options";
+import { refuseRepeatedOptions } from "./options/repeated";
 
 /** Options that have no effect in one mode of a command. */
 interface UnusedOptions {

@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import type { CommandContext } from "./context";
-import { addVerboseOption } from "./verbose-option";
+import { addVerboseOption } from "./options/verbose";
 
 /** Commands that are loaded together. */
 export interface CommandGroup {
@@ -30,7 +30,7 @@ const groups: readonly CommandGroup[] = [
   { commands: ["fleet"], load: () => (require("./fleet") as typeof import("./fleet")).register },
   { commands: ["init"], load: () => (require("./init") as typeof import("./init")).register },
   { commands: ["inventory"], load: () => (require("./inventory") as typeof import("./inventory")).register },
-  { commands: ["link"], load: () => (require("./project") as typeof import("./project")).register },
+  { commands: ["link"], load: () => (require("./link") as typeof import("./link")).register },
   { commands: ["retire", "add-node"], load: () => (require("./members") as typeof import("./members")).register },
   { commands: ["readdress"], load: () => (require("./readdress") as typeof import("./readdress")).register },
   { commands: ["rehearse"], load: () => (require("./rehearse") as typeof import("./rehearse")).register },

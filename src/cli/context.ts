@@ -11,7 +11,7 @@ import type { Screen } from "../reports/text/result-text";
 import { exitCodes } from "../reports/text/verdict";
 import type { EngineLocation } from "../stack/choose-engine";
 import { toFileInputError } from "./file-errors";
-import { repeatable, union } from "./repeated-options";
+import { repeatable, union } from "./options/repeated";
 
 /** A text output stream. */
 export interface Output {
@@ -173,7 +173,7 @@ export function withFittingHint(context: CommandContext, error: unknown): unknow
   const location = lastLocations.get(context.stderr);
   if (location === undefined || !isRecoveryError(error) || error.hint === undefined) return error;
   // Loaded lazily: only an error needs it.
-  const { hintFor } = require("./hand-written") as typeof import("./hand-written");
+  const { hintFor } = require("../project/hand-written") as typeof import("../project/hand-written");
   return Object.assign(error, { hint: hintFor(location, error.hint) });
 }
 

@@ -45,7 +45,7 @@ function defineCommands(program: Command, groups: readonly CommandGroup[], conte
   arrangeHelp(program);
   program.hook("preAction", (_program, command) => {
     if (usesProject(command))
-      (require("./project/repair") as typeof import("./project/repair")).repairBeforeUse(context, command);
+      (require("./link/repair") as typeof import("./link/repair")).repairBeforeUse(context, command);
   });
   return program;
 }

@@ -2,9 +2,9 @@
 
 import { convergenceError } from "../core/errors";
 import { findStack } from "../engine/stack";
-import type { RunRequest } from "../provider/run-recorder";
 import type { RunEntry } from "../reports/run-record";
 import type { UpRun } from "../reports/up-run";
+import type { RunRequest } from "../runs/record/recorder";
 import { stackEngine } from "../stack/choose-engine";
 import type { RunSummary } from "../stack/stack-engine";
 import { type CommandContext, type LocationOptions, locate } from "./context";

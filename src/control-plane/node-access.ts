@@ -4,8 +4,8 @@
 import type { LocalFile, LockOutcome, StepOutcome, TransferOutcome } from "../core/step";
 import type { EtcdConnection } from "../etcd/connection";
 import type { FailedAnswer } from "../etcd/observation";
-import type { ApiCheckRequest } from "../nodes/api-checks";
-import type { ApiClient } from "../nodes/api-client";
+import type { ApiCheckRequest } from "../nodes/api/checks";
+import type { ApiClient } from "../nodes/api/client";
 import type { NodeObservation, ObservedNode } from "../nodes/observation";
 import type { CheckedApi, ExtraSections, SectionName, SectionRequests } from "./sections";
 import type { AppliedStep, CollectStep, DeliverStep } from "./step";

@@ -10,7 +10,7 @@ import { startEngineServer } from "./engine-server";
 import { cliOnlyError, isCliOnly } from "./errors";
 import { type DeploymentKind, type EngineEvent, type EventSink, message, type StepOp, StepTally } from "./events";
 import { takeLock } from "./lock";
-import { PluginHost } from "./plugin-host";
+import { PluginHost } from "./plugin/host";
 import { PreviewReads } from "./preview-reads";
 import { briefProgramError, exitAfterLogging, startProgram } from "./program-process";
 import { ProviderRegistry } from "./provider-registry";

@@ -6,7 +6,7 @@ import { certificatesSchema } from "../certificates/observation";
 import type { JsonObject } from "../core/json";
 import { etcdInstallationSchema } from "../etcd/installation";
 import { etcdObservationSchema } from "../etcd/observation";
-import { apiChecksSchema } from "./api-checks";
+import { apiChecksSchema } from "./api/checks";
 import { diagnosticSchemas } from "./diagnostics";
 import { filesObservationSchema } from "./files/observation";
 import { installedSoftwareSchema, registrationSchema } from "./machine";

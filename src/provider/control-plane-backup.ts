@@ -27,9 +27,9 @@ import { blockedError, convergenceError, isRecoveryError } from "../core/errors"
 import type { Finding } from "../core/finding";
 import { withNextStep } from "../core/finding-text";
 import type { JsonObject } from "../core/json";
-import { viewOf } from "../etcd/plan/views";
+import { viewOf } from "../etcd/plan/assess/views";
 import type { NodeObservation } from "../nodes/observation";
-import { type OpenNodes, withNodes } from "./open-nodes";
+import { type OpenNodes, withNodes } from "../runs/open/nodes";
 import { isNew, type ResourceContext, type ResourceType, resourceType } from "./resource";
 
 export type OpenStore = (directory: string) => BackupStore;
@@ -152,7 +152,7 @@ async function takeBackup(observed: Observed, nodes: NodeAccess, clock: Clock, c
   if (plan.kind === "blocked") throw refuse(plan.message, plan.nextStep);
   // Loaded lazily: most runs only list the backups.
   const { createStackBackup } =
-    require("../backup/store/create-stack-backup") as typeof import("../backup/store/create-stack-backup");
+    require("../backup/create/stack-backup") as typeof import("../backup/create/stack-backup");
   const cancellation = new AbortController();
   const onProgress = (text: string): void => {
     if (context.isCancelled()) cancellation.abort();

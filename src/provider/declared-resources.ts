@@ -6,11 +6,11 @@ import { backupSchema } from "../backup/backup";
 import { recordedCasSchema } from "../certificates/observation";
 import { controlPlaneSchema } from "../control-plane/declaration";
 import { lastAppliedSchema } from "../nodes/live-change";
-import { boshDeploymentSchema } from "./bosh-declaration";
-import { boshResurrectionSchema } from "./bosh-resurrection";
-import { foundationInputsSchema } from "./foundation";
+import { boshDeploymentSchema } from "../runs/state/bosh-declaration";
+import { foundationInputsSchema } from "./bosh/foundation";
+import { boshResurrectionSchema } from "./bosh/resurrection";
+import { recoveryInventorySchema } from "./kubespray/inputs";
 import { nodeServiceSchema } from "./node-service";
-import { recoveryInventorySchema } from "./recovery-inputs";
 import type { ResourceName } from "./resource";
 import { staticPodSchema } from "./static-pod";
 

@@ -7,8 +7,8 @@ import { isCoveredBy } from "../core/property-path";
 import { accessSchema, isKubelet, serviceSchema } from "../nodes/declaration";
 import { objectName, serviceName } from "../nodes/names";
 import { isEtcdService } from "../nodes/plan/steps";
-import { controlPlanePart } from "./control-plane-part";
-import type { OpenNodes } from "./open-nodes";
+import type { OpenNodes } from "../runs/open/nodes";
+import { controlPlanePart } from "./control-plane/part";
 import type { ResourceType } from "./resource";
 
 export const nodeServiceSchema = z

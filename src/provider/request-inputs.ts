@@ -1,10 +1,10 @@
 // Validates the inputs in an engine's request.
 
+import { type CheckedInputs, rejectUnresolvedText } from "../core/check-inputs";
 import { inputError } from "../core/errors";
 import type { JsonObject } from "../core/json";
-import { type CheckedInputs, rejectUnresolvedText } from "./check-inputs";
+import type { PlainProperties } from "../runs/state/property-value";
 import { hasOnlyRefreshedValues } from "./ignore-changes";
-import type { PlainProperties } from "./property-value";
 import type { ResourceType } from "./resource";
 import { withDefaults } from "./schema-defaults";
 

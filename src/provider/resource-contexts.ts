@@ -1,11 +1,11 @@
 // Builds the context of each call for a resource: its log, its secrets and its run record.
 
 import { maskInVerboseLog } from "../adapters/verbose-log";
+import { isHandWritten } from "../runs/hand-written";
+import { openRecorder, type RequestedRun } from "../runs/record/recorder";
+import { hasSecretAt, maskSecrets, type PlainProperties } from "../runs/state/property-value";
 import type { EngineLog } from "./engine-log";
-import { isHandWritten } from "./hand-written";
-import { hasSecretAt, maskSecrets, type PlainProperties } from "./property-value";
 import type { ResourceContext } from "./resource";
-import { openRecorder, type RequestedRun } from "./run-recorder";
 
 export interface ResourceCall {
   readonly urn: string;

@@ -2,17 +2,16 @@
 // system cannot be observed. Each resource kind adds how to observe and converge (repair). server.ts exposes the resources over gRPC.
 
 import type { z } from "zod";
+import { type CheckedInputs, checkInputs } from "../core/check-inputs";
 import type { Clock } from "../core/clock";
 import { isRecoveryError } from "../core/errors";
-import { type Finding, fault } from "../core/finding";
 import { withNextStep } from "../core/finding-text";
 import type { JsonObject } from "../core/json";
 import { diffProperties, type PropertyChange } from "../core/property-diff";
 import type { EtcdRestore } from "../etcd/declaration";
 import type { RestoreFiles } from "../etcd/restore-files";
-import { type CheckedInputs, checkInputs } from "./check-inputs";
-import type { RunRecorder } from "./run-recorder";
-import type { DriftedPart } from "./views";
+import type { RunRecorder } from "../runs/record/recorder";
+import type { DriftedPart } from "../runs/state/drifted-part";
 
 export type LogSeverity = "debug" | "info" | "warning" | "error";
 
@@ -151,32 +150,6 @@ export function resourceType<Observed>(kind: ResourceKind<Observed>): ResourceTy
 /** Checks whether the resource is new. For a new resource, no read has logged anything before the preview. */
 export function isNew({ recorded }: Pick<ResourceContext, "recorded">): boolean {
   return Object.keys(recorded).length === 0;
-}
-
-interface RepairEnd {
-  readonly isCancelled: boolean;
-  readonly plan: { readonly steps: readonly unknown[] };
-  readonly failureFindings: readonly Finding[];
-}
-
-/**
- * Returns the reasons why a resource is still unhealthy after a repair, as fields for the last entry of its run record.
- * The reasons are in this order: a cancellation, the failures, and the problems that `lastPlan` still reports.
- */
-export function repairOutcome(
-  { isCancelled, plan, failureFindings }: RepairEnd,
-  lastPlan: { readonly reasons: readonly string[]; readonly unresolved?: readonly Finding[] | undefined },
-) {
-  const isStopped = isCancelled && plan.steps.length > 0;
-  const stopped = isStopped ? [fault("cancelled", "", "cancelled by the operator before the plan finished")] : [];
-  // Clear `where`, because the cause of a failure already names its node.
-  const repairFaults = [...stopped, ...failureFindings.map((failure) => ({ ...failure, where: "" }))];
-  return {
-    failures: failureFindings.map(({ cause }) => cause),
-    failureFindings,
-    reasons: [...new Set([...repairFaults.map(({ cause }) => cause), ...lastPlan.reasons])],
-    unresolved: [...repairFaults, ...(lastPlan.unresolved ?? [])],
-  };
 }
 
 /**

@@ -9,32 +9,32 @@ import * as wire from "@pulumi/pulumi/proto/provider_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
 import { systemClock } from "../adapters/system-clock";
+import { rejectUnresolvedText } from "../core/check-inputs";
 import { blockedError, unsupportedError } from "../core/errors";
 import type { JsonObject } from "../core/json";
 import { printable } from "../core/printable";
-import { takeDetailMethod } from "../wire/large-detail";
-import { nextRunMethod } from "../wire/next-run";
-import { listenAtSocket, listenOnLoopback, socketScheme } from "../wire/private-listener";
-import { objectOf, structOf } from "../wire/struct";
-import { rejectUnresolvedText } from "./check-inputs";
-import { diffResponse } from "./diff-response";
-import type { EngineLog } from "./engine-log";
-import { refuse, unary } from "./grpc-handlers";
-import { requireIgnored, withoutIgnored } from "./ignore-changes";
-import { initFailedError, takeDetail } from "./init-failed";
-import { markConfigSecrets, markKnownSecrets } from "./known-secrets";
+import { type RequestedRun, runOf } from "../runs/record/recorder";
+import { markConfigSecrets, markKnownSecrets } from "../runs/state/known-secrets";
 import {
   maskSecrets,
   type PlainProperties,
   unwrapProperties,
   withRecordedDigests,
   wrapSecrets,
-} from "./property-value";
+} from "../runs/state/property-value";
+import { maskSecretProperties } from "../runs/state/verbose-secrets";
+import { refuse, unary } from "../wire/grpc-handlers";
+import { takeDetailMethod } from "../wire/large-detail";
+import { nextRunMethod } from "../wire/next-run";
+import { listenAtSocket, listenOnLoopback, socketScheme } from "../wire/private-listener";
+import { objectOf, structOf } from "../wire/struct";
+import { diffResponse } from "./diff-response";
+import type { EngineLog } from "./engine-log";
+import { requireIgnored, withoutIgnored } from "./ignore-changes";
+import { initFailedError, takeDetail } from "./init-failed";
 import { checkKnown, declarationOf } from "./request-inputs";
 import type { ResourceContext, ResourceState, ResourceType } from "./resource";
 import { maskOf, nameOf, type ResourceCall, ResourceContexts, tokenOf } from "./resource-contexts";
-import { type RequestedRun, runOf } from "./run-recorder";
-import { maskSecretProperties } from "./verbose-secrets";
 import { publishViews } from "./views";
 
 export interface ProviderOptions {

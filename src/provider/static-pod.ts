@@ -3,17 +3,17 @@
 import { z } from "zod";
 import { controlPlaneSchema } from "../control-plane/declaration";
 import { alignInputs } from "../control-plane/plan/live-inputs";
-import { isJsonObject, type JsonObject, type JsonValue, objectAt, stringsAt } from "../core/json";
+import { type CheckedInputs, checkInputs } from "../core/check-inputs";
+import { type JsonObject, type JsonValue, objectAt, stringsAt } from "../core/json";
 import { knownFields } from "../core/known-fields";
 import { isCoveredBy, isValidPath } from "../core/property-path";
 import { accessSchema, nodeSchema, podSchema } from "../nodes/declaration";
 import { isEtcdPod } from "../nodes/etcd-pod";
 import { objectName } from "../nodes/names";
 import { diffPods } from "../nodes/plan/pod-diff";
-import { podName } from "../nodes/pod";
-import { type CheckedInputs, checkInputs } from "./check-inputs";
-import { controlPlanePart } from "./control-plane-part";
-import type { OpenNodes } from "./open-nodes";
+import type { OpenNodes } from "../runs/open/nodes";
+import { podControlPlane } from "../runs/state/pod-control-plane";
+import { controlPlanePart } from "./control-plane/part";
 import type { ResourceType } from "./resource";
 
 export const staticPodSchema = z
@@ -74,21 +74,6 @@ function hasIgnoredGap(inputs: JsonObject): boolean {
 
 function checkWithoutPod(inputs: JsonObject): CheckedInputs {
   return checkInputs(z.strictObject({ ...staticPodSchema.shape, pod: z.unknown().optional() }), inputs);
-}
-
-/** Returns the declaration of a control plane that contains only this pod. */
-export function podControlPlane({ node, access, pod, manifestOwner, ...rest }: JsonObject): JsonObject {
-  const staticPods = isJsonObject(pod) ? { [podName(pod)]: pod } : {};
-  const declared = { access: access ?? null, staticPods, ...knownFields({ manifestOwner }) };
-  const ignoreChanges = stringsAt(rest, "ignoreChanges")?.flatMap(controlPlanePaths);
-  return { ...rest, ...knownFields({ ignoreChanges }), nodes: { [String(node)]: declared } };
-}
-
-/** Translates an ignored path of the inputs for `podControlPlane`. */
-function controlPlanePaths(path: string): readonly string[] {
-  if (isCoveredBy([path], ["pod", "*"])) return ["nodes"];
-  if (path === "manifestOwner") return ["nodes.*.manifestOwner"];
-  return /^pod[.[]/.test(path) ? [`nodes.*.staticPods.*${path.slice("pod".length)}`] : [];
 }
 
 function nodeOf(inputs: JsonObject, controlPlane: JsonObject): JsonObject {

@@ -3,27 +3,13 @@
 
 import { credentials, Metadata } from "@grpc/grpc-js";
 import type { CreateRequest, UpdateRequest } from "@pulumi/pulumi/proto/provider_pb";
-import { type JsonObject, type JsonValue, mapStrings } from "../core/json";
+import { type JsonObject, mapStrings } from "../core/json";
 import { printable } from "../core/printable";
+import type { DriftedPart } from "../runs/state/drifted-part";
 import { structOf } from "../wire/struct";
-
-export interface DriftedPart {
-  readonly type: "StaticPod" | "Service" | "File" | "EtcdMember" | "Node" | "BoshInstance";
-  /** The name within the resource, such as cp-0/kube-scheduler. */
-  readonly name: string;
-  /** A word or two for the row, such as "~command" or "stopped". */
-  readonly summary: string;
-  /** What `--diff` prints. A value that is secret because of its position must already be masked. */
-  readonly details: JsonObject;
-}
 
 const summariesMax = 3;
 const timeoutMs = 10_000;
-
-/** Returns the details of one value that differs from the declaration. */
-export function liveAndDeclared(live: JsonValue | undefined, declared: JsonValue | undefined): JsonObject {
-  return { live: live ?? "(not set)", declared: declared ?? "(not declared)" };
-}
 
 /**
  * Publishes one row for each part. Several entries for one part are merged. Does nothing if the engine has no views, and ignores a

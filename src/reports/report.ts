@@ -1,5 +1,5 @@
 // The data of a report on a real run, a drill (a simulated outage) or a rehearsal (a simulation of a plan with injected faults).
-// src/reports/text/report.ts renders it as HTML.
+// src/reports/text/html/index.ts renders it as HTML.
 
 import { z } from "zod";
 import type { EtcdMemberState } from "../etcd/assessment";

@@ -2,7 +2,7 @@
 // fault runs no API checks. Source: kubernetes staging/src/k8s.io/client-go/tools/clientcmd (embedded credentials are read once).
 
 import { joinHostPort } from "../core/url";
-import { type ApiResults, leaderElectedPods } from "../nodes/api-checks";
+import { type ApiResults, leaderElectedPods } from "../nodes/api/checks";
 import { nodeOf, nodeTimeMs, type World, withNode } from "./world";
 
 /** Replaces the expired credentials in the kubeconfig of a running pod, as `kubeadm certs renew` does. */

@@ -14,7 +14,7 @@ import { advance } from "./advance";
 import { checkSimulatedApi } from "./api-checks";
 import { withDiagnostics } from "./diagnostics";
 import { withPreflight } from "./diagnostics/preflight";
-import { observeNode } from "./observe-node";
+import { observeNode } from "./observe/node";
 import { partialObservations } from "./partial-observations";
 import { findLock, type Operator, runStep, type Scripts } from "./script";
 import { collectFrom, deliverTo } from "./transfers";

@@ -1,16 +1,16 @@
 // Collects Quorate's resources while a program runs without the plugin, and decides whether a partial run has declared enough.
 
+import { rejectUnresolvedText } from "../core/check-inputs";
 import { convergenceError } from "../core/errors";
 import type { JsonObject } from "../core/json";
 import { type PropertyMap, parseWireValue } from "../engine/property-value";
 import { emptyState, type ResourceState } from "../engine/resource-state";
 import { parseUrn } from "../engine/urn";
-import { rejectUnresolvedText } from "../provider/check-inputs";
 import { controlPlaneResource } from "../provider/control-plane";
-import { markKnownSecrets } from "../provider/known-secrets";
-import { openNodes } from "../provider/open-nodes";
-import { unwrapProperties, wrapSecrets } from "../provider/property-value";
 import { staticPodResource } from "../provider/static-pod";
+import { openNodes } from "../runs/open/nodes";
+import { markKnownSecrets } from "../runs/state/known-secrets";
+import { unwrapProperties, wrapSecrets } from "../runs/state/property-value";
 
 /** How long a program may run when only its declaration is needed. */
 export const declarationTimeoutMs = 120_000;

@@ -11,7 +11,7 @@ import type { EventSink } from "../engine/events";
 import { listStacks, openBackend, readState, removeState } from "../engine/file-backend";
 import { removeLocks, takeLock } from "../engine/lock";
 import { openCrypter } from "../engine/passphrase";
-import type { PluginHost } from "../engine/plugin-host";
+import type { PluginHost } from "../engine/plugin/host";
 import type { PreviewReads } from "../engine/preview-reads";
 import type { Project } from "../engine/project";
 import type { ResourceState } from "../engine/resource-state";
@@ -50,7 +50,7 @@ const deploy: typeof runDeployment = (options, sink) =>
   (require("../engine/deployment") as typeof import("../engine/deployment")).runDeployment(options, sink);
 
 function pluginHost(startsPlugins: boolean): PluginHost {
-  return new (require("../engine/plugin-host") as typeof import("../engine/plugin-host")).PluginHost(startsPlugins);
+  return new (require("../engine/plugin/host") as typeof import("../engine/plugin/host")).PluginHost(startsPlugins);
 }
 
 export class EmbeddedEngine implements StackEngine {

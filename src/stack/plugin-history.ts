@@ -6,8 +6,8 @@ import { findBackend, stateFile } from "../engine/file-backend";
 import { checkStackName, type Project, readProject } from "../engine/project";
 import type { FoundStack } from "../engine/stack";
 import { parseUrn } from "../engine/urn";
-import { openRun, type RequestedRun, runDirectoryVariable } from "../provider/run-recorder";
 import type { UpResource, UpRun } from "../reports/up-run";
+import { openRun, type RequestedRun, runDirectoryVariable } from "../runs/record/recorder";
 import { RunDirectory } from "./run-directory";
 import { runSaver, saveIntervalMs } from "./run-history";
 

@@ -15,7 +15,7 @@ import { type ProgramContext, startProgram } from "../engine/program-process";
 import { containsUnknowns, parseStruct, renderStruct, renderWireValue } from "../engine/property-value";
 import { withProjectConfig } from "../engine/stack-config";
 import { packageOf, renderUrn } from "../engine/urn";
-import { unary } from "../provider/grpc-handlers";
+import { unary } from "../wire/grpc-handlers";
 import { listenAtSocket } from "../wire/private-listener";
 import { DeclaredResources, declarationTimeoutMs } from "./declared-resources";
 import type { Declaration, StackEngine } from "./stack-engine";

@@ -1,12 +1,12 @@
 // The private directory through which the plugin passes the records of a run to the CLI. A record is the log of one resource: its
-// observations, its steps and its result. Records do not fit into the engine's events. src/provider/run-recorder.ts writes them.
+// observations, its steps and its result. Records do not fit into the engine's events. src/runs/record/recorder.ts writes them.
 
 import { randomBytes } from "node:crypto";
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { privateDirectory } from "../adapters/private-directory";
-import { type RunRequest, runDirectoryVariable, runRequestFile } from "../provider/run-recorder";
 import { parseRunRecord, type RunEntry } from "../reports/run-record";
+import { type RunRequest, runDirectoryVariable, runRequestFile } from "../runs/record/recorder";
 
 /** The key for hashing planned steps. There is one per process, so that the steps of a preview and of its update can be compared. */
 const digestKey = randomBytes(16).toString("hex");

@@ -4,7 +4,7 @@ import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { expect } from "chai";
 import { typescriptHook } from "../../src/engine/child-process";
-import { useDirectory } from "../backup/store/stored-backups";
+import { useDirectory } from "../backup/repository/stored-backups";
 import { until } from "../engine/fixture/cli-process";
 
 const source = resolve(__dirname, "../../src/adapters/private-directory.ts");

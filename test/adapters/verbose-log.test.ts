@@ -9,7 +9,7 @@ import { logVerbose, maskInVerboseLog } from "../../src/adapters/verbose-log";
 import { httpsTransport } from "../../src/bosh/director/https-transport";
 import { controlPlaneSchema } from "../../src/control-plane/declaration";
 import { renderManifest } from "../../src/nodes/manifest-text";
-import { openNodes } from "../../src/provider/real-nodes";
+import { openNodes } from "../../src/runs/open/real-nodes";
 import { clientOf, startDirectorWithUaa } from "../bosh/director/director-with-uaa";
 import { testCertificate } from "../bosh/simulated/practice-director";
 import { pod, schedulerStep } from "../builders";

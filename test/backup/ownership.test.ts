@@ -3,13 +3,13 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
+import { createBackup } from "../../src/backup/create/policy-backup";
+import { openPoint } from "../../src/backup/journal/point-in-time";
 import { mayHaveCasOf } from "../../src/backup/plan/ca-fingerprints";
 import { foreignStoreProblem, ownBackups } from "../../src/backup/plan/ownership";
-import { createBackup } from "../../src/backup/store/create-backup";
-import { localBackupStore } from "../../src/backup/store/local-backup-store";
-import { openStore } from "../../src/backup/store/open-store";
-import { openPoint } from "../../src/backup/store/point-in-time";
-import { originFindings } from "../../src/backup/store/verify-origin";
+import { localBackupStore } from "../../src/backup/repository/local-backup-store";
+import { openStore } from "../../src/backup/repository/open-store";
+import { originFindings } from "../../src/backup/verify/origin";
 import type { NodeAccess } from "../../src/control-plane/node-access";
 import type { JsonObject } from "../../src/core/json";
 import { writeMessage } from "../../src/core/protobuf";
@@ -21,8 +21,8 @@ import { change, declare, healthyViews, id, data as memberData, membership, stat
 import { keyValue } from "../etcd-data/key-spaces";
 import { encrypted, field, protobufObject, testKey } from "../objects/stored-objects";
 import { expectRejection } from "../wording";
-import { BackupNodes } from "./store/backup-nodes";
-import { recordAt, useDirectory } from "./store/stored-backups";
+import { BackupNodes } from "./create/backup-nodes";
+import { recordAt, useDirectory } from "./repository/stored-backups";
 
 const startMs = Date.parse("2026-11-21T12:00:00Z");
 const dayMs = 86_400_000;

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, truncateSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
-import { findStoredSnapshots, storedSnapshotsDirectory } from "../../src/backup/store/stored-snapshots";
+import { findStoredSnapshots, storedSnapshotsDirectory } from "../../src/backup/snapshot/stored";
 import { backupFileName } from "../../src/etcd/assessment";
 import type { EtcdDeclaration } from "../../src/etcd/declaration";
 import type { EtcdMember } from "../../src/etcd/observation";

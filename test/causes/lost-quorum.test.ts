@@ -3,11 +3,11 @@
 import { expect } from "chai";
 import { unreachableNode } from "../../src/adapters/script-run";
 import { findCauses } from "../../src/causes";
-import { discoverEtcd, guessEtcd } from "../../src/control-plane/plan/discover-etcd";
+import { discoverEtcd, guessEtcd } from "../../src/control-plane/plan/discover/etcd";
 import { findFaults } from "../../src/control-plane/plan/findings";
 import type { EtcdFault } from "../../src/etcd/simulated/etcd-fault";
 import { worldOfMembers } from "../../src/simulator/bare-nodes";
-import { observeNode } from "../../src/simulator/observe-node";
+import { observeNode } from "../../src/simulator/observe/node";
 import { controlPlaneOfMembers } from "../../src/simulator/rehearsal/scenario-subject";
 import { declare, nodeNames } from "../etcd/plan/builders";
 import { clusterOf, withFaults } from "../etcd/plan/run-cluster";

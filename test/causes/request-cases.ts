@@ -1,6 +1,6 @@
 // The minimal evidence for each API request cause.
 
-import type { ApiResults } from "../../src/nodes/api-checks";
+import type { ApiResults } from "../../src/nodes/api/checks";
 import { nowSeconds } from "../builders";
 import { type ApiChanges, api, failed, leaseOfAge, logLine, webhookError } from "../nodes/api-builders";
 import type { CauseCases } from "./builders";

@@ -9,13 +9,13 @@ import { holdRestartWithoutKey, planKeyFiles } from "../../src/control-plane/pla
 import { holdRestoreWithoutKey } from "../../src/control-plane/plan/keys-in-memory";
 import { planOnce } from "../../src/control-plane/plan/planner";
 import { holdUndeclaredEncryption } from "../../src/control-plane/plan/unverified";
-import { rotatedOnPeers } from "../../src/control-plane/plan/update-credentials";
+import { rotatedOnPeers } from "../../src/control-plane/plan/update/credentials";
 import {
   hasNewEncryption,
   objectToEncryption,
   withProvenEncryption,
-} from "../../src/control-plane/plan/update-encryption";
-import { updateFiles } from "../../src/control-plane/plan/update-files";
+} from "../../src/control-plane/plan/update/encryption";
+import { updateFiles } from "../../src/control-plane/plan/update/files";
 import { seen } from "../../src/nodes/observation";
 import { parseCertificates } from "../../src/nodes/probe/diagnostics/certificates";
 import { observeNode } from "../../src/simulator";

@@ -8,7 +8,7 @@ import { type CertificateFiles, describeCertificates } from "../../src/certifica
 import { controlPlaneSchema } from "../../src/control-plane/declaration";
 import { planControlPlane } from "../../src/control-plane/plan/control-plane";
 import { injectFault } from "../../src/simulator";
-import { observeNode } from "../../src/simulator/observe-node";
+import { observeNode } from "../../src/simulator/observe/node";
 import { TestCa } from "../causes/certificates";
 import { etcdDeclaration, kubeadmWorld } from "../simulator/worlds";
 

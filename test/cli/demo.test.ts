@@ -4,8 +4,8 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { expect } from "chai";
-import { createDemoProject } from "../../src/cli/demo-project";
-import { runQuorate } from "../../src/cli/demo-run";
+import { createDemoProject } from "../../src/cli/demo/project";
+import { runQuorate } from "../../src/cli/demo/run";
 import { expectRejection } from "../wording";
 import { expectLines } from "./expect-lines";
 

@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { expect } from "chai";
-import { bundleFiles, writeBundle } from "../../src/cli/doctor-bundle";
+import { bundleFiles, writeBundle } from "../../src/cli/doctor/bundle";
 import type { NodeObservation } from "../../src/nodes/observation";
 import { runResult } from "../../src/reports/run-result";
 import { observed, pod, seen } from "../builders";

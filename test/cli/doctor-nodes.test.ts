@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { nodesOfStack } from "../../src/cli/doctor-nodes";
+import { nodesOfStack } from "../../src/cli/doctor/nodes";
 import { SecretValue } from "../../src/engine/property-value";
 import type { RecordedStack } from "../../src/stack/stack-engine";
 

@@ -11,7 +11,7 @@ import { register as registerEngine } from "../../src/cli/engine";
 import { register as registerInventory } from "../../src/cli/inventory";
 import type { JsonObject } from "../../src/core/json";
 import type { RunEntry } from "../../src/reports/run-record";
-import { renderReport } from "../../src/reports/text/report";
+import { renderReport } from "../../src/reports/text/html";
 import { resultOfRun } from "../../src/reports/text/result-of-run";
 import { renderResultBody } from "../../src/reports/text/result-text";
 import { reportOfUp } from "../../src/reports/text/up-report";

@@ -5,7 +5,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { PassThrough } from "node:stream";
 import { expect } from "chai";
-import { type BackupOptions, backupOfFlags, offerBackup } from "../../src/cli/init-backup";
+import { type BackupOptions, backupOfFlags, offerBackup } from "../../src/cli/init/backup";
 import { TestContext } from "./test-context";
 
 describe("init's backup policy", () => {

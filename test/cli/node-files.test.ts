@@ -3,15 +3,15 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
-import { captureTree } from "../../src/cli/node-files/capture";
-import { applyEdits, treeEdits } from "../../src/cli/node-files/edits";
-import { updateFiles } from "../../src/control-plane/plan/update-files";
+import { updateFiles } from "../../src/control-plane/plan/update/files";
 import { mapValues } from "../../src/core/json";
 import type { DeclaredFiles } from "../../src/nodes/files/declaration";
 import { arrangeTree } from "../../src/nodes/files/tree/arrange";
 import { withMovedNode, withoutNodes } from "../../src/nodes/files/tree/change-nodes";
 import { isEntryAsCaptured, isTextAsCaptured } from "../../src/nodes/files/tree/checksums";
 import { emptyTree, filesOf, indexSchema } from "../../src/nodes/files/tree/tree";
+import { captureTree } from "../../src/project/node-files/capture";
+import { applyEdits, treeEdits } from "../../src/project/node-files/edits";
 import { injectFault, observeNode, openWorldFile } from "../../src/simulator";
 import { declareKubeadmFiles, kubeadmPaths, withKubeadmFiles } from "../../src/simulator/kubeadm-files";
 import { expectExit } from "../real/lab/project";

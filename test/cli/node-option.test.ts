@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { controlPlaneOfNodes } from "../../src/cli/node-option";
+import { controlPlaneOfNodes } from "../../src/cli/options/nodes";
 
 describe("controlPlaneOfNodes", () => {
   const cases = [

@@ -6,7 +6,7 @@ import * as path from "node:path";
 import { expect } from "chai";
 import { Command } from "commander";
 import { commandGroups } from "../../src/cli/command-groups";
-import { createDemoProject } from "../../src/cli/demo-project";
+import { createDemoProject } from "../../src/cli/demo/project";
 import { advance, createWorldFile, injectFault } from "../../src/simulator";
 import { kubeadmWorld } from "../simulator/worlds";
 import { commandsIn, printedCommands } from "./printed-commands";

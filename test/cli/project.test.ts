@@ -8,9 +8,9 @@ import { Command } from "commander";
 import { addressArguments } from "../../src/adapters/open-ssh-node/ssh-options";
 import { type CommandContext, commandName } from "../../src/cli/context";
 import { writeProject } from "../../src/cli/init";
-import { absolutePathNotes, portableAccess } from "../../src/cli/project/portable-access";
-import { repairBeforeUse, repairProject } from "../../src/cli/project/repair";
+import { repairBeforeUse, repairProject } from "../../src/cli/link/repair";
 import { packageRoot, packageVersion } from "../../src/core/package-root";
+import { absolutePathNotes, portableAccess } from "../../src/project/portable-access";
 import { expectWording } from "../wording";
 import { expectLines } from "./expect-lines";
 

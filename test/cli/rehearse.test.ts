@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { expect } from "chai";
-import { createDemoProject } from "../../src/cli/demo-project";
+import { createDemoProject } from "../../src/cli/demo/project";
 import { createWorldFile } from "../../src/simulator";
 import { kubeadmWorld } from "../simulator/worlds";
 import { expectLines } from "./expect-lines";

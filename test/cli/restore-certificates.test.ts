@@ -2,13 +2,13 @@
 
 import { join } from "node:path";
 import { expect } from "chai";
-import { withKeptFiles } from "../../src/backup/store/file-archive";
-import { finalCertificates } from "../../src/backup/store/final-certificates";
+import { withKeptFiles } from "../../src/backup/repository/file-archive";
+import { finalCertificates } from "../../src/backup/restore/final-certificates";
 import { describeCertificates } from "../../src/certificates/probe/certificates";
 import { controlPlaneSchema } from "../../src/control-plane/declaration";
 import { planOnce } from "../../src/control-plane/plan/planner";
 import { seen, unknown } from "../../src/nodes/observation";
-import { useDirectory } from "../backup/store/stored-backups";
+import { useDirectory } from "../backup/repository/stored-backups";
 import { observed } from "../builders";
 import { declare } from "../etcd/plan/builders";
 import { Authority, type Certificate } from "../real/lab/certificates";

@@ -7,7 +7,7 @@ import { gzipSync } from "node:zlib";
 import { expect } from "chai";
 import { Command } from "commander";
 import type { BackupRecord } from "../../src/backup/backup";
-import { localBackupStore } from "../../src/backup/store/local-backup-store";
+import { localBackupStore } from "../../src/backup/repository/local-backup-store";
 import { register } from "../../src/cli/restore-pki";
 import { expectWording } from "../wording";
 import { TestContext } from "./test-context";

@@ -5,13 +5,13 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { expect } from "chai";
-import { readArchive } from "../../src/backup/store/file-archive";
-import { directoryStore } from "../../src/backup/store/stores/directory";
+import { readArchive } from "../../src/backup/repository/file-archive";
+import { directoryStore } from "../../src/backup/stores/directory";
 import type { RestoreOptions } from "../../src/cli/restore/options";
 import { openSnapshotData, requestedPoint, type SourceSession } from "../../src/cli/restore/source";
 import { verifySnapshotHash } from "../../src/etcd-data/snapshot";
 import { writeSnapshot } from "../../src/etcd-data/write-snapshot";
-import { storeBackup, storeStackBackup, useDirectory } from "../backup/store/stored-backups";
+import { storeBackup, storeStackBackup, useDirectory } from "../backup/repository/stored-backups";
 import { keySpaceOf, keyValue, putEvent, writeHistory } from "../etcd-data/key-spaces";
 import { expectRejection } from "../wording";
 import { TestContext } from "./test-context";

@@ -3,7 +3,7 @@
 import * as fs from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { expect } from "chai";
-import { storedSnapshotsDirectory } from "../../src/backup/store/stored-snapshots";
+import { storedSnapshotsDirectory } from "../../src/backup/snapshot/stored";
 import { PulumiFields } from "../../src/cli/engine/pulumi-fields";
 import { message } from "../../src/engine/events";
 import { findStack } from "../../src/engine/stack";

@@ -3,7 +3,7 @@
 import * as fs from "node:fs";
 import { expect } from "chai";
 import type { JsonObject } from "../../src/core/json";
-import { recoveryInventoryResource } from "../../src/provider/recovery-inventory";
+import { recoveryInventoryResource } from "../../src/provider/kubespray/inventory";
 import type { ResourceContext, ResourceType } from "../../src/provider/resource";
 import { expectRejection, expectWording } from "../wording";
 import { copySite, releases, type Site } from "./site";

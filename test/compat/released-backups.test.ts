@@ -3,12 +3,12 @@
 import { statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
-import { readArchive } from "../../src/backup/store/file-archive";
-import { fetchPart, readNodeFiles } from "../../src/backup/store/node-backups";
-import { findBackup } from "../../src/backup/store/open-data";
+import { readArchive } from "../../src/backup/repository/file-archive";
+import { fetchPart, readNodeFiles } from "../../src/backup/repository/node-backups";
+import { findBackup } from "../../src/backup/repository/open-data";
 import { openSnapshotData } from "../../src/cli/restore/source";
 import { verifySnapshotHash } from "../../src/etcd-data/snapshot";
-import { useDirectory } from "../backup/store/stored-backups";
+import { useDirectory } from "../backup/repository/stored-backups";
 import { TestContext } from "../cli/test-context";
 import { releasedPassphrase, releasedStores, releases, releasesDirectory } from "./site";
 

@@ -4,7 +4,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { parse, stringify } from "yaml";
-import { createDemoProject } from "../../src/cli/demo-project";
+import { createDemoProject } from "../../src/cli/demo/project";
 import { digestOf } from "../../src/kubespray/write/written-recovery";
 
 export const repository = path.resolve(__dirname, "../..");

@@ -6,7 +6,7 @@ import { buffer } from "node:stream/consumers";
 import { expect } from "chai";
 import { localFiles } from "../../src/adapters/local-files";
 import { listBackups } from "../../src/backup/converge/rotate-backups";
-import { localBackupStore, readSealedRecord } from "../../src/backup/store/local-backup-store";
+import { localBackupStore, readSealedRecord } from "../../src/backup/repository/local-backup-store";
 import { renderCheckpoint } from "../../src/engine/checkpoint";
 import { SecretValue } from "../../src/engine/property-value";
 import { findStack, openStack, requireState } from "../../src/engine/stack";

@@ -8,7 +8,7 @@ import {
   findingSentence,
   renderBlocker,
 } from "../../src/core/finding-text";
-import { actionOfParts } from "../../src/reports/text/report-parts";
+import { actionOfParts } from "../../src/reports/text/html/parts";
 import { renderFindings } from "../../src/reports/text/result-text";
 import { expectWording } from "../wording";
 

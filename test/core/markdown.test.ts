@@ -7,7 +7,7 @@ import { renderRunbook } from "../../src/control-plane/text/runbook";
 import { stepWithSnippet } from "../../src/core/blocker";
 import { fault } from "../../src/core/finding";
 import { quoteMarkdown } from "../../src/core/markdown";
-import { maskSecrets, type PlainProperties } from "../../src/provider/property-value";
+import { maskSecrets, type PlainProperties } from "../../src/runs/state/property-value";
 import { pod } from "../builders";
 
 describe("quoteMarkdown", () => {

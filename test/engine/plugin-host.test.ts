@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect } from "chai";
 import { signalGroup } from "../../src/engine/child-process";
 import { runDeployment } from "../../src/engine/deployment";
-import { PluginHost } from "../../src/engine/plugin-host";
+import { PluginHost } from "../../src/engine/plugin/host";
 import { createStack } from "../../src/engine/stack";
 import { RunDirectory } from "../../src/stack/run-directory";
 import { simulatedFleet } from "../cli/simulated-fleet";

@@ -2,7 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { expect } from "chai";
-import { PluginHost } from "../../src/engine/plugin-host";
+import { PluginHost } from "../../src/engine/plugin/host";
 import { SnapshotStore } from "../../src/engine/snapshot-store";
 import { DemoProject } from "./fixture/demo-project";
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect } from "chai";
 import type { Site } from "../../src/kubespray/inventory";
 import { checkOutputDirectory, writeRecovery } from "../../src/kubespray/write/write-recovery";
-import { useDirectory } from "../backup/store/stored-backups";
+import { useDirectory } from "../backup/repository/stored-backups";
 import { expectError } from "../wording";
 
 describe("a recovery directory", () => {

@@ -1,6 +1,6 @@
 // Fixtures for the API checks: the results on a healthy node, and ways to change them.
 
-import { type ApiCheckName, type ApiResponse, type ApiResults, apiCheckNames } from "../../src/nodes/api-checks";
+import { type ApiCheckName, type ApiResponse, type ApiResults, apiCheckNames } from "../../src/nodes/api/checks";
 import { nowSeconds, seen } from "../builders";
 
 export type ApiChanges = Partial<Record<ApiCheckName, Partial<ApiResponse>>>;

@@ -4,7 +4,7 @@ import type { AssessedMember } from "../../src/etcd/assessment";
 import type { EtcdPlan } from "../../src/etcd/etcd-plan";
 import { isSameId } from "../../src/etcd/member-id";
 import type { EtcdStep } from "../../src/etcd/steps";
-import type { Violation } from "../../src/simulator/violation";
+import type { Violation } from "../../src/simulator/checkers/violation";
 import { peerUrl } from "../etcd/plan/builders";
 import { type GeneratedCluster, movedUrl, type NodeState } from "./generated-cluster";
 

@@ -16,8 +16,8 @@ import {
   type World,
   type WorldHolder,
 } from "../../src/simulator";
-import { checkRun } from "../../src/simulator/checkers";
-import type { Violation } from "../../src/simulator/violation";
+import { checkRun } from "../../src/simulator/checkers/repair";
+import type { Violation } from "../../src/simulator/checkers/violation";
 import { kubeadmDeclaration, kubeadmWorld } from "../simulator/worlds";
 
 /** The size of a control plane, its faults and their timing. */

@@ -3,11 +3,11 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
-import { localBackupStore, readBackupRecord } from "../../src/backup/store/local-backup-store";
+import { localBackupStore, readBackupRecord } from "../../src/backup/repository/local-backup-store";
 import { seen, unknown } from "../../src/nodes/observation";
 import { controlPlaneBackupResource } from "../../src/provider/control-plane-backup";
-import { BackupNodes, encryptedSecret, names } from "../backup/store/backup-nodes";
-import { useDirectory } from "../backup/store/stored-backups";
+import { BackupNodes, encryptedSecret, names } from "../backup/create/backup-nodes";
+import { useDirectory } from "../backup/repository/stored-backups";
 import { declare } from "../etcd/plan/builders";
 import { expectWording } from "../wording";
 

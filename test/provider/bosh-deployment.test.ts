@@ -12,8 +12,8 @@ import {
 import type { SimulatedDirector } from "../../src/bosh/simulated/simulated-director";
 import { cutZonePower, restoreZonePower } from "../../src/bosh/simulated/world";
 import type { JsonObject } from "../../src/core/json";
-import { boshDeploymentResource } from "../../src/provider/bosh-deployment";
-import type { OpenBosh } from "../../src/provider/open-bosh";
+import { boshDeploymentResource } from "../../src/provider/bosh/deployment";
+import type { OpenBosh } from "../../src/runs/open/bosh";
 import { practiceClients } from "../bosh/simulated/practice-clients";
 import { breakFluentd, instanceOf, practiceDirector, startMs } from "../bosh/simulated/practice-director";
 import { expectWording } from "../wording";

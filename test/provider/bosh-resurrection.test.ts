@@ -5,7 +5,7 @@ import { accessDirectly } from "../../src/bosh/simulated/direct-access";
 import { pksDeploymentName } from "../../src/bosh/simulated/scenarios";
 import type { SimulatedDirector } from "../../src/bosh/simulated/simulated-director";
 import type { JsonObject } from "../../src/core/json";
-import { boshResurrectionResource } from "../../src/provider/bosh-resurrection";
+import { boshResurrectionResource } from "../../src/provider/bosh/resurrection";
 import { practiceDirector } from "../bosh/simulated/practice-director";
 import { expectWording } from "../wording";
 import { clientSecret, openPractice } from "./practice-provider";

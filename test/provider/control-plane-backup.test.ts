@@ -18,7 +18,7 @@ import { expect } from "chai";
 import { pack } from "tar-stream";
 import { localFiles, partialFileMarker } from "../../src/adapters/local-files";
 import { scratchDirectory } from "../../src/adapters/private-directory";
-import { localBackupStore } from "../../src/backup/store/local-backup-store";
+import { localBackupStore } from "../../src/backup/repository/local-backup-store";
 import type { NodeAccess } from "../../src/control-plane/node-access";
 import type { JsonObject } from "../../src/core/json";
 import type { LocalFile, StepOutcome, TransferOutcome } from "../../src/core/step";

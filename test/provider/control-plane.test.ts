@@ -1,8 +1,8 @@
 import { ConfigureRequest, DiffResponse } from "@pulumi/pulumi/proto/provider_pb";
 import { expect } from "chai";
 import { type JsonObject, valueAt } from "../../src/core/json";
-import type { OpenNodes } from "../../src/provider/open-nodes";
-import { unwrapProperties } from "../../src/provider/property-value";
+import type { OpenNodes } from "../../src/runs/open/nodes";
+import { unwrapProperties } from "../../src/runs/state/property-value";
 import {
   type Fault,
   injectFault,

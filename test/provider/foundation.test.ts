@@ -3,7 +3,7 @@ import { accessDirectly } from "../../src/bosh/simulated/direct-access";
 import { cfDeployment, cfDeploymentName } from "../../src/bosh/simulated/scenarios";
 import type { SimulatedDirector } from "../../src/bosh/simulated/simulated-director";
 import type { JsonObject } from "../../src/core/json";
-import { foundationResource } from "../../src/provider/foundation";
+import { foundationResource } from "../../src/provider/bosh/foundation";
 import { practiceDirector, startMs } from "../bosh/simulated/practice-director";
 import { expectWording } from "../wording";
 import { openPractice } from "./practice-provider";

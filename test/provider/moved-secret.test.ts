@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { unwrapProperties, wrapSecrets } from "../../src/provider/property-value";
+import { unwrapProperties, wrapSecrets } from "../../src/runs/state/property-value";
 import { secretSignature, signatureKey } from "../../src/wire/signatures";
 
 describe("a refreshed list that holds a secret", () => {

@@ -4,7 +4,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
-import { secretInputs } from "../../src/provider/known-secrets";
+import { secretInputs } from "../../src/runs/state/known-secrets";
 import { renderPackage } from "./render-package";
 
 const file = path.join(__dirname, "../../schemas/pulumi-package.json");

@@ -3,8 +3,8 @@
 import { type ServedDirector, serveDirector } from "../../src/bosh/simulated/https-server";
 import type { SimulatedDirector } from "../../src/bosh/simulated/simulated-director";
 import type { JsonObject } from "../../src/core/json";
-import { type OpenDirector, openDirectorFrom } from "../../src/provider/open-director";
 import type { ResourceType } from "../../src/provider/resource";
+import { type OpenDirector, openDirectorFrom } from "../../src/runs/open/director";
 import { testAuthentication, testCertificate } from "../bosh/simulated/practice-director";
 import { initFailureOf, openProviderOf } from "./provider-client";
 

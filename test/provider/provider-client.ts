@@ -16,12 +16,12 @@ import { controlPlaneResource } from "../../src/provider/control-plane";
 import { declaredResources } from "../../src/provider/declared-resources";
 import { EngineLog } from "../../src/provider/engine-log";
 import { nodeServiceResource } from "../../src/provider/node-service";
-import type { OpenNodes } from "../../src/provider/open-nodes";
-import { unwrapProperties } from "../../src/provider/property-value";
 import type { ResourceName, ResourceType } from "../../src/provider/resource";
-import { openRun } from "../../src/provider/run-recorder";
 import { serveProvider } from "../../src/provider/server";
 import { staticPodResource } from "../../src/provider/static-pod";
+import type { OpenNodes } from "../../src/runs/open/nodes";
+import { openRun } from "../../src/runs/record/recorder";
+import { unwrapProperties } from "../../src/runs/state/property-value";
 
 export interface LoggedMessage {
   readonly severity: number;

@@ -6,8 +6,8 @@ import * as path from "node:path";
 import type { JsonObject } from "../../src/core/json";
 import { controlPlaneResource } from "../../src/provider/control-plane";
 import type { ResourceContext } from "../../src/provider/resource";
-import { openRecorder } from "../../src/provider/run-recorder";
 import { parseRunRecord, type RunEntry } from "../../src/reports/run-record";
+import { openRecorder } from "../../src/runs/record/recorder";
 import { advance, type Fault, injectFault, memoryWorld, simulatedClock, simulatedNodes } from "../../src/simulator";
 import { kubeadmDeclaration, kubeadmWorld, misspeltScheduler } from "../simulator/worlds";
 

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { expect } from "chai";
 import type { JsonObject } from "../../src/core/json";
 import type { EtcdFacts } from "../../src/kubespray/recovery";
-import { recoveryInventoryResource } from "../../src/provider/recovery-inventory";
+import { recoveryInventoryResource } from "../../src/provider/kubespray/inventory";
 import type { ResourceContext, ResourceState } from "../../src/provider/resource";
 import { down, three, up } from "../kubespray/situation-case";
 import { expectWording } from "../wording";

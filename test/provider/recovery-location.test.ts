@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import type { JsonObject } from "../../src/core/json";
-import { recoveryInventoryResource } from "../../src/provider/recovery-inventory";
-import { relocateOldInputs } from "../../src/provider/recovery-location";
+import { recoveryInventoryResource } from "../../src/provider/kubespray/inventory";
+import { relocateOldInputs } from "../../src/provider/kubespray/location";
 import type { ResourceContext } from "../../src/provider/resource";
 import { three } from "../kubespray/situation-case";
 

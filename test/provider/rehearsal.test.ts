@@ -7,7 +7,7 @@ import { noHistory } from "../../src/control-plane/plan/etcd";
 import { planEtcd } from "../../src/etcd/plan/plan";
 
 import { isEtcdStep } from "../../src/etcd/steps";
-import { Rehearsal } from "../../src/provider/rehearsal";
+import { Rehearsal } from "../../src/provider/control-plane/rehearsal";
 
 import { rehearseLive } from "../../src/simulator/rehearsal/live-subject";
 import { rehearse } from "../../src/simulator/rehearsal/node-rehearsal";

@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { controlPlaneSchema } from "../../src/control-plane/declaration";
-import { type OpenNodes, withNodes } from "../../src/provider/open-nodes";
-import { SharedNodes } from "../../src/provider/shared-nodes";
+import { SharedNodes } from "../../src/provider/control-plane/shared-nodes";
+import { type OpenNodes, withNodes } from "../../src/runs/open/nodes";
 import { memoryWorld, simulatedClock, simulatedNodes } from "../../src/simulator";
 import { kubeadmWorld } from "../simulator/worlds";
 

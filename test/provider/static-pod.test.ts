@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { expect } from "chai";
 import type { JsonObject } from "../../src/core/json";
-import type { OpenNodes } from "../../src/provider/open-nodes";
+import type { OpenNodes } from "../../src/runs/open/nodes";
 import {
   type Fault,
   injectFault,

@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { privateDirectory } from "../../src/adapters/private-directory";
-import { readBackupRecord } from "../../src/backup/store/local-backup-store";
+import { readBackupRecord } from "../../src/backup/repository/local-backup-store";
 import { openCheckpoint, parseCheckpoint, renderCheckpoint } from "../../src/engine/checkpoint";
 import { openBackend } from "../../src/engine/file-backend";
 import { removeLocks } from "../../src/engine/lock";

@@ -6,7 +6,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { expect } from "chai";
 import { stringify } from "yaml";
-import { demoNodes } from "../../src/cli/demo-project";
+import { demoNodes } from "../../src/cli/demo/project";
 import { createWorldFile, injectFault } from "../../src/simulator";
 import { kubeadmWorld, misspeltScheduler } from "../simulator/worlds";
 

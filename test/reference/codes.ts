@@ -1,7 +1,7 @@
 // Generates the reference page for codes, with links to the guides that mention each code.
 
 import { explanations } from "../../src/cli/explain";
-import { guidesForCode } from "../../src/cli/guides";
+import { guidesForCode } from "../../src/cli/explain/guides";
 
 export function codesPage(): string {
   const linksFor = (code: string) => {

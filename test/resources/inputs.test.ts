@@ -3,7 +3,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { expect } from "chai";
 import { type JsonObject, mapValues } from "../../src/core/json";
-import { unwrapProperties } from "../../src/provider/property-value";
 import {
   AcceptanceChecks,
   ControlPlane,
@@ -13,6 +12,7 @@ import {
   type Pod,
   secretAccess,
 } from "../../src/resources";
+import { unwrapProperties } from "../../src/runs/state/property-value";
 
 type Wrap = <T>(value: T) => pulumi.Input<T>;
 

@@ -60,6 +60,7 @@ export const changeRules: readonly ChangeRule[] = [
       "src/fleet",
       "src/cli/fleet",
       "src/provider",
+      "src/runs",
       "src/wire",
       "src/resources",
       "stacks",
@@ -111,9 +112,9 @@ export const changeRules: readonly ChangeRule[] = [
     note: "`QUORATE_TEST_GOLDEN=update` rewrites golden files: review the diff",
   },
   { change: ["src/adapters/proxy", "src/bosh/director"], run: ["real/host/bosh-proxy"] },
-  { change: ["src/cli/trust.ts"], run: ["real/host/trust"] },
+  { change: ["src/cli/trust"], run: ["real/host/trust"] },
   { change: ["src/cli/undo"], run: ["real/host/undo"] },
-  { change: ["src/cli/capture.ts", "src/cli/init.ts"], run: ["real/host/bundle", "real/lab/adopt"] },
+  { change: ["src/cli/capture", "src/cli/init", "src/project"], run: ["real/host/bundle", "real/lab/adopt"] },
   {
     change: ["package.json", "package-lock.json", ".npmrc"],
     run: ["real/host/", "real/browser/", "real/clis/"],
@@ -125,7 +126,7 @@ export const changeRules: readonly ChangeRule[] = [
 export const fastTierOnly: readonly string[] = [
   ...[".ci", ".gitignore", ".mocharc.json", "biome.json", "knip.json", "tsconfig.json"],
   ...["CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "SECURITY.md", "docs", ".github"],
-  ...["bench", "scenarios", "schemas", "src/cli", "templates/completion"],
+  ...["bench", "scenarios", "schemas", "src/cli", "src/watch", "templates/completion"],
 ];
 
 /** Excluded because nearly every real test imports them, and the fast tests cover them. */

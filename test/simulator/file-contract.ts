@@ -6,7 +6,7 @@ import type { StepOutcome } from "../../src/core/step";
 import { sha256Of } from "../../src/nodes/files/record";
 import { type ObservedNode, valueIn } from "../../src/nodes/observation";
 import type { DeliverPkiStep } from "../../src/nodes/steps/deliver-pki";
-import { writeArchive } from "../backup/store/archives";
+import { writeArchive } from "../backup/repository/archives";
 import type { ContractCase, ContractSubject } from "./contract";
 import { kubeletIn } from "./node-parts";
 

@@ -4,7 +4,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
-import { foundationTable } from "../../src/simulator/drill/foundation-drill";
+import { foundationTable } from "../../src/simulator/drill/foundation/drill";
 import { upstreamSources } from "./upstream-sources";
 
 const root = path.resolve(__dirname, "../../src");

@@ -1,7 +1,7 @@
 // How the steps of an undelete deal with an API server that fails. test/real/etcd/undelete.test.ts has the real one.
 
 import { expect } from "chai";
-import type { ApiAnswer, ApiRequest } from "../../src/nodes/api-client";
+import type { ApiAnswer, ApiRequest } from "../../src/nodes/api/client";
 import { applyUndelete } from "../../src/objects/undelete/apply";
 import { pendingAnnotation } from "../../src/objects/undelete/document";
 import { plan, shop, stored, volume } from "./objects";

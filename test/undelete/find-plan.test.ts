@@ -3,15 +3,15 @@
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { expect } from "chai";
-import { directoryStore } from "../../src/backup/store/stores/directory";
+import { directoryStore } from "../../src/backup/stores/directory";
 import { findPlan } from "../../src/cli/undelete/find-plan";
 import { readRequest } from "../../src/cli/undelete/request";
 import { encodeRevision } from "../../src/etcd-data/key-record";
 import type { KeyEvent, KeyValue } from "../../src/etcd-data/key-space";
-import type { ApiRequest } from "../../src/nodes/api-client";
+import type { ApiRequest } from "../../src/nodes/api/client";
 import { listObjects } from "../../src/objects/undelete/list-objects";
 import { indexVersions } from "../../src/objects/undelete/object-index";
-import { storeBackup } from "../backup/store/stored-backups";
+import { storeBackup } from "../backup/repository/stored-backups";
 import { TestContext } from "../cli/test-context";
 import { writeHistory } from "../etcd-data/key-spaces";
 import { useScratchDirectory } from "../etcd-data/scratch-directory";

@@ -2,7 +2,7 @@
 
 import { randomBytes } from "node:crypto";
 import { oneLine } from "../../core/printable";
-import type { ApiAnswer, ApiClient, ApiRequest } from "../../nodes/api-client";
+import type { ApiAnswer, ApiClient, ApiRequest } from "../../nodes/api/client";
 import { parseReply, renderApiSession, requestLine, requestSeconds } from "../../nodes/probe/api-session";
 import type { Channel, NodeShell } from "../node-shell";
 

@@ -8,7 +8,7 @@ import { text } from "node:stream/consumers";
 import { inputError } from "../../core/errors";
 import { oneLine, printable } from "../../core/printable";
 import { quoteWord } from "../../core/quote";
-import type { ApiAnswer, ApiClient, ApiRequest } from "../../nodes/api-client";
+import type { ApiAnswer, ApiClient, ApiRequest } from "../../nodes/api/client";
 import { startChannel } from "../channel";
 import { privateDirectory } from "../private-directory";
 

@@ -8,7 +8,7 @@ import type { AssessedMember, EtcdNodeView, EtcdQuorum } from "../../etcd/assess
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import { accessBlockers } from "../../etcd/plan/access";
 import { adoptableRevision } from "../../etcd/plan/adopt";
-import { planningOver } from "../../etcd/plan/views";
+import { planningOver } from "../../etcd/plan/assess/views";
 import { healthyVoters, type Planning } from "../../etcd/planning";
 import type { EtcdMemberSettings } from "../../etcd/settings";
 import { type EtcdSaveSnapshotStep, saveSnapshot } from "../../etcd/steps/save-snapshot";

@@ -5,7 +5,7 @@ import { toMinute } from "../../certificates/fault-text";
 import { sharesFingerprint } from "../../certificates/observation";
 import { oneLine } from "../../core/printable";
 import { includesUrl } from "../../core/url";
-import { mayHaveStartedEmpty, sharesMark } from "../../etcd/plan/cluster-identity";
+import { mayHaveStartedEmpty, sharesMark } from "../../etcd/plan/assess/cluster-identity";
 import type { BackupRecord } from "../backup";
 import { type ClusterIdentity, oldestKeysMax } from "../cluster-identity";
 

@@ -1,7 +1,7 @@
 // Detects a kubeconfig that points neither to the control plane endpoint nor to the node's own API server.
 
 import { includesHost } from "../../core/url";
-import { apiComponent, apiResultsOf } from "../../nodes/api-failures";
+import { apiComponent, apiResultsOf } from "../../nodes/api/failures";
 import type { Cause } from "../cause";
 import { isUnresolved } from "../host/name-unknown";
 import type { NodeFacts } from "../node-facts";

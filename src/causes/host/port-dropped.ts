@@ -1,7 +1,7 @@
 // Detects a firewall rule that blocks a control-plane port.
 
 import { quoteWord } from "../../core/quote";
-import { apiComponent } from "../../nodes/api-failures";
+import { apiComponent } from "../../nodes/api/failures";
 import type { Cause, CauseFinding } from "../cause";
 import { etcdPortsOf } from "../etcd/member";
 import type { NodeFacts } from "../node-facts";

@@ -1,6 +1,6 @@
 // Detects an API server that cannot become ready, because a flag turns off an API that it reads itself.
 
-import { recentErrors } from "../../nodes/api-failures";
+import { recentErrors } from "../../nodes/api/failures";
 import type { Cause } from "../cause";
 import { firstMatch } from "../log-search";
 

@@ -1,8 +1,8 @@
 // Detects requests that the API server refuses after it has authorized them: request limits, webhooks and admission policies.
 
 import { quoteWord } from "../../core/quote";
-import { recentErrorSeconds } from "../../nodes/api-checks";
-import { apiComponent } from "../../nodes/api-failures";
+import { recentErrorSeconds } from "../../nodes/api/checks";
+import { apiComponent } from "../../nodes/api/failures";
 import type { Cause } from "../cause";
 import { kubectl, superAdminKubectl } from "./commands";
 import { rejectionAt } from "./rejections";

@@ -2,7 +2,7 @@
 
 import { quoteWord } from "../../core/quote";
 import { shortenMessage } from "../../core/shorten-message";
-import { administrators, apiComponent, apiResultsOf, findOutdatedClients } from "../../nodes/api-failures";
+import { administrators, apiComponent, apiResultsOf, findOutdatedClients } from "../../nodes/api/failures";
 import type { Cause } from "../cause";
 import { renewalAdvice } from "../certificates/expired";
 import type { NodeFacts } from "../node-facts";

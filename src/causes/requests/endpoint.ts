@@ -2,7 +2,7 @@
 
 import { quoteWord } from "../../core/quote";
 import { includesHost } from "../../core/url";
-import { apiComponent } from "../../nodes/api-failures";
+import { apiComponent } from "../../nodes/api/failures";
 import type { Cause } from "../cause";
 import type { NodeFacts } from "../node-facts";
 import { type Hop, isLocalServerUp, rejectionsOf } from "./rejections";

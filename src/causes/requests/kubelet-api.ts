@@ -1,6 +1,6 @@
 // Detects an API server that cannot use the kubelet's API, which serves logs, exec and port forwarding.
 
-import { apiComponent } from "../../nodes/api-failures";
+import { apiComponent } from "../../nodes/api/failures";
 import type { Cause } from "../cause";
 import { kubectl } from "./commands";
 import { rejectionAt } from "./rejections";

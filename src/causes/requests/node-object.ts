@@ -1,7 +1,7 @@
 // Detects a control-plane node whose Node object is gone or not ready.
 
 import { quoteWord } from "../../core/quote";
-import { apiComponent, findApiFailures } from "../../nodes/api-failures";
+import { apiComponent, findApiFailures } from "../../nodes/api/failures";
 import { valueIn } from "../../nodes/observation";
 import type { Cause } from "../cause";
 import { kubectl } from "./commands";

@@ -1,6 +1,6 @@
 // Detects a component that sends its requests to an HTTP proxy instead of the API server.
 
-import { apiComponent } from "../../nodes/api-failures";
+import { apiComponent } from "../../nodes/api/failures";
 import type { Cause } from "../cause";
 import { rejectedClients } from "./rejections";
 

@@ -8,7 +8,7 @@ import {
   leaderElectedPods,
   recentErrorSeconds,
   retrySecondsMax,
-} from "../../nodes/api-checks";
+} from "../../nodes/api/checks";
 import {
   apiResultsOf,
   findApiFailures,
@@ -18,7 +18,7 @@ import {
   ownerOf,
   recentErrors,
   startOf,
-} from "../../nodes/api-failures";
+} from "../../nodes/api/failures";
 import type { NodeFacts } from "../node-facts";
 import { outsideServiceErrors } from "./outside-services";
 

@@ -1,6 +1,6 @@
 // Reports a failed API check for which no rule found a cause. It quotes the error, and gives no advice about it.
 
-import { findLastingApiFailures, isTakingOver, ownerOf } from "../../nodes/api-failures";
+import { findLastingApiFailures, isTakingOver, ownerOf } from "../../nodes/api/failures";
 import type { Cause } from "../cause";
 import { rejectionsOf } from "./rejections";
 

@@ -1,21 +1,21 @@
 // Implements `quorate backup create`: takes one backup and reports what it contains and what it lacks.
 
+import { keylessCaNotes } from "../../backup/create/etcd-ca-keys";
+import { realEtcdOf } from "../../backup/create/live-snapshot";
+import { type CreatedBackup, createBackup } from "../../backup/create/policy-backup";
 import { isComplete } from "../../backup/policy-record";
-import { type CreatedBackup, createBackup } from "../../backup/store/create-backup";
-import { keylessCaNotes } from "../../backup/store/etcd-ca-keys";
-import { realEtcdOf } from "../../backup/store/live-snapshot";
-import { openStore } from "../../backup/store/open-store";
+import { openStore } from "../../backup/repository/open-store";
 import { countText } from "../../core/count";
 import { isRecoveryError } from "../../core/errors";
 import { type Finding, fault, hasFault, note } from "../../core/finding";
 import { errorText, findingLines } from "../../core/finding-text";
 import { oneLine } from "../../core/printable";
 import { encryptionFlag } from "../../nodes/encryption";
-import { openNodes } from "../../provider/open-nodes";
 import { runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
+import { openNodes } from "../../runs/open/nodes";
+import type { DeclaredControlPlane } from "../../stack/declared-control-planes";
 import { type CommandContext, listenForInterrupts, renderResult, withFittingHint } from "../context";
-import type { DeclaredControlPlane } from "../declared-control-planes";
 import { resultOfError } from "../error-result";
 import { findSite, policyOf, type SiteOptions } from "./site";
 import { storedSizeText } from "./stored-size";

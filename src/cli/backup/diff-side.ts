@@ -2,17 +2,17 @@
 
 import { join } from "node:path";
 import { scratchDirectory } from "../../adapters/private-directory";
-import { realEtcdOf, saveLiveSnapshot } from "../../backup/store/live-snapshot";
-import { readEncryptionKeys } from "../../backup/store/node-backups";
-import { type DataRequest, type DataSources, openData } from "../../backup/store/open-data";
+import { realEtcdOf, saveLiveSnapshot } from "../../backup/create/live-snapshot";
+import { readEncryptionKeys } from "../../backup/repository/node-backups";
+import { type DataRequest, type DataSources, openData } from "../../backup/repository/open-data";
 import { isRecoveryError } from "../../core/errors";
 import type { KeySpace } from "../../etcd-data/key-space";
 import { openSnapshot } from "../../etcd-data/snapshot";
 import type { EncryptionKeys } from "../../objects/encryption";
-import { openNodes } from "../../provider/open-nodes";
+import { zonedTimeText } from "../../runs/backup/point";
+import { openNodes } from "../../runs/open/nodes";
+import type { DeclaredControlPlane } from "../../stack/declared-control-planes";
 import type { CommandContext } from "../context";
-import type { DeclaredControlPlane } from "../declared-control-planes";
-import { zonedTimeText } from "./point-option";
 import { originText } from "./source";
 
 export type SideRequest = DataRequest | { readonly kind: "live" };

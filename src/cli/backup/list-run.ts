@@ -1,11 +1,11 @@
 // Implements `quorate backup list`: shows the backups of both formats, and which times the journal can restore.
 
+import { type JournalReach, journalReach, reachOf } from "../../backup/journal/reach";
 import { isComplete, type PolicyRecord } from "../../backup/policy-record";
-import { type JournalReach, journalReach, reachOf } from "../../backup/store/journal-reach";
-import { type FoundBackups, findBackups } from "../../backup/store/node-backups";
-import { locationOf } from "../../backup/store/open-data";
-import { filesNotListed, type PolicyBackups } from "../../backup/store/repository";
-import type { StackBackup } from "../../backup/store/stack-backup";
+import { filesNotListed, type PolicyBackups } from "../../backup/repository";
+import { type FoundBackups, findBackups } from "../../backup/repository/node-backups";
+import { locationOf } from "../../backup/repository/open-data";
+import type { StackBackup } from "../../backup/repository/stack-backup";
 import { countText } from "../../core/count";
 import { durationText } from "../../core/duration";
 import { type Finding, fault, hasFault, note } from "../../core/finding";
@@ -14,8 +14,8 @@ import { oneLine } from "../../core/printable";
 import { tableLines } from "../../core/table";
 import { runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
+import { zonedTimeText } from "../../runs/backup/point";
 import { type CommandContext, renderResult } from "../context";
-import { zonedTimeText } from "./point-option";
 import { findSite, type SiteOptions } from "./site";
 import { requirePlaces } from "./source";
 import { storedSizeText } from "./stored-size";

@@ -14,8 +14,8 @@ import { type FoundStack, findStack, usesPassphrase } from "../../engine/stack";
 import { runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
 import { findPulumi } from "../../stack/pulumi/pulumi-cli";
+import { parseEvery } from "../../watch/schedule";
 import { type CommandContext, locate, renderResult } from "../context";
-import { parseEvery } from "../watch/schedule";
 import { findSite, policyOf, type SiteOptions } from "./site";
 
 export interface ScheduleOptions extends SiteOptions {

@@ -3,8 +3,8 @@
 import type { Command } from "commander";
 import type { BackupPolicy } from "../../control-plane/backup-policy";
 import { inputError } from "../../core/errors";
+import type { DeclaredControlPlane, Purpose } from "../../stack/declared-control-planes";
 import { type CommandContext, type LocationOptions, locate, withLocation } from "../context";
-import type { DeclaredControlPlane, Purpose } from "../declared-control-planes";
 
 export interface SiteOptions extends LocationOptions {
   readonly controlPlane?: string;
@@ -21,7 +21,7 @@ export async function findSite(
   purpose: Exclude<Purpose, "compare"> = "backup",
 ): Promise<DeclaredControlPlane> {
   const { declaredControlPlanes } =
-    require("../declared-control-planes") as typeof import("../declared-control-planes");
+    require("../../stack/declared-control-planes") as typeof import("../../stack/declared-control-planes");
   const type = "ControlPlane ";
   const all = await declaredControlPlanes({ ...locate(context, options), isStateOptional: true }, purpose);
   const names = all.map(({ resource }) => resource.slice(type.length));

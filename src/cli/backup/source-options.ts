@@ -1,7 +1,8 @@
 // The options of every command that reads a backup: where it is, and what opens it.
 
 import type { Command } from "commander";
-import { type IdentityOptions, withIdentity } from "./identity";
+import type { IdentityOptions } from "../../runs/backup/identity";
+import { withIdentity } from "../options/identity";
 
 export interface SourceOptions extends IdentityOptions {
   readonly store?: string | undefined;

@@ -3,15 +3,20 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { isBackupId } from "../../backup/policy-record";
-import { type BackupPlaces, type BackupSecrets, type DeclaredPlaces, placesOf } from "../../backup/store/node-backups";
-import type { DataRequest, DataSources, OpenedData } from "../../backup/store/open-data";
-import { recordName } from "../../backup/store/repository";
+import { recordName } from "../../backup/repository";
+import {
+  type BackupPlaces,
+  type BackupSecrets,
+  type DeclaredPlaces,
+  placesOf,
+} from "../../backup/repository/node-backups";
+import type { DataRequest, DataSources, OpenedData } from "../../backup/repository/open-data";
 import { backupPolicySchema } from "../../control-plane/backup-policy";
 import { inputError, isRecoveryError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import { readUserBytes } from "../../core/user-file";
-import { readIdentities } from "./identity";
-import { parsePoint } from "./point-option";
+import { readIdentities } from "../../runs/backup/identity";
+import { parsePoint } from "../../runs/backup/point";
 import type { SourceOptions } from "./source-options";
 
 interface Context {

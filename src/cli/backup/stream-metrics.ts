@@ -1,7 +1,7 @@
 // Renders the state of `quorate backup stream` as metrics for node_exporter's textfile collector.
 
-import type { StreamStatus } from "../../backup/store/journal-stream";
-import { renderLabels } from "../watch/metrics";
+import type { StreamStatus } from "../../backup/journal/stream";
+import { renderLabels } from "../../watch/metrics";
 
 export function renderStreamMetrics(
   { stored, isFollowing, hasBase, gaps }: StreamStatus,

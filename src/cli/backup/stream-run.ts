@@ -1,24 +1,24 @@
 // Implements `quorate backup stream`: runs the journal until a signal stops it, and reports events and metrics.
 
 import { resolve } from "node:path";
-import type { StreamNotice } from "../../backup/journal";
-import { createBackup, requireOwnStore } from "../../backup/store/create-backup";
-import { type StreamStatus, streamJournal } from "../../backup/store/journal-stream";
-import { realEtcdOf } from "../../backup/store/live-snapshot";
-import { openStore } from "../../backup/store/open-store";
+import { realEtcdOf } from "../../backup/create/live-snapshot";
+import { createBackup, requireOwnStore } from "../../backup/create/policy-backup";
+import { type StreamStatus, streamJournal } from "../../backup/journal/stream";
+import type { StreamNotice } from "../../backup/journal-format";
+import { openStore } from "../../backup/repository/open-store";
 import { replaceFile } from "../../core/durable-file";
 import { unsupportedError } from "../../core/errors";
 import { oneLine } from "../../core/printable";
 import { findStack } from "../../engine/stack";
 import { isQueriedDirectly } from "../../etcd/settings";
-import { openNodes } from "../../provider/open-nodes";
 import { runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
+import { zonedTimeText } from "../../runs/backup/point";
+import { openNodes } from "../../runs/open/nodes";
+import { parseInterval } from "../../watch/schedule";
 import { type CommandContext, listenForInterrupts, locate } from "../context";
 import { metricsFile } from "../watch/run";
-import { parseInterval } from "../watch/schedule";
 import { recordedPoint } from "./create-run";
-import { zonedTimeText } from "./point-option";
 import { findSite, policyOf, type SiteOptions } from "./site";
 import { renderStreamMetrics } from "./stream-metrics";
 

@@ -1,7 +1,7 @@
 // Points out files that are newer than the newest backup and have no record, because a deleted record would otherwise go unnoticed.
 
 import { timeOfBackupId } from "../../backup/policy-record";
-import { type PolicyBackups, recordName, unrecordedIds } from "../../backup/store/repository";
+import { type PolicyBackups, recordName, unrecordedIds } from "../../backup/repository";
 import { type Finding, note } from "../../core/finding";
 
 export function unfinishedFindings({ records, objects }: PolicyBackups): readonly Finding[] {

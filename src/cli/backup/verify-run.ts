@@ -1,8 +1,8 @@
 // Runs `quorate backup verify`: selects the backups, verifies them one by one, and prints the result.
 
 import { resolve } from "node:path";
-import { type JournalCheck, verifyJournal } from "../../backup/store/journal-verify";
-import { sharedStoreAdvice, sharedStoreProblem } from "../../backup/store/named-backup";
+import { type JournalCheck, verifyJournal } from "../../backup/journal/verify";
+import { sharedStoreAdvice, sharedStoreProblem } from "../../backup/repository/named-backup";
 import {
   type BackupPlaces,
   backupAt,
@@ -10,20 +10,20 @@ import {
   findBackups,
   isLocked,
   namedRecord,
-} from "../../backup/store/node-backups";
-import { type DataRequest, type DataSources, isDirectory, locationOf } from "../../backup/store/open-data";
-import { findScratchPrograms, type ScratchPrograms } from "../../backup/store/rehearse-restore-programs";
-import { type Verification, verifyBackup } from "../../backup/store/verify-backup";
-import { verifyData } from "../../backup/store/verify-data";
-import type { DeclaredCluster } from "../../backup/store/verify-origin";
+} from "../../backup/repository/node-backups";
+import { type DataRequest, type DataSources, isDirectory, locationOf } from "../../backup/repository/open-data";
+import { type Verification, verifyBackup } from "../../backup/verify/backup";
+import { verifyData } from "../../backup/verify/data";
+import type { DeclaredCluster } from "../../backup/verify/origin";
+import { findScratchPrograms, type ScratchPrograms } from "../../backup/verify/scratch-restore/programs";
 import { inputError } from "../../core/errors";
 import { fault, hasFault } from "../../core/finding";
 import { runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
+import { zonedTimeText } from "../../runs/backup/point";
+import type { DeclaredControlPlane } from "../../stack/declared-control-planes";
 import { type CommandContext, renderResult } from "../context";
-import type { DeclaredControlPlane } from "../declared-control-planes";
 import { writeData } from "../screen";
-import { zonedTimeText } from "./point-option";
 import { findSite, type SiteOptions } from "./site";
 import { dataSources, located, parseSource } from "./source";
 import type { SourceOptions } from "./source-options";

@@ -1,7 +1,7 @@
 // Renders the result of `quorate backup verify`.
 
-import type { RestoreProof } from "../../backup/store/rehearse-restore";
-import type { BackupContent, Verification } from "../../backup/store/verify-backup";
+import type { BackupContent, Verification } from "../../backup/verify/backup";
+import type { RestoreProof } from "../../backup/verify/scratch-restore";
 import { countText } from "../../core/count";
 import { isoTimeText } from "../../core/duration";
 import { type Finding, hasFault } from "../../core/finding";

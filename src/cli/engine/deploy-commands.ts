@@ -4,8 +4,8 @@ import { type Command, Option } from "commander";
 import type { DeploymentKind } from "../../engine/events";
 import { exitCodes } from "../../reports/text/verdict";
 import { type CommandContext, collect, runCommand, withLocation } from "../context";
-import { parseCount } from "../count-option";
-import { probeTimeoutOption } from "../probe-timeout-option";
+import { parseCount } from "../options/count";
+import { probeTimeoutOption } from "../options/probe-timeout";
 import { type DeployOptions, deploy } from "./deploy";
 
 const defaultParallel = 8;

@@ -8,13 +8,14 @@ import { stepKey } from "../../core/planned-step";
 import { printable } from "../../core/printable";
 import type { DeploymentKind } from "../../engine/events";
 import { findStack, missingStackError, withPassphrase } from "../../engine/stack";
-import type { RunRequest } from "../../provider/run-recorder";
 import type { RunResult } from "../../reports/run-result";
 import { resultOfRun } from "../../reports/text/result-of-run";
 import { renderResultBody, renderVerdict } from "../../reports/text/result-text";
 import { exitCodes } from "../../reports/text/verdict";
 import type { UpRun } from "../../reports/up-run";
+import type { RunRequest } from "../../runs/record/recorder";
 import { stackEngine } from "../../stack/choose-engine";
+import { pendingFileOf } from "../../stack/pending-restore";
 import { runSaver, saveIntervalMs } from "../../stack/run-history";
 import type { RunOptions, RunSummary, StackEngine } from "../../stack/stack-engine";
 import {
@@ -28,8 +29,7 @@ import {
   requireConsent,
   screenOf,
 } from "../context";
-import { pendingFileOf } from "../pending-restore";
-import type { ProbeTimeoutOptions } from "../probe-timeout-option";
+import type { ProbeTimeoutOptions } from "../options/probe-timeout";
 import { writeControls, writeData } from "../screen";
 import { Details } from "./display/details";
 import { Progress } from "./display/progress";

@@ -4,8 +4,8 @@ import { mapValues } from "../../core/json";
 import type { EngineEvent } from "../../engine/events";
 import type { FoundStack } from "../../engine/stack";
 import { StackConfig } from "../../engine/stack-config";
-import { hasCredential } from "../../provider/known-secrets";
 import type { OldFields } from "../../reports/old-fields";
+import { hasCredential } from "../../runs/state/known-secrets";
 import type { RunSummary } from "../../stack/stack-engine";
 
 const masked = "[secret]";

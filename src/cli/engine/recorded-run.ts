@@ -2,7 +2,7 @@
 
 import { systemClock } from "../../adapters/system-clock";
 import type { FoundStack } from "../../engine/stack";
-import { openRecorder, openRun, runDirectoryVariable } from "../../provider/run-recorder";
+import { openRecorder, openRun, runDirectoryVariable } from "../../runs/record/recorder";
 import { stackEngine } from "../../stack/choose-engine";
 import { runSaver } from "../../stack/run-history";
 import type { CommandContext } from "../context";

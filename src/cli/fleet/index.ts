@@ -2,7 +2,7 @@
 
 import { type Command, Option } from "commander";
 import { type CommandContext, runCommand } from "../context";
-import { parseCount } from "../count-option";
+import { parseCount } from "../options/count";
 import type { FleetAction, FleetOptions } from "./run";
 
 export function register(program: Command, context: CommandContext): void {

@@ -23,7 +23,7 @@ import {
   screenOf,
 } from "../context";
 import { diagnose } from "../doctor";
-import { controlPlanesOf, nodesOfStack } from "../doctor-nodes";
+import { controlPlanesOf, nodesOfStack } from "../doctor/nodes";
 import { resultOfError } from "../error-result";
 import { toFileInputError } from "../file-errors";
 import { writeControls, writeData } from "../screen";

@@ -5,12 +5,12 @@ import { inputError } from "../../core/errors";
 import { findStack } from "../../engine/stack";
 import { StackConfig } from "../../engine/stack-config";
 import type { FileTree } from "../../nodes/files/tree/tree";
+import { hasHandWrittenProgram } from "../../project/hand-written";
+import { applyEdits } from "../../project/node-files/edits";
+import { crypterOfTree, planTreeChange, readStoredTree } from "../../project/node-files/stored-tree";
 import { exitCodes } from "../../reports/text/verdict";
+import { type DeclaredControlPlane, declaredControlPlanes } from "../../stack/declared-control-planes";
 import { type CommandContext, type LocationOptions, locate } from "../context";
-import { type DeclaredControlPlane, declaredControlPlanes } from "../declared-control-planes";
-import { hasHandWrittenProgram } from "../hand-written";
-import { applyEdits } from "../node-files/edits";
-import { crypterOfTree, planTreeChange, readStoredTree } from "../node-files/stored-tree";
 import { ProgramSettings, type Settings } from "./program-settings";
 
 export interface DeclarationEdit {

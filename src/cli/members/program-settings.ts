@@ -15,7 +15,7 @@ import { renderPath } from "../../core/property-diff";
 import type { PathPart } from "../../core/property-path";
 import { toTypeScript } from "../../core/settings-text";
 import type { StackConfig } from "../../engine/stack-config";
-import type { DeclaredControlPlane } from "../declared-control-planes";
+import type { DeclaredControlPlane } from "../../stack/declared-control-planes";
 
 /** The part of a stack's configuration that an edit needs. */
 export interface Settings extends Pick<StackConfig, "path" | "set" | "remove"> {

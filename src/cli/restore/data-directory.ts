@@ -5,7 +5,7 @@ import { join, posix } from "node:path";
 import { inputError, isRecoveryError } from "../../core/errors";
 import { quoteWord } from "../../core/quote";
 import { observedViews } from "../../etcd/assessment";
-import { findUnusedData } from "../../etcd/plan/unused-data";
+import { findUnusedData } from "../../etcd/plan/assess/unused-data";
 import { kubeSystemKey, kubeSystemOf } from "../../etcd/probe/kube-system";
 import { resolveMember } from "../../etcd/settings";
 import type { KeySpace } from "../../etcd-data/key-space";

@@ -2,17 +2,17 @@
 
 import { join } from "node:path";
 import { scratchDirectory } from "../../adapters/private-directory";
-import { type ArchivedFiles, readArchive } from "../../backup/store/file-archive";
-import { readSnapshotMembers } from "../../backup/store/snapshot-members";
+import { type ArchivedFiles, readArchive } from "../../backup/repository/file-archive";
+import { readSnapshotMembers } from "../../backup/snapshot/members";
 import { type DiscoveredControlPlane, discoverControlPlane } from "../../control-plane/converge/discover";
-import { withBackupFiles } from "../../control-plane/plan/discover-backup";
-import { findInstallations } from "../../control-plane/plan/discover-installations";
-import { findLostPods } from "../../control-plane/plan/discover-manifests";
-import type { ControlPlaneWithRoles } from "../../control-plane/plan/discover-roles";
+import { withBackupFiles } from "../../control-plane/plan/discover/backup";
+import { findInstallations } from "../../control-plane/plan/discover/installations";
+import { findLostPods } from "../../control-plane/plan/discover/manifests";
+import type { ControlPlaneWithRoles } from "../../control-plane/plan/discover/roles";
 import { lockBlockers } from "../../control-plane/plan/node-blockers";
 import { blockedError, inputError } from "../../core/errors";
 import type { CommandContext } from "../context";
-import { nodeObserver, observeUndeclaredNodes } from "../node-option";
+import { nodeObserver, observeUndeclaredNodes } from "../options/nodes";
 import type { RestoreOptions } from "./options";
 import { openSnapshotData, requestedPoint } from "./source";
 

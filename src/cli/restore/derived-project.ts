@@ -11,10 +11,10 @@ import { localStateDirectory } from "../../core/state-directory";
 import { renderUserDocument } from "../../core/user-yaml";
 import { findStack } from "../../engine/stack";
 import { readConfigDocument } from "../../engine/stack-config";
+import { stackFileOf } from "../../project/captured-files";
+import { pendingFileOf } from "../../stack/pending-restore";
 import { listRuns } from "../../stack/run-history";
-import { stackFileOf } from "../captured-files";
 import { writeProject } from "../init";
-import { pendingFileOf } from "../pending-restore";
 
 export const derivedStack = "prod";
 

@@ -6,8 +6,8 @@ import { knownFields } from "../../core/known-fields";
 import { withSite } from "../backup/site";
 import { withSourceOptions } from "../backup/source-options";
 import { type CommandContext, locate, runCommand } from "../context";
-import { hasNodeOptions, withNodes } from "../node-option";
-import { probeTimeoutOption } from "../probe-timeout-option";
+import { hasNodeOptions, withNodes } from "../options/nodes";
+import { probeTimeoutOption } from "../options/probe-timeout";
 import type { ProjectlessOptions, RestoreOptions } from "./options";
 
 const help = `

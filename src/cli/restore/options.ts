@@ -3,8 +3,8 @@
 import type { FileMode } from "../../backup/plan/restore-files";
 import type { SiteOptions } from "../backup/site";
 import type { SourceOptions } from "../backup/source-options";
-import type { NodeOptions } from "../node-option";
-import type { ProbeTimeoutOptions } from "../probe-timeout-option";
+import type { NodeOptions } from "../options/nodes";
+import type { ProbeTimeoutOptions } from "../options/probe-timeout";
 
 export type RestoreOptions = SiteOptions &
   SourceOptions &

@@ -8,7 +8,7 @@ import { z } from "zod";
 import { replaceFile } from "../../core/durable-file";
 import { parsedJson } from "../../core/json";
 import { etcdRestoreSchema } from "../../etcd/declaration";
-import { pendingFileOf } from "../pending-restore";
+import { pendingFileOf } from "../../stack/pending-restore";
 import type { RestoreSession } from "./session";
 
 const pendingSchema = z.object({

@@ -2,7 +2,7 @@
 
 import { constants, copyFileSync, existsSync, mkdirSync, renameSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { storedSnapshotsDirectory } from "../../backup/store/stored-snapshots";
+import { storedSnapshotsDirectory } from "../../backup/snapshot/stored";
 import { countText } from "../../core/count";
 import { blockedError } from "../../core/errors";
 import { nextStepLine } from "../../core/finding-text";
@@ -13,10 +13,10 @@ import type { EtcdRestore } from "../../etcd/declaration";
 import { type RunResult, runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
 import { stackEngine } from "../../stack/choose-engine";
+import { recordedControlPlane } from "../../stack/recorded-control-plane";
 import { commandName, confirm, listenForInterrupts, locate } from "../context";
 import { type DeployOptions, preview, runAndRecord } from "../engine/deploy";
 import { resultOfError } from "../error-result";
-import { recordedControlPlane } from "../recorded-control-plane";
 import type { FileComparison } from "./files";
 import type { NamedRestore } from "./pending";
 import type { RestoreSession } from "./session";

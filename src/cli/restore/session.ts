@@ -4,8 +4,8 @@ import type { NodeAccess } from "../../control-plane/node-access";
 import type { FoundStack } from "../../engine/stack";
 import type { EtcdNodeView } from "../../etcd/assessment";
 import type { EtcdDeclaration } from "../../etcd/declaration";
+import type { DeclaredControlPlane } from "../../stack/declared-control-planes";
 import type { CommandContext } from "../context";
-import type { DeclaredControlPlane } from "../declared-control-planes";
 import type { RestoreOptions } from "./options";
 
 export interface RestoreSession {

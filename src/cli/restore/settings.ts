@@ -6,12 +6,12 @@ import type { SettingDifference } from "../../backup/plan/restore-settings";
 import { controlPlaneSchema } from "../../control-plane/declaration";
 import { isEqualJson, mapStrings, mapValues } from "../../core/json";
 import { withoutPasswords } from "../../core/password";
-import { planFileUpdate, writeFileUpdate } from "../capture-update/file-update";
-import { openNodeFiles } from "../capture-update/node-files";
-import { listEdits } from "../capture-update/run";
-import { renderDiff } from "../capture-update/text";
+import { hasHandWrittenProgram } from "../../project/hand-written";
+import { planFileUpdate, writeFileUpdate } from "../../project/update/file-update";
+import { openNodeFiles } from "../../project/update/node-files";
+import { listEdits } from "../capture/update/run";
+import { renderDiff } from "../capture/update/text";
 import { ask, hasTerminal, locate } from "../context";
-import { hasHandWrittenProgram } from "../hand-written";
 import { refusal } from "./refusal";
 import type { RestoreSession } from "./session";
 

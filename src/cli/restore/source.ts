@@ -7,25 +7,25 @@ import {
   type DeclaredPlaces,
   fetchPart,
   type NodeBackup,
-} from "../../backup/store/node-backups";
+} from "../../backup/repository/node-backups";
 import {
   type DataRequest,
   type DataSources,
   findBackup,
   type OpenedData,
   openData,
-} from "../../backup/store/open-data";
-import { readSnapshotMembers } from "../../backup/store/snapshot-members";
-import { foreignMembers } from "../../backup/store/snapshot-origin";
+} from "../../backup/repository/open-data";
+import { readSnapshotMembers } from "../../backup/snapshot/members";
+import { foreignMembers } from "../../backup/snapshot/origin";
 import { inputError, unsupportedError } from "../../core/errors";
 import { lacksUid } from "../../etcd/kube-system";
-import { withDeclaredIdentity } from "../../etcd/plan/emptied";
+import { withDeclaredIdentity } from "../../etcd/plan/assess/emptied";
 import { kubeSystemKey, kubeSystemOf } from "../../etcd/probe/kube-system";
 import { isListedAt } from "../../etcd/settings";
 import type { KeySpace } from "../../etcd-data/key-space";
 import { openSnapshot } from "../../etcd-data/snapshot";
 import { readRootUsers, writeWithoutAuthentication } from "../../etcd-data/users";
-import { parseTime, zonedTimeText } from "../backup/point-option";
+import { parseTime, zonedTimeText } from "../../runs/backup/point";
 import { dataSources, located, originText, parseSource } from "../backup/source";
 import { snapshotOfDirectory } from "./data-directory";
 import type { RestoreOptions } from "./options";

@@ -12,7 +12,7 @@ import { resolveMembers } from "../../etcd/settings";
 import { exitCodes } from "../../reports/text/verdict";
 import { prepareCapture } from "../capture";
 import { ask, type CommandContext, commandName, hasTerminal, requireConsent } from "../context";
-import { nodeArguments, nodesToExamine } from "../doctor-nodes";
+import { nodeArguments, nodesToExamine } from "../doctor/nodes";
 import { requireEmptyDirectory } from "../init";
 import { type Derivation, deriveControlPlane } from "./derive";
 import { DerivedProject, derivedStack } from "./derived-project";

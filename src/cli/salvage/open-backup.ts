@@ -16,7 +16,8 @@ export async function openBackup(
   options: SalvageOptions,
 ): Promise<OpenedBackup> {
   // Loaded lazily: a salvage without a backup needs neither the store nor decryption.
-  const { openData } = require("../../backup/store/open-data") as typeof import("../../backup/store/open-data");
+  const { openData } =
+    require("../../backup/repository/open-data") as typeof import("../../backup/repository/open-data");
   const { dataSources, located, parseSource } = require("../backup/source") as typeof import("../backup/source");
   const sources = dataSources(context, options, async () => (await findSite(context, options)).controlPlane);
   const request = located(context, options, parseSource(name, Date.now()));

@@ -2,15 +2,15 @@
 
 import { constants, copyFileSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { saveLiveSnapshot } from "../../backup/create/live-snapshot";
+import { archiveNode } from "../../backup/create/node-archive";
 import { collectPaths } from "../../backup/plan/files";
-import { saveLiveSnapshot } from "../../backup/store/live-snapshot";
-import { archiveNode } from "../../backup/store/node-archive";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
 import { RecoveryError } from "../../core/errors";
 import { type JsonValue, parsedJson, textAt } from "../../core/json";
 import { openSnapshot } from "../../etcd-data/snapshot";
-import type { ApiAnswer } from "../../nodes/api-client";
+import type { ApiAnswer } from "../../nodes/api/client";
 import { encryptionFlag } from "../../nodes/encryption";
 import { type ObservedNode, valueIn } from "../../nodes/observation";
 import { containerFlag, hostPathOf } from "../../nodes/pod";

@@ -3,7 +3,7 @@
 import { systemClock } from "../../adapters/system-clock";
 import { applyUndelete, type StepResult } from "../../objects/undelete/apply";
 import { plannedStep, renderStepResult, safeLine, stepAction, stepReason } from "../../objects/undelete/undelete-text";
-import { endEntry, stepTitle } from "../../provider/run-recorder";
+import { endEntry, stepTitle } from "../../runs/record/recorder";
 import { type CommandContext, listenForInterrupts } from "../context";
 import { type RecordedRun, withRecordedRun } from "../engine/recorded-run";
 import type { SourcedPlan } from "./find-plan";

@@ -3,13 +3,13 @@
 import { accessSync, constants, existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { isBackupId } from "../../backup/policy-record";
-import type { DataRequest } from "../../backup/store/open-data";
+import type { DataRequest } from "../../backup/repository/open-data";
 import { inputError } from "../../core/errors";
 import { readUserText } from "../../core/user-file";
-import { adminKubeconfigs } from "../../nodes/api-client";
+import { adminKubeconfigs } from "../../nodes/api/client";
 import { type EncryptionKeys, parseEncryptionConfig } from "../../objects/encryption";
 import { parseSelection, type Selection } from "../../objects/plan/selection";
-import { parseTime } from "../backup/point-option";
+import { parseTime } from "../../runs/backup/point";
 import { located } from "../backup/source";
 import type { CommandContext } from "../context";
 import type { UndeleteOptions } from "./options";

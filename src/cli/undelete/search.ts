@@ -1,10 +1,10 @@
 // Searches etcd's history, then the backups and their journal from the newest on, for the deletions of the selected objects.
 
 import { systemClock } from "../../adapters/system-clock";
-import { type JournalRun, readJournalIndex } from "../../backup/store/journal-reach";
-import { foldJournal } from "../../backup/store/journal-replay";
-import { findBackups, type NodeBackup } from "../../backup/store/node-backups";
-import { type DataRequest, openData } from "../../backup/store/open-data";
+import { type JournalRun, readJournalIndex } from "../../backup/journal/reach";
+import { foldJournal } from "../../backup/journal/replay";
+import { findBackups, type NodeBackup } from "../../backup/repository/node-backups";
+import { type DataRequest, openData } from "../../backup/repository/open-data";
 import { inputError, isRecoveryError, type RecoveryError } from "../../core/errors";
 import { openSnapshot, type Snapshot } from "../../etcd-data/snapshot";
 import { burstMs, contenders, type Deletion, findDeletions } from "../../objects/plan/deletions";

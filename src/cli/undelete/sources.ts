@@ -2,9 +2,9 @@
 
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { realEtcdOf } from "../../backup/store/live-snapshot";
-import { readEncryptionKeys } from "../../backup/store/node-backups";
-import { type DataRequest, type OpenedData, openData } from "../../backup/store/open-data";
+import { realEtcdOf } from "../../backup/create/live-snapshot";
+import { readEncryptionKeys } from "../../backup/repository/node-backups";
+import { type DataRequest, type OpenedData, openData } from "../../backup/repository/open-data";
 import { inputError, RecoveryError } from "../../core/errors";
 import { walDirectoryOf } from "../../etcd/directories";
 import { resolveMember } from "../../etcd/settings";
@@ -14,7 +14,7 @@ import { datedRevisions, revisionAt } from "../../objects/undelete/history";
 import type { Origin } from "../../objects/undelete/lives";
 import { type IndexOptions, indexKeySpace, indexVersions } from "../../objects/undelete/object-index";
 import { safeLine } from "../../objects/undelete/undelete-text";
-import { zonedTimeText } from "../backup/point-option";
+import { zonedTimeText } from "../../runs/backup/point";
 import { originText } from "../backup/source";
 import type { LiveCluster, NodeWorkspace } from "./cluster";
 import type { Source, Target, Workspace } from "./workspace";

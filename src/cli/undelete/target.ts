@@ -1,10 +1,10 @@
 // Opens the cluster that an undelete changes: through the nodes of a stack, or through a kubeconfig on this machine.
 
 import { openKubectlClient } from "../../adapters/api-client/kubectl";
-import { realEtcdOf } from "../../backup/store/live-snapshot";
+import { realEtcdOf } from "../../backup/create/live-snapshot";
 import { findStack } from "../../engine/stack";
 import { listObjects } from "../../objects/undelete/list-objects";
-import { openNodes } from "../../provider/open-nodes";
+import { openNodes } from "../../runs/open/nodes";
 import { findSite } from "../backup/site";
 import { dataSources } from "../backup/source";
 import { type CommandContext, locate, requireConsent } from "../context";

@@ -1,11 +1,11 @@
 // The types that the parts of `quorate undelete` share.
 
-import type { DataSources } from "../../backup/store/open-data";
+import type { DataSources } from "../../backup/repository/open-data";
 import type { FoundStack } from "../../engine/stack";
-import type { ApiClient } from "../../nodes/api-client";
+import type { ApiClient } from "../../nodes/api/client";
 import type { Deletion } from "../../objects/plan/deletions";
 import type { IndexOptions, ObjectIndex } from "../../objects/undelete/object-index";
-import type { DeclaredControlPlane } from "../declared-control-planes";
+import type { DeclaredControlPlane } from "../../stack/declared-control-planes";
 
 export interface Workspace {
   /** A private directory. */

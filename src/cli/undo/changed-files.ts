@@ -10,7 +10,7 @@ import {
   type EarlierFile,
   refuseUndo,
   undoFileBlocker,
-} from "../../control-plane/plan/undo-file-checks";
+} from "../../control-plane/plan/undo/file-checks";
 import type { ChangedFile } from "../../core/changed-file";
 import { knownFields } from "../../core/known-fields";
 import { sha256Of } from "../../nodes/files/record";

@@ -2,11 +2,11 @@
 
 import { isRecoveryError } from "../../core/errors";
 import { resultOfRun } from "../../reports/text/result-of-run";
+import type { HashedCheck } from "../../watch/hash-schedule";
 import { type CommandContext, exitCodeOfError, type LocationOptions } from "../context";
 import { resultOfError } from "../error-result";
-import type { ProbeTimeoutOptions } from "../probe-timeout-option";
+import type { ProbeTimeoutOptions } from "../options/probe-timeout";
 import { previewQuietly } from "../quiet-preview";
-import type { HashedCheck } from "./hash-schedule";
 
 /** Runs one check. Expected errors become the check's result; only bugs are thrown. */
 export async function checkStack(

@@ -2,7 +2,7 @@
 
 import { type Command, Option } from "commander";
 import { type CommandContext, runCommand, withLocation } from "../context";
-import { probeTimeoutOption } from "../probe-timeout-option";
+import { probeTimeoutOption } from "../options/probe-timeout";
 import type { WatchCommandOptions } from "./options";
 
 export function register(program: Command, context: CommandContext): void {

@@ -1,7 +1,7 @@
 // The options of `quorate watch`.
 
 import type { LocationOptions } from "../context";
-import type { ProbeTimeoutOptions } from "../probe-timeout-option";
+import type { ProbeTimeoutOptions } from "../options/probe-timeout";
 
 export interface WatchCommandOptions extends LocationOptions, ProbeTimeoutOptions {
   readonly every: string;

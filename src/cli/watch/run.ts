@@ -6,21 +6,21 @@ import { dirname, join, resolve } from "node:path";
 import { systemClock } from "../../adapters/system-clock";
 import { postWebhook, webhookRoute } from "../../adapters/webhook";
 import { listBackups } from "../../backup/converge/rotate-backups";
-import { localBackupStore } from "../../backup/store/local-backup-store";
+import { localBackupStore } from "../../backup/repository/local-backup-store";
 import { replaceFile } from "../../core/durable-file";
 import { inputError } from "../../core/errors";
 import { type FoundStack, findStack, withPassphrase } from "../../engine/stack";
 import { stackEngine } from "../../stack/choose-engine";
+import type { CheckResult } from "../../watch/check-result";
+import { withHashSchedule } from "../../watch/hash-schedule";
+import { type NotifiedState, watch } from "../../watch/loop";
+import { renderMetrics } from "../../watch/metrics";
+import { parseEvery, parseHashEvery } from "../../watch/schedule";
 import { type CommandContext, locate } from "../context";
 import { checkWritable } from "../file-errors";
 import { writeData } from "../screen";
-import type { CheckResult } from "./check-result";
 import { checkStack } from "./check-stack";
-import { withHashSchedule } from "./hash-schedule";
-import { renderMetrics } from "./metrics";
 import type { WatchCommandOptions } from "./options";
-import { parseEvery, parseHashEvery } from "./schedule";
-import { type NotifiedState, watch } from "./watch";
 
 /**
  * Watches a stack until the process exits. With --once, runs a single check and returns its exit code.

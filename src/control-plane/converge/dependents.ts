@@ -2,7 +2,7 @@
 
 import type { Finding } from "../../core/finding";
 import { isEtcdStep } from "../../etcd/steps";
-import { leaderElectedPods } from "../../nodes/api-checks";
+import { leaderElectedPods } from "../../nodes/api/checks";
 import { componentOfService } from "../../nodes/declaration";
 import { restartedWithinSeconds } from "../../nodes/plan/pod-health";
 import { podWait } from "../../nodes/steps/wait-for-pod";

@@ -11,17 +11,17 @@ import { type NodeObservation, observedNode } from "../../nodes/observation";
 import { type NodeRoles, servicesOfRole } from "../../nodes/role";
 import type { ControlPlaneDeclaration } from "../declaration";
 import type { ObserveOptions } from "../node-access";
-import { type ClientSearch, nextClient } from "../plan/discover-client";
+import { type ClientSearch, nextClient } from "../plan/discover/client";
 import {
   type DiscoveredEtcd,
   discoverEtcd,
   guessEtcd,
   type KnownCluster,
   withEtcdDefaults,
-} from "../plan/discover-etcd";
-import { apiServerUnitOf, findInstallations } from "../plan/discover-installations";
-import { type ControlPlaneWithRoles, discoverRoles } from "../plan/discover-roles";
-import { discoverServices, servicesToProbe } from "../plan/discover-services";
+} from "../plan/discover/etcd";
+import { apiServerUnitOf, findInstallations } from "../plan/discover/installations";
+import { type ControlPlaneWithRoles, discoverRoles } from "../plan/discover/roles";
+import { discoverServices, servicesToProbe } from "../plan/discover/services";
 import { reportEventsCluster } from "../plan/events-cluster";
 import { isLeaderless } from "./api-checks";
 

@@ -3,7 +3,7 @@
 
 import type { Clock } from "../../core/clock";
 import { answered, type EtcdObservation } from "../../etcd/observation";
-import { dependsOnHashes, isHashSkipped } from "../../etcd/plan/hash-need";
+import { dependsOnHashes, isHashSkipped } from "../../etcd/plan/assess/hash-need";
 import { type NodeObservation, valueIn } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
 import { type SectionRequests, sectionNames, voteSections } from "../sections";

@@ -7,7 +7,7 @@ import type { EtcdHistory } from "../../etcd/assessment";
 import { type NodeObservation, observedNode } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
-import type { ControlPlaneWithRoles } from "./discover-roles";
+import type { ControlPlaneWithRoles } from "./discover/roles";
 import { findFaults } from "./findings";
 import { isOutdated, isRepaired, isRewritten } from "./repaired-causes";
 import { followsFromReplacedCa, groupUnderReplacedCas, isReplacement } from "./replaced-ca-findings";

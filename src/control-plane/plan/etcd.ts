@@ -12,9 +12,9 @@
 import type { AssessedMember, EtcdHistory, EtcdNodeView } from "../../etcd/assessment";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import type { EtcdPlan } from "../../etcd/etcd-plan";
-import { withDeclaredIdentity } from "../../etcd/plan/emptied";
+import { withDeclaredIdentity } from "../../etcd/plan/assess/emptied";
+import { viewOf } from "../../etcd/plan/assess/views";
 import { planEtcd } from "../../etcd/plan/plan";
-import { viewOf } from "../../etcd/plan/views";
 import type { EtcdPlanInput } from "../../etcd/planning";
 import { podNameOf } from "../../etcd/runners";
 import { describeManifestDrift, isManifestDrift, type NodeDrift } from "../../nodes/drift";

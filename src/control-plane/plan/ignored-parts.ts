@@ -6,7 +6,7 @@ import { isCoveredBy, type PathPart, parsePath } from "../../core/property-path"
 import { etcdRunnerKinds } from "../../etcd/runners";
 import { writersOf } from "../../etcd/settings";
 import { etcdStepKind, isEtcdStep } from "../../etcd/steps";
-import { leaderElectedPods } from "../../nodes/api-checks";
+import { leaderElectedPods } from "../../nodes/api/checks";
 import { componentOfService } from "../../nodes/declaration";
 import { isFileDrift } from "../../nodes/files/drift";
 import { entryFor } from "../../nodes/plan/file-drift";

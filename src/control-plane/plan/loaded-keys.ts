@@ -1,7 +1,7 @@
 // Judges which keys a running API server has in memory. After its encryption configuration is lost, that may be their only copy.
 
 import { materialAt } from "../../certificates/observation";
-import { apiResultsOf, decryptionError, secretsError } from "../../nodes/api-failures";
+import { apiResultsOf, decryptionError, secretsError } from "../../nodes/api/failures";
 import { encryptionFlag } from "../../nodes/encryption";
 import { observedFile, readerStart, readersOlderThan } from "../../nodes/files/readers";
 import { containersOf, type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";

@@ -1,8 +1,8 @@
 // Withholds the all-clear from a node until the components that have just started have shown that they work.
 
 import { pendingCode } from "../../core/inconclusive-codes";
-import { apiResultsOf, lastStartFor, startOf, takeoverSeconds } from "../../nodes/api-failures";
-import { findPendingChecks } from "../../nodes/api-pending";
+import { apiResultsOf, lastStartFor, startOf, takeoverSeconds } from "../../nodes/api/failures";
+import { findPendingChecks } from "../../nodes/api/pending";
 import { containersOf, type NodeObservation, type ObservedNode } from "../../nodes/observation";
 import type { Blocker } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";

@@ -7,7 +7,7 @@ import { adaptToNode } from "../../etcd/change-members";
 import type { EtcdRetiredMember } from "../../etcd/declaration";
 import type { EtcdBlocker } from "../../etcd/etcd-plan";
 import { peerUrlsOf } from "../../etcd/membership";
-import { viewOf } from "../../etcd/plan/views";
+import { viewOf } from "../../etcd/plan/assess/views";
 import type { EtcdPlanInput } from "../../etcd/planning";
 import { isRetired } from "../../etcd/retired";
 import { podNameOf } from "../../etcd/runners";

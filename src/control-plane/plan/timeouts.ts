@@ -1,9 +1,9 @@
 // Reports a probe that timed out as a timeout: the node is neither unreachable nor broken.
 
 import { timeoutAdvice } from "../../core/probe-timeout";
-import { hasTimeouts } from "../../etcd/plan/timeouts";
-import { viewOf } from "../../etcd/plan/views";
-import { slowApiChecks } from "../../nodes/api-failures";
+import { hasTimeouts } from "../../etcd/plan/assess/timeouts";
+import { viewOf } from "../../etcd/plan/assess/views";
+import { slowApiChecks } from "../../nodes/api/failures";
 import type { NodeObservation } from "../../nodes/observation";
 import type { Blocker, Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";

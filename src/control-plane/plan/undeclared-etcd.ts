@@ -6,7 +6,7 @@ import { isEtcdPod } from "../../nodes/etcd-pod";
 import type { NodeObservation } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
-import { etcdOfPods } from "./discover-etcd";
+import { etcdOfPods } from "./discover/etcd";
 import { findMissingEtcdHosts } from "./external-etcd";
 
 /** Returns a note if etcd is external, or runs as static pods and is unhealthy. Call this only if etcd is not declared. */

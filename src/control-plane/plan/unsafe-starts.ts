@@ -1,6 +1,6 @@
 // Reports the etcd members that must not restart as they are set up now, unless the plan corrects that.
 
-import { unsafeStartBlocker } from "../../etcd/plan/unsafe-start";
+import { unsafeStartBlocker } from "../../etcd/plan/assess/unsafe-start";
 import { resolveMembers } from "../../etcd/settings";
 import { type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
 import type { Blocker, Plan } from "../control-plane-plan";

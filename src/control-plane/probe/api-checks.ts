@@ -3,7 +3,7 @@
 import { finishedSection, hasTimedOut, type ProbeSections, successfulSection } from "../../core/probe-output";
 import { scaleLimit } from "../../core/probe-timeout";
 import { renderTemplate } from "../../core/template";
-import type { ApiCheckRequest } from "../../nodes/api-checks";
+import type { ApiCheckRequest } from "../../nodes/api/checks";
 import { observedNodeSchema, unknown } from "../../nodes/observation";
 import { parseApiChecks } from "../../nodes/probe/api";
 import type { CheckedApi } from "../sections";

@@ -9,7 +9,7 @@ import { diskObstacle, disksFor } from "../disks";
 import type { EtcdBlocker } from "../etcd-plan";
 import { answered } from "../observation";
 import { databaseBytes, databaseBytesOn, etcdOf, type Planning, settingsOf } from "../planning";
-import { expiredOn } from "./certificates";
+import { expiredOn } from "./assess/certificates";
 import { blocker, firstNode } from "./plan-part";
 
 /** The space that etcd preallocates for each WAL file. Source: etcd server/storage/wal SegmentSizeBytes. */

@@ -7,14 +7,14 @@ import { type EtcdDrift, unrecordedRevisionKind } from "../etcd-plan";
 import { etcdOf, keptMembers, type Planning, runnerOf, settingsOf } from "../planning";
 import { canBumpRevision, fileToolFor } from "../version";
 import { accessBlockers } from "./access";
-import { expiredCertificates, expiringCertificates } from "./certificates";
-import { wantedPeerUrls } from "./peer-urls";
+import { expiredCertificates, expiringCertificates } from "./assess/certificates";
+import { retirementDrifts, retirementNotes } from "./assess/retired-state";
+import { isTimedOut } from "./assess/timeouts";
+import { forcesNewClusterKind } from "./assess/unsafe-start";
+import { startedEmptyNotes } from "./assess/unused-data";
+import { wantedPeerUrls } from "./members/peer-urls";
 import { firstNode } from "./plan-part";
-import { retirementDrifts, retirementNotes } from "./retired-state";
-import { isTimedOut } from "./timeouts";
 import { etcdctlNotes } from "./tools";
-import { forcesNewClusterKind } from "./unsafe-start";
-import { startedEmptyNotes } from "./unused-data";
 
 /** Returns the differences from the declaration, by node. */
 export function driftsOf(planning: Planning): readonly EtcdDrift[] {

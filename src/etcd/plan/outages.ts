@@ -6,7 +6,7 @@ import type { EtcdRestore } from "../declaration";
 import { isSameId } from "../member-id";
 import { answered, type EtcdAnswer, type EtcdObservation, type FailedAnswer } from "../observation";
 import type { EtcdPlanInput } from "../planning";
-import { recordOf } from "./cluster-identity";
+import { recordOf } from "./assess/cluster-identity";
 
 /** Returns the input on a later day: the cluster is recorded, today's snapshots are too old to count, and no change is declared. */
 export function beforeOutage({ upgrade: _upgrade, ...input }: EtcdPlanInput, quorum: EtcdQuorum): EtcdPlanInput {

@@ -13,14 +13,14 @@ import { etcdOf, type Planning, runnerOf, settingsOf } from "../planning";
 import { isRetired } from "../retired";
 import { podNameOf } from "../runners";
 import { isListedAt } from "../settings";
-import { expiredOn } from "./certificates";
-import { declaredPodBlocker } from "./declared-settings";
-import { runsAnotherMember } from "./emptied";
-import { missingLists } from "./listing";
-import { certificateAdvice } from "./member-blockers";
-import { wantedPeerUrls } from "./peer-urls";
+import { expiredOn } from "./assess/certificates";
+import { runsAnotherMember } from "./assess/emptied";
+import { missingLists } from "./assess/listing";
+import { findMembership } from "./assess/voters";
+import { certificateAdvice } from "./members/blockers";
+import { declaredPodBlocker } from "./members/declared-settings";
+import { wantedPeerUrls } from "./members/peer-urls";
 import { blocker } from "./plan-part";
-import { findMembership } from "./voters";
 
 /** Returns the first reason why a member cannot be replaced or restored on this node. */
 export function preflightBlocker(planning: Planning, node: string): EtcdBlocker | undefined {

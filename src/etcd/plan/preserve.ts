@@ -11,7 +11,7 @@ import { type EtcdStep, etcdStepKind } from "../steps";
 import { saveSnapshot } from "../steps/save-snapshot";
 import { snapshotSource } from "./disk-space";
 import { act, nothing, type PlanPart, refuse } from "./plan-part";
-import { restoreGoal } from "./restore-goal";
+import { restoreGoal } from "./restore/goal";
 import { snapshotToolBlocker } from "./tools";
 import { copyVariants } from "./variants";
 

@@ -14,7 +14,7 @@ import { collectSnapshot } from "../steps/collect-snapshot";
 import { saveSnapshot } from "../steps/save-snapshot";
 import { type EtcdVariant, variantFileName } from "../variant";
 import { snapshotObstacle, snapshotSource } from "./disk-space";
-import { replacementConsent } from "./member-blockers";
+import { replacementConsent } from "./members/blockers";
 import { act, nothing, type PlanPart, refuse } from "./plan-part";
 
 /** The maximum age of a usable copy. An older copy is assumed to be from an earlier incident. */

@@ -20,16 +20,13 @@ import { resumeService } from "../steps/resume-service";
 import { startInQuorum, startMember } from "../steps/start-member";
 import { waitForMember } from "../steps/wait-for-member";
 import { voteCountOf } from "../vote-count";
-import { hasYetToJoin, installationBlocker } from "./add-blockers";
+import { isDown } from "./assess/completeness";
+import { missingHashes } from "./assess/hash-need";
+import { isTimedOut } from "./assess/timeouts";
 import { type Chain, extendChain } from "./chain";
-import { isDown } from "./completeness";
 import { diskFullBlocker } from "./disk-space";
-import { missingHashes } from "./hash-need";
-import { isRefused, memberBlockers, timeoutBlocker } from "./member-blockers";
-import { act, blocker, firstNode, nothing, type PlanPart, refuse } from "./plan-part";
-import { expiredCertificateBlocker, startBlocker } from "./preflight";
-import { keepEndangeredData } from "./preserve";
-import { planSpaceRepair } from "./quota";
+import { hasYetToJoin, installationBlocker } from "./members/add-blockers";
+import { isRefused, memberBlockers, timeoutBlocker } from "./members/blockers";
 import {
   clearUnlisted,
   finishLearner,
@@ -38,10 +35,13 @@ import {
   startOwnMember,
   stopForks,
   transferLeadership,
-} from "./replace-member";
-import { retireInactive, retireServing, unknownRetiredBlockers } from "./retire-member";
-import { correctPeerUrls, reportUndeclaredMembers } from "./tidy-membership";
-import { isTimedOut } from "./timeouts";
+} from "./members/replace";
+import { retireInactive, retireServing, unknownRetiredBlockers } from "./members/retire";
+import { correctPeerUrls, reportUndeclaredMembers } from "./members/tidy-membership";
+import { act, blocker, firstNode, nothing, type PlanPart, refuse } from "./plan-part";
+import { expiredCertificateBlocker, startBlocker } from "./preflight";
+import { keepEndangeredData } from "./preserve";
+import { planSpaceRepair } from "./quota";
 import { copyAllVariants } from "./variants";
 
 /** Plans the repair of a cluster that has a quorum. */

@@ -8,18 +8,18 @@ import { etcdOf, hasNeverJoined, type Planning } from "../planning";
 import { startMember } from "../steps/start-member";
 import { stopMember } from "../steps/stop-member";
 import { waitForMember } from "../steps/wait-for-member";
-import { acceptedRevision, isRestoreLeftOver } from "./cluster-identity";
+import { acceptedRevision, isRestoreLeftOver } from "./assess/cluster-identity";
+import { minimumRevisionOf } from "./assess/minimum-revision";
 import { diskFullBlocker } from "./disk-space";
-import { deadAddressBlockers, memberBlockers } from "./member-blockers";
-import { minimumRevisionOf } from "./minimum-revision";
+import { deadAddressBlockers, memberBlockers } from "./members/blockers";
+import { returnToDeclaredData } from "./members/return-to-data";
+import { retiredForkBlockers } from "./members/uncounted-retired";
 import { type PlanPart, refuse } from "./plan-part";
 import { memberListBlocker, startBlocker } from "./preflight";
-import { countMissingVoters, forkBlocker, lostBlocker, unknownBlockers } from "./quorum-blockers";
-import { isRestoredData, restoreGoal } from "./restore-goal";
-import { restoreQuorum } from "./restore-quorum";
-import { hasFailed, isUnread, servingSources } from "./restore-sources";
-import { returnToDeclaredData } from "./return-to-data";
-import { retiredForkBlockers } from "./uncounted-retired";
+import { restoreQuorum } from "./restore";
+import { isRestoredData, restoreGoal } from "./restore/goal";
+import { countMissingVoters, forkBlocker, lostBlocker, unknownBlockers } from "./restore/quorum-blockers";
+import { hasFailed, isUnread, servingSources } from "./restore/sources";
 
 type LostQuorum = Extract<EtcdClusterState, { readonly kind: "quorum-lost" }>;
 

@@ -8,7 +8,7 @@ import { needsQuorumToLogIn } from "../login";
 import { isSameId } from "../member-id";
 import { lacksEtcdctl } from "../missing-etcdctl";
 import { answered, type EtcdCallFailure, type EtcdObservation } from "../observation";
-import { isUnseen } from "../plan/completeness";
+import { isUnseen } from "../plan/assess/completeness";
 import type { EtcdPlanInput } from "../planning";
 import type { DiskData, EtcdWorldNode, LatePart } from "../world/etcd-world";
 

@@ -6,7 +6,7 @@ import { bootstrapClusterId } from "../../etcd/cluster-id";
 import { isSameId } from "../../etcd/member-id";
 import { answered, type EtcdObservation, revisionHeldBy } from "../../etcd/observation";
 import { assessEtcd } from "../../etcd/plan/assess";
-import { viewOf } from "../../etcd/plan/views";
+import { viewOf } from "../../etcd/plan/assess/views";
 import { containersOf, type NodeObservation, type ObservedNode } from "../../nodes/observation";
 import { controlPlaneComponents } from "../../nodes/pod";
 import type { EtcdDeployment, EtcdFacts, HostFacts } from "../recovery";

@@ -1,8 +1,8 @@
 // Turns the results of a node's API checks into drift, and plans the restart of clients that have not loaded their new credentials.
 
 import { shortenMessage } from "../../core/shorten-message";
-import { findLastingApiFailures, findOutdatedClients, slowApiChecks } from "../api-failures";
-import { findPendingChecks } from "../api-pending";
+import { findLastingApiFailures, findOutdatedClients, slowApiChecks } from "../api/failures";
+import { findPendingChecks } from "../api/pending";
 import { isKubelet, type NodeDeclaration } from "../declaration";
 import type { NodeDrift } from "../drift";
 import type { ObservedNode } from "../observation";

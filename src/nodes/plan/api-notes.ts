@@ -2,8 +2,8 @@
 
 import { type Finding, note } from "../../core/finding";
 import { quoteWord } from "../../core/quote";
-import type { ApiResponse } from "../api-checks";
-import { isPolicyDecision } from "../api-failures";
+import type { ApiResponse } from "../api/checks";
+import { isPolicyDecision } from "../api/failures";
 import { type ObservedNode, valueIn } from "../observation";
 
 /** Returns the notes about a node's API checks. */

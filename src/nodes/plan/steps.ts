@@ -2,7 +2,7 @@
 // enable services.
 
 import type { JsonObject } from "../../core/json";
-import { leaderElectedPods } from "../api-checks";
+import { leaderElectedPods } from "../api/checks";
 import {
   isKubelet,
   kubeadmManifestMode,

@@ -3,7 +3,7 @@
 import { invariantError } from "../../core/errors";
 import { oneLine } from "../../core/printable";
 import { renderTemplate } from "../../core/template";
-import type { ApiAnswer, ApiRequest } from "../api-client";
+import type { ApiAnswer, ApiRequest } from "../api/client";
 
 /** Longer than the API server's own limit for a write, which is 34 seconds. */
 export const requestSeconds = 40;

@@ -3,7 +3,7 @@
 import { isJsonObject, type JsonObject, objectAt, objectsAt, parsedJson, stringsAt, textAt } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
 import { decodeText, type ProbeRecord, recordsOf, valuesOf } from "../../core/probe-output";
-import { type ApiChecks, type ApiResponse, type ApiResults, recentErrorSeconds, retrySecondsMax } from "../api-checks";
+import { type ApiChecks, type ApiResponse, type ApiResults, recentErrorSeconds, retrySecondsMax } from "../api/checks";
 
 const skipReasons: Readonly<Record<string, string>> = {
   curl: "the node has no curl 7.49 or later with OpenSSL or GnuTLS",

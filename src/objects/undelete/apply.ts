@@ -4,7 +4,7 @@
 import type { Clock } from "../../core/clock";
 import { unreachable } from "../../core/errors";
 import { type JsonObject, objectsAt, textAt } from "../../core/json";
-import type { ApiClient } from "../../nodes/api-client";
+import type { ApiClient } from "../../nodes/api/client";
 import { accountSettings } from "../plan/leave-out";
 import { isCore } from "../plan/selection";
 import type { CreateStep, ReserveVolumeStep, UndeleteStep } from "../plan/undelete-plan";

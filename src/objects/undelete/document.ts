@@ -1,7 +1,7 @@
 // A stored object in a form that can be edited and sent back to the API server, whichever format etcd has it in.
 
 import { isJsonObject, type JsonObject, type JsonValue, objectAt, parsedJson, textAt, valueAt } from "../../core/json";
-import type { ApiRequest } from "../../nodes/api-client";
+import type { ApiRequest } from "../../nodes/api/client";
 import { decodeObject } from "../decode";
 import { fromProtobuf, toProtobuf } from "../protobuf-fields";
 

@@ -2,7 +2,7 @@
 
 import { RecoveryError } from "../../core/errors";
 import { type JsonObject, objectsAt, stringsAt, textAt } from "../../core/json";
-import type { ApiClient } from "../../nodes/api-client";
+import type { ApiClient } from "../../nodes/api/client";
 import type { ResourceType } from "../built-in-resources";
 import { isTransient } from "../identify";
 import { type IndexedObject, idOf, type ObjectIndex } from "./object-index";

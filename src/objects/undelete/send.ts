@@ -2,7 +2,7 @@
 
 import type { Clock } from "../../core/clock";
 import { type JsonObject, type JsonValue, objectAt, parsedJson, textAt } from "../../core/json";
-import type { ApiClient, ApiRequest } from "../../nodes/api-client";
+import type { ApiClient, ApiRequest } from "../../nodes/api/client";
 import { jsonBytes } from "./document";
 
 /** Long enough for a webhook's pod to start, if the same undelete has brought it back. */

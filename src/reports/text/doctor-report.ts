@@ -3,7 +3,7 @@
 import { findingParts, findingSentence } from "../../core/finding-text";
 import type { Report } from "../report";
 import type { RunResult } from "../run-result";
-import { actionOfParts, notesOf } from "./report-parts";
+import { actionOfParts, notesOf } from "./html/parts";
 
 export function reportOfDoctor({
   about,

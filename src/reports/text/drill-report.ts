@@ -4,7 +4,7 @@ import { durationText } from "../../core/duration";
 import type { DrillResult } from "../drill";
 import type { Report } from "../report";
 import { agreementText, valueText } from "./drill-text";
-import { actionOf, notesOf, tableOf } from "./report-parts";
+import { actionOf, notesOf, tableOf } from "./html/parts";
 
 /** Builds the report of one drill: its timeline, its objectives and the comparison with the incident log. */
 export function reportOfDrill(result: DrillResult): Report {

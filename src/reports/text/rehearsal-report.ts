@@ -3,7 +3,7 @@
 import { countText } from "../../core/count";
 import type { RehearsalSummary } from "../rehearsal";
 import type { Report, ReportAction, ReportHealth } from "../report";
-import { actionOf, notesOf } from "./report-parts";
+import { actionOf, notesOf } from "./html/parts";
 
 /** Builds the report of one rehearsal: the violated rules, the outcomes of the failure scenarios, and the plan. */
 export function reportOfRehearsal(summary: RehearsalSummary): Report {

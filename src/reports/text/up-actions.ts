@@ -7,7 +7,7 @@ import type { ReportAction } from "../report";
 import { connectionItem, type EndEntry } from "../run-record";
 import { isUnreachableBlocker } from "../run-result";
 import type { UpRun } from "../up-run";
-import { actionOf, actionOfParts } from "./report-parts";
+import { actionOf, actionOfParts } from "./html/parts";
 import type { IsListed } from "./up-resources";
 
 /** Returns the remaining problems other than blockers: first the problems that the resources report, then the Pulumi engine's errors. */

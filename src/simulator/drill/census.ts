@@ -1,7 +1,7 @@
 // Caches which instances of a BOSH deployment respond. A drill (a simulated incident) needs this list dozens of times per simulated second.
 
 import { isAgentResponsive, type SimulatedInstance } from "../../bosh/simulated/world";
-import type { DirectorWorld } from "./director-site";
+import type { DirectorWorld } from "./director/site";
 
 type Instances = readonly SimulatedInstance[];
 

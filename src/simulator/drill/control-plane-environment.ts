@@ -9,10 +9,10 @@ import { unreachable } from "../../core/errors";
 import { oneLine } from "../../core/printable";
 import type { DrillPlace } from "../../reports/drill";
 import { advance } from "../advance";
+import { trueCluster } from "../checkers/truth";
 import { describeFault, type Fault, injectFault } from "../faults";
 import { declareMove } from "../readdress";
 import { planOf, runUp, type Subject } from "../rehearsal/subject";
-import { trueCluster } from "../rehearsal/truth";
 import { aroundSteps } from "../simulated-nodes";
 import type { World, WorldHolder } from "../world";
 import {

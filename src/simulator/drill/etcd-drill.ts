@@ -1,8 +1,8 @@
 // Drills for an etcd cluster: a scenario plus objectives, advice and repair timings. The operator runs quorate some time after each fault.
 
 import { memberData } from "../../etcd/world/etcd-world";
+import { trueCluster } from "../checkers/truth";
 import { setUpScenario } from "../rehearsal/scenario-subject";
-import { trueCluster } from "../rehearsal/truth";
 import { scenarioSchema, secondsUntil } from "../scenario";
 import { ControlPlaneEnvironment } from "./control-plane-environment";
 import { membersOf } from "./control-plane-view";

@@ -3,10 +3,10 @@
 import { z } from "zod";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../control-plane/declaration";
 import { worldNodes } from "../../etcd/world/etcd-world";
+import { votersWithIntactData } from "../checkers/truth";
 import { createWorld, type KubeadmNode, kubeadmTopology } from "../create-world";
 import { kubeadmNodes } from "../pod-directory";
 import type { Subject } from "../rehearsal/subject";
-import { votersWithIntactData } from "../rehearsal/truth";
 import { kubeadmTopologySchema } from "../scenario";
 import type { World } from "../world";
 import { ControlPlaneEnvironment } from "./control-plane-environment";

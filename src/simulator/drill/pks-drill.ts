@@ -5,8 +5,8 @@ import { hasEtcdVote } from "../../bosh/simulated/direct-access";
 import { pksDeployment } from "../../bosh/simulated/scenarios";
 import { shortName } from "../../bosh/simulated/world";
 import { majorityOf } from "../../core/majority";
-import { DirectorEnvironment } from "./director-environment";
-import { directorFaults, injectDirectorFault } from "./director-faults";
+import { DirectorEnvironment } from "./director/environment";
+import { directorFaults, injectDirectorFault } from "./director/faults";
 import {
   boshActionSchemas,
   createDirectorWorld,
@@ -19,7 +19,7 @@ import {
   instanceHealth,
   type ManualBoshAction,
   unknownNames,
-} from "./director-site";
+} from "./director/site";
 import { Drill } from "./drill";
 import { votesLine } from "./environment";
 import { drillsOf } from "./kinds";

@@ -5,10 +5,10 @@ import { createPrng, type Prng } from "../../core/prng";
 import { etcdRunnerNames } from "../../etcd/runners";
 import { Coverage } from "../rehearsal/coverage";
 import { runName, versions } from "../rehearsal/draw-scenario";
-import { backupSituations } from "./draw-backups";
-import { etcdSituations } from "./draw-etcd";
-import { fileSituations } from "./draw-files";
-import { kubeadmSituations } from "./draw-kubeadm";
+import { backupSituations } from "./draw/backups";
+import { etcdSituations } from "./draw/etcd";
+import { fileSituations } from "./draw/files";
+import { kubeadmSituations } from "./draw/kubeadm";
 import { type EpisodeParts, type PlayedEpisode, playEpisode } from "./play";
 import { type Episode, episodeSchema } from "./script";
 

@@ -6,7 +6,7 @@ import { type Cluster, ownBackups } from "../../backup/plan/ownership";
 import { expiredBackups } from "../../backup/plan/retention";
 import { isComplete, type PolicyRecord, policyRecordVersion } from "../../backup/policy-record";
 import { inputError } from "../../core/errors";
-import { viewOf } from "../../etcd/plan/views";
+import { viewOf } from "../../etcd/plan/assess/views";
 import { memberData, worldNode } from "../../etcd/world/etcd-world";
 import { kubeSystemUidOf } from "../../etcd/world/kube-system";
 import { contentSum, snapshotContent } from "../../etcd/world/new-ids";

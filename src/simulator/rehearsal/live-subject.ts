@@ -13,7 +13,7 @@ import { type EtcdStep, isEtcdStep } from "../../etcd/steps";
 import { settle } from "../../etcd/world/boot";
 import type { RehearsalSummary } from "../../reports/rehearsal";
 import { worldOfMembers } from "../bare-nodes";
-import { copyNodes } from "../copy-nodes";
+import { copyNodes } from "../copy/nodes";
 import { isFullyModelled } from "../world";
 import { type NodeOptions, type NodeRehearsal, rehearse } from "./node-rehearsal";
 import { controlPlaneOfMembers, type RehearsalSetup } from "./scenario-subject";

@@ -10,13 +10,13 @@ import type { EtcdWorld } from "../../etcd/world/etcd-world";
 import { votingNodes } from "../../etcd/world/raft";
 import type { RehearsalSummary } from "../../reports/rehearsal";
 import { memberHealth } from "../../reports/report";
+import { trueCluster, trueGroup } from "../checkers/truth";
 import { isFullyModelled, memoryWorld, nodeNames, type World } from "../world";
 import { describeInjectedFault, type InjectedFault, type InjectedFaultKind, injectableFaults } from "./injected-faults";
 import { Cases, describeStep, type InterruptionPoint } from "./play-case";
 import { type PlayedCase, type SearchOptions, search } from "./search";
 import { runUp, type Subject } from "./subject";
 import type { Rehearsal, WalkedStep } from "./summary";
-import { trueCluster, trueGroup } from "./truth";
 
 export interface NodeRehearsal extends Rehearsal<ChangeStep> {
   readonly subject: Subject;

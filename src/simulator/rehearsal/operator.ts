@@ -4,7 +4,7 @@
 import type { BoshClients, DirectorAccess } from "../../bosh/director-access";
 import { accessDirectly, SimulatedInstanceAccess, SimulatedQuorum } from "../../bosh/simulated/direct-access";
 import { hostUnreachableError } from "../../core/errors";
-import type { DirectorWorld } from "../drill/director-site";
+import type { DirectorWorld } from "../drill/director/site";
 import { OperatorKilled } from "../simulated-nodes";
 
 /** A simulated operator. Each operator has its own connection to the director and its own store of etcd snapshots. */

@@ -6,20 +6,20 @@ import { type ChangeStep, effectsOf, subjectOf } from "../../control-plane/step"
 import { etcdStepKind, isEtcdStep } from "../../etcd/steps";
 import { type EtcdWorld, worldNodes } from "../../etcd/world/etcd-world";
 import { advance } from "../advance";
-import { checkHarm, checkRun } from "../checkers";
+import { effectCheckers } from "../checkers/effects";
+import { checkEnd, type UpEnd, upEndOf } from "../checkers/end";
+import { checkFaultAlone, isDiskLost } from "../checkers/fault-alone";
+import { justifiedRefusals } from "../checkers/oracle";
+import { checkHarm, checkRun } from "../checkers/repair";
+import { healthyVoterNames } from "../checkers/truth";
+import type { Violation } from "../checkers/violation";
 import { memberOn } from "../etcd-on-nodes";
 import { type Fault, injectFault } from "../faults";
 import { type AppliedEffect, complete, runStep, type Scripts, withOrphan } from "../script";
 import { simulatedClock } from "../simulated-nodes";
-import type { Violation } from "../violation";
 import { isFullyModelled, memoryWorld, nodeOf, type World } from "../world";
-import { effectCheckers } from "./effect-checkers";
-import { checkEnd, type UpEnd, upEndOf } from "./end-checkers";
-import { checkFaultAlone, isDiskLost } from "./fault-alone";
 import type { InjectedFault, StepInProgress } from "./injected-faults";
-import { justifiedRefusals } from "./oracle";
 import { clusterOf, runUp, type Subject } from "./subject";
-import { healthyVoterNames } from "./truth";
 import { WorldCache } from "./world-cache";
 
 /** An interruption point in the plan, after a number of effects. */

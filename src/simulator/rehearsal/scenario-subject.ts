@@ -17,10 +17,10 @@ import type { EtcdWorld } from "../../etcd/world/etcd-world";
 import { contentSum, snapshotContent } from "../../etcd/world/new-ids";
 import { writeOnce } from "../../etcd/world/raft";
 import { worldOfMembers } from "../bare-nodes";
+import { canRegainQuorum, trueCluster, trueGroup } from "../checkers/truth";
 import { durationSeconds, type Scenario, secondsUntil } from "../scenario";
 import type { World } from "../world";
 import type { Subject } from "./subject";
-import { canRegainQuorum, trueCluster, trueGroup } from "./truth";
 
 export interface RehearsalSetup {
   readonly subject: Subject;

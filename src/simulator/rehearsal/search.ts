@@ -4,7 +4,7 @@
 
 import { invariantError } from "../../core/errors";
 import { createPrng } from "../../core/prng";
-import type { Violation } from "../violation";
+import type { Violation } from "../checkers/violation";
 
 /** The result of the first run after the fault. */
 export interface CaseEnd {

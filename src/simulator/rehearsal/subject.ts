@@ -13,14 +13,14 @@ import type { applyEtcdEffect } from "../../etcd/simulated/etcd-effects";
 import type { NodeObservation } from "../../nodes/observation";
 import { nodeSeconds } from "../../nodes/world/disk";
 import { remainingFiles } from "../backup-files";
+import { FreshnessChecker } from "../checkers/freshness";
+import type { DeclaredCluster } from "../checkers/truth";
+import type { Violation } from "../checkers/violation";
 import { listBackupKeys } from "../encryption-keys";
-import { observeNode } from "../observe-node";
+import { observeNode } from "../observe/node";
 import type { AppliedEffect } from "../script";
 import { OperatorKilled, simulatedClock, simulatedNodes } from "../simulated-nodes";
-import type { Violation } from "../violation";
 import { isFullyModelled, type World, type WorldHolder } from "../world";
-import { FreshnessChecker } from "./freshness-checker";
-import type { DeclaredCluster } from "./truth";
 import { WorldCache } from "./world-cache";
 
 /** Replacements for the real components, for testing. */

@@ -3,7 +3,7 @@
 
 import { EventEmitter, once } from "node:events";
 import { stateError } from "../../core/errors";
-import { unary } from "../../provider/grpc-handlers";
+import { unary } from "../../wire/grpc-handlers";
 import type { StackLock } from "../stack-engine";
 import { errorLine, type PulumiCli } from "./pulumi-cli";
 import { ownResources, withStandIn } from "./stand-in";

@@ -10,7 +10,7 @@ import { packageRoot } from "../../core/package-root";
 import { parseStruct, renderStruct, renderWireValue } from "../../engine/property-value";
 import type { ResourceState } from "../../engine/resource-state";
 import { isProviderType, packageOf } from "../../engine/urn";
-import { unary } from "../../provider/grpc-handlers";
+import { unary } from "../../wire/grpc-handlers";
 import { DeclaredResources, declarationTimeoutMs } from "../declared-resources";
 import type { Declaration } from "../stack-engine";
 import { automate } from "./automation";

@@ -6,7 +6,7 @@ import { PluginInfo } from "@pulumi/pulumi/proto/plugin_pb";
 import { ResourceProviderService } from "@pulumi/pulumi/proto/provider_grpc_pb";
 import * as wire from "@pulumi/pulumi/proto/provider_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
-import { unary } from "../../provider/grpc-handlers";
+import { unary } from "../../wire/grpc-handlers";
 import { listenOnLoopback } from "../../wire/private-listener";
 
 /** A --target pattern that matches Quorate's resources, but not their children. */

@@ -8,9 +8,9 @@ import {
   type VerifiedBackup,
 } from "../../../src/backup/plan/backup";
 import { planSnapshot } from "../../../src/backup/plan/backup-source";
+import { checkInputs } from "../../../src/core/check-inputs";
 import type { JsonObject } from "../../../src/core/json";
 import type { EtcdNodeView } from "../../../src/etcd/assessment";
-import { checkInputs } from "../../../src/provider/check-inputs";
 import { change, declare, fields, healthyViews, membership, nodeNames, status } from "../../etcd/plan/builders";
 import { expectHolds } from "../../property/parameters";
 import { expectWording } from "../../wording";

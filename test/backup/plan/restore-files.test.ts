@@ -6,7 +6,7 @@ import { expect } from "chai";
 import * as fc from "fast-check";
 import { pack } from "tar-stream";
 import { deliveredPaths, planFiles, restorablePaths } from "../../../src/backup/plan/restore-files";
-import { listArchive } from "../../../src/backup/store/restore-archive";
+import { listArchive } from "../../../src/backup/restore/archive-listing";
 import { type FilePlan, keptCaKeys, replacesCa } from "../../../src/control-plane/backup-files";
 import { isRecoveryError } from "../../../src/core/errors";
 import { propertyParameters } from "../../property/parameters";

@@ -4,7 +4,7 @@ import { expiredBackups } from "../../../src/backup/plan/retention";
 import type { PolicyRecord } from "../../../src/backup/policy-record";
 import { defaultRetention } from "../../../src/control-plane/backup-policy";
 import { propertyParameters } from "../../property/parameters";
-import { recordAt } from "../store/stored-backups";
+import { recordAt } from "../repository/stored-backups";
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;

@@ -21,7 +21,7 @@ import {
 import { jobState, nameOf, type SimulatedInstance } from "../../../src/bosh/simulated/world";
 import { estimatePlanMs } from "../../../src/bosh/step";
 import { renderBoshPlan } from "../../../src/bosh/text/plan-text";
-import { troublesOf } from "../../../src/provider/bosh-troubles";
+import { troublesOf } from "../../../src/runs/state/bosh-troubles";
 import { practiceClients } from "../simulated/practice-clients";
 import { breakFluentd, practiceDirector } from "../simulated/practice-director";
 

@@ -6,7 +6,7 @@ import type {
   FoundationRule,
 } from "../../../src/bosh/foundation";
 import { checkFoundation, foundationLevel } from "../../../src/bosh/plan/foundation";
-import { instanceCountRules } from "../../../src/bosh/plan/foundation-counts";
+import { instanceCountRules } from "../../../src/bosh/plan/foundation/counts";
 import { expectWording } from "../../wording";
 
 const zones = ["az1", "az2", "az3"];

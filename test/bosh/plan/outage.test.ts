@@ -2,7 +2,7 @@ import { expect } from "chai";
 import type { BoshPlan } from "../../../src/bosh/bosh-plan";
 import type { InstanceCondition } from "../../../src/bosh/condition";
 import { findOutages } from "../../../src/bosh/plan/outage";
-import { boshPlanEntry } from "../../../src/provider/bosh-record";
+import { boshPlanEntry } from "../../../src/runs/record/bosh";
 import { expectWording } from "../../wording";
 import { ref } from "./builders";
 

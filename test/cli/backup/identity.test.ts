@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
-import { readIdentities } from "../../../src/cli/backup/identity";
-import { newKey, useDirectory } from "../../backup/store/stored-backups";
+import { readIdentities } from "../../../src/runs/backup/identity";
+import { newKey, useDirectory } from "../../backup/repository/stored-backups";
 import { expectError } from "../../wording";
 
 describe("--identity", () => {

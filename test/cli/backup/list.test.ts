@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
-import { openStore } from "../../../src/backup/store/open-store";
+import { openStore } from "../../../src/backup/repository/open-store";
 import { runResultSchema } from "../../../src/reports/run-result";
-import { storeBackup } from "../../backup/store/stored-backups";
-import { storeChain } from "../../backup/store/stored-journal";
+import { storeChain } from "../../backup/journal/stored-journal";
+import { storeBackup } from "../../backup/repository/stored-backups";
 import { expectExit } from "../../real/lab/project";
 import { expectWording } from "../../wording";
 import type { InProcessProject } from "../in-process";

@@ -4,7 +4,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
 import { parse, stringify } from "yaml";
-import { captureUpdate } from "../../../src/cli/capture-update/run";
+import { captureUpdate } from "../../../src/cli/capture/update/run";
 import type { Fault } from "../../../src/simulator";
 import { expectExit } from "../../real/lab/project";
 import { createSimulatedControlPlane, type SimulatedControlPlane } from "../../scenarios/simulated-control-plane";

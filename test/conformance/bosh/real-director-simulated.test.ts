@@ -13,7 +13,7 @@ import {
   startErrand,
 } from "../../../src/bosh/simulated/situations";
 import { cutZonePower, restoreZonePower } from "../../../src/bosh/simulated/world";
-import { findInstance, injectInstanceFault } from "../../../src/simulator/drill/director-site";
+import { findInstance, injectInstanceFault } from "../../../src/simulator/drill/director/site";
 import { type Exchange, excerptNames, parseLines, readExcerpt, recordedDirector } from "./real-director";
 
 const pks = "service-instance_1";

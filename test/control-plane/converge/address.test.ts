@@ -4,9 +4,9 @@ import { expect } from "chai";
 import { isSettled, type Plan } from "../../../src/control-plane/control-plane-plan";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../../src/control-plane/declaration";
 import { advance, type Fault, injectFault, memoryWorld, observeNode, type World } from "../../../src/simulator";
+import { trueCluster } from "../../../src/simulator/checkers/truth";
 import { declareMove } from "../../../src/simulator/readdress";
 import { planOf, runUp } from "../../../src/simulator/rehearsal/subject";
-import { trueCluster } from "../../../src/simulator/rehearsal/truth";
 import { etcdDeclaration, kubeadmWorld } from "../../simulator/worlds";
 
 const before = kubeadmWorld(3, "addresses");

@@ -1,7 +1,7 @@
 // Discovery, diagnosis and capture of kubespray's layouts, in which the hosts have different roles.
 
 import { expect } from "chai";
-import { declareNodes } from "../../../src/cli/node-option";
+import { declareNodes } from "../../../src/cli/options/nodes";
 import { discoverControlPlane } from "../../../src/control-plane/converge/discover";
 import { captureNodes } from "../../../src/control-plane/plan/capture";
 import { findFaults } from "../../../src/control-plane/plan/findings";

@@ -11,7 +11,7 @@ import { seen } from "../../../src/nodes/observation";
 import { encryptionFile } from "../../../src/simulator/encryption-keys";
 import { createFileSite } from "../../../src/simulator/episode/file-site";
 import { kubeadmPaths } from "../../../src/simulator/kubeadm-files";
-import { observeNode } from "../../../src/simulator/observe-node";
+import { observeNode } from "../../../src/simulator/observe/node";
 import { declareMove } from "../../../src/simulator/readdress";
 import { expectWording } from "../../wording";
 import { FileCluster } from "./file-cluster";

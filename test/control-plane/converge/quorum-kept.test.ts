@@ -13,7 +13,7 @@ import {
   simulatedNodes,
   type WorldHolder,
 } from "../../../src/simulator";
-import { isQuorate } from "../../../src/simulator/rehearsal/truth";
+import { isQuorate } from "../../../src/simulator/checkers/truth";
 import { etcdDeclaration, kubeadmWorld } from "../../simulator/worlds";
 
 const names = Object.keys(etcdDeclaration().nodes);

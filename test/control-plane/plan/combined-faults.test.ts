@@ -15,7 +15,7 @@ import { observedService } from "../../../src/nodes/files/readers";
 import { containersOf } from "../../../src/nodes/observation";
 import { filesRequest } from "../../../src/nodes/probe/files-request";
 import { kubeadmPaths } from "../../../src/simulator/kubeadm-files";
-import { observeNode } from "../../../src/simulator/observe-node";
+import { observeNode } from "../../../src/simulator/observe/node";
 import { planOf } from "../../../src/simulator/rehearsal/subject";
 import { FileCluster, stepName } from "../converge/file-cluster";
 

@@ -6,7 +6,7 @@ import { diagnoseNodes } from "../../../src/control-plane/plan/diagnose";
 import { findFaults } from "../../../src/control-plane/plan/findings";
 import { advance, type Fault, injectFault, memoryWorld } from "../../../src/simulator";
 import { withDiagnostics } from "../../../src/simulator/diagnostics";
-import { observeNode } from "../../../src/simulator/observe-node";
+import { observeNode } from "../../../src/simulator/observe/node";
 import { planOf, runUp } from "../../../src/simulator/rehearsal/subject";
 import { controlPlane, observed, seen, service } from "../../builders";
 import { etcdDeclaration, kubeadmDeclaration, kubeadmWorld } from "../../simulator/worlds";

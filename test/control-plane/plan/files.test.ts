@@ -8,7 +8,7 @@ import { isForecast } from "../../../src/control-plane/step";
 import { observedFile } from "../../../src/nodes/files/readers";
 import { unknown } from "../../../src/nodes/observation";
 import { kubeadmPaths } from "../../../src/simulator/kubeadm-files";
-import { observeNode } from "../../../src/simulator/observe-node";
+import { observeNode } from "../../../src/simulator/observe/node";
 import { planOf } from "../../../src/simulator/rehearsal/subject";
 import { FileCluster, stepName } from "../converge/file-cluster";
 

@@ -7,7 +7,7 @@ import { planControlPlane } from "../../../src/control-plane/plan/control-plane"
 import { findFaults } from "../../../src/control-plane/plan/findings";
 import { liveEtcd } from "../../../src/control-plane/plan/live-etcd";
 import { liveInputs } from "../../../src/control-plane/plan/live-inputs";
-import { updateFiles } from "../../../src/control-plane/plan/update-files";
+import { updateFiles } from "../../../src/control-plane/plan/update/files";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import { definitionOf } from "../../../src/etcd/probe/runners/definition";
 import { observedMembershipFlags } from "../../../src/nodes/etcd-pod";

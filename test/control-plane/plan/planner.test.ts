@@ -4,9 +4,9 @@ import { expect } from "chai";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
 import { Planner, planOnce } from "../../../src/control-plane/plan/planner";
 import { advance, injectFault, memoryWorld, observeNode, type World } from "../../../src/simulator";
+import { trueCluster } from "../../../src/simulator/checkers/truth";
 import { rehearseLive } from "../../../src/simulator/rehearsal/live-subject";
 import { runUp } from "../../../src/simulator/rehearsal/subject";
-import { trueCluster } from "../../../src/simulator/rehearsal/truth";
 import { etcdDeclaration, kubeadmWorld, misspeltScheduler } from "../../simulator/worlds";
 
 const correct = etcdDeclaration();

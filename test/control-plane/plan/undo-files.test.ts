@@ -11,14 +11,14 @@ import { noHistory } from "../../../src/control-plane/plan/etcd";
 import { IgnoredParts } from "../../../src/control-plane/plan/ignored-parts";
 import { planOnce } from "../../../src/control-plane/plan/planner";
 import { declareEarlier, type EarlierManifest, planUndo } from "../../../src/control-plane/plan/undo";
-import { checkEarlierFile, refuseUndo } from "../../../src/control-plane/plan/undo-file-checks";
-import { withEarlierFiles } from "../../../src/control-plane/plan/undo-files";
+import { checkEarlierFile, refuseUndo } from "../../../src/control-plane/plan/undo/file-checks";
+import { withEarlierFiles } from "../../../src/control-plane/plan/undo/files";
 import type { ChangedFile } from "../../../src/core/changed-file";
 import type { FileDeclaration } from "../../../src/nodes/files/declaration";
 import { fileAt } from "../../../src/nodes/world/disk";
-import { eventEntry } from "../../../src/provider/control-plane-record";
-import { shownSecrets } from "../../../src/provider/plan-secrets";
 import type { RunEntry } from "../../../src/reports/run-record";
+import { eventEntry } from "../../../src/runs/record/control-plane";
+import { shownSecrets } from "../../../src/runs/record/plan-secrets";
 import {
   advance,
   type Fault,

@@ -3,10 +3,10 @@
 import { expect } from "chai";
 import { type EtcdHistory, observedViews } from "../../../src/etcd/assessment";
 import { bootstrapClusterId } from "../../../src/etcd/cluster-id";
-import { identityToDeclare, originToRecord, withDeclaredIdentity } from "../../../src/etcd/plan/emptied";
+import { identityToDeclare, originToRecord, withDeclaredIdentity } from "../../../src/etcd/plan/assess/emptied";
+import { servingClusters } from "../../../src/etcd/plan/assess/votes";
 import { planEtcd } from "../../../src/etcd/plan/plan";
-import { servingClusters } from "../../../src/etcd/plan/votes";
-import { etcdStateOutputs, recordedState } from "../../../src/provider/etcd-history";
+import { etcdStateOutputs, recordedState } from "../../../src/runs/state/etcd-history";
 import { expectWording } from "../../wording";
 import {
   type Change,

@@ -6,7 +6,7 @@ import type { EtcdHistory } from "../../../src/etcd/assessment";
 import { retireMember } from "../../../src/etcd/change-members";
 import { type EtcdDeclaration, etcdDeclarationSchema } from "../../../src/etcd/declaration";
 import type { EtcdPlan } from "../../../src/etcd/etcd-plan";
-import { recordOf } from "../../../src/etcd/plan/cluster-identity";
+import { recordOf } from "../../../src/etcd/plan/assess/cluster-identity";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import { applyEtcdEffect } from "../../../src/etcd/simulated/etcd-effects";
 import type { EtcdFault } from "../../../src/etcd/simulated/etcd-fault";

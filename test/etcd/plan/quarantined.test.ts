@@ -4,7 +4,7 @@ import { expect } from "chai";
 import type { EtcdNodeView } from "../../../src/etcd/assessment";
 import type { EtcdHash } from "../../../src/etcd/observation";
 import { assessEtcd } from "../../../src/etcd/plan/assess";
-import { compareHashes } from "../../../src/etcd/plan/corruption";
+import { compareHashes } from "../../../src/etcd/plan/assess/corruption";
 import { change, data, declare, fields, healthyViews, membership, nodeNames, noHistory, status } from "./builders";
 
 const nodes = nodeNames(3);

@@ -3,8 +3,8 @@
 import { expect } from "chai";
 import type { EtcdNodeView } from "../../../src/etcd/assessment";
 import { assessEtcd } from "../../../src/etcd/plan/assess";
-import { restoreGoal } from "../../../src/etcd/plan/restore-goal";
-import { restoreQuorum } from "../../../src/etcd/plan/restore-quorum";
+import { restoreQuorum } from "../../../src/etcd/plan/restore";
+import { restoreGoal } from "../../../src/etcd/plan/restore/goal";
 import { planningOf } from "../../../src/etcd/planning";
 import { expectWording } from "../../wording";
 import {

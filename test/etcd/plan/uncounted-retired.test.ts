@@ -1,6 +1,6 @@
 import { expect } from "chai";
 import { assessEtcd } from "../../../src/etcd/plan/assess";
-import { adviseOnRetired, retiredForkBlockers } from "../../../src/etcd/plan/uncounted-retired";
+import { adviseOnRetired, retiredForkBlockers } from "../../../src/etcd/plan/members/uncounted-retired";
 import { planningOf } from "../../../src/etcd/planning";
 import { declare, healthyViews, lose, memberOf, membership, noHistory, peerUrl, planInput } from "./builders";
 

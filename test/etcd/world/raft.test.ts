@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { memberData, worldNodes } from "../../../src/etcd/world/etcd-world";
+import { isQuorate } from "../../../src/simulator/checkers/truth";
 import { setUpScenario } from "../../../src/simulator/rehearsal/scenario-subject";
-import { isQuorate } from "../../../src/simulator/rehearsal/truth";
 import { scenarioSchema } from "../../../src/simulator/scenario";
 
 /** Returns the state of three members at revision 1000 after these faults. */

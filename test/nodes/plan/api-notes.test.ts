@@ -1,7 +1,7 @@
 // The notes from the API checks: states outside the control plane that explain a client's error.
 
 import { expect } from "chai";
-import type { ApiResponse } from "../../../src/nodes/api-checks";
+import type { ApiResponse } from "../../../src/nodes/api/checks";
 import { noteApi } from "../../../src/nodes/plan/api-notes";
 import { observed, seen } from "../../builders";
 import { withDiagnostics } from "../../causes/builders";

@@ -2,7 +2,7 @@ import { expect } from "chai";
 import { renderChange } from "../../../src/control-plane/plan/drift-finding";
 import type { JsonObject } from "../../../src/core/json";
 import { podChanges } from "../../../src/nodes/plan/drift";
-import { planSecrets } from "../../../src/provider/plan-secrets";
+import { planSecrets } from "../../../src/runs/record/plan-secrets";
 import { expectWording } from "../../wording";
 
 const pod = (line: string, image = "a:1", volumes: readonly string[] = []): JsonObject => ({

@@ -10,7 +10,7 @@ import * as path from "node:path";
 import { promisify } from "node:util";
 import { expect } from "chai";
 import { apiSection } from "../../../src/control-plane/probe/api-checks";
-import { apiChecksSchema } from "../../../src/nodes/api-checks";
+import { apiChecksSchema } from "../../../src/nodes/api/checks";
 import { parseApiChecks } from "../../../src/nodes/probe/api";
 import { skip } from "../../skip";
 

@@ -2,7 +2,7 @@
 
 import { execFileSync } from "node:child_process";
 import { expect } from "chai";
-import { createAnonymizer } from "../../../src/cli/anonymizer";
+import { createAnonymizer } from "../../../src/cli/doctor/anonymizer";
 import { renderTemplate } from "../../../src/core/template";
 import { isAmongImageNames } from "../../../src/nodes/image";
 import { seen } from "../../../src/nodes/observation";

@@ -9,7 +9,7 @@ import { expect } from "chai";
 import type { Page } from "playwright-core";
 import type { Report } from "../../../src/reports/report";
 import { reportOfDrill } from "../../../src/reports/text/drill-report";
-import { renderReport } from "../../../src/reports/text/report";
+import { renderReport } from "../../../src/reports/text/html";
 import { reportOfUp } from "../../../src/reports/text/up-report";
 import { failedRehearsal } from "../../reports/text/rehearsals";
 import { hostileReport, textsOf } from "../../reports/text/reports";

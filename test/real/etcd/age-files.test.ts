@@ -5,10 +5,10 @@ import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { expect } from "chai";
-import { seal, unseal } from "../../../src/backup/store/envelope";
-import { readIdentities } from "../../../src/cli/backup/identity";
-import { streamOf } from "../../backup/store/store-contract";
-import { useDirectory } from "../../backup/store/stored-backups";
+import { seal, unseal } from "../../../src/backup/repository/envelope";
+import { readIdentities } from "../../../src/runs/backup/identity";
+import { useDirectory } from "../../backup/repository/stored-backups";
+import { streamOf } from "../../backup/stores/store-contract";
 import { installBackupTool } from "../lab/binaries";
 import { labOrSkip, openTimeoutMs } from "../lab/lab";
 

@@ -3,8 +3,8 @@
 
 import { rmSync } from "node:fs";
 import { expect } from "chai";
-import { journalReach } from "../../../src/backup/store/journal-reach";
-import { openPoint } from "../../../src/backup/store/point-in-time";
+import { openPoint } from "../../../src/backup/journal/point-in-time";
+import { journalReach } from "../../../src/backup/journal/reach";
 import { createPrng } from "../../../src/core/prng";
 import { chooseCases, testSeed } from "../../matrix";
 import { expectExit } from "../lab/project";

@@ -3,7 +3,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { expect } from "chai";
-import { openPoint } from "../../../src/backup/store/point-in-time";
+import { openPoint } from "../../../src/backup/journal/point-in-time";
 import { createPrng } from "../../../src/core/prng";
 import { chooseCases, testSeed } from "../../matrix";
 import { labOrSkip, openTimeoutMs } from "../lab/lab";

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import { renderTemplate } from "../../../src/core/template";
-import { foreignCaFaults } from "../../../src/etcd/plan/foreign-ca";
+import { foreignCaFaults } from "../../../src/etcd/plan/assess/foreign-ca";
 import { parseCertificates } from "../../../src/etcd/probe/certificates";
 import { lateMember } from "../../etcd/probe/late-member";
 import { Authority } from "../lab/certificates";

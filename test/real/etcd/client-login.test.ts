@@ -2,8 +2,8 @@
 
 import { writeFile } from "node:fs/promises";
 import { expect } from "chai";
-import { rehearseRestore } from "../../../src/backup/store/rehearse-restore";
-import { findScratchPrograms } from "../../../src/backup/store/rehearse-restore-programs";
+import { rehearseRestore } from "../../../src/backup/verify/scratch-restore";
+import { findScratchPrograms } from "../../../src/backup/verify/scratch-restore/programs";
 import { answered } from "../../../src/etcd/observation";
 import { matchesBcrypt } from "../../../src/etcd-data/bcrypt";
 import { readRootUsers } from "../../../src/etcd-data/users";

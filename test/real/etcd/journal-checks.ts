@@ -1,10 +1,10 @@
 // Compares what a journal restores with the writes that a WriteLoad recorded.
 
 import { expect } from "chai";
-import { timeToleranceMs } from "../../../src/backup/journal";
+import { openPoint } from "../../../src/backup/journal/point-in-time";
+import { journalReach } from "../../../src/backup/journal/reach";
+import { timeToleranceMs } from "../../../src/backup/journal-format";
 import type { ObjectStore } from "../../../src/backup/object-store";
-import { journalReach } from "../../../src/backup/store/journal-reach";
-import { openPoint } from "../../../src/backup/store/point-in-time";
 import type { Prng } from "../../../src/core/prng";
 import { logCommand } from "../lab/project";
 import { contentOf, type WriteLoad } from "./write-load";

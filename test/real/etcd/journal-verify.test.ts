@@ -3,7 +3,7 @@
 import { truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
-import { listSequences, segmentKey } from "../../../src/backup/store/journal-segment";
+import { listSequences, segmentKey } from "../../../src/backup/journal/segment";
 import { StreamSite, untilReached } from "./stream-site";
 import { useEtcd } from "./use-etcd";
 import { base64, callEtcd } from "./write-load";

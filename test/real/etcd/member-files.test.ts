@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { expect } from "chai";
-import { readSnapshotMembers } from "../../../src/backup/store/snapshot-members";
+import { readSnapshotMembers } from "../../../src/backup/snapshot/members";
 import { answered } from "../../../src/etcd/observation";
 import { parseMemberList } from "../../../src/etcd/probe/answers";
 import { parseLoggedMembers } from "../../../src/etcd/probe/logged-members";

@@ -3,8 +3,8 @@
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
-import { openStore } from "../../../src/backup/store/open-store";
-import { storeBackup } from "../../backup/store/stored-backups";
+import { openStore } from "../../../src/backup/repository/open-store";
+import { storeBackup } from "../../backup/repository/stored-backups";
 import { createSimulatedControlPlane, type SimulatedControlPlane } from "../../scenarios/simulated-control-plane";
 import { expectExit } from "../lab/project";
 import { useS3 } from "./s3-server";

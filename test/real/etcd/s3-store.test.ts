@@ -11,11 +11,11 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { expect } from "chai";
 import pLimit from "p-limit";
-import { openStore } from "../../../src/backup/store/open-store";
-import { pruneBackups } from "../../../src/backup/store/prune";
-import { fetchBackupFile, findStoredDamage, listPolicyBackups } from "../../../src/backup/store/repository";
-import { contentOf, itIsAnObjectStore, mebibyte, streamOf } from "../../backup/store/store-contract";
-import { recordAt, storeBackup, useDirectory } from "../../backup/store/stored-backups";
+import { fetchBackupFile, findStoredDamage, listPolicyBackups } from "../../../src/backup/repository";
+import { openStore } from "../../../src/backup/repository/open-store";
+import { pruneBackups } from "../../../src/backup/repository/prune";
+import { recordAt, storeBackup, useDirectory } from "../../backup/repository/stored-backups";
+import { contentOf, itIsAnObjectStore, mebibyte, streamOf } from "../../backup/stores/store-contract";
 import { expectRejection } from "../../wording";
 import { kmsKeyId, useS3 } from "./s3-server";
 

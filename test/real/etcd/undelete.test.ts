@@ -7,7 +7,7 @@ import { localTransport } from "../../../src/adapters/local-node";
 import { SessionLink } from "../../../src/adapters/session/session-link";
 import { systemClock } from "../../../src/adapters/system-clock";
 import { openSnapshot, type Snapshot } from "../../../src/etcd-data/snapshot";
-import type { ApiClient } from "../../../src/nodes/api-client";
+import type { ApiClient } from "../../../src/nodes/api/client";
 import { parseEncryptionConfig } from "../../../src/objects/encryption";
 import { findDeletions } from "../../../src/objects/plan/deletions";
 import { planUndelete } from "../../../src/objects/plan/plan-undelete";

@@ -7,7 +7,7 @@ import { controlPlaneSchema } from "../../../src/control-plane/declaration";
 import { isRecoveryError } from "../../../src/core/errors";
 import { renderManifest } from "../../../src/nodes/manifest-text";
 import type { WriteManifestStep } from "../../../src/nodes/steps/write-manifest";
-import { openNodes } from "../../../src/provider/real-nodes";
+import { openNodes } from "../../../src/runs/open/real-nodes";
 import { pod, schedulerStep } from "../../builders";
 
 describe("openNodes on this machine", function () {

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { setImmediate as turn } from "node:timers/promises";
 import { expect } from "chai";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
-import { openNodes } from "../../../src/provider/real-nodes";
+import { openNodes } from "../../../src/runs/open/real-nodes";
 import {
   awkward,
   collectStep,

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
 import { policyRecordSchema } from "../../../src/backup/policy-record";
-import { newKey } from "../../backup/store/stored-backups";
+import { newKey } from "../../backup/repository/stored-backups";
 import { findLeader, writeKeysThrough } from "./etcd-lab";
 import { declare, pksProject, systemdProject } from "./etcd-project";
 import { kubeadmProject } from "./kubeadm-etcd";

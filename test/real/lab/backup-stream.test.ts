@@ -2,8 +2,8 @@
 
 import { join } from "node:path";
 import { expect } from "chai";
-import { journalReach } from "../../../src/backup/store/journal-reach";
-import { openStore } from "../../../src/backup/store/open-store";
+import { journalReach } from "../../../src/backup/journal/reach";
+import { openStore } from "../../../src/backup/repository/open-store";
 import { StreamProcess } from "../etcd/stream-site";
 import { declareStackedEtcd, kubeadmProject } from "./kubeadm-etcd";
 import { type KubeadmLab, labOrSkip, openKubeadmLab, openTimeoutMs, waitUntil } from "./lab";

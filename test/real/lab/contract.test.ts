@@ -8,7 +8,7 @@ import { systemClock } from "../../../src/adapters/system-clock";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
 import type { NodeAccess } from "../../../src/control-plane/node-access";
 import type { JsonObject } from "../../../src/core/json";
-import { openNodes } from "../../../src/provider/real-nodes";
+import { openNodes } from "../../../src/runs/open/real-nodes";
 import type { Fault } from "../../../src/simulator";
 import { chooseCases } from "../../matrix";
 import { type ContractCase, type ContractSubject, contract, runContractCase } from "../../simulator/contract";

@@ -2,7 +2,7 @@
 
 import { expect } from "chai";
 import { findCauses } from "../../../src/causes";
-import { controlPlaneOfNodes, observeUndeclaredNodes } from "../../../src/cli/node-option";
+import { controlPlaneOfNodes, observeUndeclaredNodes } from "../../../src/cli/options/nodes";
 import { findFaults } from "../../../src/control-plane/plan/findings";
 import { findDisagreements } from "../../../src/etcd/disagreements";
 import { isQueriedDirectly, resolveMember } from "../../../src/etcd/settings";

@@ -13,7 +13,7 @@ import { collectThrough } from "../../../src/adapters/script-run";
 import { packageRoot } from "../../../src/core/package-root";
 import { quoteWord } from "../../../src/core/quote";
 import { awkward, sumOf } from "../../adapters/transfer-contract";
-import { newKey } from "../../backup/store/stored-backups";
+import { newKey } from "../../backup/repository/stored-backups";
 import { skip } from "../../skip";
 import { writeKeysThrough } from "./etcd-lab";
 import { declare } from "./etcd-project";

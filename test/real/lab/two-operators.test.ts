@@ -2,7 +2,7 @@
 
 import * as path from "node:path";
 import { expect } from "chai";
-import { newKey } from "../../backup/store/stored-backups";
+import { newKey } from "../../backup/repository/stored-backups";
 import { findLeader } from "./etcd-lab";
 import { declare, systemdProject } from "./etcd-project";
 import { HeldUps } from "./held-up";

@@ -2,8 +2,8 @@
 
 import { expect } from "chai";
 import type { Report, ReportEvent, ReportLane } from "../../../src/reports/report";
-import { drawTimeline } from "../../../src/reports/text/report-charts";
-import { logOf } from "../../../src/reports/text/report-log";
+import { logOf } from "../../../src/reports/text/html/log";
+import { drawTimeline } from "../../../src/reports/text/html/report-charts";
 import { hostileReport } from "./reports";
 
 /** Returns a report in which two of three services go down at 60 s and recover at 90 s and 120 s. */

@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { cfDeployment } from "../../../src/bosh/simulated/scenarios";
-import { AppInstance, type DiegoNow } from "../../../src/simulator/drill/foundation-apps";
-import { foundationTable } from "../../../src/simulator/drill/foundation-drill";
+import { AppInstance, type DiegoNow } from "../../../src/simulator/drill/foundation/apps";
+import { foundationTable } from "../../../src/simulator/drill/foundation/drill";
 import { chooseParameters } from "../../../src/simulator/drill/parts";
 
 const cells = cfDeployment(0).instances.filter(({ group }) => group === "diego_cell");

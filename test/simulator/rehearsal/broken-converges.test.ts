@@ -14,7 +14,7 @@ import type { JsonObject } from "../../../src/core/json";
 import { findDrills } from "../../../src/simulator/drill";
 import { kubeadmDrillSchema } from "../../../src/simulator/drill/kubeadm-drill";
 import { pksDrillSchema } from "../../../src/simulator/drill/pks-drill";
-import { rehearseDirector } from "../../../src/simulator/rehearsal/director-rehearsal";
+import { rehearseDirector } from "../../../src/simulator/rehearsal/director/rehearsal";
 import { rehearse } from "../../../src/simulator/rehearsal/node-rehearsal";
 import { nodesOf, pksSubject } from "../../../src/simulator/rehearsal/rehearse-drill";
 import { setUpScenario } from "../../../src/simulator/rehearsal/scenario-subject";

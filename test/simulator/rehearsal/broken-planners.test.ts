@@ -9,7 +9,7 @@ import { planEtcd } from "../../../src/etcd/plan/plan";
 import type { EtcdPlanInput } from "../../../src/etcd/planning";
 import { resolveMember } from "../../../src/etcd/settings";
 import type { EtcdStep } from "../../../src/etcd/steps";
-import { effectCheckers } from "../../../src/simulator/rehearsal/effect-checkers";
+import { effectCheckers } from "../../../src/simulator/checkers/effects";
 import { rehearse } from "../../../src/simulator/rehearsal/node-rehearsal";
 import { setUpScenario } from "../../../src/simulator/rehearsal/scenario-subject";
 import { scenarioSchema } from "../../../src/simulator/scenario";

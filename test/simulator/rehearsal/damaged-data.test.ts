@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import type { EtcdFault } from "../../../src/etcd/simulated/etcd-fault";
+import { justifiedRefusals } from "../../../src/simulator/checkers/oracle";
 import { rehearse } from "../../../src/simulator/rehearsal/node-rehearsal";
-import { justifiedRefusals } from "../../../src/simulator/rehearsal/oracle";
 import { Cases } from "../../../src/simulator/rehearsal/play-case";
 import { setUpScenario } from "../../../src/simulator/rehearsal/scenario-subject";
 import { clusterOf } from "../../../src/simulator/rehearsal/subject";

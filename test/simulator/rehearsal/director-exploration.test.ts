@@ -9,7 +9,7 @@ import {
   type DirectorExploration,
   describeDirectorExploration,
   exploreDirectors,
-} from "../../../src/simulator/rehearsal/director-exploration";
+} from "../../../src/simulator/rehearsal/director/exploration";
 import { parseScenario } from "../../../src/simulator/scenario";
 
 // The default of `quorate rehearse --runs`.

@@ -4,9 +4,9 @@ import { expect } from "chai";
 import { withRestore } from "../../../src/control-plane/plan/restore/request";
 import { etcdRunnerNames } from "../../../src/etcd/runners";
 import { observeNode } from "../../../src/simulator";
+import { trueCluster } from "../../../src/simulator/checkers/truth";
 import { rehearseLive, summariseLive } from "../../../src/simulator/rehearsal/live-subject";
 import { setUpScenario } from "../../../src/simulator/rehearsal/scenario-subject";
-import { trueCluster } from "../../../src/simulator/rehearsal/truth";
 import { scenarioSchema } from "../../../src/simulator/scenario";
 
 describe("the rehearsal of a rollback", () => {

@@ -1,7 +1,7 @@
 // Turns a node's file drift into changes: the step for each file, the readers that must load it, and what it puts at risk.
 
 import { knownFields } from "../../../core/known-fields";
-import { leaderElectedPods } from "../../../nodes/api-checks";
+import { leaderElectedPods } from "../../../nodes/api/checks";
 import { mayHoldCredential } from "../../../nodes/files/credentials";
 import type { FileDeclaration } from "../../../nodes/files/declaration";
 import { describeFileDrift, type FileDrift } from "../../../nodes/files/drift";

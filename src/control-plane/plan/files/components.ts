@@ -4,7 +4,7 @@ import { lastError } from "../../../core/last-error";
 import { answered } from "../../../etcd/observation";
 import { etcdRunnerKinds, podNameOf } from "../../../etcd/runners";
 import { resolveMember } from "../../../etcd/settings";
-import { apiResultsOf } from "../../../nodes/api-failures";
+import { apiResultsOf } from "../../../nodes/api/failures";
 import { componentOfService, type NodeDeclaration } from "../../../nodes/declaration";
 import { isManifestDrift, type NodeDrift } from "../../../nodes/drift";
 import { observedService, observedUnit, readerStart, withoutUnitSuffix } from "../../../nodes/files/readers";

@@ -2,7 +2,7 @@
 
 import { isEqualJson, sortKeys } from "../../../core/json";
 import { withoutPasswords } from "../../../core/password";
-import { leaderElectedPods } from "../../../nodes/api-checks";
+import { leaderElectedPods } from "../../../nodes/api/checks";
 import { manifestFileName, type NodeDeclaration } from "../../../nodes/declaration";
 import { isEtcdPod } from "../../../nodes/etcd-pod";
 import { type FileRecord, sha256Of } from "../../../nodes/files/record";

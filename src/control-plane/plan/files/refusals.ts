@@ -1,7 +1,7 @@
 // The reasons not to change a file.
 
 import { quoteWord } from "../../../core/quote";
-import { findMovedData } from "../../../etcd/plan/emptied";
+import { findMovedData } from "../../../etcd/plan/assess/emptied";
 import { describeFileDrift, type FileDrift, isFileDrift } from "../../../nodes/files/drift";
 import { observedFile, observedService, observedUnit, readerStart, readersOf } from "../../../nodes/files/readers";
 import { valueIn } from "../../../nodes/observation";

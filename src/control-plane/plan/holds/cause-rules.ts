@@ -2,7 +2,7 @@
 
 import { distanceTo } from "../../../causes/dependencies";
 import { podNameOf } from "../../../etcd/runners";
-import { leaderElectedPods } from "../../../nodes/api-checks";
+import { leaderElectedPods } from "../../../nodes/api/checks";
 import { componentOfService } from "../../../nodes/declaration";
 import type { Obstacle } from "../../../nodes/obstacle";
 import { isPodService } from "../../../nodes/role";

@@ -1,8 +1,8 @@
 // Finds what would stop a restore after it has written a backup's files.
 
 import { type EtcdNodeView, observedViews } from "../../../etcd/assessment";
+import { viewOf } from "../../../etcd/plan/assess/views";
 import { checkRestore } from "../../../etcd/plan/plan";
-import { viewOf } from "../../../etcd/plan/views";
 import { podNameOf } from "../../../etcd/runners";
 import type { EtcdStep } from "../../../etcd/steps";
 import { changeReasons } from "../../../nodes/change-reasons";

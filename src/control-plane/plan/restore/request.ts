@@ -5,7 +5,7 @@ import { restoredClusterIds } from "../../../etcd/cluster-id";
 import type { EtcdDeclaration, EtcdRestore } from "../../../etcd/declaration";
 import { answered } from "../../../etcd/observation";
 import { isEmptyStore } from "../../../etcd/plan/adopt";
-import { heldClusters } from "../../../etcd/plan/cluster-identity";
+import { heldClusters } from "../../../etcd/plan/assess/cluster-identity";
 import type { NodeObservation } from "../../../nodes/observation";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";

@@ -4,8 +4,8 @@
 
 import { note } from "../../../core/finding";
 import { observedViews } from "../../../etcd/assessment";
+import { viewOf } from "../../../etcd/plan/assess/views";
 import { forecastRestore } from "../../../etcd/plan/plan";
-import { viewOf } from "../../../etcd/plan/views";
 import { isBlank } from "../../../etcd/planning";
 import { type EtcdStep, isEtcdStep } from "../../../etcd/steps";
 import { describeFileDrift } from "../../../nodes/files/drift";

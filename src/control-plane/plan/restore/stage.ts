@@ -1,6 +1,6 @@
 // Works out how far a restore has come, and applies its rules to each plan of a run.
 
-import { viewOf } from "../../../etcd/plan/views";
+import { viewOf } from "../../../etcd/plan/assess/views";
 import { isEtcdStep } from "../../../etcd/steps";
 import type { NodeObservation } from "../../../nodes/observation";
 import type { Plan } from "../../control-plane-plan";

@@ -2,7 +2,7 @@
 
 import { majorityOf } from "../../../core/majority";
 import { includesUrl } from "../../../core/url";
-import { describeVoter, findMembership, isRetiredVoter, undeclaredVoters } from "../../../etcd/plan/voters";
+import { describeVoter, findMembership, isRetiredVoter, undeclaredVoters } from "../../../etcd/plan/assess/voters";
 import { isEtcdStep } from "../../../etcd/steps";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import { etcdInputOf } from "../etcd";

@@ -4,7 +4,7 @@ import { expect } from "chai";
 import { findOutdatedFiles } from "../../../../src/control-plane/plan/changes/file-changes";
 import { compare } from "../../../../src/control-plane/plan/changes/guard";
 import { followsMembers } from "../../../../src/control-plane/plan/changes/member-references";
-import { updateDeclaration } from "../../../../src/control-plane/plan/update-declaration";
+import { updateDeclaration } from "../../../../src/control-plane/plan/update/declaration";
 import { mapStrings } from "../../../../src/core/json";
 import { fileAt } from "../../../../src/nodes/world/disk";
 import { type Fault, observeNode } from "../../../../src/simulator";

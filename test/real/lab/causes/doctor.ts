@@ -1,12 +1,12 @@
 // Runs doctor's checks on the nodes of a lab, in this process.
 
 import { findCauses } from "../../../../src/causes";
-import { controlPlaneOfNodes } from "../../../../src/cli/node-option";
+import { controlPlaneOfNodes } from "../../../../src/cli/options/nodes";
 import { discoverControlPlane } from "../../../../src/control-plane/converge/discover";
 import { observeAll } from "../../../../src/control-plane/converge/round";
 import { findFaults } from "../../../../src/control-plane/plan/findings";
 import type { Finding } from "../../../../src/core/finding";
-import { openNodes, withNodes } from "../../../../src/provider/open-nodes";
+import { openNodes, withNodes } from "../../../../src/runs/open/nodes";
 import type { EtcdLab } from "../lab";
 
 const log = { log: async () => undefined };

@@ -1,0 +1,212 @@
+// `quorate capture --update`: shows how the nodes differ from the declaration. It then "adopts" each live change, which means that it
+// writes the change into the declaration. A change is adopted only if it works on its node.
+
+import * as path from "node:path";
+import { withApiChecks } from "../../../control-plane/converge/api-checks";
+import { observeAll } from "../../../control-plane/converge/round";
+import { findVerifiedNodes } from "../../../control-plane/plan/discover/verified";
+import { updateDeclaration } from "../../../control-plane/plan/update/declaration";
+import { hasNewEncryption } from "../../../control-plane/plan/update/encryption";
+import { listAdoptedFiles } from "../../../control-plane/plan/update/files";
+import { countText } from "../../../core/count";
+import { inputError } from "../../../core/errors";
+import { type Finding, fault, note } from "../../../core/finding";
+import { nextStepLine } from "../../../core/finding-text";
+import { isEqualJson, mapStrings } from "../../../core/json";
+import { knownFields } from "../../../core/known-fields";
+import { withoutPasswords } from "../../../core/password";
+import { type FoundStack, findStack } from "../../../engine/stack";
+import { hasHandWrittenProgram } from "../../../project/hand-written";
+import { type FileUpdate, planFileUpdate, writeFileUpdate } from "../../../project/update/file-update";
+import { openNodeFiles } from "../../../project/update/node-files";
+import { runResult } from "../../../reports/run-result";
+import { exitCodes, sentence } from "../../../reports/text/verdict";
+import { openNodes, withNodes } from "../../../runs/open/nodes";
+import { type DeclaredControlPlane, declaredControlPlanes } from "../../../stack/declared-control-planes";
+import { type CommandContext, commandName, confirm, type LocationOptions, locate, renderResult } from "../../context";
+import { countFileChanges, keptFileFindings, keptFindings, renderDiff, renderFinding } from "./text";
+
+export interface UpdateOptions extends LocationOptions {
+  /** If false, only the manifests are updated. */
+  readonly files?: boolean;
+  readonly previewOnly?: boolean;
+  readonly yes?: boolean;
+  readonly json?: boolean;
+}
+
+/** Runs `capture --update` and returns the exit code. */
+export async function captureUpdate(context: CommandContext, options: UpdateOptions): Promise<number> {
+  const location = locate(context, options);
+  const stack = findStack(location);
+  const declared = await declaredControlPlanes(location);
+  if (declared.length === 0)
+    throw inputError(`stack ${stack.name} does not declare a control plane or a static pod`, {
+      hint: "select another stack with --stack",
+    });
+  const resources = await Promise.all(declared.map((resource) => compare(context, options, stack, resource)));
+  const changed = resources.filter(({ count }) => count > 0);
+  // The stack config file and manifests declare only one control plane. Other resources come from the program, which the user must edit.
+  const writable = changed.find(({ files }) => files !== undefined);
+  const byHand = changed.filter((resource) => resource !== writable);
+  const files = writable?.files;
+  const findings = [
+    ...resources.flatMap(({ findings }) => findings),
+    ...byHand.map(({ resource }) => editByHand(resource)),
+  ];
+  const relative = (file: string) => path.relative(location.cwd, file);
+  const edits = files === undefined ? [] : listEdits(stack, files, relative);
+  const print = (...lines: readonly string[]) => {
+    if (options.json !== true) context.stdout.write(lines.map((line) => `${line}\n`).join(""));
+  };
+  for (const diff of changed.filter(({ count, files }) => count > (files?.verified.length ?? 0)))
+    print(`Live changes to ${diff.resource} (- declared, + live):`, ...renderDiff(diff), "");
+  for (const [title, severity] of [
+    ["Not adopted:", "fault"],
+    ["Notes:", "note"],
+  ] as const) {
+    const matching = findings.filter((finding) => finding.severity === severity);
+    if (matching.length > 0) print(title, ...matching.flatMap(renderFinding), "");
+  }
+  if (edits.length > 0) print("Files:", ...edits.map(({ action, file }) => `  ${action} ${file}`), "");
+
+  const isWritten = files !== undefined && options.previewOnly !== true;
+  if (isWritten) {
+    if (options.yes !== true && !(await confirm(context, "Write these changes to the declaration?"))) {
+      context.stderr.write("nothing was written\n");
+      return exitCodes.error;
+    }
+    await writeFileUpdate(stack, files);
+  }
+  const kept = resources.flatMap((resource) => resource.kept);
+  const verdict = verdictOf(writable?.count ?? 0, isWritten, kept.length + byHand.length > 0);
+  let exitCode: number = kept.length > 0 ? exitCodes.findings : exitCodes.asWanted;
+  if (resources.some(({ hasUnreachable }) => hasUnreachable)) exitCode = exitCodes.unreachable;
+  if (byHand.length > 0) exitCode = exitCodes.blocked;
+  print(verdict, ...(isWritten ? [nextStepLine(`${commandName(context.env)} preview --stack ${stack.name}`)] : []));
+  if (options.json === true) {
+    const changes = changed.map(({ resource, adopted, adoptedFiles, etcdVersion }) => ({
+      resource,
+      pods: adopted,
+      ...(adoptedFiles.length > 0 && { files: adoptedFiles }),
+      etcdVersion,
+    }));
+    const details = { isWritten, changes, kept, files: edits };
+    const about = `${stack.name} of ${stack.project.name}`;
+    context.stdout.write(renderResult(runResult({ command: "capture", about, verdict, exitCode, findings, details })));
+  }
+  return exitCode;
+}
+
+/** Compares one resource with its live nodes. Secrets are masked in every returned field except `files`. */
+async function compare(
+  context: CommandContext,
+  options: UpdateOptions,
+  stack: FoundStack,
+  declared: DeclaredControlPlane,
+) {
+  const { resource, controlPlane, history, secrets, mask } = declared;
+  const log = async (_severity: string, note: string) => void context.stderr.write(`${note}\n`);
+  const withFiles = options.files !== false;
+  const stored = withFiles ? await openNodeFiles(locate(context, options), stack, resource) : undefined;
+  const observations = await withNodes(openNodes, controlPlane, { log }, async ({ nodes }) => {
+    const seen = await observeAll(controlPlane, nodes, stored && { withFileSearch: true });
+    return withFiles && hasNewEncryption(controlPlane, seen) ? withApiChecks(seen, nodes) : seen;
+  });
+  const update = updateDeclaration(controlPlane, observations, history(), stored?.origin);
+  const tree = await stored?.plan(controlPlane, update.nodeFiles.files);
+  // A program need not list versions: the state records them at each `up`.
+  const inProgram = listAdoptedFiles(controlPlane, update.nodeFiles.files).filter(
+    ({ action }) => withFiles && stored === undefined && action !== "versions",
+  );
+  const liveFiles = tree?.adopted ?? inProgram;
+  const keptFiles = withFiles ? update.nodeFiles.kept : [];
+  const verified = hasHandWrittenProgram(locate(context, options))
+    ? []
+    : findVerifiedNodes(update, observations, history());
+  const count =
+    verified.length + update.adopted.length + countFileChanges(liveFiles) + (update.etcdVersion === undefined ? 0 : 1);
+  const isWritable = count > 0 && resource.startsWith("ControlPlane ") && inProgram.length === 0;
+  const manifests = isWritable ? planFileUpdate(stack, controlPlane, update) : undefined;
+  const files = manifests && { ...manifests, tree: tree?.change, verified };
+  const adoptedFiles = liveFiles.map((file) => {
+    const drifts = [{ ...file, kind: "file-differs", readers: [] } as const];
+    const [masked] = secrets.mask({ drifts, steps: [], blockers: [], problems: [], notes: [] }).drifts;
+    return { ...file, changes: masked?.kind === "file-differs" ? masked.changes : [] };
+  });
+  const drifts = update.adopted.map(
+    ({ node, pod, changes }) => ({ kind: "manifest-differs", node, pod, changes }) as const,
+  );
+  const masked = secrets.mask({ drifts, steps: [], blockers: [], problems: [], notes: [] }).drifts;
+  const adopted = masked
+    .filter((drift) => drift.kind === "manifest-differs")
+    .map(({ node, pod, changes }) => ({ node, pod, changes }));
+  const notes: Finding[] = [...keptFileFindings(keptFiles), ...(tree?.notes ?? [])];
+  for (const [node, { unverified }] of Object.entries(controlPlane.nodes)) {
+    if (verified.includes(node))
+      notes.push(note("node-verified", node, "the cluster is healthy, so this node is no longer marked as unverified"));
+    else if (unverified !== undefined)
+      notes.push(
+        note("node-unverified", node, "this node stays marked as unverified until the whole cluster is healthy"),
+      );
+  }
+  for (const { node, pod, manifest } of files === undefined ? [] : update.adopted) {
+    if (isEqualJson(manifest, withoutPasswords(manifest))) continue;
+    const cause = `the ${pod} manifest appears to contain a password, which is stored in the file in plain text`;
+    notes.push(
+      note("manifest-has-password", node, cause, { about: pod, nextStep: "check the file before you commit it" }),
+    );
+  }
+  if (files?.copied !== undefined) {
+    const { from, to, reason } = files.copied;
+    const relative = (folder: string) => path.relative(stack.project.root, folder);
+    const cause = `${relative(from)} ${reason}, so it is left unchanged and this stack gets its own copy in ${relative(to)}`;
+    notes.push(note("manifests-copied", stack.name, cause));
+  }
+  const shown = {
+    adopted,
+    adoptedFiles,
+    kept: [...update.kept, ...keptFiles.filter(({ kind }) => kind !== "edited")],
+    findings: [...keptFindings(update), ...notes],
+  };
+  return {
+    ...(mapStrings(shown, (text) => mask(String(withoutPasswords(text)))) as typeof shown),
+    ...knownFields({ etcdVersion: update.etcdVersion }),
+    resource,
+    count,
+    files,
+    hasUnreachable: observations.some(({ kind }) => kind === "unreachable"),
+  };
+}
+
+function editByHand(resource: string): Finding {
+  return fault(
+    "declared-in-program",
+    resource,
+    "this resource is declared in your program, not in a stack config file and manifests",
+    {
+      nextStep: "make the changes above in the program, then run `quorate preview`",
+    },
+  );
+}
+
+export function listEdits(
+  { project, name }: FoundStack,
+  { edits, settings, tree, verified = [] }: FileUpdate,
+  relative: (file: string) => string,
+) {
+  const stackFile = { action: "update", file: path.join(project.stackConfigDirectory, `Pulumi.${name}.yaml`) };
+  return [
+    ...edits,
+    ...(tree?.edits ?? []),
+    ...(settings.length + verified.length > 0 || tree?.changesSettings ? [stackFile] : []),
+  ].map(({ action, file }) => ({
+    action,
+    file: relative(file),
+  }));
+}
+
+function verdictOf(count: number, isWritten: boolean, hasRest: boolean): string {
+  if (count === 0) return hasRest ? "Nothing was written." : "The declaration is up to date.";
+  const what = `${countText(count, "live change")} ${isWritten ? (count === 1 ? "was" : "were") : "would be"} adopted`;
+  return sentence(hasRest ? `${what}; some differences remain` : what);
+}

@@ -1,0 +1,89 @@
+// Formats the output of `quorate capture --update`.
+
+import type { AdoptedPod, DeclarationUpdate } from "../../../control-plane/plan/update/declaration";
+import type { AdoptedFile } from "../../../control-plane/plan/update/files";
+import type { KeptFile } from "../../../control-plane/plan/update/node-files";
+import { type Finding, fault, note } from "../../../core/finding";
+import { findingLines } from "../../../core/finding-text";
+import type { JsonValue } from "../../../core/json";
+import { printable } from "../../../core/printable";
+
+/** Formats the changes as a diff. Nodes with the same changes share one entry. */
+export function renderDiff({
+  adopted,
+  adoptedFiles,
+  etcdVersion,
+}: Pick<DeclarationUpdate, "etcdVersion"> & {
+  readonly adopted: readonly Omit<AdoptedPod, "manifest">[];
+  readonly adoptedFiles: readonly AdoptedFile[];
+}): readonly string[] {
+  const nodesByEntry = new Map<string, readonly string[]>();
+  const all = [...adopted.map((pod) => ({ ...pod, title: pod.pod })), ...adoptedFiles.map(fileEntry)];
+  for (const { node, title, changes } of all) {
+    const lines = changes.flatMap(({ path, desired, observed }) => changeLines(path, desired, observed));
+    const entry = [title, ...lines].map((line) => printable(line)).join("\n");
+    nodesByEntry.set(entry, [...new Set([...(nodesByEntry.get(entry) ?? []), node])]);
+  }
+  return [
+    ...[...nodesByEntry].map(([entry, nodes]) => `  ${nodes.join(", ")}: ${entry}`),
+    ...(etcdVersion === undefined ? [] : ["  etcd", ...changeLines("version", etcdVersion.from, etcdVersion.to)]),
+  ];
+}
+
+function fileEntry({ node, path, action, changes }: AdoptedFile) {
+  if (action === "versions")
+    return { node, title: "new versions of the programs that read unchanged files", changes: [] };
+  return { node, title: action === "changed" ? path : `${path} (entry ${action})`, changes };
+}
+
+/** Counts the changes as the diff shows them: new versions count once for each node. */
+export function countFileChanges(files: readonly AdoptedFile[]): number {
+  return new Set(files.map(fileEntry).map(({ node, title }) => `${node} ${title}`)).size;
+}
+
+function changeLines(path: string, declared: JsonValue | undefined, live: JsonValue | undefined): readonly string[] {
+  return [
+    ...(declared === undefined ? [] : [`    - ${path}: ${JSON.stringify(declared)}`]),
+    ...(live === undefined ? [] : [`    + ${path}: ${JSON.stringify(live)}`]),
+  ];
+}
+
+const nextSteps = {
+  faulty: "run `quorate preview` to see the repair; if the change is intended, fix the pod and run this command again",
+  unobserved: "run this command again when the node can be observed",
+  unproven: "if the pod is still starting, retry in a minute; otherwise run `quorate preview` to see the repair",
+} as const;
+
+/** Returns one finding for each pod or node whose live changes were not written into the declaration. */
+export function keptFindings({ kept, adopted }: DeclarationUpdate): readonly Finding[] {
+  return kept.map(({ node, pod, kind, reason }) => {
+    const isPartly = adopted.some((entry) => entry.node === node && entry.pod === pod);
+    const subject = pod === undefined ? "all pods keep their" : `${pod} keeps ${isPartly ? "the rest of its" : "its"}`;
+    const details = { about: pod, variant: kind, evidence: reason, nextStep: nextSteps[kind] };
+    return fault("declaration-kept", node, `${subject} declaration`, details);
+  });
+}
+
+const fileSteps: Readonly<Record<KeptFile["kind"], string>> = {
+  faulty:
+    "run `quorate preview` to see the repair; if the change is intended, edit or remove the file's entry in the declaration",
+  unobserved: nextSteps.unobserved,
+  unhealthy: "run this command again when the node is healthy",
+  unloaded:
+    "if the change is intended, restart that program and run this command again; otherwise run `quorate preview`",
+  edited: "run `quorate up` to apply the edit",
+  conflict:
+    "to keep both, undo your edit in the project, run this command again, and repeat the edit; otherwise run `quorate preview`",
+};
+
+export function keptFileFindings(kept: readonly KeptFile[]): readonly Finding[] {
+  return kept.map(({ node, path, kind, reason, nextStep = fileSteps[kind] }) => {
+    const cause = path === undefined ? "all files keep their declaration" : `${path} is not adopted`;
+    const details = { variant: `${path ?? "files"} ${kind}`, evidence: reason, nextStep };
+    return (kind === "edited" ? note : fault)("declaration-kept", node, cause, details);
+  });
+}
+
+export function renderFinding(finding: Finding): readonly string[] {
+  return findingLines(finding, "    ").map((line) => `  ${line}`);
+}

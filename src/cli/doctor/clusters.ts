@@ -1,0 +1,209 @@
+// Observes and diagnoses the clusters for `quorate doctor`. A declared etcd is observed with its declaration, as in `up`. Any other is
+// discovered first.
+
+import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
+import type { ObserveOptions } from "../../control-plane/node-access";
+import { diagnoseNodes } from "../../control-plane/plan/diagnose";
+import type { DiscoveredEtcd } from "../../control-plane/plan/discover/etcd";
+import { type ControlPlaneWithRoles, rolesOf } from "../../control-plane/plan/discover/roles";
+import { discoverInstalledServices, servicesToProbe } from "../../control-plane/plan/discover/services";
+import { eventsUnit, reportEventsCluster } from "../../control-plane/plan/events-cluster";
+import { findFileFaults } from "../../control-plane/plan/files/findings";
+import { isBare } from "../../control-plane/plan/findings";
+import { checkRecoveryOnce, planOnce } from "../../control-plane/plan/planner";
+import { type RecoveryCheck, recoveryNotChecked } from "../../control-plane/plan/recoverability";
+import { withRepairAdvice } from "../../control-plane/plan/repaired-causes";
+import { withoutRetired } from "../../control-plane/plan/retirement";
+import { type Finding, fault, note, shellDeniedCode } from "../../core/finding";
+import { pendingCode } from "../../core/inconclusive-codes";
+import { mapValues } from "../../core/json";
+import { knownFields } from "../../core/known-fields";
+import type { EtcdHistory } from "../../etcd/assessment";
+import { findDisagreements } from "../../etcd/disagreements";
+import { answered } from "../../etcd/observation";
+import { resolveMembers } from "../../etcd/settings";
+import { isKubelet } from "../../nodes/declaration";
+import { type NodeObservation, observedNode, seen, valueIn } from "../../nodes/observation";
+import { checkDiscoveredRecovery } from "../../runs/discovered-recovery";
+import type { RecordedControlPlane } from "../../stack/recorded-control-plane";
+import { nodeObserver, observeUndeclaredNodes } from "../options/nodes";
+import type { WaitingIndicator } from "../waiting-indicator";
+import type { NodesToExamine } from "./nodes";
+import { findRestoreOffers, type RestoreOffer } from "./restore";
+import { isFault } from "./result";
+
+export interface ExaminedCluster {
+  readonly observations: readonly NodeObservation[];
+  readonly manifestDirectory: string;
+  readonly hasEtcd: boolean;
+  readonly causes: readonly Finding[];
+  /** The findings that are neither causes nor symptoms. */
+  readonly remarks: readonly Finding[];
+  /** The etcd settings that a stack would need to repair the cluster. */
+  readonly declarable?: object | undefined;
+  /** Only without a stack: the sources from which the cluster can be restored, if it needs that. */
+  readonly offers?: readonly RestoreOffer[];
+  checkRecovery(): RecoveryCheck;
+}
+
+export function examineClusters(
+  examined: NodesToExamine,
+  wish: ObserveOptions,
+  sign?: WaitingIndicator,
+): Promise<readonly ExaminedCluster[]> {
+  const { nodes: all, declared } = examined;
+  const isDeclared = (name: string) => declared.some(({ controlPlane }) => Object.hasOwn(controlPlane.nodes, name));
+  const others = Object.entries(all.nodes).filter(([name]) => !isDeclared(name));
+  const undeclared = { ...examined, nodes: { ...all, nodes: Object.fromEntries(others) } };
+  return Promise.all([
+    ...declared.map((recorded) => examineDeclared(recorded, all.probeTimeoutSeconds, wish, sign)),
+    ...(others.length === 0 ? [] : [examineUndeclared(undeclared, wish, sign)]),
+  ]);
+}
+
+async function examineDeclared(
+  { controlPlane, history: readHistory, mask }: RecordedControlPlane,
+  probeTimeoutSeconds: number | undefined,
+  wish: ObserveOptions,
+  sign?: WaitingIndicator,
+): Promise<ExaminedCluster> {
+  // doctor judges the manifests and certificates on the nodes by their own rules, and a declared restore is not a fault.
+  const { certificates: _certificates, etcd, ...rest } = controlPlane;
+  const declared = { ...rest, probeTimeoutSeconds, etcd: etcd && { ...etcd, restore: undefined } };
+  const { watched, observed } = await observeDeclared(declared, wish, sign);
+  const observations = withoutRetired(declared, observed);
+  const history = readHistory();
+  const nextStep = "run `quorate preview` to see the repair plan";
+  const found = findCauses({ ...watched, roles: rolesOf(declared) }, observed, nextStep, history).causes;
+  const hasFiles = Object.values(declared.nodes).some(({ files }) => files !== undefined);
+  const causes =
+    hasFiles && found.some(isFault)
+      ? withRepairAdvice(found, planOnce({ controlPlane, observations: observed, history }), observed)
+      : found;
+  const isRetired = ({ where }: Finding) => Object.hasOwn(etcd?.retired ?? {}, where);
+  const masked = (finding: Finding): Finding => {
+    const { cause, evidence, nextStep } = finding;
+    const texts = knownFields({ evidence: evidence && mask(evidence), nextStep: nextStep && mask(nextStep) });
+    return { ...finding, cause: mask(cause), ...texts };
+  };
+  return {
+    observations,
+    manifestDirectory: declared.manifestDirectory,
+    hasEtcd: true,
+    causes: [
+      ...causes.filter((finding) => !isRetired(finding)),
+      ...findFileFaults(declared, observations, causes).map(masked),
+    ],
+    remarks: [...reportEventsCluster(observations), ...disagreementNotes(declared, observations).map(masked)],
+    checkRecovery: () => {
+      const check = checkRecoveryOnce({ controlPlane: declared, observations: observed, history });
+      return { ...check, obstacles: check.obstacles.map(masked) };
+    },
+  };
+}
+
+/** A stack without a kubelet may declare only etcd. `watched` then also has the control-plane services that the nodes run. */
+async function observeDeclared(declared: ControlPlaneDeclaration, wish: ObserveOptions, sign?: WaitingIndicator) {
+  const hasKubelet = Object.values(declared.nodes).some(({ services }) => Object.keys(services).some(isKubelet));
+  const more = hasKubelet ? { [eventsUnit]: { manager: "systemd", state: "running" } as const } : servicesToProbe({});
+  // A monit process of the same name would hide etcd's unit from the check of the declared files.
+  const isUseful = ([name]: [string, unknown]): boolean => name !== "etcd" || declared.etcd?.runner.kind !== "systemd";
+  const probed = mapValues(declared.nodes, (node) => ({
+    ...node,
+    staticPods: {},
+    services: { ...Object.fromEntries(Object.entries(more).filter(isUseful)), ...node.services },
+  }));
+  const all = await nodeObserver(sign)({ ...declared, nodes: probed }, wish);
+  if (hasKubelet) return { watched: declared, observed: all };
+  const nodes = mapValues(declared.nodes, (node, name) => ({
+    ...node,
+    services: { ...discoverInstalledServices(all.filter((own) => own.node === name)), ...node.services },
+  }));
+  const observed = all.map((own) => {
+    const services = nodes[own.node]?.services;
+    if (own.kind !== "observed" || own.services.kind !== "seen" || services === undefined) return own;
+    return { ...own, services: seen(own.services.value.filter(({ name }) => name === eventsUnit || name in services)) };
+  });
+  return { watched: { ...declared, nodes }, observed };
+}
+
+function disagreementNotes(
+  { etcd }: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+): readonly Finding[] {
+  const code = "etcd-settings-differ";
+  return (etcd === undefined ? [] : resolveMembers(etcd)).flatMap((member) => {
+    const observed = valueIn(observedNode(observations, member.node)?.etcd);
+    return (observed === undefined ? [] : findDisagreements(member, observed)).map(({ field, detail, nextStep }) =>
+      note(code, member.node, detail, { about: "etcd", code, variant: field, nextStep }),
+    );
+  });
+}
+
+async function examineUndeclared(
+  { nodes, isOfStack, history }: NodesToExamine,
+  wish: ObserveOptions,
+  sign?: WaitingIndicator,
+): Promise<ExaminedCluster> {
+  const discovered = await observeUndeclaredNodes(nodes, wish, sign);
+  const { controlPlane, observations, etcd, events } = discovered;
+  const undeclared = "this stack does not declare etcd; run `quorate preview` to see the setting to add";
+  const offers = isOfStack ? [] : findRestoreOffers(discovered);
+  const restoring = offers.length > 0 ? "restore etcd; the complete commands are at the end of this report" : undefined;
+  const { symptoms, causes } = findCauses(controlPlane, observations, isOfStack ? undeclared : restoring, history);
+  return {
+    observations,
+    manifestDirectory: controlPlane.manifestDirectory,
+    hasEtcd: etcd.kind !== "none",
+    causes: [...causes, ...findFileFaults(controlPlane, observations, causes)],
+    remarks: [...events, ...(areAllBare(observations) ? [] : etcdNotAssessed(etcd, observations))],
+    offers,
+    declarable: needsEtcdRepair(symptoms, causes) && etcd.kind === "seen" ? etcd.etcd : undefined,
+    checkRecovery: () =>
+      isOfStack && etcd.kind !== "none" ? recoveryNotChecked(undeclared) : checkDiscoveredRecovery(discovered),
+  };
+}
+
+function findCauses(
+  controlPlane: ControlPlaneWithRoles,
+  observations: readonly NodeObservation[],
+  etcdNextStep: string | undefined,
+  history: EtcdHistory | undefined,
+) {
+  // A check that timed out, is pending or was denied must not be reported as the cause of other faults on its node.
+  const isUnobserved = ({ code }: Finding) =>
+    code === "observation-timeout" || code === pendingCode || code === shellDeniedCode;
+  const counts = (symptom: Finding) => !isUnobserved(symptom);
+  const { symptoms, findings } = diagnoseNodes(controlPlane, observations, { etcdNextStep, history, counts });
+  return { symptoms, causes: [...findings, ...symptoms.filter(isUnobserved)] };
+}
+
+/** Checks whether an etcd member has a fault that is not caused by a file (such as a certificate) or by another component. */
+function needsEtcdRepair(symptoms: readonly Finding[], findings: readonly Finding[]): boolean {
+  const needNoRepair = ["etcd-certificate-expired", "etcd-access-denied"];
+  const hasMemberFault = symptoms.some(
+    ({ kind, severity }) => severity === "fault" && kind.startsWith("etcd-") && !needNoRepair.includes(kind),
+  );
+  return (
+    hasMemberFault &&
+    findings.some((finding) => isFault(finding) && finding.about === "etcd" && finding.path === undefined)
+  );
+}
+
+/** Checks whether none of the nodes has any control-plane component. In that case, `doctor` does not report that etcd is missing. */
+function areAllBare(observations: readonly NodeObservation[]): boolean {
+  return observations.every((observation) => observation.kind === "observed" && isBare(observation));
+}
+
+function etcdNotAssessed(etcd: DiscoveredEtcd, observations: readonly NodeObservation[]): readonly Finding[] {
+  if (etcd.kind !== "unclear") return [];
+  const details = { evidence: etcd.reason, nextStep: etcd.nextStep };
+  const leaderless = observations.filter((node) => {
+    const status = node.kind === "observed" ? answered(valueIn(node.etcd)?.status) : undefined;
+    return status !== undefined && status.leaderId === undefined;
+  });
+  const cause = "could not assess the members";
+  if (leaderless.length === 0) return [note("etcd-not-assessed", "etcd", cause, details)];
+  const names = leaderless.map(({ node }) => node).join(", ");
+  return [fault("etcd-not-assessed", "etcd", `etcd on ${names} has no leader; ${cause}`, details)];
+}

@@ -1,0 +1,211 @@
+// `quorate doctor`: diagnoses problems on live nodes. It needs no stack and no state.
+
+import { writeFileSync } from "node:fs";
+import { resolve } from "node:path";
+import type { Command } from "commander";
+import { stringify } from "yaml";
+import { type ControlPlaneDeclaration, overrideProbeTimeout } from "../../control-plane/declaration";
+import { recoveryStatus, withoutRepeatedNotes } from "../../control-plane/plan/recoverability";
+import { inputError } from "../../core/errors";
+import type { Finding } from "../../core/finding";
+import { knownFields } from "../../core/known-fields";
+import { printable } from "../../core/printable";
+import { toTypeScript } from "../../core/settings-text";
+import { findUnsupportedNodes, withUnsupportedNodes } from "../../nodes/distribution";
+import type { NodeObservation } from "../../nodes/observation";
+import { adviceFor, hasHandWrittenProgram } from "../../project/hand-written";
+import { oldestBackup } from "../../reports/run-record";
+import type { RunResult } from "../../reports/run-result";
+import { renderResultBody, renderVerdict } from "../../reports/text/result-text";
+import { exitCodes } from "../../reports/text/verdict";
+import { startObservingBackups } from "../../runs/state/newest-backup";
+import { type CommandContext, commandName, locate, renderResult, runCommand, screenOf, withLocation } from "../context";
+import { checkWritable } from "../file-errors";
+import { refuseFoundationOptions, withFoundationOptions } from "../options/foundation";
+import { withNodes } from "../options/nodes";
+import { type ProbeTimeoutOptions, probeTimeoutOption } from "../options/probe-timeout";
+import { writeControls } from "../screen";
+import { WaitingIndicator } from "../waiting-indicator";
+import { examineClusters } from "./clusters";
+import type { NamedDeployment } from "./deployment";
+import { type DoctorNodeOptions, type NodesToExamine, nodeArguments, nodesToExamine } from "./nodes";
+import { howToRestore, restoreCommandOf } from "./restore";
+import { type DeploymentDiagnosis, doctorResult } from "./result";
+
+interface DoctorOptions extends DoctorNodeOptions, ProbeTimeoutOptions {
+  readonly json?: boolean;
+  readonly preflight?: boolean;
+  readonly report?: string;
+  readonly bundle?: string;
+  readonly anonymous?: boolean;
+}
+
+/** Adds `doctor` to the program. */
+export function register(program: Command, context: CommandContext): void {
+  const command = program
+    .command("doctor")
+    .description("diagnose problems on live nodes and suggest a safe next step; read-only, needs no stack");
+  withFoundationOptions(withLocation(withNodes(command)))
+    .option(
+      "--kubeconfig <file>",
+      "get the control-plane nodes from the cluster; requires kubectl and a working API server",
+    )
+    .option("--local", "examine this machine, which must be a control-plane node")
+    .option(
+      "--preflight",
+      "also check whether the cluster would survive a reboot or the next upgrade, and could be recovered",
+    )
+    .option("--report <file>", "also write an HTML report to this file")
+    .option("--bundle <file>", "write a support bundle (.tar.gz) with all observations, without keys or passwords")
+    .option("--anonymous", "with --bundle: anonymize names and addresses")
+    .addOption(probeTimeoutOption())
+    .option("-j, --json", "print the result as JSON")
+    .addHelpText(
+      "after",
+      "\nIf you specify no nodes in a project directory, the nodes of the current stack are examined.\n\nExamples:\n  quorate doctor -n cp-0=root@10.0.0.10 -n cp-1=root@10.0.0.11\n  quorate doctor --stack prod\n  quorate doctor --stack prod --preflight\n  sudo quorate doctor --local",
+    )
+    .action((options: DoctorOptions) => runCommand(context, () => examine(context, options)));
+}
+
+async function examine(context: CommandContext, options: DoctorOptions): Promise<number> {
+  if (options.anonymous === true && options.bundle === undefined)
+    throw inputError("--anonymous requires --bundle", { hint: "add --bundle <file>; only the bundle is anonymized" });
+  // Check the output paths first, so that a slow observation is not wasted.
+  for (const file of [options.report, options.bundle])
+    if (file !== undefined) checkWritable(resolve(context.cwd, file));
+  const location = locate(context, options);
+  const examined = await nodesToExamine(context, options, location);
+  if (Object.keys(examined.nodes.nodes).length > 0) refuseFoundationOptions(options);
+  const {
+    result: found,
+    observations,
+    declarable,
+    offers,
+  } = await diagnose(
+    { ...examined, nodes: overrideProbeTimeout(examined.nodes, options.probeTimeout) },
+    new WaitingIndicator(context.stderr),
+    options.preflight === true ? (require("./preflight") as typeof import("./preflight")) : undefined,
+  );
+  const result = examined.isOfStack ? { ...found, findings: adviceFor(location, found.findings) } : found;
+  writeOutputFiles(context, options, result, observations);
+  const quorate = commandName(context.env);
+  if (options.json === true) {
+    // `node` is an alias of `where`, kept for compatibility with the first release.
+    const findings = result.findings.map((finding) => ({ ...finding, node: finding.where }));
+    const restoreCommands = offers.map((offer) =>
+      restoreCommandOf(offer, quorate, nodeArguments(options, examined.nodes)),
+    );
+    const details = offers.length > 0 && { details: { ...result.details, restoreCommands } };
+    context.stdout.write(renderResult({ ...result, findings, ...details }));
+    return result.exitCode;
+  }
+  const screen = screenOf(context);
+  const lines = [
+    ...renderResultBody(result, screen),
+    ...(result.details?.recoverability === "recoverable"
+      ? ["No obstacle to a repair or a restore of etcd was found.\n"]
+      : []),
+    ...howToRestore(offers, quorate, nodeArguments(options, examined.nodes)).map(printable),
+    ...(offers.length > 0 ? [] : howToDeclare(declarable, examined.isOfStack && hasHandWrittenProgram(location))),
+    ...(examined.isOfStack && result.exitCode === exitCodes.findings ? [howToRepair] : []),
+    ...renderVerdict(result, screen),
+  ];
+  writeControls(context.stdout, `${lines.join("\n")}\n`);
+  return result.exitCode;
+}
+
+/** Observes and diagnoses the nodes. `declarable` is the config that a stack would need to repair their etcd. */
+export async function diagnose(
+  examined: NodesToExamine,
+  sign?: WaitingIndicator,
+  preflight?: typeof import("./preflight"),
+) {
+  const { nodes, backups, deployment, compare } = examined;
+  const startedAt = Date.now();
+  const backupObservers = backups.map((declared) => startObservingBackups(declared, process.env));
+  const wish = { withClues: true, ...preflight?.preflightSections() };
+  const clusters = await examineClusters(examined, wish, sign);
+  const observations = clusters.flatMap((cluster) => cluster.observations);
+  const causes = clusters.flatMap((cluster) => cluster.causes);
+  const recovery = preflight?.checkRecoveryOf(clusters);
+  const { obstacles = [], unchecked = [] } = recovery ?? {};
+  const seen = await checkDeployment(deployment, nodes, observations, causes);
+  const stored = await Promise.all(backupObservers.map((observe) => observe(observations, Date.now())));
+  const found = [
+    ...withoutRepeatedNotes([...causes, ...clusters.flatMap(({ remarks }) => remarks)], obstacles),
+    ...obstacles,
+    ...clusters.flatMap((cluster) => preflight?.newRisks(cluster) ?? []),
+    ...unchecked,
+    ...(seen?.findings ?? []),
+    ...stored.flatMap(({ notes }) => notes),
+  ];
+  const findings = withUnsupportedNodes(found, observations);
+  const isSupported = findUnsupportedNodes(observations).length === 0;
+  const [etcd] = clusters.flatMap((cluster) => cluster.declarable ?? []);
+  const declarable = isSupported && etcd !== undefined ? { "quorate:etcd": etcd } : undefined;
+  const details = knownFields({ declarable, recoverability: recovery && recoveryStatus(recovery) });
+  const seconds = (Date.now() - startedAt) / 1000;
+  const result = {
+    ...doctorResult(observations, findings, seen, nodes.manifestDirectory, compare?.(observations)),
+    seconds,
+    ...knownFields({ backup: oldestBackup(stored) }),
+    ...(Object.keys(details).length > 0 && { details }),
+  };
+  const offers = isSupported ? clusters.flatMap((cluster) => cluster.offers ?? []) : [];
+  return { result, observations, declarable, offers };
+}
+
+const howToRepair =
+  "Run `quorate preview` to see which of these problems `quorate up` can repair and which need manual action.\n";
+
+/** Writes the report and the bundle, if requested. Their code is loaded on demand. */
+function writeOutputFiles(
+  context: CommandContext,
+  { report, bundle, anonymous }: DoctorOptions,
+  result: RunResult,
+  observations: readonly NodeObservation[],
+): void {
+  if (report !== undefined) {
+    const { renderReport } = require("../../reports/text/html") as typeof import("../../reports/text/html");
+    const { reportOfDoctor } =
+      require("../../reports/text/doctor-report") as typeof import("../../reports/text/doctor-report");
+    const { currentRunAuthor } = require("../../stack/run-history") as typeof import("../../stack/run-history");
+    const page = renderReport([reportOfDoctor(result)], { ...currentRunAuthor(), atMs: Date.now() });
+    writeFileSync(resolve(context.cwd, report), page, { mode: 0o600 });
+  }
+  if (bundle === undefined) return;
+  const { bundleFiles, writeBundle } = require("./bundle") as typeof import("./bundle");
+  const file = resolve(context.cwd, bundle);
+  writeBundle(file, bundleFiles(result, observations, { isAnonymous: anonymous === true }));
+  context.stderr.write(`wrote ${file}; review it before you share it\n`);
+}
+
+/** Asks the director about the instances that are not masters. The BOSH code is loaded only if there is a deployment. */
+async function checkDeployment(
+  deployment: NamedDeployment | undefined,
+  { nodes }: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+  causes: readonly Finding[],
+): Promise<DeploymentDiagnosis | undefined> {
+  if (deployment === undefined) return undefined;
+  const isFaulty = (name: string) => causes.some(({ severity, where }) => severity === "fault" && where === name);
+  const ailing = observations.filter(({ kind, node }) => kind === "observed" && isFaulty(node)).map(({ node }) => node);
+  const { diagnoseBoshDeployment } = require("./deployment") as typeof import("./deployment");
+  return diagnoseBoshDeployment(deployment, nodes, new Set(ailing));
+}
+
+/** Returns the lines that show the user which etcd config to add. A stack can only repair members that it declares. */
+function howToDeclare(
+  declarable: { readonly "quorate:etcd": object } | undefined,
+  isProgram: boolean,
+): readonly string[] {
+  if (declarable === undefined) return [];
+  const lines = isProgram ? toTypeScript({ etcd: declarable["quorate:etcd"] }) : stringify(declarable);
+  const place = isProgram ? "the arguments of the ControlPlane" : "the stack config file";
+  return [
+    `To repair etcd, add this to ${place} and run \`quorate up\`:`,
+    "",
+    printable(lines).replace(/^/gm, "  ").trimEnd(),
+    "",
+  ];
+}

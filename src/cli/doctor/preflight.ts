@@ -1,0 +1,35 @@
+// What `--preflight` adds to `quorate doctor`. This file is loaded on demand.
+
+import { randomBytes } from "node:crypto";
+import { findRisks } from "../../causes/preflight";
+import type { ObserveOptions } from "../../control-plane/node-access";
+import type { RecoveryCheck } from "../../control-plane/plan/recoverability";
+import { withoutResetEffects } from "../../control-plane/plan/reset-node";
+import type { Finding } from "../../core/finding";
+import type { ExaminedCluster } from "./clusters";
+
+/** The salt is discarded after the run, so the digests in a bundle cannot be used to test a guessed key. */
+export function preflightSections(): ObserveOptions {
+  return { withPreflight: true, digestSalt: randomBytes(32).toString("hex") };
+}
+
+/** Returns the risks. A file or component that is already broken is left to its cause, because it is no longer only a risk. */
+export function newRisks({ observations, causes, manifestDirectory }: ExaminedCluster): readonly Finding[] {
+  const isBroken = ({ where, about, code }: Finding): boolean =>
+    (code === "file-gone" || code === "image-gone") &&
+    causes.some((cause) => cause.severity === "fault" && cause.where === where && cause.about === about);
+  const risks = findRisks(observations, manifestDirectory).filter((risk) => !isBroken(risk));
+  return withoutResetEffects(risks, observations);
+}
+
+/** Returns undefined if there are no nodes, as in a Cloud Foundry. */
+export function checkRecoveryOf(clusters: readonly ExaminedCluster[]): RecoveryCheck | undefined {
+  // A stack may also declare pods on nodes outside its control plane, such as load balancers.
+  const withEtcd = clusters.filter(({ hasEtcd }) => hasEtcd);
+  const checks = (withEtcd.length > 0 ? withEtcd : clusters).map((cluster) => cluster.checkRecovery());
+  if (checks.length === 0) return undefined;
+  return {
+    obstacles: checks.flatMap(({ obstacles }) => obstacles),
+    unchecked: checks.flatMap(({ unchecked }) => unchecked),
+  };
+}

@@ -1,0 +1,54 @@
+// Plans the way back for an etcd that started empty in another directory, while the declared directory still has the cluster's data.
+
+import { type EtcdQuorum, type ObservedView, observedViews } from "../../assessment";
+import { declaredCluster } from "../../membership";
+import { type Planning, runnerOf } from "../../planning";
+import type { EtcdStep } from "../../steps";
+import { startMember } from "../../steps/start-member";
+import { waitForMember } from "../../steps/wait-for-member";
+import { isEmptyStore } from "../adopt";
+import { whyEmptied } from "../assess/emptied";
+import { unusedDataOf } from "../assess/unused-data";
+import { servingClusters } from "../assess/votes";
+import { startBlocker } from "../preflight";
+import { stopAllWriters } from "../restore";
+
+/** If the declared directory was given up for longer than this, the cluster may have run on other data in between. */
+const gapSecondsMax = 3600;
+
+/** Returns no steps unless it is safe to restart etcd as declared. The API servers stop first, because they cache the empty cluster. */
+export function returnToDeclaredData(planning: Planning): readonly EtcdStep[] {
+  const { etcd, history, definitionDrifts } = planning.input;
+  const views = observedViews(planning.input.views);
+  const [quorum, ...others] = servingClusters(etcd, views);
+  const view = views.find(({ node }) => node === quorum?.nodes[0]);
+  if (view === undefined || quorum?.members.length !== 1 || others.length > 0) return [];
+  if (views.length < planning.input.views.length) return [];
+  if (!isEmptyStore(quorum.revision, 0) && whyEmptied({ etcd, views, history }, quorum) === undefined) return [];
+  const { node } = view;
+  const isDrifted = definitionDrifts[node] !== undefined;
+  const isConfigured = view.etcd.settings?.configured?.dataDirectory === view.etcd.data.directory;
+  const isRestarting = isConfigured && runnerOf(planning).isPod && view.etcd.service.state === "starting";
+  if (!isDrifted && !isRestarting) return [];
+  // guard: return-to-outdated-directory
+  if (!hasNewestData(planning, view) || (isDrifted && mayHaveRunElsewhere(view, quorum))) return [];
+  if (startBlocker(planning, node, { leavesDirectory: true }) !== undefined) return [];
+  const reason = `etcd on ${node} started empty in another directory, and ${view.etcd.data.directory} has the cluster's data`;
+  return [
+    ...stopAllWriters(planning),
+    ...(isDrifted ? [startMember(planning, node, declaredCluster(planning.settings), etcd.token, reason)] : []),
+    waitForMember(planning, node, true, reason),
+  ];
+}
+
+function hasNewestData(planning: Planning, { node, etcd }: ObservedView): boolean {
+  const [newest, ...older] = unusedDataOf(planning);
+  if (newest?.node !== node || newest.path !== `${etcd.data.directory}/member` || !newest.isOwn) return false;
+  return older.every(({ writtenAtSeconds }) => writtenAtSeconds <= newest.writtenAtSeconds + gapSecondsMax);
+}
+
+/** A directory inside the container is emptied at every start, so it never had the cluster's data. */
+function mayHaveRunElsewhere({ etcd, timeSeconds }: ObservedView, { kubeSystem }: EtcdQuorum): boolean {
+  if (etcd.settings?.configured?.unresolved?.includes("data-dir") === true) return false;
+  return (kubeSystem?.createdAtSeconds ?? timeSeconds) - (etcd.data.writtenAtSeconds ?? 0) > gapSecondsMax;
+}

@@ -1,0 +1,212 @@
+// Restores a cluster that has lost its quorum, from the snapshot or surviving member that the declaration names. It stops the API servers,
+// downloads the survivor's data, stops all members and archives their data, then restores and starts one member with a new cluster token.
+// The other members rejoin as learners, as in a normal replacement.
+// Restored data is recognized by its cluster id, which is derived from the restore's name.
+
+import { basename } from "node:path";
+import { backupFileName, parseBackupFileName } from "../../assessment";
+import { restoreFileName } from "../../cluster-id";
+import type { EtcdRestore } from "../../declaration";
+import type { EtcdBlocker } from "../../etcd-plan";
+import { isStartedAs } from "../../membership";
+import { canRun, etcdOf, fileToolOn, isBlank, type Planning } from "../../planning";
+import type { EtcdStep } from "../../steps";
+import { archiveData } from "../../steps/archive-data";
+import { collectSnapshot } from "../../steps/collect-snapshot";
+import { deliverSnapshot } from "../../steps/deliver-snapshot";
+import { quarantineData } from "../../steps/quarantine-data";
+import { restoreSnapshot } from "../../steps/restore-snapshot";
+import { saveSnapshot } from "../../steps/save-snapshot";
+import { startMember } from "../../steps/start-member";
+import { stopMember } from "../../steps/stop-member";
+import { stopWriters } from "../../steps/stop-writers";
+import { waitForMember } from "../../steps/wait-for-member";
+import { canBumpRevision } from "../../version";
+import { diskFullBlocker } from "../disk-space";
+import { prepareDataDirectory } from "../members/replace";
+import { act, type PlanPart, refuse } from "../plan-part";
+import { restoreBlockers } from "./blockers";
+import { isReadFromFiles, isRestoredData, type RestoreGoal, restoreGoal, snapshotOn } from "./goal";
+import { isUnread, snapshotsOnNodes } from "./sources";
+
+/** Returns the steps that restore the cluster, or all blockers. */
+export function restoreQuorum(planning: Planning, restore: EtcdRestore): PlanPart {
+  const goal = restoreGoal(planning, restore);
+  const blockers = restoreBlockers(planning, goal);
+  if (blockers.length > 0) {
+    const isUsed = blockers.some(({ reason }) => reason === "etcd-restore-used");
+    const full = isUsed ? fullDiskBlockers(planning, goal) : [];
+    return refuse(...(full.length > 0 ? full : blockers));
+  }
+  return act(restoreSteps(planning, goal));
+}
+
+/** Returns the steps of a restore, whatever blocks it. */
+export function restoreSteps(planning: Planning, goal: RestoreGoal): readonly EtcdStep[] {
+  const { restore } = goal;
+  // Any of these members may hold the newest data. Nothing is moved until all revisions are known.
+  const unread = planning.settings.filter(({ node }) => {
+    const etcd = etcdOf(planning, node);
+    return etcd !== undefined && isUnread(etcd) && !isRestoredData(etcd, goal);
+  });
+  const why = "it is not responding, so it must be stopped to read the revision from its database";
+  if (unread.length > 0) return unread.map(({ node }) => stopMember(planning, node, why));
+  const stops = stopAll(planning, goal);
+  // If the survivor responds, save its snapshot and then stop it. Otherwise stop it and then copy its database file.
+  const before = isReadFromFiles(planning, goal) ? stops.filter(({ node }) => node === restore.source.node) : [];
+  return [
+    ...stopAllWriters(planning),
+    ...before,
+    ...storeSource(planning, goal),
+    ...stops.filter((step) => !before.includes(step)),
+    ...archiveOthers(planning, goal),
+    ...goal.nodes.flatMap((node) => restoreNode(planning, goal, node)),
+  ];
+}
+
+/** Returns blockers for members of the restored cluster whose disk is full. Freeing space lets them run, without discarding any data. */
+function fullDiskBlockers(planning: Planning, goal: RestoreGoal): readonly EtcdBlocker[] {
+  return planning.assessment.members.flatMap((member) => {
+    const etcd = etcdOf(planning, member.node);
+    return etcd !== undefined && isRestoredData(etcd, goal) ? (diskFullBlocker(planning, member) ?? []) : [];
+  });
+}
+
+export function stopAllWriters(planning: Planning): readonly EtcdStep[] {
+  const isWriting = (node: string) => etcdOf(planning, node)?.writers.some((writer) => writer.isRunning) === true;
+  const members = planning.settings.filter(({ node }) => isWriting(node));
+  const separate = planning.input.separateWriters?.filter(({ isReachable }) => isReachable) ?? [];
+  return [...members, ...separate].map(({ node }) => stopWriters(planning, node));
+}
+
+/** Copies the snapshot off its source node and onto the nodes that need it. */
+function storeSource(planning: Planning, goal: RestoreGoal): readonly EtcdStep[] {
+  const { source } = goal.restore;
+  const pending = goal.nodes.filter((node) => {
+    const etcd = etcdOf(planning, node);
+    return etcd !== undefined && !isRestoredData(etcd, goal);
+  });
+  if (source.kind === "snapshot") {
+    const { file: localFile, sha256 } = source;
+    const deliveries = pending.flatMap((node) => deliver(planning, goal, node, localFile, sha256));
+    // The declared snapshot may exist only on a node, and must then be downloaded first. Do that only if its declared path is in Quorate's
+    // own snapshot directory, so that no file of the operator's is overwritten.
+    const named = parseBackupFileName(basename(localFile));
+    const isOffered = named && localFile === `${planning.input.history.directory ?? "."}/${backupFileName(named)}`;
+    const onNode = isOffered
+      ? snapshotsOnNodes(planning).find(({ backup }) => backup.sha256 === sha256)?.onNode
+      : undefined;
+    if (onNode === undefined || deliveries.length === 0) return deliveries;
+    const reason = "the declared snapshot is stored only on this node";
+    return [collectSnapshot(planning, onNode.node, { path: onNode.path, sha256, localFile }, reason), ...deliveries];
+  }
+  if (pending.length === 0) return [];
+  const { node: from } = source;
+  const { history } = planning.input;
+  const saved = snapshotOn(planning, goal, from);
+  const { sha256 = "", revision = 0, takenAtSeconds = 0 } = saved ?? {};
+  const backup = history.backups.find((kept) => kept.sha256 === saved?.sha256);
+  const steps: EtcdStep[] = [];
+  if (saved === undefined) {
+    const reason = `${from} has the newest data, so a snapshot is taken before anything is moved`;
+    const isOfFiles = isReadFromFiles(planning, goal);
+    steps.push(saveSnapshot(planning, from, restoreFileName(goal.restore), reason, isOfFiles));
+  }
+  if (backup === undefined) {
+    const reason = "the only copy of the data must not be on the node that is about to be changed";
+    const localFile = `${history.directory ?? "."}/${backupFileName({ revision, takenAtSeconds, sha256 })}`;
+    // The local file name contains the revision and checksum, which are known only after the snapshot is saved.
+    const target = saved === undefined ? {} : { localFile };
+    steps.push(collectSnapshot(planning, from, { path: goal.pathOn(from), sha256, ...target }, reason));
+  }
+  const others = pending.filter((node) => node !== from);
+  return [...steps, ...others.flatMap((node) => deliver(planning, goal, node, backup?.file ?? "", sha256))];
+}
+
+function deliver(planning: Planning, goal: RestoreGoal, node: string, localFile: string, sha256: string) {
+  if (snapshotOn(planning, goal, node)?.sha256 === sha256 && sha256 !== "") return [];
+  return [deliverSnapshot(planning, node, localFile, goal.pathOn(node), sha256)];
+}
+
+/** Stops every member that is not part of the restored cluster. The nodes to restore are stopped last. */
+function stopAll(planning: Planning, goal: RestoreGoal): readonly EtcdStep[] {
+  const isLast = (node: string) => goal.nodes.includes(node);
+  const ordered = [...planning.settings].sort(
+    (a, b) => Number(isLast(a.node)) - Number(isLast(b.node)) || (a.node < b.node ? -1 : 1),
+  );
+  return ordered.flatMap(({ node }) => {
+    const etcd = etcdOf(planning, node);
+    if (etcd === undefined || !canRun(etcd) || isRestoredData(etcd, goal)) return [];
+    const reason = "an old member left running could be mistaken for a member of the restored cluster";
+    return [...markCrashing(planning, goal, node), stopMember(planning, node, reason)];
+  });
+}
+
+/**
+ * Marks a member's data as bad (quarantines it) if the data crashes etcd. Without the mark, a later plan would see an ordinary stopped
+ * member and try to start it.
+ */
+function markCrashing(planning: Planning, goal: RestoreGoal, node: string): readonly EtcdStep[] {
+  const { source } = goal.restore;
+  const isCrashing = planning.assessment.members.some(
+    (member) => member.node === node && member.state === "crash-looping",
+  );
+  const memberId = etcdOf(planning, node)?.data.identity?.memberId;
+  const isSource = source.kind === "survivor" && source.node === node;
+  if (!isCrashing || isSource || memberId === undefined) return [];
+  return [
+    quarantineData(
+      planning,
+      node,
+      memberId,
+      `the data on ${node} crashes etcd and must not be treated as intact later`,
+    ),
+  ];
+}
+
+function archiveOthers(planning: Planning, goal: RestoreGoal): readonly EtcdStep[] {
+  const others = planning.settings.filter(({ node }) => !goal.nodes.includes(node));
+  return others.flatMap(({ node }) =>
+    prepareDataDirectory(planning, node, "the old data would keep this member from joining the restored cluster"),
+  );
+}
+
+/** Returns how far a snapshot is behind the revision that the lost cluster had reached. */
+function lagOf({ input }: Planning, { restore: { source } }: RestoreGoal): { readonly revisionsBehind?: number } {
+  if (source.kind !== "snapshot") return {};
+  const revisionsBehind = Math.max(input.history.lastRevision ?? 0, source.aboveRevision ?? 0) - source.revision;
+  return revisionsBehind > 0 ? { revisionsBehind } : {};
+}
+
+function restoreNode(planning: Planning, goal: RestoreGoal, node: string): readonly EtcdStep[] {
+  const etcd = etcdOf(planning, node);
+  if (etcd === undefined) return [];
+  const isRestored = isRestoredData(etcd, goal);
+  const steps: EtcdStep[] = [];
+  if (!isRestored && !isBlank(etcd))
+    steps.push(archiveData(planning, node, "the old data is kept in addition to the restored data"));
+  if (!isRestored) {
+    const { token, members: initialCluster } = goal;
+    const { sha256 = "", bytes: databaseBytes = 0 } = snapshotOn(planning, goal, node) ?? {};
+    const fileTool = fileToolOn(planning, node);
+    const tool = { fileTool, canBumpRevision: canBumpRevision(fileTool, etcd.tools) };
+    const restored = {
+      path: goal.pathOn(node),
+      sha256,
+      databaseBytes,
+      token,
+      initialCluster,
+      ...tool,
+      ...lagOf(planning, goal),
+    };
+    steps.push(restoreSnapshot(planning, node, goal.restore.name, restored));
+  }
+  const reason = `${node} starts as a member of the restored cluster`;
+  // The kubelet may take more than a minute to stop the previous container.
+  const isStarting = etcd.service.state === "starting" && isStartedAs(etcd.definition, goal.members);
+  if (!isRestored || !(etcd.service.hasProcess || isStarting))
+    steps.push(startMember(planning, node, goal.members, goal.token, reason));
+  if (node === goal.nodes.at(-1))
+    steps.push(waitForMember(planning, node, true, "the restored cluster must be serving before members are added"));
+  return steps;
+}

@@ -1,0 +1,67 @@
+// Advises on a cluster whose members have all lost their data: first the newest intact copy, then the backup, and the empty cluster last.
+
+import { type RestoreAction, restoreCommand, restoreNewestBackup } from "../../../core/next-action";
+import { type EtcdQuorum, observedViews } from "../../assessment";
+import { hasNeverJoined, type Planning } from "../../planning";
+import { isEmptyStore } from "../adopt";
+import { uniqueNameOf } from "../assess/cluster-identity";
+import { whyEmptied } from "../assess/emptied";
+import { minimumRevisionOf } from "../assess/minimum-revision";
+import { describeUnused, restoreOf, unusedDataOf } from "../assess/unused-data";
+import { servingClusters } from "../assess/votes";
+
+/** More directories would only distract during an outage. */
+const directoriesMax = 3;
+
+interface LostDataAdvice {
+  readonly text: string;
+  readonly restores: readonly RestoreAction[];
+  /** The running cluster, if it has writes that these restores discard. */
+  readonly discarded: EtcdQuorum | undefined;
+}
+
+/** Returns undefined if a member may still have the data, or if there is neither an emptied cluster nor an unused directory. */
+export function adviseOnLostData(planning: Planning): LostDataAdvice | undefined {
+  const { etcd, history } = planning.input;
+  const views = observedViews(planning.input.views);
+  const serving = servingClusters(etcd, views);
+  const emptied = serving.filter((quorum) => whyEmptied({ etcd, views, history }, quorum) !== undefined);
+  const hasLostData = (quorum: EtcdQuorum): boolean =>
+    emptied.includes(quorum) ||
+    isEmptyStore(quorum.revision, 0) ||
+    (quorum.clusterId === history.lastClusterId && quorum.revision < (minimumRevisionOf(etcd, history) ?? 0));
+  const lostNodes = serving.filter(hasLostData).flatMap(({ nodes }) => nodes);
+  // guard: advise-roll-back-over-survivor
+  if (views.some((view) => !lostNodes.includes(view.node) && !hasNeverJoined(view.etcd))) return undefined;
+  const unused = unusedDataOf(planning).slice(0, directoriesMax);
+  if (emptied.length + unused.length === 0) return undefined;
+
+  // An unobserved node may have the data, and --roll-back would discard it once the node is back.
+  const isAllSeen = views.length === planning.input.views.length;
+  const discarded = isAllSeen ? serving.find(({ revision }) => !isEmptyStore(revision, 0)) : undefined;
+  // Without any record, even an empty cluster may be the wanted one.
+  const { clusterState } = planning.assessment;
+  const isUnrecorded = isAllSeen && clusterState.kind === "unknown" && clusterState.reason === "no-recorded-revision";
+  const consent = discarded !== undefined || isUnrecorded ? { rollBack: true } : {};
+  const way = (restore: RestoreAction, what: string) => ({ restore: { ...restore, ...consent }, what });
+  const offers = unused.map((data) => way(restoreOf(data), describeUnused(data)));
+  const backups = [way(restoreNewestBackup, "the backup policy's newest backup")];
+  const [stored] = history.backups.toSorted((a, b) => b.takenAtSeconds - a.takenAtSeconds);
+  if (stored !== undefined)
+    backups.push(
+      way({ kind: "restore", source: { kind: "snapshot", file: stored.file } }, `revision ${stored.revision}`),
+    );
+  const isStoredNewer = (stored?.takenAtSeconds ?? 0) > (unused[0]?.writtenAtSeconds ?? 0);
+  const ways = isStoredNewer ? [...backups, ...offers] : [...offers, ...backups];
+  const text = ways.map(({ restore, what }) => `run ${restoreCommand(restore)} to restore ${what}`).join("; or ");
+  const keep =
+    serving[0] && `; only to keep the running cluster without that data, ${consentFor(serving[0], emptied.length > 0)}`;
+  return { text: `${text}${keep ?? ""}`, restores: ways.map(({ restore }) => restore), discarded };
+}
+
+function consentFor(quorum: EtcdQuorum, isEmptied: boolean): string {
+  const name = uniqueNameOf(quorum);
+  return isEmptied && name !== undefined
+    ? `run \`quorate config set --path quorate:etcd.acceptCluster ${name}\``
+    : `declare etcd.acceptRevision: ${quorum.revision}`;
+}

@@ -1,0 +1,126 @@
+// Blockers for a cluster that has no quorum and is not being restored. Each blocker says how to recover.
+
+import type { EtcdUnknownReason } from "../../assessment";
+import type { EtcdBlocker } from "../../etcd-plan";
+import { answered, clusterHeldBy } from "../../observation";
+import { etcdOf, type Planning } from "../../planning";
+import { isEmptyStore } from "../adopt";
+import { isForeign } from "../assess/cluster-identity";
+import { findMembership, isRetiredVoter, undeclaredVoters } from "../assess/voters";
+import { adviseOnRetired } from "../members/uncounted-retired";
+import { firstNode } from "../plan-part";
+import { findForcedMember, findUncountedCluster } from "./fork-advice";
+import { adviseOnLostData } from "./lost-data-advice";
+import {
+  type Advice,
+  adviseBringBack,
+  advisedBlocker,
+  adviseRecovery,
+  editEtcd,
+  unreachableMembers,
+} from "./recovery-advice";
+import { identityOf, restoreSources, servingSources } from "./sources";
+
+export function lostBlocker(planning: Planning): EtcdBlocker {
+  const { text, choices, actions } = adviseRecovery(planning);
+  const first =
+    countMissingVoters(planning) === 0
+      ? ""
+      : "if the undeclared voters still exist, start and declare them; otherwise ";
+  return advisedBlocker(
+    "etcd-quorum-lost",
+    survivorNode(planning),
+    `${planning.assessment.clusterState.summary}; the quorum is lost, and a restore must be declared because it can lose acknowledged writes`,
+    { text: `${first}${text}`, choices, actions },
+  );
+}
+
+/** Counts the voters that are neither declared nor retired. They may still be running. */
+export function countMissingVoters({ input: { etcd, views, history } }: Planning): number {
+  const undeclared = undeclaredVoters(etcd, views, findMembership(etcd, views, history));
+  return undeclared.filter((voter) => !isRetiredVoter(etcd, voter)).length;
+}
+
+export function forkBlocker(planning: Planning): EtcdBlocker {
+  const { summary } = planning.assessment.clusterState;
+  const { text, choices, actions } = adviseOwnMembers(planning) ?? adviseRecovery(planning);
+  const lastResort =
+    restoreSources(planning).length > 0 || adviseOnLostData(planning) !== undefined
+      ? ""
+      : "; to start over with the empty cluster instead, declare etcd.acceptRevision: 1";
+  const uncounted = findUncountedCluster(planning);
+  const cause = uncounted ?? findForcedMember(planning);
+  return advisedBlocker("etcd-forked", survivorNode(planning), cause ? `${summary}; ${cause.fact}` : summary, {
+    text: `${cause?.firstStep ?? ""}${text}${lastResort}`,
+    choices,
+    // Every other action would discard the uncounted cluster.
+    actions: uncounted === undefined ? actions : [{ kind: "investigate" }],
+  });
+}
+
+/** Returns advice if a different cluster is serving and the declared cluster can still be started without a restore. */
+function adviseOwnMembers(planning: Planning): Advice | undefined {
+  const { etcd, views, history } = planning.input;
+  const { identity, voters } = findMembership(etcd, views, history);
+  const startable = planning.assessment.members.filter(({ node, state }) => {
+    const seen = etcdOf(planning, node);
+    const isOwn = seen !== undefined && !isForeign(identity, clusterHeldBy(seen));
+    return isOwn && ["stopped", "starting"].includes(state);
+  });
+  const serving = servingSources(planning);
+  const isOtherServing = serving.length > 0 && serving.every(({ clusterId }) => isForeign(identity, clusterId));
+  if (identity.id === undefined || !isOtherServing || voters.length === 0) return undefined;
+  if (startable.length * 2 <= voters.length) return undefined;
+  const nodes = startable.map(({ node }) => node).join(", ");
+  return {
+    text: `to start the ${identity.origin} cluster on ${nodes} and have the other nodes rejoin it, declare acceptCluster: "${identity.id}" under quorate:etcd; to keep the currently serving cluster, declare its id instead`,
+    actions: [editEtcd({ acceptCluster: identity.id })],
+  };
+}
+
+export function unknownBlockers(planning: Planning, why: EtcdUnknownReason): readonly EtcdBlocker[] {
+  // This case is a single member with no recorded history. An empty store is a blocker. Otherwise its revision is recorded, with a note.
+  if (why === "no-recorded-revision") return emptyStoreBlockers(planning);
+  const node = firstNode(planning);
+  const message = `etcd is left unchanged: ${planning.assessment.clusterState.summary}`;
+  if (why === "revision-went-back")
+    return [advisedBlocker("etcd-revision-went-back", node, message, adviseRecovery(planning))];
+  const away = unreachableMembers(planning);
+  if (away.length > 0) return [advisedBlocker("etcd-unknown", node, message, adviseBringBack(planning, away))];
+  if (why === "too-few-declared-members" && planning.assessment.members.every(({ state }) => state !== "tool-failure"))
+    return [advisedBlocker("etcd-unknown", node, message, adviseRecovery(planning))];
+  const retiredAdvice = adviseOnRetired(planning);
+  if (retiredAdvice !== undefined) return [advisedBlocker("etcd-unknown", node, message, retiredAdvice)];
+  if (countMissingVoters(planning) > 0) {
+    const text = "etcd lists undeclared voters: declare their nodes again, and use `quorate retire` to remove a member";
+    return [advisedBlocker("etcd-unknown", node, message, { text, actions: [{ kind: "investigate" }] })];
+  }
+  const text =
+    "run `quorate doctor` to see why the members cannot be counted, fix the cause, then run `quorate preview`";
+  return [advisedBlocker("etcd-unknown", node, message, { text, actions: [{ kind: "retry" }] })];
+}
+
+function emptyStoreBlockers(planning: Planning): readonly EtcdBlocker[] {
+  const node = firstNode(planning);
+  const etcd = etcdOf(planning, node);
+  const status = answered(etcd?.status);
+  if (status === undefined || !isEmptyStore(status.revision, answered(etcd?.keyCount))) return [];
+  const message = `etcd on ${node} is serving an empty store, and there is no record of whether it ever contained data`;
+  const unused = "if it was never used, declare etcd.acceptRevision: 1";
+  const { text, choices, actions } = adviseRecovery(planning);
+  const advice = {
+    text: `${unused}; otherwise ${text}`,
+    choices,
+    actions: [...actions, editEtcd({ acceptRevision: 1 })],
+  };
+  return [advisedBlocker("etcd-unknown", node, message, advice)];
+}
+
+/** Returns the node to report a blocker on: the node with the best remaining data of the declared cluster, or else the first node. */
+function survivorNode(planning: Planning): string {
+  const identity = identityOf(planning);
+  const best = restoreSources(planning).find(
+    ({ kind, clusterId }) => kind === "survivor" && !isForeign(identity, clusterId),
+  );
+  return best?.kind === "survivor" ? best.node : firstNode(planning);
+}

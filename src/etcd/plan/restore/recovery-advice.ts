@@ -1,0 +1,263 @@
+// Builds the next steps for recovering from a lost quorum or a fork. The text for the operator and the machine-readable actions are
+// built from the same list of restore sources.
+
+import { stepWithSettings } from "../../../core/blocker";
+import { type NextAction, type RestoreAction, restoreCommand, restoreNewestBackup } from "../../../core/next-action";
+import type { SettingsChoice } from "../../../core/settings-text";
+import { observedViews } from "../../assessment";
+import { retireCommand } from "../../change-members";
+import { idsRestoredUnder, offeredRestoreNames, restoreFileName } from "../../cluster-id";
+import type { EtcdRestore } from "../../declaration";
+import type { EtcdBlocker, EtcdBlockerReason } from "../../etcd-plan";
+import { isSameId, type MemberId } from "../../member-id";
+import { answered, clusterHeldBy, revisionHeldBy } from "../../observation";
+import type { Planning } from "../../planning";
+import { settingsOf } from "../../planning";
+import { heldClusters, isClusterInUse, isForeign } from "../assess/cluster-identity";
+import { minimumRevisionOf } from "../assess/minimum-revision";
+import { restoreOf, unusedDataOf } from "../assess/unused-data";
+import { findMembership, isNewMachine } from "../assess/voters";
+import { adviseOnLostData } from "./lost-data-advice";
+import {
+  identityOf,
+  type RestoreSource,
+  restoreSources,
+  type ServingSource,
+  type SnapshotSource,
+  type SurvivorSource,
+  servingSources,
+} from "./sources";
+
+export interface Advice {
+  readonly text: string;
+  /** Settings to paste, printed below the text. */
+  readonly choices?: readonly SettingsChoice[] | undefined;
+  readonly actions: readonly NextAction[];
+}
+
+/** Keys under `quorate:etcd` and their new values. Undefined removes a key. */
+interface Settings {
+  readonly acceptCluster?: MemberId;
+  readonly acceptRevision?: number;
+  readonly restore?: EtcdRestore | undefined;
+}
+
+/** The most recovery options to show. More would only distract during an outage. */
+const offersMax = 3;
+
+export function advisedBlocker(reason: EtcdBlockerReason, where: string, message: string, advice: Advice): EtcdBlocker {
+  const { text, choices, actions } = advice;
+  const step = choices === undefined ? { nextStep: text } : stepWithSettings(text, choices);
+  return { reason, where, message, ...step, nextActions: actions };
+}
+
+export function editEtcd(settings: Settings): NextAction {
+  const edits = Object.entries(settings).map(([key, value]) => ({
+    path: ["etcd", key],
+    ...(value === undefined ? {} : { value }),
+  }));
+  return { kind: "edit-declaration", edits };
+}
+
+/** Returns the unreachable nodes that may hold data of the cluster. */
+export function unreachableMembers({ input }: Planning): readonly string[] {
+  const { etcd, views, history } = input;
+  const membership = findMembership(etcd, views, history);
+  return views
+    .filter((view) => view.kind === "unreachable" && !isNewMachine(etcd, view, membership, history))
+    .map(({ node }) => node);
+}
+
+/** Advises bringing nodes back, and retiring them only if they are permanently lost. */
+export function adviseBringBack({ settings }: Planning, nodes: readonly string[]): Advice {
+  const names = nodes.join(" and ");
+  const bringBack = nodes.map((node): NextAction => ({ kind: "bring-back", node }));
+  if (nodes.length === settings.length) {
+    const text = `bring ${names} back; if no machine is left, set up a new one, declare it and restore a snapshot`;
+    return { text, actions: [...bringBack, { kind: "investigate" }] };
+  }
+  const retire = nodes.map((node): NextAction => ({ kind: "retire-node", node }));
+  const subject = nodes.length === 1 ? "it is" : "they are";
+  return {
+    text: `bring ${names} back first; if ${subject} permanently lost, run \`${retireCommand(nodes)}\``,
+    actions: [...bringBack, ...retire],
+  };
+}
+
+/** Advises the full recovery: first bring back nodes that may have newer data, then use the newest available copy. */
+export function adviseRecovery(planning: Planning): Advice {
+  const away = unreachableMembers(planning);
+  const lost = adviseOnLostData(planning);
+  const sources: Advice =
+    lost === undefined
+      ? adviseSources(planning)
+      : { text: lost.text, actions: [...rollBackActions(planning), { kind: "investigate" }, ...lost.restores] };
+  if (away.length === 0) return sources;
+  const first = adviseBringBack(planning, away);
+  return { ...sources, text: `${first.text}, then ${sources.text}`, actions: [...first.actions, ...sources.actions] };
+}
+
+/** Returns the edit that `quorate restore --snapshot --roll-back` makes. An unused directory may be newer, and no edit restores that. */
+function rollBackActions(planning: Planning): readonly NextAction[] {
+  const { views, history } = planning.input;
+  const [stored] = history.backups.toSorted((a, b) => b.takenAtSeconds - a.takenAtSeconds);
+  const observed = observedViews(views);
+  if (stored === undefined || observed.length < views.length || unusedDataOf(planning).length > 0) return [];
+  const { file, sha256, revision } = stored;
+  const aboveRevision = Math.max(0, ...observed.map(({ etcd }) => revisionHeldBy(etcd) ?? 0));
+  const source = {
+    kind: "snapshot" as const,
+    file,
+    sha256,
+    revision,
+    aboveRevision,
+    replacesClusters: heldClusters(observed).toSorted(),
+  };
+  return [editEtcd({ restore: { name: unusedRestoreName(planning), source } })];
+}
+
+/**
+ * Offers sources to recover from, newest first, with the settings to paste. For each cluster, only the best source of each kind is offered.
+ * The kinds are a serving cluster, a member's data and a snapshot.
+ */
+export function adviseSources(
+  planning: Planning,
+  sources: readonly RestoreSource[] = restoreSources(planning),
+): Advice {
+  const isFirstOfItsKind = (source: RestoreSource): boolean =>
+    sources.find(({ kind, clusterId }) => kind === source.kind && clusterId === source.clusterId) === source;
+  const offers = sources
+    .filter(isFirstOfItsKind)
+    .filter((source, index) => index < offersMax || source.kind === "serving")
+    .map((source) => (source.kind === "serving" ? offerServing(planning, source) : offerRestore(planning, source)));
+  if (offers.length === 0) {
+    const text =
+      "run `quorate restore` to restore the backup policy's newest backup, or `quorate restore --snapshot FILE`";
+    const isDamaged = planning.assessment.members.some(({ state }) => state === "damaged" || state === "crash-looping");
+    const salvage = isDamaged
+      ? "; `quorate salvage` builds such a file from a damaged member, with its newest writes"
+      : "";
+    return { text: `${text}${salvage}`, actions: [{ kind: "investigate" }, restoreNewestBackup] };
+  }
+  const what = offers[0]?.settings.restore === undefined ? "the cluster to keep" : "etcd.restore";
+  const identity = identityOf(planning);
+  const minimumRevision = minimumRevisionOf(planning.input.etcd, planning.input.history) ?? 0;
+  const mayLackData = sources.every(
+    ({ kind, clusterId, revision = 0 }) =>
+      kind === "serving" && (isForeign(identity, clusterId) || revision < minimumRevision),
+  );
+  // The plan does not open the policy's store.
+  const newer = sources[0]?.kind === "snapshot" ? "`quorate backup list` shows newer data" : undefined;
+  const doubt = mayLackData ? "this cluster lacks your data" : newer;
+  const lost = doubt === undefined ? "" : `if ${doubt}, run \`quorate restore\`; otherwise `;
+  const replay = replayFirst(planning, sources);
+  const replayed =
+    replay &&
+    `run ${restoreCommand(replay)}, which also recovers the writes that are only in the write-ahead log; if that is refused, `;
+  const best = offers[0]?.command;
+  const command = best && `run ${restoreCommand(best)}; or `;
+  const restores = [mayLackData ? restoreNewestBackup : undefined, replay, ...offers.map((offer) => offer.command)];
+  return {
+    text: `${lost}${replayed ?? ""}${salvageFirst(planning, sources)}${command ?? ""}declare ${what} by adding these lines under quorate:etcd in the stack config file`,
+    choices: offers.map(({ title, settings }) => ({ title, settings })),
+    actions: [...offers.map(({ settings }) => editEtcd(settings)), ...restores.flatMap((restore) => restore ?? [])],
+  };
+}
+
+interface Offer {
+  readonly title: string;
+  readonly settings: Settings;
+  /** The command that does the same. There is none if the settings include a consent, or if the snapshot is only on a node. */
+  readonly command?: RestoreAction | undefined;
+}
+
+function offerServing(planning: Planning, { quorum }: ServingSource): Offer {
+  const { etcd, history } = planning.input;
+  const { clusterId, revision, nodes } = quorum;
+  const identity = identityOf(planning);
+  const isOwn = isSameId(identity.id, clusterId);
+  const hasRival = servingSources(planning).some((other) => !isSameId(other.clusterId, clusterId));
+  const isBehind = revision < (minimumRevisionOf(etcd, history) ?? 0);
+  const needsRevision = isSameId(history.lastClusterId, clusterId) && (isBehind || !hasRival);
+  // An emptied member has the recorded cluster ID too.
+  const which = isOwn && !(isBehind && needsRevision) ? `the ${identity.origin} cluster` : "the cluster";
+  const when = isForeign(identity, clusterId) ? ", if it was restored manually or by kubespray" : "";
+  const cost = "; the other nodes archive their data and rejoin";
+  return {
+    title: `keep ${which} running on ${nodes.join(", ")}, revision ${revision}${hasRival ? cost : when}`,
+    settings: {
+      acceptCluster: clusterId,
+      ...(needsRevision ? { acceptRevision: revision } : {}),
+      ...(etcd.restore === undefined || (quorum.isRestored && !isBehind) ? {} : { restore: undefined }),
+    },
+  };
+}
+
+function offerRestore(planning: Planning, source: SurvivorSource | SnapshotSource): Offer {
+  const identity = identityOf(planning);
+  const clusterId = source.clusterId ?? identity.id;
+  const serving = servingSources(planning);
+  const stopsOtherCluster = serving.some(({ quorum }) => !isSameId(quorum.clusterId, clusterId));
+  const stopsOwnCluster = serving.some(({ quorum }) => isSameId(quorum.clusterId, clusterId));
+  const needsCluster =
+    stopsOtherCluster &&
+    serving.some(({ quorum }) => isClusterInUse(quorum) || quorum.revision > (source.revision ?? 0));
+  const consents: Settings = {
+    ...(clusterId !== undefined && needsCluster ? { acceptCluster: clusterId } : {}),
+    ...(source.kind === "survivor" && stopsOwnCluster && source.revision !== undefined
+      ? { acceptRevision: source.revision }
+      : {}),
+  };
+  const name = unusedRestoreName(planning);
+  const commandFor = (from: RestoreAction["source"]): RestoreAction | undefined =>
+    Object.keys(consents).length === 0 ? { kind: "restore", source: from } : undefined;
+  if (source.kind === "snapshot") {
+    const { file, sha256, revision } = source.backup;
+    const where = source.onNode === undefined ? "a stored snapshot" : `a snapshot on ${source.onNode.node}`;
+    const restore: EtcdRestore = { name, source: { kind: "snapshot", file, sha256, revision } };
+    // The planner refuses a snapshot that is behind a serving member.
+    const isBehind = serving.some(({ quorum }) => quorum.revision > revision);
+    const command = source.onNode === undefined && !isBehind ? commandFor({ kind: "snapshot", file }) : undefined;
+    return { title: `from ${where}, revision ${revision}`, settings: { ...consents, restore }, command };
+  }
+  const held = source.revision === undefined ? "revision unknown until etcd is stopped" : `revision ${source.revision}`;
+  const other = isForeign(identity, clusterId) ? ` (cluster ${clusterId}, not the ${identity.origin} cluster)` : "";
+  const restore: EtcdRestore = { name, source: { kind: "survivor", node: source.node } };
+  const command = commandFor({ kind: "survivor", node: source.node });
+  return { title: `from ${source.node}, ${held}${other}`, settings: { ...consents, restore }, command };
+}
+
+/** Returns a restore name that does not appear in the declaration, in the stack's state or on any node. */
+function unusedRestoreName(planning: Planning): string {
+  const { etcd, history } = planning.input;
+  const views = observedViews(planning.input.views);
+  const held = views.flatMap((view) => clusterHeldBy(view.etcd) ?? []);
+  const files = views.flatMap((view) => answered(view.etcd.snapshots)?.files ?? []);
+  const isUsed = (name: string): boolean =>
+    [etcd.restore?.name, history.lastRestore].includes(name) ||
+    files.some(({ path }) => path.endsWith(`/${restoreFileName({ name })}`)) ||
+    idsRestoredUnder(etcd, name).some((id) => held.includes(id) || isSameId(id, history.lastClusterId));
+  const names = offeredRestoreNames(identityOf(planning).id ?? held[0]);
+  const lastUsed = names.map(isUsed).lastIndexOf(true);
+  return names[lastUsed + 1] ?? `restore-${Math.floor(Math.max(0, ...views.map(({ timeSeconds }) => timeSeconds)))}`;
+}
+
+/** A restore from a survivor uses only its database. If etcd rejects that database, it may be far behind the member's log. */
+function replayFirst(planning: Planning, [best]: readonly RestoreSource[]): RestoreAction | undefined {
+  if (best?.kind !== "survivor") return undefined;
+  const { node } = best;
+  const isRejected = planning.assessment.members.some(
+    (member) => member.node === node && member.state === "crash-looping",
+  );
+  return isRejected ? restoreOf({ node, path: settingsOf(planning, node).dataDirectory }) : undefined;
+}
+
+/** A member that lost one of its two disks may have newer writes on the other than any snapshot has. */
+function salvageFirst(planning: Planning, [best]: readonly RestoreSource[]): string {
+  const halved = planning.assessment.members.find(
+    ({ node, state }) =>
+      ["damaged", "crash-looping"].includes(state) && settingsOf(planning, node).walDirectory !== undefined,
+  );
+  if (best?.kind !== "snapshot" || halved === undefined) return "";
+  return `the files that are left on ${halved.node} may have newer writes, which \`quorate salvage\` recovers; otherwise `;
+}

@@ -1,0 +1,108 @@
+// Captures the files of healthy nodes for `init` and `capture`.
+
+import * as fs from "node:fs";
+import { join } from "node:path";
+import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
+import { describeDamage } from "../../control-plane/plan/changes/file-changes";
+import { captureFiles } from "../../control-plane/plan/changes/file-versions";
+import { skippedFiles } from "../../control-plane/plan/discover/files";
+import { withProvenEncryption } from "../../control-plane/plan/update/encryption";
+import { countText } from "../../core/count";
+import { inputError } from "../../core/errors";
+import { type JsonObject, mapValues, textAt } from "../../core/json";
+import { printable } from "../../core/printable";
+import { checkedAliases } from "../../core/yaml-text";
+import { readConfigDocument } from "../../engine/stack-config";
+import type { DeclaredFiles } from "../../nodes/files/declaration";
+import { arrangeTree } from "../../nodes/files/tree/arrange";
+import { readTree } from "../../nodes/files/tree/read";
+import { emptyTree, indexName, isIgnored, treeNodesOf } from "../../nodes/files/tree/tree";
+import { type NodeObservation, observedNode } from "../../nodes/observation";
+import { type CapturedTree, type CaptureTarget, stackFileOf } from "../captured-files";
+import { treeEdits } from "./edits";
+import {
+  describeWithheld,
+  findCrypter,
+  needsEncryption,
+  type PassphraseSource,
+  secretFilesKey,
+  withheldStep,
+  withoutContents,
+} from "./secrets";
+
+export interface SearchedNodes {
+  /** Declares the live pods. */
+  readonly controlPlane: ControlPlaneDeclaration;
+  readonly observations: readonly NodeObservation[];
+  readonly healthy: readonly string[];
+}
+
+/** Returns undefined if the nodes have no files. `settings` has the stack's `nodes` and `etcd`. */
+export async function captureTree(
+  target: CaptureTarget,
+  searched: SearchedNodes,
+  settings: JsonObject,
+  source: PassphraseSource,
+): Promise<CapturedTree | undefined> {
+  const folder = join(target.cwd, "stacks", target.stack, "files");
+  const before = fs.existsSync(join(folder, indexName)) ? readTree(folder, {}) : emptyTree;
+  const found: Record<string, DeclaredFiles> = {};
+  const skipped: string[] = [];
+  const doubts: string[] = [];
+  for (const name of searched.healthy) {
+    const node = observedNode(searched.observations, name);
+    const unknown = [node?.files, node?.certificates].find((section) => section?.kind === "unknown");
+    if (node === undefined || unknown !== undefined)
+      throw inputError(`could not read the files of ${name}: ${unknown?.reason ?? "the node is unreachable"}`, {
+        hint: "run the command again; or use --no-files, which leaves these files unprotected",
+      });
+    const proven = withProvenEncryption(searched, name, captureFiles(searched, node));
+    const files = Object.entries(proven.files).filter(([path]) => !isIgnored(before.index, path));
+    for (const { path, reason } of proven.doubts.filter((doubt) => !isIgnored(before.index, doubt.path)))
+      doubts.push(
+        printable(`not verified: ${name}: ${path}: ${reason}; \`quorate capture --update\` gives the next step`),
+      );
+    const invalid = files
+      .filter(([path, file]) => "content" in file && file.content?.trim() && describeDamage(node, path))
+      .map(([path]) => path);
+    skipped.push(
+      ...invalid.map(
+        (path) => `${name}: ${path}: ${describeDamage(node, path)}; correct it, then run \`quorate capture --update\``,
+      ),
+    );
+    if (files.length > 0) found[name] = withoutContents(Object.fromEntries(files), invalid);
+    skipped.push(...skippedFiles(node).map(({ path, reason }) => printable(`${name}: ${path}: ${reason}`)));
+  }
+  const all = Object.values(found).flatMap((files) => Object.entries(files));
+  if (all.length === 0) return undefined;
+  const sensitive = [...new Set(all.filter(([path, file]) => needsEncryption(path, file)).map(([path]) => path))];
+  const crypter = sensitive.length === 0 ? undefined : await crypterFor(target, source);
+  const withheld = crypter === undefined ? sensitive : [];
+  const storable = mapValues(found, (files) => withoutContents(files, withheld));
+  const tree = arrangeTree(storable, treeNodesOf(settings), { ...emptyTree, index: { ...before.index, nodes: {} } });
+  const sealed = tree.secrets.map((name) => [name, { secure: crypter?.encrypt(tree.contents[name] ?? "") }]);
+  const count = new Set(all.filter(([, file]) => !("absent" in file)).map(([path]) => path)).size;
+  const broken = Object.keys(searched.controlPlane.nodes).filter((name) => !searched.healthy.includes(name));
+  return {
+    edits: treeEdits(folder, before, tree),
+    settings: {
+      "quorate:files": `${target.stack}/files`,
+      ...(crypter && { [secretFilesKey]: Object.fromEntries(sealed) }),
+    },
+    salt: crypter?.salt,
+    skipped: [...skipped, ...withheld.map((path) => `${describeWithheld(path)}; ${withheldStep}`)],
+    notes: [
+      `files: ${countText(count, "file")}, declared${crypter === undefined ? "" : `; encrypted: ${sensitive.join(", ")}`}`,
+      ...doubts,
+      ...broken.map((name) => `files: none declared for ${name}; after its repair, run \`quorate capture --update\``),
+    ],
+  };
+}
+
+async function crypterFor(target: CaptureTarget, source: PassphraseSource) {
+  const stored = readConfigDocument(stackFileOf(target)).toJS(checkedAliases);
+  const salt = textAt(stored, "encryptionsalt");
+  // A salt would switch the secrets provider of a stack that uses Pulumi Cloud or a key service.
+  const hasOtherProvider = salt === undefined && stored !== null;
+  return hasOtherProvider ? undefined : findCrypter(source, salt);
+}

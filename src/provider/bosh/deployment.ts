@@ -1,0 +1,149 @@
+// The resource quorate:index:BoshDeployment. Repairs the instances of one deployment, least disruptive remedy first. Problems are read
+// from the director, from monit on each instance and from etcd on the masters. Each problem is shown at its own property path.
+
+import { completedBoshSteps } from "../../bosh/attempt";
+import type { BoshDeploymentDeclaration, BoshObservation, BoshPlan } from "../../bosh/bosh-plan";
+import { observeBosh } from "../../bosh/converge/observe";
+import { convergeBosh } from "../../bosh/converge/round";
+import { thisHolder } from "../../bosh/director/pause-holder";
+import { planBoshDeployment } from "../../bosh/plan/deployment";
+import { forecastEscalations } from "../../bosh/plan/escalation";
+import { renderBoshPlan, renderBoshStepLine, renderDeferred, renderOutlook } from "../../bosh/text/plan-text";
+import { renderBlocker } from "../../core/finding-text";
+import type { JsonObject } from "../../core/json";
+import { diffProperties } from "../../core/property-diff";
+import type { OpenBosh } from "../../runs/open/bosh";
+import { boshEventEntry, boshPlanEntry, boshSeenEntry } from "../../runs/record/bosh";
+import { repairOutcome } from "../../runs/record/outcome";
+import type { RunRecorder } from "../../runs/record/recorder";
+import { boshDeploymentSchema, parseBosh } from "../../runs/state/bosh-declaration";
+import { boshReasons, instanceParts, statusOf, troublesOf, withTroubledNames } from "../../runs/state/bosh-troubles";
+import { unknownSentinel } from "../../wire/signatures";
+import { failureReasons, isNew, type ResourceType, resourceType } from "../resource";
+import { boshProgress } from "./progress";
+
+interface Observed {
+  readonly declaration: BoshDeploymentDeclaration;
+  readonly observation: BoshObservation;
+  readonly plan: BoshPlan;
+  /** One message for each temporary ssh user that a killed run left on an instance. */
+  readonly leftUsers: readonly string[];
+  readonly record: RunRecorder | undefined;
+  /** The outputs in the stack's state. Only these outputs record the steps of the last repair and the name of the last recovered outage. */
+  readonly recorded: JsonObject;
+}
+
+export function boshDeploymentResource(openBosh: OpenBosh): ResourceType {
+  return resourceType<Observed>({
+    name: "BoshDeployment",
+    schema: boshDeploymentSchema,
+    diff: (recorded, news) => diffProperties(recorded, withTroubledNames(news, recorded)),
+
+    async observe(inputs, context) {
+      const { recorded } = context;
+      const { declaration, access } = parseBosh(inputs, recoveredOutage(recorded));
+      const opened = await openBosh(access);
+      const record = context.openRecord(opened.clock);
+      const observation = await observeBosh(declaration, opened.reach);
+      const plan = planBoshDeployment(declaration, observation);
+      record?.add(boshSeenEntry(plan));
+      record?.add(boshPlanEntry(declaration.deployment, plan));
+      return { declaration, observation, plan, leftUsers: opened.leftUsers(), record, recorded };
+    },
+
+    async logNotes({ leftUsers, plan, record }, context) {
+      await context.log("warning", ...leftUsers);
+      if (record === undefined) await context.log("info", ...plan.notes.map(({ cause }) => cause));
+    },
+
+    async logPlan({ declaration, observation, plan, leftUsers, record }, context) {
+      if (isNew(context)) await context.log("warning", ...leftUsers);
+      const shown = isNew(context) ? plan : { ...plan, notes: [] };
+      const prospects = forecastEscalations(declaration, observation, plan);
+      if (record !== undefined) {
+        const outlook = renderOutlook(prospects, plan);
+        if (outlook.length > 0) await context.log("info", outlook.join("\n"));
+        return;
+      }
+      const text = renderBoshPlan(shown, prospects);
+      if (text !== "") await context.log("info", text);
+      await context.log("error", ...plan.blockers.map((blocker) => renderBlocker(blocker)));
+      await context.log("warning", ...plan.putOff.map((blocker) => renderDeferred(blocker)));
+    },
+
+    driftedParts: ({ plan }) => plan.drifts.flatMap(instanceParts),
+    liveInputs: withTroubles,
+    outputs: outputsOf,
+    expectedOutputs: (inputs, observed) => ({
+      ...outputsOf(inputs, observed),
+      ...(observed.plan.steps.length > 0 ? { repairs: unknownSentinel } : {}),
+    }),
+    reasons: ({ plan }) => [...new Set(boshReasons(plan))],
+
+    async converge(inputs, context) {
+      const { recorded } = context;
+      const { declaration, access, outage } = parseBosh(inputs, recoveredOutage(recorded));
+      const opened = await openBosh(access);
+      await context.log("info", ...(await opened.removeLeftUsers()));
+      const record = context.openRecord(opened.clock);
+      const { onEvent, ...progress } = boshProgress(context);
+      let hasStarted = false;
+      try {
+        const result = await convergeBosh({
+          ...opened.reach,
+          ...progress,
+          clock: opened.clock,
+          declaration,
+          planner: planBoshDeployment,
+          holder: thisHolder,
+          isCancelled: context.isCancelled,
+          onEvent: (event) => {
+            hasStarted ||= event.kind === "step-started";
+            record?.add(boshEventEntry(event));
+            onEvent(event);
+          },
+        });
+        const { observation, plan } = result;
+        if (isNew(context)) await context.log("info", ...plan.notes.map(({ cause }) => cause));
+        const entry = boshPlanEntry(declaration.deployment, plan);
+        const outcome = repairOutcome(result, entry);
+        record?.add({ ...entry, ...outcome });
+        const { reasons } = outcome;
+        const repairs = completedBoshSteps(result.attempts).map(renderBoshStepLine);
+        const done = {
+          ...recorded,
+          ...(repairs.length > 0 ? { repairs } : {}),
+          ...(reasons.length === 0 && outage !== undefined ? { recoveredOutage: outage } : {}),
+        };
+        const live = withTroubles(inputs, { declaration, observation, plan });
+        return { inputs: live, outputs: outputsOf(live, { plan, recorded: done }), reasons };
+      } catch (error) {
+        // The Pulumi engine treats a thrown error as "nothing was changed", so throw only if no step has started.
+        if (!hasStarted) throw error;
+        return { inputs, outputs: { ...recorded, ...inputs }, reasons: failureReasons(error) };
+      }
+    },
+  });
+}
+
+function withTroubles(
+  inputs: JsonObject,
+  { declaration, observation, plan }: Pick<Observed, "declaration" | "observation" | "plan">,
+): JsonObject {
+  return { ...inputs, troubles: troublesOf(declaration, observation, plan) };
+}
+
+function outputsOf(inputs: JsonObject, { plan, recorded }: Pick<Observed, "plan" | "recorded">): JsonObject {
+  const outage = recoveredOutage(recorded);
+  return {
+    ...inputs,
+    status: statusOf(plan),
+    putOff: plan.putOff.map((blocker) => renderDeferred(blocker)),
+    repairs: recorded.repairs ?? [],
+    ...(outage === undefined ? {} : { recoveredOutage: outage }),
+  };
+}
+
+function recoveredOutage({ recoveredOutage: outage }: JsonObject): string | undefined {
+  return typeof outage === "string" ? outage : undefined;
+}

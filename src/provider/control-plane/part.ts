@@ -1,0 +1,287 @@
+// The shared implementation of the resources ControlPlane, StaticPod and NodeService. Each converts its inputs to a control plane
+// declaration. This file then observes the nodes, plans the repair and applies it.
+
+import { withRetiredNodes } from "../../control-plane/change-members";
+import { isWithoutQuorum, type Plan } from "../../control-plane/control-plane-plan";
+import { planWithApiChecks, withApiChecks } from "../../control-plane/converge/api-checks";
+import { withDiagnostics } from "../../control-plane/converge/diagnostics";
+import { diagnoseFailure, diagnosePlan, observeCauses } from "../../control-plane/converge/plan-causes";
+import { converge, observeAll, observeSkippingHashes } from "../../control-plane/converge/round";
+import { withEachWaitOnce } from "../../control-plane/converge/wait-events";
+import {
+  type ControlPlaneDeclaration,
+  controlPlaneSchema,
+  overrideProbeTimeout,
+} from "../../control-plane/declaration";
+import { liveCertificates } from "../../control-plane/plan/certificates";
+import { withoutChangeRefusals } from "../../control-plane/plan/changes/outdated";
+import { declaredOnly } from "../../control-plane/plan/declared-inputs";
+import type { RecordedState } from "../../control-plane/plan/history";
+import { IgnoredParts } from "../../control-plane/plan/ignored-parts";
+import { liveEtcd } from "../../control-plane/plan/live-etcd";
+import { type DeclaredPodNames, liveInputs } from "../../control-plane/plan/live-inputs";
+import { plannedSteps } from "../../control-plane/plan/planned-steps";
+import type { PlannerInput } from "../../control-plane/plan/planner";
+import { withRestore } from "../../control-plane/plan/restore/request";
+import { withoutRetired } from "../../control-plane/plan/retirement";
+import { findingsOf } from "../../control-plane/text/findings";
+import type { Finding } from "../../core/finding";
+import { findingSentence, renderBlocker } from "../../core/finding-text";
+import { isJsonObject, type JsonObject, stringsAt } from "../../core/json";
+import { adviceForProgram } from "../../core/program-advice";
+import { isEtcdStep } from "../../etcd/steps";
+import { renderEndpoints } from "../../etcd/text/etcd-text";
+import { manifestFileName } from "../../nodes/declaration";
+import type { NodeObservation } from "../../nodes/observation";
+import { outdatedField } from "../../reports/outdated";
+import { renderFindings, renderPlanned } from "../../reports/text/result-text";
+import { type OpenNodes, withNodes } from "../../runs/open/nodes";
+import { eventEntry, runbookEntry, seenEntry } from "../../runs/record/control-plane";
+import { repairOutcome } from "../../runs/record/outcome";
+import { type PlanSecrets, planSecrets, shownSecrets } from "../../runs/record/plan-secrets";
+import { endEntry, type RunRecorder, type RunRequest } from "../../runs/record/recorder";
+import {
+  controlPlaneOutputs,
+  podNamesOf,
+  reasonsOf,
+  undeclaredCaReasons,
+  unresolvedOf,
+} from "../../runs/state/control-plane-outputs";
+import { retireSnapshotsAfterRestore } from "../../runs/state/etcd-history";
+import { startObservingBackups } from "../../runs/state/newest-backup";
+import { isNew, type ResourceContext, type ResourceKind, type ResourceType, resourceType } from "../resource";
+import { withFileDrift } from "./file-drift";
+import { noteUndeclaredFiles } from "./files-note";
+import { keptPodNames, noteLostPods } from "./ignored-pods";
+import { logNotes, logProgress } from "./log";
+import { declarationKey, ObservationCache } from "./observation-cache";
+import { LoggedObstacles, noteObstacles } from "./recovery-notes";
+import { Rehearsal } from "./rehearsal";
+import { plannerFor } from "./run-planner";
+import { driftedParts } from "./views";
+
+export interface ControlPlanePart extends Pick<ResourceKind<never>, "name" | "schema" | "diff" | "declaredInputs"> {
+  /** Converts the inputs to a control plane declaration, in the form that `controlPlaneSchema` accepts. */
+  toControlPlane(inputs: JsonObject): JsonObject;
+  /** The inverse of `toControlPlane`: returns the inputs, updated with the values of the declaration. */
+  fromControlPlane(inputs: JsonObject, controlPlane: JsonObject): JsonObject;
+  /** What the resource declares. Default: a complete control plane. */
+  readonly declares?: PlannerInput["declares"];
+  /** Returns the property path of a node's pod in the inputs. The path is used to check whether the pod contains secrets. */
+  podPath(node: string, pod: string): string;
+}
+
+interface Observed {
+  readonly controlPlane: ControlPlaneDeclaration;
+  /** Includes pods whose manifest was missing in an earlier read. */
+  readonly podNames: DeclaredPodNames;
+  readonly observations: readonly NodeObservation[];
+  /** The state that the last `up` stored in the stack, such as the highest etcd revision observed. */
+  readonly floor: RecordedState;
+  readonly input: PlannerInput;
+  readonly plan: Plan;
+  readonly causes: readonly Finding[];
+  readonly record: RunRecorder | undefined;
+}
+
+export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): ResourceType {
+  const isWhole = part.declares === undefined;
+  const declarationOf = (inputs: JsonObject, { restore, probeTimeoutSeconds, ignoreChanges = [] }: ResourceContext) => {
+    const paths = [...new Set([...(stringsAt(inputs, "ignoreChanges") ?? []), ...ignoreChanges])];
+    const controlPlane = part.toControlPlane(paths.length === 0 ? inputs : { ...inputs, ignoreChanges: paths });
+    const declared = new IgnoredParts(controlPlaneSchema.parse(declaredOnly(controlPlane))).withoutFileAttributes();
+    return overrideProbeTimeout(withRestore(declared, restore), probeTimeoutSeconds);
+  };
+  const loggedObstacles = new LoggedObstacles();
+  const cache = new ObservationCache();
+  /** The declarations whose etcd had no quorum when it was last observed. */
+  const withoutQuorum = new Set<string>();
+  return resourceType<Observed>({
+    ...part,
+    hasNodes: true,
+    hasLongInputs: true,
+
+    async observe(inputs, context, isToBeShown) {
+      const controlPlane = declarationOf(inputs, context);
+      return withNodes(openNodes, controlPlane, context, async ({ nodes, clock }) => {
+        const record = context.openRecord(clock);
+        // Read every section. Passing `sections` lets the diagnosis and the repair reuse the ones that have not changed by then.
+        // It costs a fingerprint of every section, which a drift check of healthy nodes would never use.
+        const wish = record?.order.isPreviewOnly === true ? {} : { sections: {} };
+        const observe = record?.order.skipsHashes === true ? observeSkippingHashes : observeAll;
+        const observeNow = () => observe(withRetiredNodes(controlPlane), nodes, wish);
+        // Only a preview waits for the policy's store. A repair must not depend on it.
+        const backupPolicy = record?.order.isPreviewOnly === true ? controlPlane.backupPolicy : undefined;
+        const observeBackups = startObservingBackups({ backups: controlPlane.backups, backupPolicy }, process.env);
+        const observed = (isToBeShown && cache.take(controlPlane, clock)) || (await observeNow());
+        const observations = withoutRetired(controlPlane, observed);
+        if (!isToBeShown) cache.keep(controlPlane, clock, observed);
+        const scope = { declares: part.declares, onlyNodes: record?.order.nodes };
+        const { planner, readBackups } = plannerFor(controlPlane, context, scope);
+        await readBackups(observations, nodes);
+        const { recorded } = planner;
+        const checkApi = isWhole ? (seen: readonly NodeObservation[]) => withApiChecks(seen, nodes) : undefined;
+        const input = planner.inputFor(observed);
+        const planFor = (all: typeof observed) => planWithApiChecks(all, (seen) => planner.plan(seen), checkApi);
+        const plain = await planFor(observed);
+        const diagnosed = isToBeShown ? await observeCauses(controlPlane, nodes, plain, observations) : [];
+        const explained = withDiagnostics(controlPlane, observed, diagnosed);
+        const fullPlan = explained === observed ? plain : await planFor(explained);
+        if (isWithoutQuorum(fullPlan)) withoutQuorum.add(declarationKey(controlPlane));
+        const floor = { ...recorded, ...planner.adoptCas(fullPlan), ...planner.adoptIdentity(fullPlan) };
+        const podNames = podNamesOf(controlPlane, context.recorded);
+        const checked = noteObstacles(fullPlan, planner, podNames, controlPlane, context);
+        const noted = noteLostPods(checked, controlPlane, context.recorded, observations);
+        const shown = isWhole && !context.isHandWritten ? noteUndeclaredFiles(noted, controlPlane) : noted;
+        const plan = isToBeShown ? shown : withoutChangeRefusals(shown);
+        const { notes, ...backup } = await observeBackups(observations, clock.nowMs());
+        record?.add({ ...seenEntry(controlPlane, observations, plan), ...backup });
+        const causes = [...diagnosePlan(controlPlane, diagnosed, plan), ...notes].map((cause) =>
+          context.isHandWritten ? adviceForProgram(cause) : cause,
+        );
+        record?.add(planEntry(plan, planSecrets(part.podPath, context.isSecret), record.order, causes));
+        return { controlPlane, podNames, observations, floor, input, plan, causes, record };
+      });
+    },
+
+    async logNotes({ input, plan, podNames, record }, context) {
+      // If the run is being recorded, the CLI prints the notes from the record, so do not log them as well.
+      if (record !== undefined) {
+        // A rehearsal (a simulation of the plan) normally runs in `logPlan`. If there is no drift, `logPlan` is never called, so
+        // rehearse here.
+        if (record.order.rehearse === true && plan.drifts.length === 0) {
+          const { summary } = await new Rehearsal(true).guard(input, plan);
+          if (summary !== undefined) record.add({ kind: "rehearsal", summary });
+        }
+        return;
+      }
+      // A read drops a pod from the inputs if its manifest is missing. If the manifest comes back, do not report it as undeclared.
+      const isDeclared = (node: string, file: string | undefined) =>
+        podNames[node]?.some((pod) => manifestFileName(pod) === file) === true;
+      const notes = plan.notes.filter(
+        ({ kind, where, path }) => kind !== "manifest-undeclared" || !isDeclared(where, path),
+      );
+      loggedObstacles.add(notes);
+      await logNotes(notes, context);
+    },
+
+    driftedParts: ({ plan }, { isSecret }) =>
+      isWhole ? driftedParts(planSecrets(part.podPath, isSecret).mask(plan)) : [],
+
+    async logPlan({ controlPlane, input, plan: unguarded, causes, record }, context) {
+      const rehearsal = new Rehearsal(record?.order.rehearse);
+      const { plan, summary, words } = await rehearsal.guard(input, unguarded);
+      if (summary !== undefined) record?.add({ kind: "rehearsal", summary });
+      if (words !== undefined) await context.log("info", words);
+      const secrets = planSecrets(part.podPath, context.isSecret);
+      const shown = record?.order.showSecrets === true ? shownSecrets : secrets;
+      if (record !== undefined) {
+        record.add(runbookEntry(part.name, controlPlane, plan, shown, input.observations));
+        record.add(planEntry(plan, secrets, record.order, causes));
+        return;
+      }
+      const notes = isNew(context) ? plan.notes : loggedObstacles.missingFromLog(plan.notes);
+      const findings = findingsOf(secrets.mask({ ...plan, notes }), causes);
+      const lines = [...renderFindings(findings), ...renderPlanned(plannedSteps(plan))];
+      if (lines.length > 0) await context.log("info", lines.join("\n"));
+      for (const blocker of plan.blockers) {
+        // An unreachable node is only a warning, because the rest of the plan can still run.
+        await context.log(blocker.reason === "node-unreachable" ? "warning" : "error", renderBlocker(blocker));
+      }
+    },
+
+    liveInputs(inputs, { controlPlane, podNames, observations, plan }) {
+      const ignored = new IgnoredParts(controlPlane);
+      const managed = observations.filter(({ node }) => !ignored.hasNode(node));
+      const live = withFileDrift(liveInputs(part.toControlPlane(inputs), controlPlane, podNames, managed), plan);
+      const etcd = plan.etcd !== undefined && isJsonObject(live.etcd) ? { etcd: liveEtcd(live.etcd, plan) } : {};
+      const certificates = isJsonObject(live.certificates)
+        ? { certificates: liveCertificates(live.certificates, plan.drifts) }
+        : {};
+      return part.fromControlPlane(inputs, { ...live, ...etcd, ...certificates });
+    },
+
+    outputs: controlPlaneOutputs,
+    expectedOutputs: (inputs, observed) =>
+      controlPlaneOutputs(inputs, { ...observed, podNames: keptPodNames(observed.controlPlane, observed.podNames) }),
+    reasons: ({ controlPlane, plan }) => [...reasonsOf(plan), ...undeclaredCaReasons(controlPlane, plan)],
+
+    async converge(inputs, context) {
+      cache.clear();
+      const controlPlane = declarationOf(inputs, context);
+      return withNodes(openNodes, controlPlane, context, async ({ nodes, clock }) => {
+        const record = context.openRecord(clock);
+        const secrets = planSecrets(part.podPath, context.isSecret);
+        const rehearsal = new Rehearsal();
+        // The Pulumi refresh before this repair has already logged the first plan's notes. Log only the notes that are new afterwards.
+        let firstNotes: readonly string[] | undefined;
+        const { planner, readBackups, files } = plannerFor(controlPlane, context, {
+          declares: part.declares,
+          onlyNodes: record?.order.nodes,
+          agreement: record && { ...record.order, mask: record.mask },
+          onUnshownSteps: (steps) =>
+            void context.log("info", `the nodes changed after the preview; additional steps: ${steps.join("; ")}`),
+        });
+        const result = await converge({
+          controlPlane: controlPlane,
+          nodes,
+          clock,
+          planner: async (_declared, seen) => {
+            await readBackups(seen, nodes);
+            const unguarded = noteLostPods(planner.plan(seen), controlPlane, context.recorded, seen);
+            const guarded = await rehearsal.guard(planner.inputFor(seen), unguarded);
+            if (guarded.words !== undefined) {
+              void context.log("info", guarded.words);
+              record?.add({ kind: "said", text: guarded.words });
+            }
+            return guarded.plan;
+          },
+          expectsNoQuorum: withoutQuorum.delete(declarationKey(controlPlane)),
+          skipsApiChecks: !isWhole,
+          isCancelled: context.isCancelled,
+          onEvent: withEachWaitOnce((event) => {
+            files.noteEvent(event);
+            record?.add(eventEntry(event, controlPlane, secrets));
+            if (event.kind === "planned" && firstNotes === undefined) {
+              firstNotes = event.plan.notes.map(findingSentence);
+            }
+            logProgress(event, context);
+          }),
+        });
+        const { plan, observations } = result;
+        const newNotes = plan.notes.filter((note) => firstNotes?.includes(findingSentence(note)) !== true);
+        if (record === undefined) await logNotes(newNotes, context);
+        if (plan.etcd !== undefined && result.applied.some(isEtcdStep))
+          await context.log("info", renderEndpoints(plan.etcd.assessment, observations));
+        const causes = await diagnoseFailure(controlPlane, nodes, result, context.isHandWritten);
+        const untold = causes.filter(({ cause }) => !result.failures.some((failure) => failure.includes(cause)));
+        const outcome = repairOutcome(result, { reasons: reasonsOf(plan), unresolved: unresolvedOf(plan) });
+        record?.add({ ...planEntry(plan, secrets, record.order, causes), ...outcome });
+        // Without a record, the Pulumi CLI prints the reasons last.
+        const told = record === undefined && outcome.reasons.length > 0 ? untold.map(findingSentence) : [];
+        const podNames = keptPodNames(controlPlane, podNamesOf(controlPlane, context.recorded));
+        retireSnapshotsAfterRestore(controlPlane, plan, planner.recorded);
+        const settled = planner.settle(plan);
+        const outputs = controlPlaneOutputs(inputs, { controlPlane, podNames, observations, plan, floor: settled });
+        return { inputs, outputs, reasons: [...outcome.reasons, ...told] };
+      });
+    },
+  });
+}
+
+function planEntry(
+  plan: Plan,
+  secrets: PlanSecrets,
+  { digestKey }: Pick<RunRequest, "digestKey">,
+  causes: readonly Finding[] = [],
+) {
+  const findings = findingsOf(secrets.mask(plan), causes);
+  const entry = endEntry({
+    blockers: plan.blockers,
+    reasons: reasonsOf(plan),
+    unresolved: unresolvedOf(plan),
+    findings,
+    plan: plannedSteps(plan, digestKey),
+  });
+  return { ...entry, ...outdatedField([...(plan.outdated ?? []), ...(plan.outdatedFiles ?? [])]) };
+}

@@ -1,0 +1,45 @@
+// Shows the obstacles to a recovery in a preview. They are notes, so they change neither the diff nor the exit code.
+
+import type { Plan } from "../../control-plane/control-plane-plan";
+import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
+import type { DeclaredPodNames } from "../../control-plane/plan/live-inputs";
+import type { Planner } from "../../control-plane/plan/planner";
+import { obstacleKind, withoutRepeatedNotes } from "../../control-plane/plan/recoverability";
+import type { Finding } from "../../core/finding";
+import { adviceForProgram } from "../../core/program-advice";
+import type { ResourceContext } from "../resource";
+
+/** Adds the obstacles to the planner's last plan, unless it has faults to show. */
+export function noteObstacles(
+  plan: Plan,
+  planner: Planner,
+  podNames: DeclaredPodNames,
+  { nodes }: ControlPlaneDeclaration,
+  { isHandWritten }: Pick<ResourceContext, "isHandWritten">,
+): Plan {
+  if (plan.drifts.length + plan.blockers.length > 0) return plan;
+  // A read drops a pod from the inputs if its manifest is missing. The program still declares it.
+  const isDropped = (node: string) => podNames[node]?.some((pod) => nodes[node]?.staticPods[pod] === undefined);
+  const notes = planner
+    .checkRecovery(plan)
+    .obstacles.filter(({ code, where }) => code !== "etcd-pod-undeclared" || !isDropped(where))
+    .map((obstacle): Finding => ({ ...(isHandWritten ? adviceForProgram(obstacle) : obstacle), severity: "note" }));
+  return { ...plan, notes: [...withoutRepeatedNotes(plan.notes, notes), ...notes] };
+}
+
+/** A read logs the obstacles of the recorded inputs. The preview of an update then adds those that only the new inputs have. */
+export class LoggedObstacles {
+  private readonly logged = new Set<string>();
+
+  add(notes: readonly Finding[]): void {
+    for (const note of notes) this.logged.add(keyOf(note));
+  }
+
+  missingFromLog(notes: readonly Finding[]): readonly Finding[] {
+    return notes.filter((note) => note.kind === obstacleKind && !this.logged.has(keyOf(note)));
+  }
+}
+
+function keyOf({ where, nextStep }: Finding): string {
+  return `${where} ${nextStep}`;
+}

@@ -1,0 +1,33 @@
+// Creates the planner of a preview or an update, with its inputs from the operator's machine: stored snapshots and backups.
+
+import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
+import type { NodeAccess } from "../../control-plane/node-access";
+import { Planner, type PlannerOptions } from "../../control-plane/plan/planner";
+import type { NodeObservation } from "../../nodes/observation";
+import { recordedState, storedSnapshotsOf } from "../../runs/state/etcd-history";
+import type { ResourceContext } from "../resource";
+import { BackupFileComparison } from "./backup-files";
+import { BackupKeySearch } from "./backup-keys";
+
+export function plannerFor(
+  controlPlane: ControlPlaneDeclaration,
+  context: ResourceContext,
+  more: Partial<PlannerOptions>,
+) {
+  const recorded = recordedState(context.recorded);
+  const keys = new BackupKeySearch(controlPlane, process.env);
+  const files = new BackupFileComparison(controlPlane, recorded, context.restoreFiles);
+  const planner = new Planner({
+    controlPlane,
+    recorded,
+    listSnapshots: () => ({ ...storedSnapshotsOf(controlPlane, recorded), ...keys.found, ...files.found }),
+    isHandWritten: context.isHandWritten,
+    request: context.restoreFiles === undefined ? context.restore && "data" : "files",
+    ...more,
+  });
+  /** Call this before each plan. */
+  const readBackups = async (observations: readonly NodeObservation[], nodes: NodeAccess): Promise<void> => {
+    await Promise.all([keys.update(observations), files.update(observations, nodes)]);
+  };
+  return { planner, readBackups, files };
+}

@@ -1,0 +1,154 @@
+// Checks the invariants of an episode (a sequence of faults, declaration edits and operator actions) against the true simulated state.
+// Tracks which etcd cluster has the current data.
+
+import type { Plan } from "../../control-plane/control-plane-plan";
+import { effectsOf } from "../../control-plane/step";
+import { type EtcdWorld, memberData, worldNode, worldNodes } from "../../etcd/world/etcd-world";
+import { hasQuorum, votingNodes } from "../../etcd/world/raft";
+import { advance } from "../advance";
+import { type Copy, describeCopy, intactCopies, Lineage } from "../episode/copies";
+import type { Site } from "../episode/site";
+import type { AppliedEffect } from "../script";
+import { isFullyModelled, type World } from "../world";
+import { checkDelivery, checkStore } from "./backups";
+import { checkFilesHealthy, FileJudge } from "./files";
+import { checkHarm } from "./repair";
+import { isOutOfReach, trueGroup } from "./truth";
+import type { Violation } from "./violation";
+
+/** Long enough for a kubelet to start the pods whose manifests an `up` has written. */
+const aftermathSeconds = 120;
+
+export class Judge {
+  readonly violations: Violation[] = [];
+  readonly files = new FileJudge();
+  /** True while the operator runs a rollback by their own decision, and not on advice. It may discard newer data. */
+  allowsRollback = false;
+  private readonly lineage: Lineage;
+  /** The newest intact copy of etcd's data that any `up` could reach since the last fault. */
+  private newest: Copy | undefined;
+
+  constructor(world: World) {
+    this.lineage = new Lineage(world.etcd === undefined ? "" : trueGroup(world.etcd));
+  }
+
+  /** Forgets the newest known copy, because a fault or the cluster's owner may have destroyed it. */
+  forgetCopies(): void {
+    this.newest = undefined;
+  }
+
+  beforeUp(site: Site): void {
+    this.newest = this.newestCopy(site, site.world.etcd, "reachable");
+  }
+
+  onEffect(site: Site, applied: AppliedEffect): void {
+    const { step, index, before, after, error } = applied;
+    // A backup's encryption configuration belongs to the backup's data, which `checkHealthy` checks once it is restored.
+    const isForOtherData = step.kind === "deliverPki" && site.controlPlane.etcd?.restore !== undefined;
+    if (!isForOtherData) this.violations.push(...this.files.checkEffect(applied));
+    this.violations.push(...checkDelivery(applied, Object.keys(site.controlPlane.nodes)));
+    if (error !== undefined || before.etcd === undefined || after.etcd === undefined) return;
+    const effect = effectsOf(step)[index];
+    if (step.kind === "etcdRestoreSnapshot" && effect === "installEtcdData")
+      this.checkRestore(site, before.etcd, after.etcd, step);
+    this.checkQuorum(site, before.etcd, after.etcd, `${effect} on ${step.node}`);
+  }
+
+  afterBackup(before: World, after: World): void {
+    this.violations.push(...checkStore(before, after, this.lineage));
+  }
+
+  /** Checks that quorum is kept between steps. Quorum can be lost while no step runs, because a kubelet applies a new manifest late. */
+  duringUp({ world: start, controlPlane }: Site, now: World): void {
+    const group = this.newest?.group;
+    if (group === undefined || start.etcd === undefined || now.etcd === undefined || !isFullyModelled(now)) return;
+    if (!hasQuorum(start.etcd, group) || hasQuorum(now.etcd, group)) return;
+    if (now.etcd.groups[group]?.members.length === 1 || controlPlane.etcd?.restore !== undefined) return;
+    const { etcd: control } = advance(start, (now.timeMs - start.timeMs) / 1000);
+    if (control !== undefined && hasQuorum(control, group))
+      this.report("quorum-kept", "quorum was lost between two steps");
+  }
+
+  /** Checks that the run caused no harm beyond what the faults cause on their own. */
+  afterUp(before: World, ended: World): void {
+    const after = isFullyModelled(ended) ? advance(ended, aftermathSeconds) : ended;
+    if (after.incidents.length === before.incidents.length) return;
+    const control = advance(before, (after.timeMs - before.timeMs) / 1000);
+    const since = (world: World): World => ({ ...world, incidents: world.incidents.slice(before.incidents.length) });
+    this.violations.push(...checkHarm({ after: since(after), control: since(control) }));
+  }
+
+  /** Verifies a successful `up`: exactly the declared members vote, and their cluster has the newest intact data. */
+  checkHealthy({ world, controlPlane }: Site): void {
+    const { etcd } = world;
+    this.violations.push(...checkFilesHealthy(world, Object.keys(controlPlane.nodes)));
+    const declared = Object.keys(controlPlane.etcd?.members ?? {}).sort();
+    const [first] = declared;
+    if (etcd === undefined || first === undefined) return;
+    const group = memberData(worldNode(etcd, first))?.group ?? "";
+    const voters = [...votingNodes(etcd, group)].sort();
+    const { members = [], revision = 0 } = etcd.groups[group] ?? {};
+    if (voters.join() !== declared.join() || members.length !== declared.length)
+      this.report(
+        "one-cluster",
+        `expected voters ${declared.join(", ")}, but found voters ${voters.join(", ")} (member count ${members.length})`,
+      );
+    const served = { where: "the serving cluster", group, revision };
+    if (this.newest !== undefined && this.lineage.isNewer(this.newest, served))
+      this.report("newest-data", `${describeCopy(served)} is missing writes from ${describeCopy(this.newest)}`);
+  }
+
+  /** Checks an episode in which the simulated operator has no next step left. That is allowed only if no intact copy of the data exists. */
+  checkDeadEnd(site: Site, plan: Plan | undefined, why: string): void {
+    const copy = this.newestCopy(site, site.world.etcd, "alive");
+    if (copy === undefined) return;
+    const reasons = [...new Set(plan?.blockers.map(({ reason }) => reason))].join(", ") || "no refusal";
+    this.report("no-dead-end", `${why} (${reasons}), although ${describeCopy(copy)} is intact`);
+  }
+
+  private checkRestore(site: Site, before: EtcdWorld, after: EtcdWorld, step: { node: string; path: string }): void {
+    const snapshot = worldNode(before, step.node).snapshots.find(({ path }) => path === step.path);
+    const restored = memberData(worldNode(after, step.node));
+    if (snapshot === undefined || restored === undefined) return;
+    if (this.allowsRollback) {
+      this.lineage.addRollback(restored.group);
+      return;
+    }
+    const source = { where: "the restore's source", group: snapshot.group, revision: snapshot.revision };
+    const newest = this.newestCopy(site, before, "alive");
+    if (newest !== undefined && this.lineage.isNewer(newest, source))
+      this.report("newest-data", `${describeCopy(source)} is missing writes from ${describeCopy(newest)}`);
+    this.lineage.addRestore(restored.group, restored.revision, source);
+  }
+
+  /**
+   * Checks that one action of a step did not cause a loss of quorum. There are two exceptions. A declared restore stops an outdated cluster
+   * on purpose. A cluster with one member cannot keep quorum while that member restarts.
+   */
+  private checkQuorum({ controlPlane }: Site, before: EtcdWorld, after: EtcdWorld, effect: string): void {
+    const group = this.newest?.group;
+    if (group === undefined || !hasQuorum(before, group) || hasQuorum(after, group)) return;
+    if (before.groups[group]?.members.length === 1) return;
+    const isGivenUp =
+      controlPlane.etcd?.restore !== undefined && (before.groups[group]?.revision ?? 0) < (this.newest?.revision ?? 0);
+    if (!isGivenUp && !this.allowsRollback) this.report("quorum-kept", `${effect} caused a loss of quorum`);
+  }
+
+  /** Returns the newest intact copy. "alive" also searches machines that are unreachable now, but that the operator could bring back. */
+  private newestCopy(site: Site, etcd: EtcdWorld | undefined, where: "reachable" | "alive"): Copy | undefined {
+    if (etcd === undefined) return undefined;
+    const nodes = worldNodes(etcd).filter((node) => {
+      if (!Object.hasOwn(site.controlPlane.nodes, node.name)) return false;
+      return where === "alive" ? !site.dead.includes(node.name) : !isOutOfReach(node);
+    });
+    const known = this.newest === undefined ? [] : [this.newest];
+    const stored = (site.world.backups ?? []).map(({ group, record: { id, revision } }) => {
+      return { where: `backup ${id}`, group, revision };
+    });
+    return this.lineage.newest([...known, ...intactCopies(etcd, nodes), ...stored]);
+  }
+
+  private report(checker: string, text: string): void {
+    this.violations.push({ checker, text });
+  }
+}
