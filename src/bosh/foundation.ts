@@ -1,4 +1,4 @@
-// The declaration and observation used to check a Cloud Foundry foundation's availability. The rules are in plan/foundation.ts.
+// The declaration and observation used to check a Cloud Foundry foundation's availability. The rules are in plan/foundation/.
 
 import { z } from "zod";
 import type { Component } from "./foundation-components";

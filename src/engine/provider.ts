@@ -1,4 +1,4 @@
-// The interface between the engine and a provider, which is a plugin process (plugin-provider.ts) or built in
+// The interface between the engine and a provider, which is a plugin process (plugin/provider.ts) or built in
 // (command-provider.ts). Field names follow the engine's terms rather than the protocol's.
 
 import type { PropertyMap } from "./property-value";

@@ -73,7 +73,7 @@ export interface FileRequest {
 
 const noFiles: NodeArchive["files"] = {};
 
-/** Compares a node with a simulated backup, as backup/store/compare-files.ts compares real archives. */
+/** Compares a node with a simulated backup, as backup/restore/compare-files.ts compares real archives. */
 export function compareWithBackup(world: World, node: string, request: FileRequest): NodeFiles {
   const { backup, mode, declared, isRestored } = request;
   const archive = backup.archives[node];

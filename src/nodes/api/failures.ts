@@ -1,5 +1,5 @@
 // Judges the results of a node's API checks. A check passes, fails or times out; a timeout is neither healthy nor broken.
-// Neither is a failure that a recent start excuses: see api-pending.ts.
+// Neither is a failure that a recent start excuses: see pending.ts.
 
 import { memoized } from "../../core/memoized";
 import { isKubelet } from "../declaration";

@@ -1,4 +1,4 @@
-// Describes the backup that a kubespray recovery uses, for `quorate inventory` and RecoveryInventory. recovery-backup.ts opens it.
+// Describes the backup that a kubespray recovery uses, for `quorate inventory` and RecoveryInventory. backup.ts opens it.
 
 import type { StoreDeclaration } from "../../control-plane/backup-policy";
 import { type BackupChoice, suppliesSnapshot } from "../../kubespray/read/backup-choice";

@@ -1,5 +1,5 @@
 // The search that all rehearsals (simulated runs of a plan) share. It injects each fault ("extra") at each point where a plan can be
-// interrupted ("moment"), and runs each such case to its end. node-rehearsal.ts and director-rehearsal.ts define the points, the faults
+// interrupted ("moment"), and runs each such case to its end. node-rehearsal.ts and director/rehearsal.ts define the points, the faults
 // and how a case runs.
 
 import { invariantError } from "../../core/errors";

@@ -16,7 +16,7 @@ describe("the directory store", () => {
   /** Runs `code` with the variable `store` in another process, after a shell command. */
   function inChild(setup: string, code: string) {
     const source = join(__dirname, "../../../src");
-    const script = `const store = require("${source}/backup/store/open-store.ts").openStore({ kind: "directory", path: "${root()}" }, {});`;
+    const script = `const store = require("${source}/backup/repository/open-store.ts").openStore({ kind: "directory", path: "${root()}" }, {});`;
     const node = [process.execPath, "--require", join(source, "engine/typescript.js"), "-e", script + code];
     return spawnSync("sh", ["-c", `${setup}; exec "$@"`, "sh", ...node], { encoding: "utf8" });
   }
