@@ -17,6 +17,9 @@ const outer = ["runs", "provider", "project", "watch", "resources", "wire", "eng
 /** The directories of src/backup that do I/O. Together they are the "store" layer. */
 const backupStore = /^backup\/(create|journal|repository|restore|snapshot|stores|verify)\//;
 
+/** The directories of src/runs that do the work of one command. Only the CLI imports them, and they may also use stacks and projects. */
+const commandWork = /^runs\/(doctor|restore|undelete|undo)\//;
+
 /** Feature (a directory of src) -> the features or single files that it may import. */
 const features: Readonly<Record<string, readonly string[]>> = {
   core: [],
@@ -176,7 +179,9 @@ describe("source files", () => {
 
   it("import only from allowed features", () => {
     const wrong = imports.filter(({ from, to }) => {
-      const allowed = features[featureOf(from)] ?? [];
+      if (commandWork.test(to)) return !commandWork.test(from) && featureOf(from) !== "cli";
+      const more = commandWork.test(from) ? ["engine", "stack", "project"] : [];
+      const allowed = [...(features[featureOf(from)] ?? []), ...more];
       return featureOf(to) !== featureOf(from) && !allowed.some((one) => one === featureOf(to) || one === to);
     });
     expect(wrong).to.deep.equal([]);

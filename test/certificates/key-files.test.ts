@@ -7,7 +7,6 @@ import { expect } from "chai";
 import { putBackupFile, putRecord } from "../../src/backup/repository";
 import { backupAt, placesOf } from "../../src/backup/repository/node-backups";
 import { directoryStore } from "../../src/backup/stores/directory";
-import { chooseBackup } from "../../src/cli/restore-pki/source";
 import { planCertificates } from "../../src/control-plane/plan/certificates";
 import { noteUnusedFileConsents } from "../../src/control-plane/plan/changes/file-changes";
 import { findFaults } from "../../src/control-plane/plan/findings";
@@ -17,6 +16,7 @@ import { objectToUpdate, rotatedOnPeers } from "../../src/control-plane/plan/upd
 import { renderStep } from "../../src/control-plane/text/step-command";
 import { BackupKeySearch } from "../../src/provider/control-plane/backup-keys";
 import { readBackupCopy } from "../../src/runs/open/key-copies";
+import { chooseBackup } from "../../src/runs/restore/pki-source";
 import { observeNode } from "../../src/simulator";
 import { storeStackBackup } from "../backup/repository/stored-backups";
 import { kubeadmWorld } from "../simulator/worlds";

@@ -7,10 +7,10 @@ import { expect } from "chai";
 import { Command } from "commander";
 import { addressArguments } from "../../src/adapters/open-ssh-node/ssh-options";
 import { type CommandContext, commandName } from "../../src/cli/context";
-import { writeProject } from "../../src/cli/init";
 import { repairBeforeUse, repairProject } from "../../src/cli/link/repair";
 import { packageRoot, packageVersion } from "../../src/core/package-root";
 import { absolutePathNotes, portableAccess } from "../../src/project/portable-access";
+import { writeProject } from "../../src/project/write-project";
 import { expectWording } from "../wording";
 import { expectLines } from "./expect-lines";
 

@@ -2,9 +2,9 @@
 
 import { copyFileSync, cpSync, existsSync, mkdirSync } from "node:fs";
 import { expect } from "chai";
-import { compareWithPeers } from "../../src/cli/restore/data-directory";
-import type { RestoreSession } from "../../src/cli/restore/session";
-import { openSource } from "../../src/cli/restore/source";
+import { compareWithPeers } from "../../src/runs/restore/data-directory";
+import type { RestoreSession } from "../../src/runs/restore/session";
+import { openSource } from "../../src/runs/restore/source";
 import { declare, noHistory } from "../etcd/plan/builders";
 import { sortedEntries } from "../etcd-data/key-spaces";
 import { recordedMember, writeMember } from "../etcd-data/salvage/crashed-member";

@@ -1,10 +1,10 @@
 // Checks a snapshot's etcd users before a restore.
 
 import { expect } from "chai";
-import { requireSnapshotAccess, survivorAccessWarnings } from "../../src/cli/restore/etcd-users";
 import { writeMessage } from "../../src/core/protobuf";
 import { writeWithoutAuthentication } from "../../src/etcd-data/users";
 import { writeSnapshot } from "../../src/etcd-data/write-snapshot";
+import { requireSnapshotAccess, survivorAccessWarnings } from "../../src/runs/restore/etcd-users";
 import { TestCa } from "../causes/certificates";
 import { change, declare, fields, healthyViews, membership, silent } from "../etcd/plan/builders";
 import { keySpaceOf, keyValue, pair } from "../etcd-data/key-spaces";

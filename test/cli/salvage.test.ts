@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync, statSync, symlinkSync, writeFile
 import { expect } from "chai";
 import { Command } from "commander";
 import { runCommandLine } from "../../src/cli/program";
-import { watchForChanges } from "../../src/cli/salvage/member-files";
+import { watchForChanges } from "../../src/etcd-data/salvage/member-files";
 import { openSnapshot, verifySnapshotHash } from "../../src/etcd-data/snapshot";
 import { runResultSchema } from "../../src/reports/run-result";
 import { sortedEntries } from "../etcd-data/key-spaces";

@@ -3,8 +3,8 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { writeProject } from "../../src/cli/init";
 import { packageRoot } from "../../src/core/package-root";
+import { writeProject } from "../../src/project/write-project";
 import { createWorld, createWorldFile, kubeadmNodes, kubeadmTopology } from "../../src/simulator";
 
 /** Creates a project as `quorate init` does. Returns the directory and environment for its commands. */

@@ -6,8 +6,8 @@ import * as path from "node:path";
 import { stringify } from "yaml";
 import { systemClock } from "../../src/adapters/system-clock";
 import { type ServedPractice, servePracticeDirector } from "../../src/bosh/simulated/practice";
-import { writeProject } from "../../src/cli/init";
 import { etcdDeclarationSchema } from "../../src/etcd/declaration";
+import { writeProject } from "../../src/project/write-project";
 import {
   advance,
   createWorld,

@@ -3,7 +3,6 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
-import { bundleFiles } from "../../src/cli/doctor/bundle";
 import { configurationDigest } from "../../src/control-plane/plan/files/loaded";
 import { mapValues } from "../../src/core/json";
 import { sha256Of } from "../../src/nodes/files/record";
@@ -11,6 +10,7 @@ import { arrangeTree } from "../../src/nodes/files/tree/arrange";
 import { emptyTree, filesOf } from "../../src/nodes/files/tree/tree";
 import { applyEdits, treeEdits } from "../../src/project/node-files/edits";
 import { runResult } from "../../src/reports/run-result";
+import { bundleFiles } from "../../src/runs/doctor/bundle";
 import { runbookEntry } from "../../src/runs/record/control-plane";
 import { controlPlanePodPath, planSecrets, shownSecrets } from "../../src/runs/record/plan-secrets";
 import { markKnownSecrets } from "../../src/runs/state/known-secrets";

@@ -6,8 +6,8 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { expect } from "chai";
 import { stringify } from "yaml";
-import { writeProject } from "../../src/cli/init";
 import { packageRoot } from "../../src/core/package-root";
+import { writeProject } from "../../src/project/write-project";
 import { testPassphrase, testSalt } from "../stack-secrets";
 
 export type Engine = "quorate" | "pulumi";

@@ -9,14 +9,14 @@ import type { Selection } from "../../objects/plan/selection";
 import { changeLines, changeTotals, groupLines } from "../../objects/text/diff-text";
 import { runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
+import { openSide, type Side, type SideRequest } from "../../runs/backup/diff-side";
+import type { SourceOptions } from "../../runs/backup/source";
+import { dataSources, located, parseSource } from "../../runs/backup/source";
 import type { DeclaredControlPlane } from "../../stack/declared-control-planes";
 import { type CommandContext, renderResult } from "../context";
 import { writeData } from "../screen";
 import { checkFilter, isSelected, parseFilter } from "./diff-filter";
-import { openSide, type Side, type SideRequest } from "./diff-side";
 import { findSite, type SiteOptions } from "./site";
-import { dataSources, located, parseSource } from "./source";
-import type { SourceOptions } from "./source-options";
 
 export type DiffOptions = SiteOptions &
   SourceOptions & {
@@ -41,7 +41,8 @@ export async function diff(
   let declared: Promise<DeclaredControlPlane> | undefined;
   const site = () => (declared ??= findSite(context, options));
   const { places, secrets } = dataSources(context, options, async () => (await site()).controlPlane);
-  const sources = { context, site, places, secrets: { ...secrets, isPassphraseOptional: true } };
+  const notify = (note: string): void => void context.stderr.write(`${note}\n`);
+  const sources = { notify, site, places, secrets: { ...secrets, isPassphraseOptional: true } };
   const from = await openSide(fromRequest, sources);
   let to: Side | undefined;
   try {

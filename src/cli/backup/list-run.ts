@@ -15,9 +15,9 @@ import { tableLines } from "../../core/table";
 import { runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
 import { zonedTimeText } from "../../runs/backup/point";
+import { requirePlaces } from "../../runs/backup/source";
 import { type CommandContext, renderResult } from "../context";
 import { findSite, type SiteOptions } from "./site";
-import { requirePlaces } from "./source";
 import { storedSizeText } from "./stored-size";
 import { unfinishedFindings } from "./unfinished-backups";
 

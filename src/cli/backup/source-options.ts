@@ -1,14 +1,7 @@
 // The options of every command that reads a backup: where it is, and what opens it.
 
 import type { Command } from "commander";
-import type { IdentityOptions } from "../../runs/backup/identity";
 import { withIdentity } from "../options/identity";
-
-export interface SourceOptions extends IdentityOptions {
-  readonly store?: string | undefined;
-  readonly passphraseFile?: string | undefined;
-  readonly unsealed?: boolean | undefined;
-}
 
 export function withStore(command: Command): Command {
   return command.option(

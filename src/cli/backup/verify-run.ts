@@ -21,12 +21,12 @@ import { fault, hasFault } from "../../core/finding";
 import { runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
 import { zonedTimeText } from "../../runs/backup/point";
+import type { SourceOptions } from "../../runs/backup/source";
+import { dataSources, located, parseSource } from "../../runs/backup/source";
 import type { DeclaredControlPlane } from "../../stack/declared-control-planes";
 import { type CommandContext, renderResult } from "../context";
 import { writeData } from "../screen";
 import { findSite, type SiteOptions } from "./site";
-import { dataSources, located, parseSource } from "./source";
-import type { SourceOptions } from "./source-options";
 import { unfinishedFindings } from "./unfinished-backups";
 import { findingsText, verdictOf, verificationText } from "./verify-text";
 

@@ -1,7 +1,6 @@
 // Handles etcd's authentication in `init` and `capture`. They declare the user, and never write the password.
 
 import { inputError } from "../../core/errors";
-import type { EtcdDeclarationInput } from "../../etcd/declaration";
 import { adviseOnDenial, denialOf, etcdLoginOf } from "../../etcd/login";
 import { type NodeObservation, valueIn } from "../../nodes/observation";
 import { commandName } from "../context";
@@ -21,11 +20,6 @@ export function refuseDeniedEtcd(observations: readonly NodeObservation[]): void
       "grant the root role to its common name, with the commands that `quorate doctor` prints",
     ),
   });
-}
-
-export function withEtcdUser(etcd: EtcdDeclarationInput): EtcdDeclarationInput {
-  const login = etcdLoginOf(undefined, process.env);
-  return login === undefined ? etcd : { ...etcd, client: { ...etcd.client, user: login.user } };
 }
 
 export function etcdLoginNotes(stack: string): readonly string[] {

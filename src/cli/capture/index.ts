@@ -12,19 +12,25 @@ import { quoteWord } from "../../core/quote";
 import { withVerboseSetting } from "../../core/verbose";
 import { findUnsupportedNodes } from "../../nodes/distribution";
 import { isShellDenied } from "../../nodes/observation";
+import {
+  type BrokenClusterMode,
+  captureByHealth,
+  earlierDataLines,
+  refuseLeftOutMembers,
+} from "../../project/capture/health";
+import { captureProtection, type ProtectionOptions } from "../../project/capture/protection";
+import { settingsOf } from "../../project/capture/settings";
 import { type CapturedFiles, declaredMasters, writeCaptured } from "../../project/captured-files";
 import { absolutePathNotes } from "../../project/portable-access";
 import { checkDiscoveredRecovery, recoveryFields, recoveryLines } from "../../runs/discovered-recovery";
+import { observeUndeclaredNodes } from "../../runs/open/observer";
 import { type CommandContext, commandName, locate, renderResult, requireConsent, runCommand } from "../context";
 import type { BackupChoice } from "../init/backup";
 import { refuseFoundationOptions, withFoundationOptions } from "../options/foundation";
-import { hasNodeOptions, type NodeOptions, nodesOf, observeUndeclaredNodes, withNodes } from "../options/nodes";
+import { hasNodeOptions, type NodeOptions, nodesOf, withNodes } from "../options/nodes";
 import type { CapturedDeployment } from "./deployment";
 import { etcdLoginNotes, refuseDeniedEtcd } from "./etcd-login";
 import type { FoundationCaptureOptions } from "./foundation";
-import { type BrokenClusterMode, captureByHealth, earlierDataLines, refuseLeftOutMembers } from "./health";
-import { captureProtection, type ProtectionOptions } from "./protection";
-import { settingsOf } from "./settings";
 import { refuseSudoFailures, sudoPasswordNotes } from "./sudo";
 
 /** The nodes to capture, and where to write the declaration. */

@@ -18,6 +18,9 @@ import { oldestBackup } from "../../reports/run-record";
 import type { RunResult } from "../../reports/run-result";
 import { renderResultBody, renderVerdict } from "../../reports/text/result-text";
 import { exitCodes } from "../../reports/text/verdict";
+import { examineClusters } from "../../runs/doctor/clusters";
+import type { NamedDeployment } from "../../runs/doctor/deployment";
+import { type DeploymentDiagnosis, doctorResult } from "../../runs/doctor/result";
 import { startObservingBackups } from "../../runs/state/newest-backup";
 import { type CommandContext, commandName, locate, renderResult, runCommand, screenOf, withLocation } from "../context";
 import { checkWritable } from "../file-errors";
@@ -26,11 +29,8 @@ import { withNodes } from "../options/nodes";
 import { type ProbeTimeoutOptions, probeTimeoutOption } from "../options/probe-timeout";
 import { writeControls } from "../screen";
 import { WaitingIndicator } from "../waiting-indicator";
-import { examineClusters } from "./clusters";
-import type { NamedDeployment } from "./deployment";
 import { type DoctorNodeOptions, type NodesToExamine, nodeArguments, nodesToExamine } from "./nodes";
-import { howToRestore, restoreCommandOf } from "./restore";
-import { type DeploymentDiagnosis, doctorResult } from "./result";
+import { howToRestore, restoreCommandOf } from "./restore-text";
 
 interface DoctorOptions extends DoctorNodeOptions, ProbeTimeoutOptions {
   readonly json?: boolean;
@@ -84,7 +84,9 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
   } = await diagnose(
     { ...examined, nodes: overrideProbeTimeout(examined.nodes, options.probeTimeout) },
     new WaitingIndicator(context.stderr),
-    options.preflight === true ? (require("./preflight") as typeof import("./preflight")) : undefined,
+    options.preflight === true
+      ? (require("../../runs/doctor/preflight") as typeof import("../../runs/doctor/preflight"))
+      : undefined,
   );
   const result = examined.isOfStack ? { ...found, findings: adviceFor(location, found.findings) } : found;
   writeOutputFiles(context, options, result, observations);
@@ -118,7 +120,7 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
 export async function diagnose(
   examined: NodesToExamine,
   sign?: WaitingIndicator,
-  preflight?: typeof import("./preflight"),
+  preflight?: typeof import("../../runs/doctor/preflight"),
 ) {
   const { nodes, backups, deployment, compare } = examined;
   const startedAt = Date.now();
@@ -174,7 +176,7 @@ function writeOutputFiles(
     writeFileSync(resolve(context.cwd, report), page, { mode: 0o600 });
   }
   if (bundle === undefined) return;
-  const { bundleFiles, writeBundle } = require("./bundle") as typeof import("./bundle");
+  const { bundleFiles, writeBundle } = require("../../runs/doctor/bundle") as typeof import("../../runs/doctor/bundle");
   const file = resolve(context.cwd, bundle);
   writeBundle(file, bundleFiles(result, observations, { isAnonymous: anonymous === true }));
   context.stderr.write(`wrote ${file}; review it before you share it\n`);
@@ -190,7 +192,8 @@ async function checkDeployment(
   if (deployment === undefined) return undefined;
   const isFaulty = (name: string) => causes.some(({ severity, where }) => severity === "fault" && where === name);
   const ailing = observations.filter(({ kind, node }) => kind === "observed" && isFaulty(node)).map(({ node }) => node);
-  const { diagnoseBoshDeployment } = require("./deployment") as typeof import("./deployment");
+  const { diagnoseBoshDeployment } =
+    require("../../runs/doctor/deployment") as typeof import("../../runs/doctor/deployment");
   return diagnoseBoshDeployment(deployment, nodes, new Set(ailing));
 }
 

@@ -13,7 +13,9 @@ import { quoteWord } from "../../core/quote";
 import { renderWireValue } from "../../engine/property-value";
 import { findStack } from "../../engine/stack";
 import { parseUrn } from "../../engine/urn";
-import type { EtcdHistory } from "../../etcd/assessment";
+import type { ClusterNodes } from "../../runs/doctor/clusters";
+import type { NamedDeployment } from "../../runs/doctor/deployment";
+import type { CurrentDeclaration } from "../../runs/doctor/outdated";
 import { recordedEtcdState } from "../../runs/state/etcd-history";
 import type { DeclaredBackups } from "../../runs/state/newest-backup";
 import { stackEngine } from "../../stack/choose-engine";
@@ -29,8 +31,6 @@ import {
   nodesOf,
   noNodes,
 } from "../options/nodes";
-import type { NamedDeployment } from "./deployment";
-import type { CurrentDeclaration } from "./outdated";
 
 export interface DoctorNodeOptions extends NodeOptions, LocationOptions, FoundationOptions {
   readonly local?: boolean;
@@ -40,17 +40,10 @@ export interface DoctorNodeOptions extends NodeOptions, LocationOptions, Foundat
 /** Timeout for requests to the API server, which may be unhealthy. */
 const apiTimeoutSeconds = 10;
 
-export interface NodesToExamine {
-  readonly nodes: ControlPlaneWithRoles;
-  /** The stack's control planes that declare etcd. */
-  readonly declared: readonly RecordedControlPlane[];
+export interface NodesToExamine extends ClusterNodes {
   readonly compare?: CurrentDeclaration["compare"];
-  /** True if the nodes come from a stack. */
-  readonly isOfStack: boolean;
   /** The backup directories and policies that the stack declares. */
   readonly backups: readonly DeclaredBackups[];
-  /** The etcd history from the last `up`. Without it, a single-member cluster that lost its data would appear healthy. */
-  readonly history?: EtcdHistory;
   /** The BOSH deployment that the nodes belong to. */
   readonly deployment?: NamedDeployment | undefined;
 }
@@ -77,13 +70,14 @@ export async function nodesToExamine(
   const answers = foundationAnswers(options);
   if (stack !== undefined || (!hasNodeOptions(options) && hasStack(context, options))) {
     const state = await stackEngine(location).state();
-    const { readDeclaration } = require("./outdated") as typeof import("./outdated");
+    const { readDeclaration } = require("../../runs/doctor/outdated") as typeof import("../../runs/doctor/outdated");
     const { controlPlanes, resources, compare } = await readDeclaration(
       location,
       state.checkpoint.resources.length > 0,
     );
     if ((controlPlanes ?? recordedResources(state)).length === 0) {
-      const { declaredDeployment } = require("./declared-deployment") as typeof import("./declared-deployment");
+      const { declaredDeployment } =
+        require("../../runs/doctor/declared-deployment") as typeof import("../../runs/doctor/declared-deployment");
       const deployment = declaredDeployment(state, resources);
       if (deployment !== undefined)
         return { ...undeclared(noNodes()), isOfStack: true, compare, deployment: { ...deployment, answers } };

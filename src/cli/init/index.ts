@@ -4,21 +4,9 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Command } from "commander";
-import { stringify } from "yaml";
 import { inputError } from "../../core/errors";
-import { type Link, linkPackages } from "../../project/links";
-import {
-  dependenciesOf,
-  guardProject,
-  localPathOutside,
-  projectName,
-  quorateSpec,
-  readPackage,
-  useLinkedPackage,
-  usesPublicName,
-  vendorTarball,
-} from "../../project/npm-files";
-import { programFile, programText, projectSettings } from "../../project/program";
+import { readPackage } from "../../project/npm-files";
+import { writeProject } from "../../project/write-project";
 import { type CaptureOptions, prepareCapture } from "../capture";
 import { ask, type CommandContext, hasTerminal, locate, runCommand } from "../context";
 import { withFoundationOptions } from "../options/foundation";
@@ -109,35 +97,4 @@ async function askNodes(context: CommandContext): Promise<readonly string[]> {
     if (answer === "") return nodes;
     nodes.push(answer);
   }
-}
-
-interface WrittenProject {
-  readonly files: readonly string[];
-  readonly links: readonly Link[];
-  /** Reasons why a clone on another machine might not work. */
-  readonly warnings: readonly string[];
-}
-
-/** Writes everything a project needs besides its stacks. An existing program or Pulumi.yaml is kept. */
-export function writeProject(folder: string, settings: object = {}): WrittenProject {
-  const description = "Desired state of our control plane";
-  const project = { name: projectName(folder), description, ...projectSettings, stackConfigDir: "stacks", ...settings };
-  const files: string[] = [];
-  for (const [name, text] of Object.entries({ "Pulumi.yaml": stringify(project), [programFile]: programText })) {
-    const file = path.join(folder, name);
-    if (fs.existsSync(file)) continue;
-    fs.mkdirSync(path.dirname(file), { recursive: true });
-    fs.writeFileSync(file, text);
-    files.push(file);
-  }
-  const spec = quorateSpec(folder);
-  if (spec === undefined || usesPublicName(folder, spec)) files.push(...useLinkedPackage(folder));
-  else files.push(...guardProject(folder), ...vendorTarball(folder, spec));
-  const dependencies = dependenciesOf(readPackage(folder));
-  const outside = localPathOutside(folder, quorateSpec(folder) ?? "");
-  const warnings =
-    outside === undefined
-      ? []
-      : [`package.json installs quorate from ${outside}; \`npm ci\` will fail on a machine without that path`];
-  return { files: files.sort(), links: linkPackages(folder, Object.keys(dependencies)), warnings };
 }

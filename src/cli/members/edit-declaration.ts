@@ -6,22 +6,13 @@ import { findStack } from "../../engine/stack";
 import { StackConfig } from "../../engine/stack-config";
 import type { FileTree } from "../../nodes/files/tree/tree";
 import { hasHandWrittenProgram } from "../../project/hand-written";
+import { ProgramSettings, type Settings } from "../../project/members/program-settings";
+import type { DeclarationEdit } from "../../project/members/stack-edit";
 import { applyEdits } from "../../project/node-files/edits";
 import { crypterOfTree, planTreeChange, readStoredTree } from "../../project/node-files/stored-tree";
 import { exitCodes } from "../../reports/text/verdict";
 import { type DeclaredControlPlane, declaredControlPlanes } from "../../stack/declared-control-planes";
 import { type CommandContext, type LocationOptions, locate } from "../context";
-import { ProgramSettings, type Settings } from "./program-settings";
-
-export interface DeclarationEdit {
-  /** One entry for each change, for `--json`. */
-  readonly changes: readonly object[];
-  /** The same changes as text. */
-  readonly lines: readonly string[];
-  readonly nextSteps: readonly string[];
-  /** Writes other files. Called before the stack config file is written, so that it never refers to a missing file. */
-  readonly writeFiles?: () => void;
-}
 
 interface EditRequest {
   /** Existing nodes that the command names. They select the control plane, if a program declares several. */

@@ -3,11 +3,11 @@
 import type { Command } from "commander";
 import { quoteWord } from "../../core/quote";
 import { withoutNodes } from "../../nodes/files/tree/change-nodes";
+import { type AddOptions, addNodes } from "../../project/members/add-node";
+import { type RetireOptions, retireNodes } from "../../project/members/retire";
+import { StackEdit } from "../../project/members/stack-edit";
 import { type CommandContext, type LocationOptions, runCommand, withLocation } from "../context";
-import { type AddOptions, addNodes } from "./add-node";
 import { editDeclaration } from "./edit-declaration";
-import { type RetireOptions, retireNodes } from "./retire";
-import { StackEdit } from "./stack-edit";
 
 type CommonOptions = LocationOptions & { readonly json?: boolean };
 

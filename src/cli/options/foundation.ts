@@ -2,6 +2,7 @@
 
 import { type Command, Option } from "commander";
 import type { DiscoveredSettings } from "../../bosh/foundation";
+import { notAFoundation } from "../../bosh/text/misplaced-options";
 import { inputError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 
@@ -41,9 +42,6 @@ export function foundationAnswers(options: FoundationOptions): DiscoveredSetting
     release,
   });
 }
-
-export const notAFoundation =
-  "--load-balancer, --blobstore, --blobstore-plan and --pas-release apply only to a Cloud Foundry";
 
 /** @throws RecoveryError "input" if any of the options is set. */
 export function refuseFoundationOptions(options: FoundationOptions): void {

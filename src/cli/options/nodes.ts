@@ -4,11 +4,7 @@ import { existsSync } from "node:fs";
 import * as path from "node:path";
 import type { Command } from "commander";
 import type { InstancePlacement } from "../../bosh/deployment";
-import { withRetiredNodes } from "../../control-plane/change-members";
-import { type DiscoveredControlPlane, discoverControlPlane } from "../../control-plane/converge/discover";
-import { observeAll } from "../../control-plane/converge/round";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../control-plane/declaration";
-import type { ObserveOptions } from "../../control-plane/node-access";
 import type { ControlPlaneWithRoles } from "../../control-plane/plan/discover/roles";
 import { renderIssue } from "../../core/check-inputs";
 import { inputError } from "../../core/errors";
@@ -17,7 +13,6 @@ import { knownFields } from "../../core/known-fields";
 import { plainMessages } from "../../core/mistake";
 import type { AccessDeclaration } from "../../nodes/declaration";
 import { collect } from "../context";
-import type { WaitingIndicator } from "../waiting-indicator";
 import { collectInOrder } from "./repeated";
 
 /** The parsed node options. */
@@ -54,33 +49,6 @@ export function withNodes(command: Command): Command {
       [],
     )
     .option("--ssh-config <file>", "ssh config file to use instead of your own");
-}
-
-/** Observes the nodes and detects their setup. `sign` shows which nodes have not responded yet. */
-export async function observeUndeclaredNodes(
-  declared: ControlPlaneWithRoles,
-  wish?: ObserveOptions,
-  sign?: WaitingIndicator,
-): Promise<DiscoveredControlPlane> {
-  if (Object.keys(declared.nodes).length === 0)
-    return { controlPlane: declared, observations: [], etcd: { kind: "none" }, events: [] };
-  return discoverControlPlane(declared, nodeObserver(sign), wish);
-}
-
-/** Returns a function that observes the nodes of a declaration. It does not try an unreachable node twice. */
-export function nodeObserver(sign?: WaitingIndicator, earlier: DiscoveredControlPlane["observations"] = []) {
-  const provider = require("../../runs/open/nodes") as typeof import("../../runs/open/nodes");
-  const log = async (_severity: string, note: string) => void process.stderr.write(`${note}\n`);
-  let seen = earlier;
-  return (controlPlane: ControlPlaneDeclaration, asked?: ObserveOptions) =>
-    provider.withNodes(provider.openNodes, controlPlane, { log }, async ({ nodes }) => {
-      const observe = (node: string) => {
-        const observation = nodes.observe(node, asked);
-        return sign?.during(node, observation) ?? observation;
-      };
-      seen = await observeAll(withRetiredNodes(controlPlane), { ...nodes, observe }, asked, seen);
-      return seen;
-    });
 }
 
 /** Checks whether the options specify any nodes. */

@@ -9,9 +9,10 @@ import { quoteWord } from "../../core/quote";
 import { hostOfUrl, includesHost, isSameHost, replaceHost, withoutBrackets } from "../../core/url";
 import { withMovedNode } from "../../nodes/files/tree/change-nodes";
 import type { FileTree } from "../../nodes/files/tree/tree";
+import type { Settings } from "../../project/members/program-settings";
+import type { DeclarationEdit } from "../../project/members/stack-edit";
 import { type CommandContext, type LocationOptions, runCommand, withLocation } from "../context";
-import { type DeclarationEdit, editDeclaration } from "../members/edit-declaration";
-import type { Settings } from "../members/program-settings";
+import { editDeclaration } from "../members/edit-declaration";
 
 interface Move {
   readonly node: string;

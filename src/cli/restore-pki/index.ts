@@ -15,14 +15,14 @@ import { knownCas } from "../../control-plane/plan/declared-credentials";
 import { renderStep } from "../../control-plane/text/step-command";
 import { inputError } from "../../core/errors";
 import { withVerboseSetting } from "../../core/verbose";
+import { backupPlaces, dataSources, type SourceOptions } from "../../runs/backup/source";
 import { openNodes } from "../../runs/open/real-nodes";
+import { chooseBackup, fetchArchive, sharedCasOf } from "../../runs/restore/pki-source";
 import { findSite, type SiteOptions, withSite } from "../backup/site";
-import { backupPlaces, dataSources } from "../backup/source";
-import { type SourceOptions, withSourceOptions } from "../backup/source-options";
+import { withSourceOptions } from "../backup/source-options";
 import { type CommandContext, collect } from "../context";
 import { controlPlaneOfNodes } from "../options/nodes";
 import { writeData } from "../screen";
-import { chooseBackup, fetchArchive, sharedCasOf } from "./source";
 
 interface RestoreOptions extends SiteOptions, SourceOptions {
   readonly cwd?: string;

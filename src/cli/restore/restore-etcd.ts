@@ -12,17 +12,17 @@ import { idsRestoredUnder } from "../../etcd/cluster-id";
 import type { EtcdRestore } from "../../etcd/declaration";
 import { type RunResult, runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
+import type { FileComparison } from "../../runs/restore/files";
+import type { NamedRestore } from "../../runs/restore/pending";
 import { stackEngine } from "../../stack/choose-engine";
 import { recordedControlPlane } from "../../stack/recorded-control-plane";
 import { commandName, confirm, listenForInterrupts, locate } from "../context";
 import { type DeployOptions, preview, runAndRecord } from "../engine/deploy";
 import { resultOfError } from "../error-result";
-import type { FileComparison } from "./files";
-import type { NamedRestore } from "./pending";
-import type { RestoreSession } from "./session";
+import type { CommandSession } from "./session";
 
 export async function restoreEtcd(
-  session: RestoreSession,
+  session: CommandSession,
   restore: EtcdRestore,
   named: NamedRestore,
   currentFile: string | undefined,
@@ -46,7 +46,7 @@ export async function restoreEtcd(
   });
 }
 
-export function restoreFiles(session: RestoreSession, { declared }: FileComparison): Promise<RunResult> {
+export function restoreFiles(session: CommandSession, { declared }: FileComparison): Promise<RunResult> {
   return runPlan(session, { files: declared }, (update) => update());
 }
 
@@ -54,7 +54,7 @@ type Request = Omit<NonNullable<DeployOptions["restore"]>, "controlPlane">;
 
 /** Shows the plan, and calls `perform` once it is confirmed. */
 async function runPlan(
-  session: RestoreSession,
+  session: CommandSession,
   request: Request,
   perform: (update: () => Promise<RunResult>, signal: AbortSignal) => Promise<RunResult>,
 ): Promise<RunResult> {
@@ -94,7 +94,7 @@ async function runPlan(
 }
 
 /** Returns the options that get past the planner's blockers. */
-function hintsFor({ options, site }: RestoreSession, { blockers }: RunResult): readonly string[] {
+function hintsFor({ options, site }: CommandSession, { blockers }: RunResult): readonly string[] {
   const has = (code: string): boolean => blockers.some(({ reason }) => reason === code);
   const isFile = (options.snapshot ?? options.dataDir) !== undefined;
   const hints: string[] = [];
@@ -129,7 +129,7 @@ function withoutLostFileErrors(result: RunResult): RunResult {
   return { ...result, findings };
 }
 
-function asRestorePreview({ options, etcd }: RestoreSession, result: RunResult): RunResult {
+function asRestorePreview({ options, etcd }: CommandSession, result: RunResult): RunResult {
   // The planner counts the members that a rollback replaces as down, although they may be healthy.
   const findings = result.findings.filter(({ kind }) => kind !== "etcd-member");
   const shown = options.rollBack === true ? { ...result, nodes: [], clusters: [], findings } : result;
@@ -138,13 +138,13 @@ function asRestorePreview({ options, etcd }: RestoreSession, result: RunResult):
   return { ...shown, verdict: `The restore would start with ${countText(result.plan.length, "step")}${joins}.` };
 }
 
-function cancelledLine({ retry }: RestoreSession): string {
+function cancelledLine({ retry }: CommandSession): string {
   return nextStepLine(`${retry} to finish the restore; until then, etcd and the API servers may stay down`);
 }
 
 const keptOwnData = "Nothing was restored: the cluster has a quorum with its own data.";
 
-function declined({ context, stack }: RestoreSession): RunResult {
+function declined({ context, stack }: CommandSession): RunResult {
   context.stderr.write("restore was not performed\n");
   return runResult({ command: "restore", about: stack.name, verdict: "Not confirmed.", exitCode: exitCodes.error });
 }
@@ -154,7 +154,7 @@ function declined({ context, stack }: RestoreSession): RunResult {
  * restore returns the copy of its first run.
  */
 function keepReplacedData(
-  { etcd, stack }: RestoreSession,
+  { etcd, stack }: CommandSession,
   { name }: EtcdRestore,
   currentFile: string | undefined,
 ): string | undefined {
@@ -172,13 +172,13 @@ function keepReplacedData(
 }
 
 /** Checks whether the stack's state records the restored cluster, which it does once that cluster has a quorum. */
-async function isRecorded({ context, options, site, etcd }: RestoreSession, { name }: EtcdRestore): Promise<boolean> {
+async function isRecorded({ context, options, site, etcd }: CommandSession, { name }: EtcdRestore): Promise<boolean> {
   const recorded = recordedControlPlane(await stackEngine(locate(context, options)).state(), site.resource)?.history();
   return idsRestoredUnder(etcd, name).some((id) => id === recorded?.lastClusterId);
 }
 
 function closingLines(
-  { stack, site, retry, options }: RestoreSession,
+  { stack, site, retry, options }: CommandSession,
   isRestored: boolean,
   { exitCode }: RunResult,
   replacedData: string | undefined,

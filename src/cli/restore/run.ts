@@ -24,23 +24,30 @@ import { renderRestoreCost } from "../../objects/text/diff-text";
 import { type RunResult, runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
 import { openNodes } from "../../runs/open/nodes";
+import {
+  costOfSnapshot,
+  costOfSurvivor,
+  highestStoredRevision,
+  type RestoreCost,
+  salvageAdvice,
+} from "../../runs/restore/cost";
+import { compareWithPeers } from "../../runs/restore/data-directory";
+import { requireSnapshotAccess, survivorAccessWarnings } from "../../runs/restore/etcd-users";
+import { type FileComparison, noFiles } from "../../runs/restore/files";
+import { nameRestore } from "../../runs/restore/pending";
+import { blockerOf, refusal } from "../../runs/restore/refusal";
+import { openSource, type RestoreData, requestedPoint, retryAdvice } from "../../runs/restore/source";
 import { stackEngine } from "../../stack/choose-engine";
 import { findSite } from "../backup/site";
 import { type CommandContext, locate, renderResult, requireConsent } from "../context";
 import { checkWritable } from "../engine/run-log";
 import { resultOfError } from "../error-result";
 import { writeData } from "../screen";
-import { costOfSnapshot, costOfSurvivor, highestStoredRevision, type RestoreCost, salvageAdvice } from "./cost";
-import { compareWithPeers } from "./data-directory";
-import { requireSnapshotAccess, survivorAccessWarnings } from "./etcd-users";
-import { type FileComparison, fileLines, noFiles } from "./files";
+import { fileLines } from "./file-text";
 import type { RestoreOptions } from "./options";
-import { nameRestore } from "./pending";
-import { blockerOf, refusal } from "./refusal";
 import { restoreEtcd, restoreFiles } from "./restore-etcd";
-import type { ObservedSession, RestoreSession } from "./session";
+import type { CommandSession, ObservedCommandSession } from "./session";
 import { settleFiles } from "./settle-files";
-import { openSource, type RestoreData, requestedPoint, retryAdvice } from "./source";
 
 /** Returns the exit code. */
 export async function restore(given: CommandContext, options: RestoreOptions): Promise<number> {
@@ -105,7 +112,7 @@ export async function restore(given: CommandContext, options: RestoreOptions): P
 }
 
 /** @throws RecoveryError "blocked" if the restore is refused before anything is changed. */
-export async function restoreFrom(opened: RestoreSession, source: RestoreData): Promise<RunResult> {
+export async function restoreFrom(opened: CommandSession, source: RestoreData): Promise<RunResult> {
   const { options, site, nodes, print } = opened;
   const named = nameRestore(opened, source.key);
   const action =
@@ -189,7 +196,7 @@ export async function restoreFrom(opened: RestoreSession, source: RestoreData): 
 
 /** `knownRevisions` come from the store and from the comparison. The nodes' own revisions are added here. */
 function declare(
-  session: ObservedSession,
+  session: ObservedCommandSession,
   name: string,
   source: RestoreData,
   knownRevisions: readonly number[] = [],
@@ -208,7 +215,7 @@ function declare(
 }
 
 /** Refuses to discard a serving cluster of which there is no copy on this machine. */
-function requireCopy({ views }: ObservedSession, { currentFile }: RestoreCost): void {
+function requireCopy({ views }: ObservedCommandSession, { currentFile }: RestoreCost): void {
   const isServing = observedViews(views).some(({ etcd }) => etcd.read.kind === "seen" && revisionHeldBy(etcd) !== 1);
   if (!isServing || currentFile !== undefined) return;
   throw refusal("restore-without-copy", {

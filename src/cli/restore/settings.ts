@@ -2,23 +2,21 @@
 
 import * as path from "node:path";
 import { stringify } from "yaml";
-import type { SettingDifference } from "../../backup/plan/restore-settings";
 import { controlPlaneSchema } from "../../control-plane/declaration";
 import { isEqualJson, mapStrings, mapValues } from "../../core/json";
 import { withoutPasswords } from "../../core/password";
 import { hasHandWrittenProgram } from "../../project/hand-written";
 import { planFileUpdate, writeFileUpdate } from "../../project/update/file-update";
 import { openNodeFiles } from "../../project/update/node-files";
+import type { NodeDifference } from "../../runs/restore/files";
+import { refusal } from "../../runs/restore/refusal";
 import { listEdits } from "../capture/update/run";
 import { renderDiff } from "../capture/update/text";
 import { ask, hasTerminal, locate } from "../context";
-import { refusal } from "./refusal";
-import type { RestoreSession } from "./session";
-
-export type NodeDifference = SettingDifference & { readonly node: string };
+import type { CommandSession } from "./session";
 
 /** Returns the differences with their secrets masked. */
-export function maskedDifferences({ site }: RestoreSession, differences: readonly NodeDifference[]) {
+export function maskedDifferences({ site }: CommandSession, differences: readonly NodeDifference[]) {
   const shown = differences.map(({ node, kind, name, changes }) => {
     const drift =
       kind === "pod"
@@ -30,7 +28,7 @@ export function maskedDifferences({ site }: RestoreSession, differences: readonl
   return mapStrings(shown, (text) => site.mask(String(withoutPasswords(text)))) as typeof shown;
 }
 
-export function differenceLines(session: RestoreSession, differences: readonly NodeDifference[]): readonly string[] {
+export function differenceLines(session: CommandSession, differences: readonly NodeDifference[]): readonly string[] {
   if (differences.length === 0) return [];
   const adopted = maskedDifferences(session, differences).map(({ node, name, changes }) => {
     return { node, pod: changes.length === 0 ? `${name} (only in the backup)` : name, changes };
@@ -40,7 +38,7 @@ export function differenceLines(session: RestoreSession, differences: readonly N
 }
 
 /** Returns undefined if the operator has not chosen. The planner then refuses the restore. */
-export async function chooseSettings({ context, options }: RestoreSession): Promise<"declared" | "backup" | undefined> {
+export async function chooseSettings({ context, options }: CommandSession): Promise<"declared" | "backup" | undefined> {
   const mayAsk = options.yes !== true && options.previewOnly !== true && options.json !== true && hasTerminal(context);
   if (options.settings !== undefined || !mayAsk) return options.settings;
   const answer = await ask(
@@ -54,7 +52,7 @@ export async function chooseSettings({ context, options }: RestoreSession): Prom
  * Writes the backup's settings into the project, as `capture --update` does with a node's settings. A preview only lists the files.
  * @throws RecoveryError "blocked", before any write, if the project cannot take them.
  */
-export async function adoptSettings(session: RestoreSession, differences: readonly NodeDifference[]): Promise<void> {
+export async function adoptSettings(session: CommandSession, differences: readonly NodeDifference[]): Promise<void> {
   const { context, options, stack, site, print } = session;
   const { controlPlane } = site;
   const pods = differences.flatMap((one) => (one.kind === "pod" ? [{ ...one, pod: one.name }] : []));

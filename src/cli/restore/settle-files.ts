@@ -5,11 +5,11 @@ import { planOnce } from "../../control-plane/plan/planner";
 import { withRestore } from "../../control-plane/plan/restore/request";
 import type { EtcdRestore } from "../../etcd/declaration";
 import type { NodeObservation } from "../../nodes/observation";
+import { compareFiles, type FileComparison } from "../../runs/restore/files";
+import type { SnapshotData } from "../../runs/restore/source";
 import { findSite } from "../backup/site";
-import { compareFiles, type FileComparison } from "./files";
-import type { ObservedSession } from "./session";
+import type { ObservedCommandSession } from "./session";
 import { adoptSettings, chooseSettings, differenceLines, maskedDifferences } from "./settings";
-import type { SnapshotData } from "./source";
 
 interface Progress {
   readonly restore: EtcdRestore;
@@ -19,7 +19,7 @@ interface Progress {
 
 /** Compares the backup with the nodes, and settles whose settings are restored. The returned session has that declaration. */
 export async function settleFiles(
-  session: ObservedSession,
+  session: ObservedCommandSession,
   source: SnapshotData,
   observations: readonly NodeObservation[],
   { restore, isUnderWay, isResumed }: Progress,

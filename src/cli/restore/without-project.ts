@@ -10,12 +10,12 @@ import { quoteWord } from "../../core/quote";
 import { createStack } from "../../engine/stack";
 import { resolveMembers } from "../../etcd/settings";
 import { exitCodes } from "../../reports/text/verdict";
+import { type Derivation, deriveControlPlane } from "../../runs/restore/derive";
+import { DerivedProject, derivedStack } from "../../runs/restore/derived-project";
 import { prepareCapture } from "../capture";
 import { ask, type CommandContext, commandName, hasTerminal, requireConsent } from "../context";
 import { nodeArguments, nodesToExamine } from "../doctor/nodes";
 import { requireEmptyDirectory } from "../init";
-import { type Derivation, deriveControlPlane } from "./derive";
-import { DerivedProject, derivedStack } from "./derived-project";
 import type { ProjectlessOptions, RestoreOptions } from "./options";
 import { restore } from "./run";
 

@@ -18,7 +18,8 @@ export async function openBackup(
   // Loaded lazily: a salvage without a backup needs neither the store nor decryption.
   const { openData } =
     require("../../backup/repository/open-data") as typeof import("../../backup/repository/open-data");
-  const { dataSources, located, parseSource } = require("../backup/source") as typeof import("../backup/source");
+  const { dataSources, located, parseSource } =
+    require("../../runs/backup/source") as typeof import("../../runs/backup/source");
   const sources = dataSources(context, options, async () => (await findSite(context, options)).controlPlane);
   const request = located(context, options, parseSource(name, Date.now()));
   const { origin, snapshot, keys, warnings, close } = await openData(request, sources);

@@ -1,7 +1,7 @@
 // The options of `quorate undelete`.
 
+import type { SourceOptions } from "../../runs/backup/source";
 import type { SiteOptions } from "../backup/site";
-import type { SourceOptions } from "../backup/source-options";
 
 export type UndeleteOptions = SiteOptions &
   SourceOptions & {

@@ -4,10 +4,10 @@ import { systemClock } from "../../adapters/system-clock";
 import { applyUndelete, type StepResult } from "../../objects/undelete/apply";
 import { plannedStep, renderStepResult, safeLine, stepAction, stepReason } from "../../objects/undelete/undelete-text";
 import { endEntry, stepTitle } from "../../runs/record/recorder";
+import type { SourcedPlan } from "../../runs/undelete/find-plan";
+import type { Connection, Target } from "../../runs/undelete/workspace";
 import { type CommandContext, listenForInterrupts } from "../context";
 import { type RecordedRun, withRecordedRun } from "../engine/recorded-run";
-import type { SourcedPlan } from "./find-plan";
-import type { Connection, Target } from "./workspace";
 
 export interface RecordedUndelete {
   /** The run's ID in the history. Undefined without a project. */

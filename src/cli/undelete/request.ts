@@ -3,37 +3,16 @@
 import { accessSync, constants, existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { isBackupId } from "../../backup/policy-record";
-import type { DataRequest } from "../../backup/repository/open-data";
 import { inputError } from "../../core/errors";
 import { readUserText } from "../../core/user-file";
 import { adminKubeconfigs } from "../../nodes/api/client";
-import { type EncryptionKeys, parseEncryptionConfig } from "../../objects/encryption";
-import { parseSelection, type Selection } from "../../objects/plan/selection";
+import { parseEncryptionConfig } from "../../objects/encryption";
+import { parseSelection } from "../../objects/plan/selection";
 import { parseTime } from "../../runs/backup/point";
-import { located } from "../backup/source";
+import { located } from "../../runs/backup/source";
+import type { SourceRequest, UndeleteRequest } from "../../runs/undelete/request";
 import type { CommandContext } from "../context";
 import type { UndeleteOptions } from "./options";
-
-export type SourceRequest =
-  /** "backup" is the whole store. */
-  | { readonly kind: "automatic" | "history" | "backup" | "wal" }
-  /** One file or backup. */
-  | { readonly kind: "data"; readonly request: DataRequest };
-
-export interface UndeleteRequest {
-  readonly selection: Selection;
-  readonly source: SourceRequest;
-  readonly atMs: number | undefined;
-  /** The revision at which the deletion to revert began. */
-  readonly deletion: number | undefined;
-  /** A file on this machine. With it, no project and no node is used. */
-  readonly kubeconfig: string | undefined;
-  /** The keys of --encryption-config. */
-  readonly keys: EncryptionKeys;
-  /** Paths on the nodes. */
-  readonly kubeconfigs: readonly string[];
-  readonly keepSnapshot: string | undefined;
-}
 
 /** @throws RecoveryError "input". */
 export function readRequest(

@@ -16,14 +16,15 @@ import {
 } from "../../objects/undelete/undelete-text";
 import { runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
+import { deletionFields, renderDeletions } from "../../runs/undelete/deletion-text";
+import { findPlan, type SourcedPlan } from "../../runs/undelete/find-plan";
+import type { UndeleteRequest } from "../../runs/undelete/request";
+import type { Workspace } from "../../runs/undelete/workspace";
 import { type CommandContext, commandName, confirm, renderResult } from "../context";
-import { deletionFields, renderDeletions } from "./deletion-text";
-import { findPlan, type SourcedPlan } from "./find-plan";
 import type { UndeleteOptions } from "./options";
 import { applyAndRecord, isUnfinished, type RecordedUndelete } from "./recorded-run";
-import { readRequest, type UndeleteRequest } from "./request";
+import { readRequest } from "./request";
 import { openTarget } from "./target";
-import type { Workspace } from "./workspace";
 
 /** Returns the exit code. */
 export async function undelete(

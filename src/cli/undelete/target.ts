@@ -4,15 +4,15 @@ import { openKubectlClient } from "../../adapters/api-client/kubectl";
 import { realEtcdOf } from "../../backup/create/live-snapshot";
 import { findStack } from "../../engine/stack";
 import { listObjects } from "../../objects/undelete/list-objects";
+import { dataSources } from "../../runs/backup/source";
 import { openNodes } from "../../runs/open/nodes";
+import { connectApi, readCluster } from "../../runs/undelete/cluster";
+import type { UndeleteRequest } from "../../runs/undelete/request";
+import { openWal } from "../../runs/undelete/sources";
+import type { Target, Workspace } from "../../runs/undelete/workspace";
 import { findSite } from "../backup/site";
-import { dataSources } from "../backup/source";
 import { type CommandContext, locate, requireConsent } from "../context";
-import { connectApi, readCluster } from "./cluster";
 import type { UndeleteOptions } from "./options";
-import type { UndeleteRequest } from "./request";
-import { openWal } from "./sources";
-import type { Target, Workspace } from "./workspace";
 
 export async function openTarget(
   context: CommandContext,

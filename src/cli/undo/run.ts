@@ -17,14 +17,14 @@ import { eventEntry } from "../../runs/record/control-plane";
 import { repairOutcome } from "../../runs/record/outcome";
 import { endEntry } from "../../runs/record/recorder";
 import { reasonsOf, unresolvedOf } from "../../runs/state/control-plane-outputs";
+import { chooseChanges } from "../../runs/undo/replaced-manifests";
+import { applyRollback, planRollback, type Rollback } from "../../runs/undo/rollback";
 import { stackEngine } from "../../stack/choose-engine";
 import { findRun } from "../../stack/run-history";
 import type { RecordedStack } from "../../stack/stack-engine";
 import { type CommandContext, commandName, confirm, listenForInterrupts, locate, renderResult } from "../context";
 import { type RecordedRun, withRecordedRun } from "../engine/recorded-run";
 import type { UndoOptions } from "./options";
-import { chooseChanges } from "./replaced-manifests";
-import { applyRollback, planRollback, type Rollback } from "./rollback";
 
 /** The result of an undo. `id` identifies the undo run in the history. */
 interface UndoOutcome {

@@ -1,7 +1,6 @@
 // Plans edits of etcd's own settings, in the files of a systemd unit and in a static pod's manifest.
 
 import { expect } from "chai";
-import { changedFilesOf } from "../../../src/cli/undo/changed-files";
 import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
 import { noHistory } from "../../../src/control-plane/plan/etcd";
 import { flagsInDoubt } from "../../../src/control-plane/plan/files/unknown-effect";
@@ -14,6 +13,7 @@ import { entryDigest } from "../../../src/nodes/files/tree/checksums";
 import { seen } from "../../../src/nodes/observation";
 import { changedFileOf } from "../../../src/runs/record/changed-file";
 import { shownSecrets } from "../../../src/runs/record/plan-secrets";
+import { changedFilesOf } from "../../../src/runs/undo/changed-files";
 import { advance } from "../../../src/simulator";
 import { observeNode } from "../../../src/simulator/observe/node";
 import { etcdDeclaration, kubeadmWorld } from "../../simulator/worlds";

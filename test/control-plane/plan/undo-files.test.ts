@@ -3,7 +3,6 @@
 import { expect } from "chai";
 import { localFiles } from "../../../src/adapters/local-files";
 import { privateDirectory } from "../../../src/adapters/private-directory";
-import { changedFilesOf, readArchivedFile } from "../../../src/cli/undo/changed-files";
 import { converge, observeAll } from "../../../src/control-plane/converge/round";
 import type { ControlPlaneDeclaration } from "../../../src/control-plane/declaration";
 import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
@@ -19,6 +18,7 @@ import { fileAt } from "../../../src/nodes/world/disk";
 import type { RunEntry } from "../../../src/reports/run-record";
 import { eventEntry } from "../../../src/runs/record/control-plane";
 import { shownSecrets } from "../../../src/runs/record/plan-secrets";
+import { changedFilesOf, readArchivedFile } from "../../../src/runs/undo/changed-files";
 import {
   advance,
   type Fault,

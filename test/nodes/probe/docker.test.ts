@@ -2,12 +2,12 @@
 
 import { execFileSync } from "node:child_process";
 import { expect } from "chai";
-import { createAnonymizer } from "../../../src/cli/doctor/anonymizer";
 import { renderTemplate } from "../../../src/core/template";
 import { isAmongImageNames } from "../../../src/nodes/image";
 import { seen } from "../../../src/nodes/observation";
 import { diffNode, noteNode } from "../../../src/nodes/plan/drift";
 import { parseContainers } from "../../../src/nodes/probe/containers";
+import { createAnonymizer } from "../../../src/runs/doctor/anonymizer";
 import { file, nowSeconds, observed } from "../../builders";
 
 const created = new Date((nowSeconds - 9000) * 1000).toISOString();

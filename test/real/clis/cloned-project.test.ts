@@ -2,7 +2,7 @@
 
 import { spawnSync } from "node:child_process";
 import { expect } from "chai";
-import { writeProject } from "../../../src/cli/init";
+import { writeProject } from "../../../src/project/write-project";
 import { skip } from "../../skip";
 import { packTarball, Workstation } from "../workstation";
 

@@ -7,7 +7,7 @@ import * as path from "node:path";
 import { expect } from "chai";
 import { stringify } from "yaml";
 import { demoNodes } from "../../../src/cli/demo/project";
-import { writeProject } from "../../../src/cli/init";
+import { writeProject } from "../../../src/project/write-project";
 import { createWorldFile, injectFault } from "../../../src/simulator";
 import { kubeadmWorld, misspeltScheduler } from "../../simulator/worlds";
 import { skip } from "../../skip";

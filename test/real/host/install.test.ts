@@ -2,8 +2,8 @@
 
 import * as fs from "node:fs";
 import { expect } from "chai";
-import { writeProject } from "../../../src/cli/init";
 import { packageVersion } from "../../../src/core/package-root";
+import { writeProject } from "../../../src/project/write-project";
 import { Terminal } from "../../pages/terminal";
 import { tutorial } from "../../pages/tutorial";
 import { typePage } from "../../pages/typed-row";

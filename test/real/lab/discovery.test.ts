@@ -2,10 +2,11 @@
 
 import { expect } from "chai";
 import { findCauses } from "../../../src/causes";
-import { controlPlaneOfNodes, observeUndeclaredNodes } from "../../../src/cli/options/nodes";
+import { controlPlaneOfNodes } from "../../../src/cli/options/nodes";
 import { findFaults } from "../../../src/control-plane/plan/findings";
 import { findDisagreements } from "../../../src/etcd/disagreements";
 import { isQueriedDirectly, resolveMember } from "../../../src/etcd/settings";
+import { observeUndeclaredNodes } from "../../../src/runs/open/observer";
 import { labOrSkip, openTimeoutMs } from "./lab";
 import { unitOf } from "./layouts/installation";
 import { parseLayout } from "./layouts/layout";

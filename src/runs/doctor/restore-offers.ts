@@ -1,4 +1,4 @@
-// Tells a user who has no project how to restore a cluster that has lost its quorum or its data.
+// Finds the sources from which a cluster without a project can be restored, if it has lost its quorum or its data.
 
 import type { DiscoveredControlPlane } from "../../control-plane/converge/discover";
 import { noHistory } from "../../control-plane/plan/etcd";
@@ -57,19 +57,5 @@ export function findRestoreOffers({ controlPlane, observations }: DiscoveredCont
           .map((data) => directory(data, consent))
       : [{ source: `--survivor ${quoteWord(survivor)}`, title: `from the data that ${survivor} still has` }]),
     { source: `--snapshot FILE${consent}`, title: "from a snapshot, plain or gzipped; later writes are lost" },
-  ];
-}
-
-/** `nodes` are the node options that `doctor` was given. */
-export function restoreCommandOf({ source }: RestoreOffer, quorate: string, nodes: string): string {
-  return `${quorate} restore ${source} ${nodes}`;
-}
-
-export function howToRestore(offers: readonly RestoreOffer[], quorate: string, nodes: string): readonly string[] {
-  if (offers.length === 0) return [];
-  return [
-    "To restore etcd without a project, run the first command that applies. It shows its plan and asks before it changes anything.",
-    ...offers.flatMap((offer) => [`  ${offer.title}:`, `    ${restoreCommandOf(offer, quorate, nodes)}`]),
-    "",
   ];
 }

@@ -5,7 +5,7 @@ import type { Deletion } from "../../objects/plan/deletions";
 import { objectText } from "../../objects/plan/selection";
 import type { Moment } from "../../objects/undelete/lives";
 import { safeLine } from "../../objects/undelete/undelete-text";
-import { zonedTimeText } from "../../runs/backup/point";
+import { zonedTimeText } from "../backup/point";
 
 const rootsMax = 3;
 const listedMax = 20;

@@ -12,9 +12,9 @@ import { renderUserDocument } from "../../core/user-yaml";
 import { findStack } from "../../engine/stack";
 import { readConfigDocument } from "../../engine/stack-config";
 import { stackFileOf } from "../../project/captured-files";
+import { writeProject } from "../../project/write-project";
 import { pendingFileOf } from "../../stack/pending-restore";
 import { listRuns } from "../../stack/run-history";
-import { writeProject } from "../init";
 
 export const derivedStack = "prod";
 

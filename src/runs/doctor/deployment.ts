@@ -13,10 +13,10 @@ import { knownFields } from "../../core/known-fields";
 import type { NodeDeclaration } from "../../nodes/declaration";
 import { partsOf } from "../../reports/text/machines";
 import { exitCodes } from "../../reports/text/verdict";
-import { openBoshFrom } from "../../runs/open/bosh";
-import { openDirector } from "../../runs/open/director";
-import { boshPlanEntry, boshSeenEntry } from "../../runs/record/bosh";
-import { parseBosh } from "../../runs/state/bosh-declaration";
+import { openBoshFrom } from "../open/bosh";
+import { openDirector } from "../open/director";
+import { boshPlanEntry, boshSeenEntry } from "../record/bosh";
+import { parseBosh } from "../state/bosh-declaration";
 import { type DeclaredFoundation, diagnoseFoundation } from "./foundation";
 import type { DeploymentDiagnosis } from "./result";
 

@@ -7,10 +7,10 @@ import { foundationSchema } from "../../bosh/foundation";
 import { inputError } from "../../core/errors";
 import { objectAt, textAt } from "../../core/json";
 import type { ResourceState } from "../../engine/resource-state";
-import { maskSecrets, unwrapProperties } from "../../runs/state/property-value";
-import { maskSecretProperties } from "../../runs/state/verbose-secrets";
 import { wireInputsOf } from "../../stack/recorded-control-plane";
 import type { RecordedStack } from "../../stack/stack-engine";
+import { maskSecrets, unwrapProperties } from "../state/property-value";
+import { maskSecretProperties } from "../state/verbose-secrets";
 import type { NamedDeployment } from "./deployment";
 
 /**

@@ -7,9 +7,9 @@ import { declareEarlier, type EarlierManifest, planUndo } from "../../control-pl
 import type { EarlierFile } from "../../control-plane/plan/undo/file-checks";
 import { withEarlierFiles } from "../../control-plane/plan/undo/files";
 import { inputError } from "../../core/errors";
-import { openNodes, withNodes } from "../../runs/open/nodes";
 import { type RecordedControlPlane, recordedControlPlane } from "../../stack/recorded-control-plane";
 import type { RecordedStack } from "../../stack/stack-engine";
+import { openNodes, withNodes } from "../open/nodes";
 import { readArchivedFile } from "./changed-files";
 import { readArchivedManifest } from "./earlier-manifests";
 import type { RecordedChange } from "./replaced-manifests";

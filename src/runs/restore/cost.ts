@@ -17,7 +17,7 @@ import type { KeySpace } from "../../etcd-data/key-space";
 import { openSnapshot, verifySnapshotHash } from "../../etcd-data/snapshot";
 import { diffKeySpaces, type ObjectDiff } from "../../objects/diff";
 import type { EncryptionKeys } from "../../objects/encryption";
-import { zonedTimeText } from "../../runs/backup/point";
+import { zonedTimeText } from "../backup/point";
 import { backupPlaces, dataSources } from "../backup/source";
 import type { ObservedSession } from "./session";
 import type { SnapshotData } from "./source";

@@ -4,10 +4,11 @@ import type { DiscoveredControlPlane } from "../../control-plane/converge/discov
 import { discoverIdentity } from "../../control-plane/plan/discover/etcd";
 import type { JsonValue } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
+import type { EtcdDeclarationInput } from "../../etcd/declaration";
+import { etcdLoginOf } from "../../etcd/login";
 import { isControlPlaneRole } from "../../nodes/role";
-import type { CaptureTarget } from "../../project/captured-files";
-import { portableAccess } from "../../project/portable-access";
-import { withEtcdUser } from "./etcd-login";
+import type { CaptureTarget } from "../captured-files";
+import { portableAccess } from "../portable-access";
 import type { CapturedHealth } from "./health";
 
 export function settingsOf(
@@ -66,4 +67,9 @@ function identityOf({ controlPlane, observations }: DiscoveredControlPlane, unve
   // guard: declare-identity-of-broken-cluster
   if (Object.keys(unverified).length > 0) return {};
   return discoverIdentity(controlPlane, observations);
+}
+
+function withEtcdUser(etcd: EtcdDeclarationInput): EtcdDeclarationInput {
+  const login = etcdLoginOf(undefined, process.env);
+  return login === undefined ? etcd : { ...etcd, client: { ...etcd.client, user: login.user } };
 }

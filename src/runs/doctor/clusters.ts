@@ -24,13 +24,21 @@ import { answered } from "../../etcd/observation";
 import { resolveMembers } from "../../etcd/settings";
 import { isKubelet } from "../../nodes/declaration";
 import { type NodeObservation, observedNode, seen, valueIn } from "../../nodes/observation";
-import { checkDiscoveredRecovery } from "../../runs/discovered-recovery";
 import type { RecordedControlPlane } from "../../stack/recorded-control-plane";
-import { nodeObserver, observeUndeclaredNodes } from "../options/nodes";
-import type { WaitingIndicator } from "../waiting-indicator";
-import type { NodesToExamine } from "./nodes";
-import { findRestoreOffers, type RestoreOffer } from "./restore";
+import { checkDiscoveredRecovery } from "../discovered-recovery";
+import { nodeObserver, observeUndeclaredNodes, type WaitingSign } from "../open/observer";
+import { findRestoreOffers, type RestoreOffer } from "./restore-offers";
 import { isFault } from "./result";
+
+export interface ClusterNodes {
+  readonly nodes: ControlPlaneWithRoles;
+  /** The stack's control planes that declare etcd. */
+  readonly declared: readonly RecordedControlPlane[];
+  /** True if the nodes come from a stack. */
+  readonly isOfStack: boolean;
+  /** The etcd history from the last `up`. Without it, a single-member cluster that lost its data would appear healthy. */
+  readonly history?: EtcdHistory;
+}
 
 export interface ExaminedCluster {
   readonly observations: readonly NodeObservation[];
@@ -47,9 +55,9 @@ export interface ExaminedCluster {
 }
 
 export function examineClusters(
-  examined: NodesToExamine,
+  examined: ClusterNodes,
   wish: ObserveOptions,
-  sign?: WaitingIndicator,
+  sign?: WaitingSign,
 ): Promise<readonly ExaminedCluster[]> {
   const { nodes: all, declared } = examined;
   const isDeclared = (name: string) => declared.some(({ controlPlane }) => Object.hasOwn(controlPlane.nodes, name));
@@ -65,7 +73,7 @@ async function examineDeclared(
   { controlPlane, history: readHistory, mask }: RecordedControlPlane,
   probeTimeoutSeconds: number | undefined,
   wish: ObserveOptions,
-  sign?: WaitingIndicator,
+  sign?: WaitingSign,
 ): Promise<ExaminedCluster> {
   // doctor judges the manifests and certificates on the nodes by their own rules, and a declared restore is not a fault.
   const { certificates: _certificates, etcd, ...rest } = controlPlane;
@@ -103,7 +111,7 @@ async function examineDeclared(
 }
 
 /** A stack without a kubelet may declare only etcd. `watched` then also has the control-plane services that the nodes run. */
-async function observeDeclared(declared: ControlPlaneDeclaration, wish: ObserveOptions, sign?: WaitingIndicator) {
+async function observeDeclared(declared: ControlPlaneDeclaration, wish: ObserveOptions, sign?: WaitingSign) {
   const hasKubelet = Object.values(declared.nodes).some(({ services }) => Object.keys(services).some(isKubelet));
   const more = hasKubelet ? { [eventsUnit]: { manager: "systemd", state: "running" } as const } : servicesToProbe({});
   // A monit process of the same name would hide etcd's unit from the check of the declared files.
@@ -141,9 +149,9 @@ function disagreementNotes(
 }
 
 async function examineUndeclared(
-  { nodes, isOfStack, history }: NodesToExamine,
+  { nodes, isOfStack, history }: ClusterNodes,
   wish: ObserveOptions,
-  sign?: WaitingIndicator,
+  sign?: WaitingSign,
 ): Promise<ExaminedCluster> {
   const discovered = await observeUndeclaredNodes(nodes, wish, sign);
   const { controlPlane, observations, etcd, events } = discovered;

@@ -15,11 +15,17 @@ import { backupPolicySchema } from "../../control-plane/backup-policy";
 import { inputError, isRecoveryError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import { readUserBytes } from "../../core/user-file";
-import { readIdentities } from "../../runs/backup/identity";
-import { parsePoint } from "../../runs/backup/point";
-import type { SourceOptions } from "./source-options";
+import { type IdentityOptions, readIdentities } from "./identity";
+import { parsePoint } from "./point";
 
-interface Context {
+export interface SourceOptions extends IdentityOptions {
+  readonly store?: string | undefined;
+  readonly passphraseFile?: string | undefined;
+  readonly unsealed?: boolean | undefined;
+}
+
+/** Where relative paths start, and the variables that name a key file or an S3 server. */
+export interface Environment {
   readonly cwd: string;
   readonly env: NodeJS.ProcessEnv;
 }
@@ -32,7 +38,7 @@ export function parseSource(text: string, nowMs: number): DataRequest {
 
 /** Makes a path absolute. An ID also names the backup's directory, if the command runs next to it and has no --store. */
 export function located<Request extends DataRequest>(
-  context: Context,
+  context: Environment,
   options: SourceOptions,
   request: Request,
 ): Request | Extract<DataRequest, { kind: "path" }> {
@@ -42,13 +48,13 @@ export function located<Request extends DataRequest>(
   return existsSync(join(path, recordName)) ? { kind: "path", path } : request;
 }
 
-function pathOf({ cwd }: Context, options: SourceOptions, path: string): string {
+function pathOf({ cwd }: Environment, options: SourceOptions, path: string): string {
   return resolve(cwd, options.cwd ?? ".", path);
 }
 
 /** `declared` returns the stack's control plane. It is called only if a store is needed and --store is not given. */
 export function dataSources(
-  context: Context,
+  context: Environment,
   options: SourceOptions,
   declared: () => Promise<DeclaredPlaces | undefined>,
 ): DataSources {
@@ -59,7 +65,7 @@ export function dataSources(
 
 /** @throws RecoveryError if neither --store nor the stack names a store. */
 export function requirePlaces(
-  context: Context,
+  context: Environment,
   options: SourceOptions,
   declared: DeclaredPlaces | undefined,
 ): BackupPlaces {
@@ -72,7 +78,7 @@ export function requirePlaces(
 
 /** Returns the store that --store names, or else the declared ones. Returns undefined if there is none. */
 export function backupPlaces(
-  context: Context,
+  context: Environment,
   options: SourceOptions,
   declared: DeclaredPlaces | undefined,
   signal?: AbortSignal,
@@ -83,7 +89,7 @@ export function backupPlaces(
     : placesOf(wanted, context.env, signal);
 }
 
-function givenPlaces(context: Context, options: SourceOptions, text: string): DeclaredPlaces {
+function givenPlaces(context: Environment, options: SourceOptions, text: string): DeclaredPlaces {
   const hint = "set --store to a directory, or to s3://bucket/prefix; AWS_ENDPOINT_URL names a server other than AWS";
   if (!text.includes("://")) {
     const path = pathOf(context, options, text);
@@ -105,7 +111,7 @@ function givenPlaces(context: Context, options: SourceOptions, text: string): De
   throw inputError(`the URL of --store has an invalid ${part}`, { hint });
 }
 
-function readSecrets(context: Context, options: SourceOptions): BackupSecrets {
+function readSecrets(context: Environment, options: SourceOptions): BackupSecrets {
   const { passphraseFile, unsealed } = options;
   const passphrase =
     passphraseFile === undefined ? undefined : readPassphrase(pathOf(context, options, passphraseFile));

@@ -1,10 +1,11 @@
-// Unpacks a backup's files for the planner, and lists for the operator what they would change.
+// Unpacks a backup's files for the planner, and compares them with the nodes' files.
 
 import { createHash } from "node:crypto";
 import { createReadStream, createWriteStream, rmSync } from "node:fs";
-import { join, posix } from "node:path";
+import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGzip } from "node:zlib";
+import type { SettingDifference } from "../../backup/plan/restore-settings";
 import { apiServerFlag, readArchive } from "../../backup/repository/file-archive";
 import { compareNode } from "../../backup/restore/compare-files";
 import { needsOf, type SnapshotNeeds } from "../../backup/snapshot/needs";
@@ -15,8 +16,9 @@ import type { RestoreFiles } from "../../etcd/restore-files";
 import type { NodeObservation } from "../../nodes/observation";
 import { type EncryptionKeys, keyStatus } from "../../objects/encryption";
 import type { RestoreSession } from "./session";
-import type { NodeDifference } from "./settings";
 import type { SnapshotData, SourceBackup } from "./source";
+
+export type NodeDifference = SettingDifference & { readonly node: string };
 
 export interface FileComparison {
   /** Undefined if no files are written or checked. */
@@ -143,29 +145,4 @@ async function compress(tarFile: string): Promise<RestoreFiles["archives"][strin
   await pipeline(createReadStream(tarFile), gzip, createWriteStream(file, { mode: 0o600 }));
   rmSync(tarFile);
   return { file, sha256: hash.digest("hex") };
-}
-
-/** Lists every file that would be written, by directory, so that the operator can review what a backup puts on a node. */
-export function fileLines({ nodes, warnings }: FileComparison): readonly string[] {
-  const section = (heading: string, paths: readonly string[]): readonly string[] => {
-    const directories = [...new Set(paths.map((path) => posix.dirname(path)))];
-    const namesIn = (directory: string) =>
-      paths.filter((path) => posix.dirname(path) === directory).map((path) => posix.basename(path));
-    const lines = directories.map((directory) => `  ${directory}: ${namesIn(directory).join(" ")}`);
-    return paths.length === 0 ? [] : [heading, ...lines];
-  };
-  const lines = nodes.flatMap(({ node, missing, replaced, kept, lender }) => [
-    ...(lender === undefined
-      ? []
-      : [
-          `${node}: has no files in the backup, so it gets the shared files of ${lender.node}, and certificates of its own`,
-        ]),
-    ...section(`${node}: put back ${countText(missing.length, "missing file")}`, missing),
-    ...section(`${node}: archive and replace ${countText(replaced.length, "file")}`, replaced),
-    ...section(
-      `${node}: keep ${countText(kept.length, "file that differs", "files that differ")} from the backup`,
-      kept,
-    ),
-  ]);
-  return [...lines, ...warnings];
 }

@@ -11,9 +11,9 @@ import { findLostPods } from "../../control-plane/plan/discover/manifests";
 import type { ControlPlaneWithRoles } from "../../control-plane/plan/discover/roles";
 import { lockBlockers } from "../../control-plane/plan/node-blockers";
 import { blockedError, inputError } from "../../core/errors";
-import type { CommandContext } from "../context";
-import { nodeObserver, observeUndeclaredNodes } from "../options/nodes";
-import type { RestoreOptions } from "./options";
+import type { Environment } from "../backup/source";
+import { nodeObserver, observeUndeclaredNodes } from "../open/observer";
+import type { RestoreRequest } from "./session";
 import { openSnapshotData, requestedPoint } from "./source";
 
 export interface Derivation {
@@ -26,8 +26,8 @@ export interface Derivation {
 
 /** @throws RecoveryError "input" if neither the nodes nor the source show how etcd is run. */
 export async function deriveControlPlane(
-  context: CommandContext,
-  options: RestoreOptions,
+  context: Environment,
+  options: RestoreRequest,
   nodes: ControlPlaneWithRoles,
 ): Promise<Derivation> {
   const seen = await observeUndeclaredNodes(nodes);
@@ -72,8 +72,8 @@ function unlistedNodes({ controlPlane: { etcd }, observations }: DiscoveredContr
 }
 
 async function deriveWithSource(
-  context: CommandContext,
-  options: RestoreOptions,
+  context: Environment,
+  options: RestoreRequest,
   nodes: ControlPlaneWithRoles,
   first: DiscoveredControlPlane,
 ): Promise<Derivation> {

@@ -6,7 +6,6 @@ import { inputError } from "../../core/errors";
 import type { RunEntry } from "../../reports/run-record";
 import type { SavedRun } from "../../stack/run-history";
 import { changedFilesOf, type RecordedFile } from "./changed-files";
-import type { UndoOptions } from "./options";
 
 /** A replaced manifest and the resource that declared its replacement. */
 export interface RecordedManifest extends ReplacedManifest {
@@ -25,7 +24,7 @@ export type RecordedChange = RecordedManifest | RecordedFile;
  */
 export function chooseChanges(
   { id, isOver, run }: SavedRun,
-  { node, file }: Pick<UndoOptions, "node" | "file">,
+  { node, file }: { readonly node?: readonly string[]; readonly file?: readonly string[] },
 ): readonly RecordedChange[] {
   // guard: undo-unfinished-run
   if (!isOver)

@@ -3,8 +3,8 @@
 import { accessSync, constants, existsSync, lstatSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, sep } from "node:path";
 import { inputError } from "../../core/errors";
-import { withFileErrors } from "../../etcd-data/file-errors";
-import { listSegments } from "../../etcd-data/wal/log";
+import { withFileErrors } from "../file-errors";
+import { listSegments } from "../wal/log";
 
 export interface MemberFiles {
   readonly databaseFile: string;

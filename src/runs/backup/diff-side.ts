@@ -5,14 +5,13 @@ import { scratchDirectory } from "../../adapters/private-directory";
 import { realEtcdOf, saveLiveSnapshot } from "../../backup/create/live-snapshot";
 import { readEncryptionKeys } from "../../backup/repository/node-backups";
 import { type DataRequest, type DataSources, openData } from "../../backup/repository/open-data";
+import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import { isRecoveryError } from "../../core/errors";
 import type { KeySpace } from "../../etcd-data/key-space";
 import { openSnapshot } from "../../etcd-data/snapshot";
 import type { EncryptionKeys } from "../../objects/encryption";
-import { zonedTimeText } from "../../runs/backup/point";
-import { openNodes } from "../../runs/open/nodes";
-import type { DeclaredControlPlane } from "../../stack/declared-control-planes";
-import type { CommandContext } from "../context";
+import { openNodes } from "../open/nodes";
+import { zonedTimeText } from "./point";
 import { originText } from "./source";
 
 export type SideRequest = DataRequest | { readonly kind: "live" };
@@ -27,9 +26,9 @@ export interface Side {
 }
 
 export interface SideSources extends DataSources {
-  readonly context: CommandContext;
+  notify(note: string): void;
   /** Called only for the live cluster. */
-  site(): Promise<DeclaredControlPlane>;
+  site(): Promise<{ readonly controlPlane: ControlPlaneDeclaration }>;
 }
 
 export async function openSide(request: SideRequest, sources: SideSources): Promise<Side> {
@@ -49,10 +48,10 @@ export async function openSide(request: SideRequest, sources: SideSources): Prom
   }
 }
 
-async function openLive({ context, site }: SideSources): Promise<Side> {
+async function openLive({ notify, site }: SideSources): Promise<Side> {
   const { controlPlane } = await site();
   realEtcdOf(controlPlane);
-  const { nodes } = await openNodes(controlPlane, (text) => context.stderr.write(`${text}\n`));
+  const { nodes } = await openNodes(controlPlane, notify);
   const directory = scratchDirectory();
   try {
     const file = join(directory.path, "live.db");

@@ -25,12 +25,11 @@ import { isListedAt } from "../../etcd/settings";
 import type { KeySpace } from "../../etcd-data/key-space";
 import { openSnapshot } from "../../etcd-data/snapshot";
 import { readRootUsers, writeWithoutAuthentication } from "../../etcd-data/users";
-import { parseTime, zonedTimeText } from "../../runs/backup/point";
+import { parseTime, zonedTimeText } from "../backup/point";
 import { dataSources, located, originText, parseSource } from "../backup/source";
 import { snapshotOfDirectory } from "./data-directory";
-import type { RestoreOptions } from "./options";
 import { refusal } from "./refusal";
-import type { RestoreSession } from "./session";
+import type { RestoreRequest, RestoreSession } from "./session";
 
 /** What opening a source needs. It includes neither a stack nor nodes. */
 export interface SourceSession extends Pick<RestoreSession, "context" | "options" | "directory"> {
@@ -71,7 +70,7 @@ export function sourceBackup(backup: NodeBackup, secrets: BackupSecrets, isLates
 }
 
 /** @throws RecoveryError if the time is invalid. */
-export function requestedPoint(options: Pick<RestoreOptions, "at" | "backup">, nowMs: number): DataRequest {
+export function requestedPoint(options: Pick<RestoreRequest, "at" | "backup">, nowMs: number): DataRequest {
   const { at, backup = "latest" } = options;
   return at === undefined ? parseSource(backup, nowMs) : { kind: "time", atMs: parseTime(at, nowMs) };
 }
@@ -160,7 +159,7 @@ export async function openSnapshotData(session: SourceSession, point: DataReques
   }
 }
 
-function titleOf(data: OpenedData, { dataDir }: RestoreOptions): string {
+function titleOf(data: OpenedData, { dataDir }: RestoreRequest): string {
   const { origin } = data;
   if (origin.kind === "file") return dataDir === undefined ? `the snapshot ${origin.path}` : `the directory ${dataDir}`;
   const { backup, atMs } = origin;

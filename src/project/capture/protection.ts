@@ -8,10 +8,10 @@ import { withLivePods } from "../../control-plane/plan/findings";
 import { hasNewEncryption } from "../../control-plane/plan/update/encryption";
 import { type JsonObject, objectAt } from "../../core/json";
 import { observedNode, valueIn } from "../../nodes/observation";
-import type { CapturedTree, CaptureTarget } from "../../project/captured-files";
-import { captureTree, type SearchedNodes } from "../../project/node-files/capture";
-import type { PassphraseSource } from "../../project/node-files/secrets";
-import { nodeObserver } from "../options/nodes";
+import { nodeObserver } from "../../runs/open/observer";
+import type { CapturedTree, CaptureTarget } from "../captured-files";
+import { captureTree, type SearchedNodes } from "../node-files/capture";
+import type { PassphraseSource } from "../node-files/secrets";
 
 export interface ProtectionOptions {
   /** If false, no files are declared. */

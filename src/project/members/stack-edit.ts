@@ -6,8 +6,17 @@ import { inputError } from "../../core/errors";
 import { type JsonValue, parsedJson } from "../../core/json";
 import { plainMessages } from "../../core/mistake";
 import { type EtcdDeclaration, etcdDeclarationSchema } from "../../etcd/declaration";
-import type { DeclarationEdit } from "./edit-declaration";
 import { ProgramSettings, type Settings } from "./program-settings";
+
+export interface DeclarationEdit {
+  /** One entry for each change, for `--json`. */
+  readonly changes: readonly object[];
+  /** The same changes as text. */
+  readonly lines: readonly string[];
+  readonly nextSteps: readonly string[];
+  /** Writes other files. Called before the stack config file is written, so that it never refers to a missing file. */
+  readonly writeFiles?: () => void;
+}
 
 interface Change {
   readonly action: "added" | "removed";

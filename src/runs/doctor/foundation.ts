@@ -9,10 +9,10 @@ import type {
 import { isFoundation, quorumGroupsIn } from "../../bosh/plan/discover-foundation";
 import { checkFoundation, foundationLevel } from "../../bosh/plan/foundation";
 import { describeLayout } from "../../bosh/text/foundation-text";
+import { notAFoundation } from "../../bosh/text/misplaced-options";
 import { countText } from "../../core/count";
 import { type Finding, note } from "../../core/finding";
 import { exitCodes } from "../../reports/text/verdict";
-import { notAFoundation } from "../options/foundation";
 import type { DeploymentDiagnosis } from "./result";
 
 /** What a stack declares about a deployment without nodes. */

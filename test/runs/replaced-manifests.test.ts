@@ -1,8 +1,8 @@
 import { expect } from "chai";
-import { chooseChanges } from "../../../src/cli/undo/replaced-manifests";
-import type { RunEntry } from "../../../src/reports/run-record";
-import type { SavedRun } from "../../../src/stack/run-history";
-import { expectError } from "../../wording";
+import type { RunEntry } from "../../src/reports/run-record";
+import { chooseChanges } from "../../src/runs/undo/replaced-manifests";
+import type { SavedRun } from "../../src/stack/run-history";
+import { expectError } from "../wording";
 
 const began: RunEntry = { kind: "began", atMs: 0, wallMs: 0, type: "ControlPlane", name: "site", phase: "converge" };
 

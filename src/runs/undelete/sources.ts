@@ -14,7 +14,7 @@ import { datedRevisions, revisionAt } from "../../objects/undelete/history";
 import type { Origin } from "../../objects/undelete/lives";
 import { type IndexOptions, indexKeySpace, indexVersions } from "../../objects/undelete/object-index";
 import { safeLine } from "../../objects/undelete/undelete-text";
-import { zonedTimeText } from "../../runs/backup/point";
+import { zonedTimeText } from "../backup/point";
 import { originText } from "../backup/source";
 import type { LiveCluster, NodeWorkspace } from "./cluster";
 import type { Source, Target, Workspace } from "./workspace";
