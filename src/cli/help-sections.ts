@@ -1,28 +1,17 @@
-// Groups the commands in `quorate --help` by task, in the order in which a user needs them.
+// Groups the commands in `quorate --help` by task. The first screen has those of a normal day and of an outage.
 
 import { type Command, Help, type Option } from "commander";
 
 export const helpSections: Readonly<Record<string, readonly string[]>> = {
-  "Getting started": ["demo", "init", "capture", "trust"],
-  Diagnosis: ["preview", "doctor", "watch", "explain"],
-  Repair: ["up", "undo", "cancel"],
-  Backups: ["backup", "restore", "undelete", "salvage"],
-  "Multiple clusters": ["fleet"],
-  "Manual and Ansible recovery": ["runbook", "inventory", "restore-pki"],
-  History: ["history", "show"],
+  "First steps": ["demo", "init"],
+  "Every day": ["preview", "up", "backup", "watch"],
+  "In an outage": ["doctor", "explain", "restore", "undelete", "undo"],
+  "Other ways to recover": ["runbook", "inventory", "restore-pki", "salvage"],
+  "Change the declaration": ["capture", "config", "add-node", "retire", "readdress"],
+  "Past runs": ["history", "show"],
   Simulation: ["rehearse", "drill"],
-  "Stacks and settings": [
-    "stack",
-    "config",
-    "readdress",
-    "add-node",
-    "retire",
-    "refresh",
-    "destroy",
-    "link",
-    "completion",
-    "help",
-  ],
+  "Stacks and fleets": ["stack", "fleet", "refresh", "cancel", "destroy"],
+  "This machine": ["trust", "link", "completion", "help"],
 };
 
 /** Configures the program's help to list the commands in these sections. */
@@ -31,6 +20,13 @@ export function arrangeHelp(program: Command): void {
   const order = sections.flatMap(([, commands]) => commands);
   const plain = new Help();
   program.configureHelp({
+    subcommandTerm: (command) => command.name(),
+    // Commander puts the options first, where they would push commands off the first screen.
+    formatHelp: (command, helper) => {
+      const paragraphs = plain.formatHelp.call(helper, command, helper).trimEnd().split("\n\n");
+      const isOptions = (paragraph: string): boolean => paragraph.startsWith("Options:");
+      return `${[...paragraphs.filter((paragraph) => !isOptions(paragraph)), ...paragraphs.filter(isOptions)].join("\n\n")}\n`;
+    },
     visibleCommands: (command) =>
       plain.visibleCommands(command).sort((a, b) => order.indexOf(a.name()) - order.indexOf(b.name())),
     // Order the sections by their first command.

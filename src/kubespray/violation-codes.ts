@@ -31,7 +31,7 @@ export const violationCodes = {
   "data-source-missing": {
     meaning: "etcd has no quorum, and no restore source was specified.",
     cause: "More than half of the etcd hosts are broken.",
-    act: "Pass `--source-survivor HOST`, or `--snapshot FILE` if no host still has its data.",
+    act: "Pass `--survivor HOST`, or `--snapshot FILE` if no host still has its data.",
   },
   "data-source-not-a-survivor": {
     meaning: "The specified survivor is broken, or is not an etcd host.",

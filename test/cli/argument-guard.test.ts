@@ -4,6 +4,7 @@ import { expect } from "chai";
 import { Command, type Option, type OptionValues } from "commander";
 import { guardArguments, withSubcommands } from "../../src/cli/argument-guard";
 import { commandGroups } from "../../src/cli/command-groups";
+import { OldSpelling } from "../../src/cli/options/old-spelling";
 import { expectWording } from "../wording";
 import { expectLines } from "./expect-lines";
 import { TestContext } from "./test-context";
@@ -102,6 +103,31 @@ describe("the arguments of every command", () => {
       expect(surplus.error).to.contain("too many arguments");
     });
   }
+
+  it("treats an old spelling as the current one, and refuses different values for the two", () => {
+    const pairs = commands.flatMap((command) =>
+      command.options.filter((option) => option instanceof OldSpelling).map((old) => ({ command, old })),
+    );
+    expect(pairs).to.not.deep.equal([]);
+    for (const { command, old } of pairs) {
+      const needed = command.options.filter(({ mandatory }) => mandatory).flatMap(({ long }) => [long ?? "", "first"]);
+      const base = [...pathOf(command), ...command.registeredArguments.map(() => "first"), ...needed];
+      const given = (flag = "", value = "first") => (old.required ? [flag, value] : [flag]);
+      const current = parse(...base, ...given(old.current));
+      expect(current.options, current.error).to.not.equal(undefined);
+      expect(parse(...base, ...given(old.long)), old.long).to.deep.equal(current);
+      expect(parse(...base, ...given(old.long), ...given(old.current)), old.long).to.deep.equal(current);
+      if (!old.required) continue;
+      for (const [first, second] of [
+        [old.long, old.current],
+        [old.current, old.long],
+      ]) {
+        const { options, error } = parse(...base, ...given(first), ...given(second, "second"));
+        expect(options).to.equal(undefined);
+        expect(error).to.contain("more than once").and.to.contain(first).and.to.contain(second);
+      }
+    }
+  });
 
   it("adds up wherever the help says that an option can be repeated", () => {
     for (const command of commands) {

@@ -33,7 +33,7 @@ describe("the groups of commands", () => {
     const bare = spawnSync(process.execPath, [program], { encoding: "utf8" });
     expect(bare.status, bare.stderr).to.equal(0);
     const headings = [...bare.stdout.matchAll(/^(\w.*):$/gm)].map(([, heading]) => heading);
-    expect(headings).to.deep.equal(["Options", ...Object.keys(helpSections), "Exit codes"]);
+    expect(headings).to.deep.equal([...Object.keys(helpSections), "Options", "Exit codes"]);
   });
 
   it("are not loaded for --version, and load only the modules that they need", () => {

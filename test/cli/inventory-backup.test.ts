@@ -118,7 +118,7 @@ describe("a kubespray recovery from a Quorate backup", function () {
       const earlier = join(site, "earlier");
       fs.mkdirSync(join(earlier, "decrypted"), { recursive: true });
       for (const name of ["started", "backup-source.json"]) fs.writeFileSync(join(earlier, name), "");
-      const words = `--broken-etcd db1,db2 --source-survivor db3 --files-from latest --earlier ${earlier} --json`;
+      const words = `--broken-etcd db1,db2 --survivor db3 --files-from latest --earlier ${earlier} --json`;
       const { details } = JSON.parse(expectExit(await inventory(words), 0));
       expect(details.backup).to.include({ id: idOf(7), at: "2026-03-07T12:00:00.000Z", isDataRestored: false });
       expect(fs.readdirSync(out("decrypted"))).to.deep.equal(["pki.tar.gz"]);
@@ -126,7 +126,7 @@ describe("a kubespray recovery from a Quorate backup", function () {
     });
 
     it("rejects two sources, and a key without a backup", async () => {
-      expect(expectExit(await inventory("--backup latest --source-survivor db3"), 1)).to.include("--files-from");
+      expect(expectExit(await inventory("--backup latest --survivor db3"), 1)).to.include("--files-from");
       expect(expectExit(await inventory("--broken-etcd db1"), 1)).to.include("--identity needs");
     });
   });

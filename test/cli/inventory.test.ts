@@ -166,7 +166,7 @@ describe("quorate inventory", () => {
     const before =
       "ansible-playbook -b -i inventory/sample/hosts.ini -e @inventory/sample/extra-vars.yml recover-k8s-control-plane.yml --limit etcd,kube_control_plane";
     const after = "-e etcd_retries=10 --skip-tags=external-provisioner";
-    const survivor = await run([...common, "--source-survivor", "taco-w1"]);
+    const survivor = await run([...common, "--survivor", "taco-w1"]);
     expect(survivor.out).to.contain(`:\n  ${before} ${after}\n`);
     expect(readdirSync(join(folder, "out"))).to.not.include("recovery-vars.yml");
     const snapshot = await run([...common, "--snapshot", "/home/sample/k8s_backup/etcd-snapshot.db"]);
@@ -221,7 +221,7 @@ describe("quorate inventory", () => {
   it("refuses invalid options in one sentence each", async () => {
     expectLines((await run(["--replace", "cp1"])).error, "OLD=NEW:ADDRESS");
     expectLines((await run(["--kubespray-version", "latest"])).error, "'latest'");
-    expect((await run(["--snapshot", "a", "--source-survivor", "b"])).error).to.contain("cannot be used with");
+    expect((await run(["--snapshot", "a", "--survivor", "b"])).error).to.contain("cannot be used with");
     expect((await run(["--broken-etcd", "cp1"])).error).to.contain("kubespray-version-unknown");
     expectLines(
       (await run(["--broken-etcd", "cp1", "--kubespray-dir", join(folder, "site")])).error,

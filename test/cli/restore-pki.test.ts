@@ -1,4 +1,4 @@
-// Tests which backups `quorate restore-pki` accepts. --dry-run contacts no node; the restore itself is tested in the lab.
+// Tests which backups `quorate restore-pki` accepts. --preview-only contacts no node; the restore itself is tested in the lab.
 
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -45,7 +45,7 @@ describe("quorate restore-pki", function () {
   const restore = async (folder: string, ...more: readonly string[]): Promise<void> => {
     const program = new Command().exitOverride();
     register(program, new TestContext());
-    const words = ["restore-pki", "--dry-run", "-n", "cp-0=root@10.0.0.1", "--backup", folder, ...more];
+    const words = ["restore-pki", "--preview-only", "-n", "cp-0=root@10.0.0.1", "--backup", folder, ...more];
     const { write } = process.stdout;
     process.stdout.write = () => true;
     try {

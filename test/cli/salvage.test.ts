@@ -33,7 +33,7 @@ describe("quorate salvage", () => {
       database: damaged,
       backup: member.recentBackup,
     });
-    const { code, out } = await run("copy", "--backup", "copy.db", "--out", "salvaged.db", "--stack", "prod");
+    const { code, out } = await run("copy", "--backup", "copy.db", "--output", "salvaged.db", "--stack", "prod");
     expect(code).to.equal(0);
     expectWording(out.replace(verifySnapshotHash(pathOf("salvaged.db")).sha256, "<hash>"));
     expect(statSync(pathOf("salvaged.db")).mode & 0o777).to.equal(0o600);
@@ -45,7 +45,7 @@ describe("quorate salvage", () => {
     expect(readdirSync(pathOf("copy"), { recursive: true })).to.have.length(5);
   });
 
-  it("lists what is lost or uncertain, exits with 2, and writes nothing without --out", async () => {
+  it("lists what is lost or uncertain, exits with 2, and writes nothing without --output", async () => {
     writeMember(pathOf("copy"), member, { database: damaged, backup: member.oldBackup });
     const { code, out } = await run("copy/member", "--backup", "copy.db");
     expect(code).to.equal(2);
@@ -80,7 +80,7 @@ describe("quorate salvage", () => {
     writeMember(pathOf("copy"), member, { database: null, wal: null });
     const keys = ["/registry/events/kube-system/a", "/registry/secrets/shop/db"];
     new WalWriter(100).add(keys.map((key, index) => swap(key, 50 + index, "value"))).save(pathOf("log"));
-    const { code, out } = await run("copy", "--wal-dir", "log", "--out", "few.db");
+    const { code, out } = await run("copy", "--wal-dir", "log", "--output", "few.db");
     expect(code).to.equal(2);
     expectWording(out.replace(verifySnapshotHash(pathOf("few.db")).sha256, "<hash>"));
     expect(out).not.to.contain("To restore it");
@@ -110,20 +110,20 @@ describe("quorate salvage", () => {
   });
 
   const refusals: Readonly<Record<string, readonly string[]>> = {
-    "a missing directory": ["none", "--out", "out.db"],
-    "a file instead of the directory": ["copy/member/snap/db", "--out", "out.db"],
-    "a directory without etcd's files": ["copy/member/snap", "--out", "out.db"],
-    "a WAL directory without WAL files": ["copy", "--wal-dir", "copy", "--out", "out.db"],
-    "an existing output [guard: salvage-over-existing-file]": ["copy", "--out", "copy.db"],
+    "a missing directory": ["none", "--output", "out.db"],
+    "a file instead of the directory": ["copy/member/snap/db", "--output", "out.db"],
+    "a directory without etcd's files": ["copy/member/snap", "--output", "out.db"],
+    "a WAL directory without WAL files": ["copy", "--wal-dir", "copy", "--output", "out.db"],
+    "an existing output [guard: salvage-over-existing-file]": ["copy", "--output", "copy.db"],
     "an output inside the data directory, also through a link [guard: salvage-into-data-directory]": [
       "copy",
-      "--out",
+      "--output",
       "link/out.db",
     ],
-    "an output in a missing directory": ["copy", "--out", "none/out.db"],
-    "a missing backup": ["copy", "--backup", "none.db", "--out", "out.db"],
-    "a damaged backup": ["copy", "--backup", "damaged.db", "--out", "out.db"],
-    "--keep-missing without a backup": ["copy", "--keep-missing", "--out", "out.db"],
+    "an output in a missing directory": ["copy", "--output", "none/out.db"],
+    "a missing backup": ["copy", "--backup", "none.db", "--output", "out.db"],
+    "a damaged backup": ["copy", "--backup", "damaged.db", "--output", "out.db"],
+    "--keep-missing without a backup": ["copy", "--keep-missing", "--output", "out.db"],
   };
   for (const [title, args] of Object.entries(refusals))
     it(`refuses ${title}`, async () => {

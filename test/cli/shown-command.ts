@@ -2,6 +2,7 @@
 
 import { Command, CommanderError } from "commander";
 import { commandGroups } from "../../src/cli/command-groups";
+import { OldSpelling } from "../../src/cli/options/old-spelling";
 import { TestContext } from "./test-context";
 
 /** A command in a document. In a code block it must be complete; a sentence may give only its first words. */
@@ -17,6 +18,9 @@ function harmlessProgram(): Command {
   const disarm = (command: Command): void => {
     command.exitOverride().configureOutput({ writeOut: () => undefined, writeErr: () => undefined });
     if (command.commands.length === 0) command.action(() => undefined);
+    // Messages and documents use only the current names.
+    for (const old of command.options.filter((option) => option instanceof OldSpelling))
+      command.on(`option:${old.name()}`, () => command.error(`error: write ${old.current} instead of ${old.long}`));
     command.commands.forEach(disarm);
   };
   disarm(program);

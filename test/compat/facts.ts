@@ -2,6 +2,7 @@
 // is missing later is a removal or a change. An addition only adds lines.
 
 import type { Command, Option } from "commander";
+import { OldSpelling } from "../../src/cli/options/old-spelling";
 import { isJsonObject, type JsonObject, type JsonValue } from "../../src/core/json";
 
 /** Returns the facts of all commands below this one: names, arguments, flags, choices and defaults. */
@@ -16,9 +17,17 @@ export function commandFacts(parent: Command, path = ""): readonly string[] {
         ...(required ? [] : [`${own} argument ${index + 1} is optional`]),
         ...(variadic ? [`${own} argument ${index + 1} is a list`] : []),
       ]),
-      ...command.options.flatMap(optionFacts).map((fact) => `${own} ${fact}`),
+      ...[...command.options.flatMap(optionFacts), ...oldShortFlags(command)].map((fact) => `${own} ${fact}`),
       ...commandFacts(command, `${names[0]} `),
     ];
+  });
+}
+
+/** A renamed option's short flag still means what its old name means. */
+function oldShortFlags({ options }: Command): readonly string[] {
+  return options.flatMap((old) => {
+    const short = old instanceof OldSpelling && options.find(({ long }) => long === old.current)?.short;
+    return short ? [`${short} is ${old.long}`] : [];
   });
 }
 

@@ -48,6 +48,6 @@ describe("a kubespray recovery with a mistaken option", () => {
 
   it("says first that a snapshot loses the survivor's newer writes", () => {
     const { proof } = derive({ brokenEtcd: ["cp1", "cp3"], snapshot: "old.db" });
-    expect(proof.notes[0]).to.match(/old\.db.* are lost\. cp2 .*--source-survivor/);
+    expect(proof.notes[0]).to.match(/old\.db.* are lost\. cp2 .*--survivor/);
   });
 });

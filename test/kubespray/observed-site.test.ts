@@ -261,7 +261,7 @@ describe("assessObservedSite", () => {
     if (behind.kind !== "refused") return expect.fail("expected a refusal");
     const [violation] = behind.violations;
     expect(violation?.message).to.contain("990").and.to.contain("cp-4");
-    expect(violation?.smallestChange).to.contain("--source-survivor cp-4");
+    expect(violation?.smallestChange).to.contain("--survivor cp-4");
     expectWording([violation?.message, violation?.smallestChange]);
     expect(codes(ask("cp-4"))).to.deep.equal([]);
   });

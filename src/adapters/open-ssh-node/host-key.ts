@@ -175,7 +175,7 @@ function describeOffer(access: SshAccess, offered: HostKey | undefined, known: r
 
 /** Returns the command that accepts the host key, with the same connection options as the rejected connection. */
 function trustCommand({ host, port, jumpHost, configFile }: SshAccess): string {
-  const options = Object.entries({ "-F": configFile, "-J": jumpHost, "-p": port?.toString() });
+  const options = Object.entries({ "--ssh-config": configFile, "-J": jumpHost, "-p": port?.toString() });
   const args = options.flatMap(([option, value]) => (value === undefined ? [] : [option, quoteWord(value)]));
   return ["quorate trust", ...args, quoteWord(host)].join(" ");
 }

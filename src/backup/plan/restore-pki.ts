@@ -39,7 +39,7 @@ export interface PkiRestore {
   readonly archiveDirectory?: string | undefined;
 }
 
-/** Returns the restore step. It needs no observation, so `--dry-run` can print it without connecting to the node. */
+/** Returns the restore step. It needs no observation, so `--preview-only` can print it without connecting to the node. */
 export function restorePkiStep({ node, localFile, sha256, paths, archiveDirectory }: PkiRestore): DeliverPkiStep {
   const reason = "without these files a new CA would be created, and no other node would trust it";
   const step = { kind: "deliverPki", node, reason, localFile, sha256 } as const;

@@ -136,7 +136,7 @@ function storeAround(folder: string, id: string): ObjectStore {
 
 async function hintFor(folder: string): Promise<string> {
   if (["member/snap", "snap/db"].some((path) => existsSync(join(folder, path))))
-    return `this is etcd's data directory; write a snapshot with \`quorate salvage ${quoteWord(folder)} --out salvaged.db\`, and pass that file`;
+    return `this is etcd's data directory; write a snapshot with \`quorate salvage ${quoteWord(folder)} --output salvaged.db\`, and pass that file`;
   const found = await findBackups({ store: directoryStore(folder), directory: folder }).catch(() => undefined);
   const newest = found?.backups[0];
   if (newest === undefined)

@@ -12,7 +12,7 @@ interface CreateOptions extends SiteOptions {
 export function register(parent: Command, context: CommandContext): void {
   withSite(parent.command("create").description("take a backup of etcd and of the control-plane nodes' files"))
     .option("--accept-older", "back up etcd even if the newest backup has a higher revision")
-    .option("-j, --json", "print output as JSON")
+    .option("-j, --json", "print the result as JSON")
     .addHelpText(
       "after",
       "\nThe backup goes to the store in quorate:backupPolicy. It needs no private key. Old backups" +

@@ -8,7 +8,7 @@ import { withStore } from "./source-options";
 
 export function register(parent: Command, context: CommandContext): void {
   withStore(withSite(parent.command("list").description("list the stored backups, and the times that can be restored")))
-    .option("-j, --json", "print output as JSON")
+    .option("-j, --json", "print the result as JSON")
     .addHelpText(
       "after",
       "\nIt contacts only the store, and needs no private key. It checks the size of each file; use" +

@@ -23,7 +23,7 @@ export interface ScheduleOptions extends SiteOptions {
   readonly stream: boolean;
   readonly user?: string;
   readonly metrics?: string;
-  readonly out?: string;
+  readonly output?: string;
   readonly json?: boolean;
 }
 
@@ -93,12 +93,13 @@ export async function schedule(context: CommandContext, options: ScheduleOptions
   const units = scheduleUnits(wanted);
   const site = await findSite(context, options);
   const steps = [...preparations(wanted, policyOf(site).store)];
-  const directory = options.out === undefined ? undefined : resolve(context.cwd, options.out);
+  const directory = options.output === undefined ? undefined : resolve(context.cwd, options.output);
   if (directory !== undefined) {
     mkdirSync(directory, { recursive: true });
     for (const { name, text } of units) replaceFile(join(directory, name), text, { backup: false, mode: 0o644 });
   }
-  if (directory !== unitDirectory) steps.unshift(`Put the units in ${unitDirectory}, or pass --out ${unitDirectory}.`);
+  if (directory !== unitDirectory)
+    steps.unshift(`Put the units in ${unitDirectory}, or pass --output ${unitDirectory}.`);
   const enabled = units.filter(({ isEnabled }) => isEnabled).map(({ name }) => name);
   steps.push(`Run: systemctl daemon-reload && systemctl enable --now ${enabled.join(" ")}`);
   const count = countText(units.length, "systemd unit");

@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import { type CommandContext, runCommand } from "../context";
+import { OldSpelling } from "../options/old-spelling";
 import type { ScheduleOptions } from "./schedule-run";
 import { withSite } from "./site";
 
@@ -11,13 +12,14 @@ export function register(parent: Command, context: CommandContext): void {
     .option("--no-stream", "leave out the service that runs `quorate backup stream`")
     .option("--user <name>", "user that runs the services; defaults to the current user")
     .option("--metrics <file>", "have the stream write metrics to this .prom file")
-    .option("--out <dir>", "write the units to this directory instead of printing them")
-    .option("-j, --json", "print output as JSON")
+    .option("-o, --output <dir>", "write the units to this directory instead of printing them")
+    .addOption(new OldSpelling("--out <dir>", "--output"))
+    .option("-j, --json", "print the result as JSON")
     .addHelpText(
       "after",
       "\nThe units use this project, stack, state and copy of Quorate. They contain no secrets." +
         "\nThe command starts nothing; it prints the commands that do." +
-        "\n\nExample:\n  quorate backup schedule --stack prod --out /etc/systemd/system",
+        "\n\nExample:\n  quorate backup schedule --stack prod --output /etc/systemd/system",
     )
     .action((options: ScheduleOptions) =>
       runCommand(context, async () => {

@@ -7,7 +7,13 @@ import { withSourceOptions } from "./source-options";
 import type { VerifyOptions } from "./verify-run";
 
 export function register(parent: Command, context: CommandContext): void {
-  const command = parent.command("verify [backup]").description("check that a backup is intact, or that it restores");
+  const command = parent
+    .command("verify")
+    .argument(
+      "[backup]",
+      'an ID, "latest", a time, the directory of a backup, or a snapshot file (default: the newest backup)',
+    )
+    .description("check that a backup is intact, or that it restores");
   withSourceOptions(withSite(command))
     .option("--all", "verify every backup instead of the newest")
     .option(
@@ -17,11 +23,10 @@ export function register(parent: Command, context: CommandContext): void {
     .option("--restore", "also restore into a scratch etcd and API server that have no network")
     .option("--etcd <file>", "the etcd program for --restore; defaults to the one on PATH")
     .option("--kube-apiserver <file>", "the kube-apiserver program for --restore; defaults to the one on PATH")
-    .option("-j, --json", "print output as JSON")
+    .option("-j, --json", "print the result as JSON")
     .addHelpText(
       "after",
-      '\nThe backup is an ID, "latest", a time, a backup\'s directory or a snapshot file. A path or --store' +
-        "\nneeds no project; add --stack to check that the backup belongs to that cluster." +
+      "\nA path or --store needs no project; add --stack to check that the backup belongs to that cluster." +
         "\nWithout the key of an encrypted backup, only the checksums are verified. With it, every object" +
         "\nis decrypted and the certificates are matched. No node is contacted." +
         "\nExits with code 2 if a backup is damaged or incomplete, or does not restore." +

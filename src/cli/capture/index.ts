@@ -80,7 +80,7 @@ export function register(program: Command, context: CommandContext): void {
     .option("--update", "show the live changes as a diff and write them into the stack's existing declaration")
     .option("--preview-only", "with --update: only show the diff")
     .option("-y, --yes", "with --update: do not ask for confirmation; required without a terminal")
-    .option("--json", "print the result as JSON")
+    .option("-j, --json", "print the result as JSON")
     .addHelpText(
       "after",
       "\nDetects whether the nodes and etcd are managed by kubeadm, kubespray or PKS." +

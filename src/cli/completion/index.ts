@@ -31,8 +31,8 @@ export function register(program: Command, context: CommandContext): void {
   // Called by the completion scripts. Prints one name per line, or nothing on error.
   program
     .command("__complete", { hidden: true })
-    .addArgument(new Argument("<kind>").choices(["stack", "run"]))
-    .argument("[stack]")
+    .addArgument(new Argument("<kind>", "what to list").choices(["stack", "run"]))
+    .argument("[stack]", "the stack whose runs to list")
     .action((kind: "stack" | "run", stack: string | undefined) => {
       const { knownNames } = require("./known-names") as typeof import("./known-names");
       writeData(

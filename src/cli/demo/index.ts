@@ -29,7 +29,7 @@ const scheduler = { node, fileName: "kube-scheduler.yaml" } as const;
 export function register(program: Command, context: CommandContext): void {
   program
     .command("demo")
-    .description("break and repair a simulated control plane; no real node is contacted")
+    .description("break and repair a simulated control plane; needs no nodes")
     .option("--keep", "keep the demo project, for use in the tutorial")
     .addHelpText("after", "\nExample:\n  quorate demo --keep")
     .action(({ keep = false }: { readonly keep?: boolean }) => runCommand(context, () => demo(keep)));

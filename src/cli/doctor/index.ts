@@ -42,9 +42,7 @@ interface DoctorOptions extends DoctorNodeOptions, ProbeTimeoutOptions {
 
 /** Adds `doctor` to the program. */
 export function register(program: Command, context: CommandContext): void {
-  const command = program
-    .command("doctor")
-    .description("diagnose problems on live nodes and suggest a safe next step; read-only, needs no stack");
+  const command = program.command("doctor").description("find causes and safe next steps; read-only, needs no project");
   withFoundationOptions(withLocation(withNodes(command)))
     .option(
       "--kubeconfig <file>",

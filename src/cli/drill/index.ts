@@ -20,7 +20,7 @@ export function register(program: Command, context: CommandContext): void {
     .option("--report <file>", "also write an HTML report to this file")
     .option("--serve-director <port>", "serve the scenario's BOSH director to the bosh CLI, until ^C", parsePort)
     .option("--speed <factor>", "with --serve-director: simulation speed as a multiple of real time", parseSpeed, 1)
-    .option("--json", "print the result as JSON")
+    .option("-j, --json", "print the result as JSON")
     .addHelpText(
       "after",
       "\nExamples:\n  quorate drill list\n  quorate drill zone-outage --report drill.html\n  quorate drill zone-outage-without-singletons --set cellsAllocated=70\n  quorate drill lost-two-masters --compare masters\n  quorate drill resurrector-races-the-operator --serve-director 25555\n",

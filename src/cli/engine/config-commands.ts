@@ -174,15 +174,24 @@ export function addConfigCommands(program: Command, context: CommandContext): vo
   const config = program.command("config").description("manage stack configuration");
   withLocation(config.command("ls", { isDefault: true }).description("list configuration values (default)"))
     .option("--show-secrets", "show secret values in plain text")
-    .option("-j, --json", "print output as JSON")
+    .option("-j, --json", "print the result as JSON")
     .addHelpText("after", "\nExample:\n  quorate config --stack prod")
     .action((options: ConfigOptions) => run(() => list(context, options)));
-  withPath(config.command("get <key>").description("print a configuration value; secrets are decrypted"))
-    .option("-j, --json", "print output as JSON")
+  withPath(
+    config
+      .command("get")
+      .argument("<key>", "the configuration key, such as quorate:etcd")
+      .description("print a configuration value; secrets are decrypted"),
+  )
+    .option("-j, --json", "print the result as JSON")
     .addHelpText("after", "\nExample:\n  quorate config get --path quorate:nodes.cp-0.access.host")
     .action((key: string, options: ConfigOptions) => run(() => get(context, key, options)));
   withPath(
-    config.command("set <key> [value]").description("set a configuration value; reads stdin if no value is given"),
+    config
+      .command("set")
+      .argument("<key>", "the configuration key, such as quorate:etcd")
+      .argument("[value]", "the new value (default: read from standard input)")
+      .description("set a configuration value"),
   )
     .option("--secret", "encrypt the value with the stack's secrets provider")
     .addHelpText(
@@ -193,7 +202,12 @@ export function addConfigCommands(program: Command, context: CommandContext): vo
     .action((key: string, value: string | undefined, options: ConfigOptions) =>
       run(() => set(context, key, value, options)),
     );
-  withPath(config.command("rm <key>").description("remove a configuration value"))
+  withPath(
+    config
+      .command("rm")
+      .argument("<key>", "the configuration key, such as quorate:etcd")
+      .description("remove a configuration value"),
+  )
     .addHelpText("after", "\nExample:\n  quorate config rm --path quorate:etcd.restore")
     .action((key: string, options: ConfigOptions) => run(() => remove(context, key, options)));
 }

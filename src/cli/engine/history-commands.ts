@@ -30,10 +30,15 @@ interface HistoryOptions extends LocationOptions {
 
 export function addHistoryCommands(program: Command, context: CommandContext): void {
   withLocation(program.command("history").description("list a stack's past runs with their user and result"))
-    .option("-j, --json", "print output as JSON")
+    .option("-j, --json", "print the result as JSON")
     .addHelpText("after", "\nExample:\n  quorate history --stack prod")
     .action((options: HistoryOptions) => runCommand(context, async () => history(context, options)));
-  withLocation(program.command("show <run>").description("show the findings, steps and result of a past run"))
+  withLocation(
+    program
+      .command("show")
+      .argument("<run>", "the ID of a run, from `quorate history`")
+      .description("show the findings, steps and result of a past run"),
+  )
     .option("-j, --json", "print the full record as JSON")
     .option("--report <file>", "write the run as an HTML report (mode 0600)")
     .addHelpText("after", "\nExample:\n  quorate show 20261223T175501Z --stack prod")

@@ -165,14 +165,24 @@ async function cancel(context: CommandContext, name: string | undefined, options
 export function addStackCommands(program: Command, context: CommandContext): void {
   const run = (work: Parameters<typeof runCommand>[1]) => runCommand(context, work);
   const stack = program.command("stack").description("manage stacks and their state");
-  withLocation(stack.command("init <name>").description("create an empty stack and select it"))
+  withLocation(
+    stack
+      .command("init")
+      .argument("<name>", "name of the new stack")
+      .description("create an empty stack and select it"),
+  )
     .addHelpText("after", "\nExample:\n  PULUMI_CONFIG_PASSPHRASE=... quorate stack init prod")
     .action((name: string, options: StackOptions) => run(() => init(context, name, options)));
-  withLocation(stack.command("select <stack>").description("set the default stack for other commands"))
+  withLocation(
+    stack
+      .command("select")
+      .argument("<stack>", "name of the stack")
+      .description("set the default stack for other commands"),
+  )
     .option("-c, --create", "create the stack if it does not exist")
     .action((name: string, options: StackOptions) => run(() => select(context, name, options)));
   withLocation(stack.command("ls").description("list the project's stacks"))
-    .option("-j, --json", "print output as JSON")
+    .option("-j, --json", "print the result as JSON")
     .action((options: StackOptions) => run(() => list(context, options)));
   withLocation(stack.command("export").description("export the stack's state; secrets stay encrypted"))
     .option("--file <path>", "write to a file instead of standard output")
@@ -181,15 +191,27 @@ export function addStackCommands(program: Command, context: CommandContext): voi
   withLocation(stack.command("import").description("replace the stack's state with an exported state"))
     .option("--file <path>", "read from a file instead of standard input")
     .action((options: StackOptions) => run(() => importState(context, options)));
-  withLocation(stack.command("output [name]").description("show the stack's outputs"))
-    .option("-j, --json", "print output as JSON")
+  withLocation(
+    stack.command("output").argument("[name]", "print only this output").description("show the stack's outputs"),
+  )
+    .option("-j, --json", "print the result as JSON")
     .option("--show-secrets", "show secret values in plain text")
     .action((name: string | undefined, options: StackOptions) => run(() => output(context, name, options)));
-  withLocation(stack.command("rm [stack]").description("remove a stack but keep its config file"))
+  withLocation(
+    stack
+      .command("rm")
+      .argument("[stack]", "the same as --stack")
+      .description("remove a stack but keep its config file"),
+  )
     .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
     .option("--force", "remove the stack even if it still has resources")
     .action((name: string | undefined, options: StackOptions) => run(() => remove(context, name, options)));
-  withLocation(program.command("cancel [stack]").description("remove stack locks left by an interrupted run"))
+  withLocation(
+    program
+      .command("cancel")
+      .argument("[stack]", "the same as --stack")
+      .description("remove stack locks left by an interrupted run"),
+  )
     .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
     .addHelpText("after", "\nExample:\n  quorate cancel prod --yes")
     .action((name: string | undefined, options: StackOptions) => run(() => cancel(context, name, options)));

@@ -34,7 +34,7 @@ export function register(program: Command, context: CommandContext): void {
   program
     .command("explain")
     .argument("[code]", "the code shown in brackets after a cause or a refusal; omit it to list all codes")
-    .description("explain a cause or refusal code: what it means, why it happens and what to do")
+    .description("explain the code of a cause or a refusal, and what to do")
     .addHelpText("after", "\nExample:\n  quorate explain etcd-quorum-lost")
     .action((code: string | undefined) =>
       runCommand(context, async () => {

@@ -19,8 +19,9 @@ interface InitOptions extends Omit<CaptureOptions, "cwd">, BackupOptions {
 
 export function register(program: Command, context: CommandContext): void {
   const command = program
-    .command("init [dir]")
-    .description("create a project for an existing control plane and capture its declaration");
+    .command("init")
+    .argument("[dir]", "directory of the new project (default: the current directory)")
+    .description("create a project that declares an existing control plane");
   withFoundationOptions(withNodes(command))
     .option("-s, --stack <name>", "name of the stack to write", "prod")
     .option("--no-etcd", "do not declare etcd; its members will not be monitored or repaired")

@@ -60,5 +60,6 @@ export function backupLines({ summary, warnings }: ChosenBackup, folder: string)
 }
 
 function flagOf(name: string): string {
+  if (name === "sourceSurvivor") return "--survivor";
   return `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
 }

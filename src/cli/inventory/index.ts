@@ -25,12 +25,14 @@ import type { ChosenBackup } from "../../runs/kubespray/backup";
 import { type ObserveSite, observeSite } from "../../runs/kubespray/observe-site";
 import { type BackupSource, type Proven, withBackupAdvice } from "../../runs/kubespray/source";
 import { type CommandContext, renderResult, runCommand } from "../context";
+import { OldSpelling } from "../options/old-spelling";
 import { collectInOrder, repeatable, union } from "../options/repeated";
 import { writeData } from "../screen";
 import { type BackupOptions, backupLines, findBackupSource, withBackupOptions } from "./backup";
 
 interface InventoryOptions extends RecoveryOptions, BackupOptions {
   readonly replace: readonly HostReplacement[];
+  readonly survivor?: string;
   readonly kubesprayDir?: string;
   readonly observe?: boolean;
   readonly sshConfig?: string;
@@ -43,7 +45,7 @@ interface InventoryOptions extends RecoveryOptions, BackupOptions {
 export function register(program: Command, context: CommandContext, observe: ObserveSite = observeSite): void {
   const command = program
     .command("inventory")
-    .description("generate a kubespray recovery inventory and verify it before Ansible runs")
+    .description("generate and verify a kubespray recovery inventory")
     .requiredOption(
       "-i, --inventory <file>",
       "the site's inventory: an INI or YAML file, or a directory; repeat it to merge sources as Ansible does",
@@ -62,8 +64,9 @@ export function register(program: Command, context: CommandContext, observe: Obs
       repeatable(parseReplacement),
       [],
     )
-    .addOption(new Option("--snapshot <file>", "if quorum is lost: restore this snapshot").conflicts("sourceSurvivor"))
-    .option("--source-survivor <host>", "if quorum is lost: restore from the data of this surviving host")
+    .addOption(new Option("--snapshot <file>", "if quorum is lost: restore this snapshot").conflicts("survivor"))
+    .option("--survivor <host>", "if quorum is lost: restore from the data of this surviving host")
+    .addOption(new OldSpelling("--source-survivor <host>", "--survivor"))
     .option(
       "--extra-vars <file>",
       "a variables file that you pass to Ansible with -e @FILE (repeatable)",
@@ -86,7 +89,7 @@ export function register(program: Command, context: CommandContext, observe: Obs
     .option("--ansible <file>", "the ansible-playbook executable that recover.sh runs (default: from PATH)")
     .option("--follow-up", "run cluster.yml on all hosts (no --limit) after the recovery")
     .option("-o, --output <dir>", "output directory", "recovery-inventory")
-    .option("--json", "print the result as JSON")
+    .option("-j, --json", "print the result as JSON")
     .addOption(
       new Option(
         "--observe",
@@ -107,7 +110,8 @@ export function register(program: Command, context: CommandContext, observe: Obs
     .action((options: InventoryOptions) => runCommand(context, () => runInventory(options, context, observe)));
 }
 
-async function runInventory(options: InventoryOptions, context: CommandContext, observe: ObserveSite): Promise<number> {
+async function runInventory(given: InventoryOptions, context: CommandContext, observe: ObserveSite): Promise<number> {
+  const options = { ...given, sourceSurvivor: given.survivor };
   const source = await findBackupSource(context, options);
   const earlierFolder = pathOf(options.earlier, options);
   const earlier = earlierFolder === undefined ? undefined : findEarlierRecoveries(earlierFolder);

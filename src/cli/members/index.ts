@@ -16,22 +16,26 @@ const ownPods = "give each new node the `values`, pods and services that the oth
 /** Adds `retire` and `add-node` to the program. */
 export function register(program: Command, context: CommandContext): void {
   withLocation(
-    program.command("retire <node...>").description("mark nodes for removal; the next `up` removes their members"),
+    program
+      .command("retire")
+      .argument("<node...>", "names of the nodes to remove")
+      .description("mark nodes for removal; the next `up` removes their members"),
   )
     .option("--gone", "never contact the machines again (they were destroyed or their addresses were reused)")
     .option("--peer-url <url>", "peer URL of an undeclared member to retire; pass its etcd name as <node>")
-    .option("-j, --json", "print output as JSON")
+    .option("-j, --json", "print the result as JSON")
     .addHelpText("after", "\nExample:\n  quorate retire -s prod cp-2")
     .action((nodes: readonly string[], options: CommonOptions & RetireOptions) =>
       editStack(context, options, { nodes, changed: nodes }, (edit) => retireNodes(edit, [...new Set(nodes)], options)),
     );
   withLocation(
     program
-      .command("add-node <node=address...>")
+      .command("add-node")
+      .argument("<node=address...>", "each new node's name and IP address")
       .description("declare new nodes; the next `up` joins them to the cluster"),
   )
     .option("--like <node>", "node to copy access settings, values and manifests from (default: the first member)")
-    .option("-j, --json", "print output as JSON")
+    .option("-j, --json", "print the result as JSON")
     .addHelpText("after", "\nExample:\n  quorate add-node -s prod cp-3=10.0.0.13")
     .action((nodes: readonly string[], options: CommonOptions & AddOptions) =>
       editStack(

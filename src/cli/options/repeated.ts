@@ -3,6 +3,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { Command, Option } from "commander";
+import { OldSpelling } from "./old-spelling";
 
 const addingParsers = new WeakSet<object>();
 
@@ -41,9 +42,11 @@ function refuseSecondValue(command: Command, option: Option): void {
   });
   command.on(event, () => {
     if (earlier === undefined || isSameValue(earlier, command.getOptionValue(key))) return;
+    const other = command.options.find((own) => own !== option && own.attributeName() === key);
+    const alias = [option, other].some((own) => own instanceof OldSpelling) ? ` (or '${other?.long}')` : "";
     // Do not print the values, because a URL may contain a token.
     command.error(
-      `error: option '${option.flags}' is specified more than once with different values; specify it only once`,
+      `error: option '${option.flags}' is specified more than once${alias} with different values; specify it only once`,
     );
   });
 }

@@ -33,7 +33,8 @@ interface Change {
 export function register(program: Command, context: CommandContext): void {
   withLocation(
     program
-      .command("readdress <node=address...>")
+      .command("readdress")
+      .argument("<node=address...>", "each node's name and new IP address")
       .description("declare new IP addresses for nodes; the next `up` reconfigures them"),
   )
     .option("--no-files", "do not replace the addresses in the declared files")

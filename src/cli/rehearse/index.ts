@@ -25,7 +25,7 @@ export function register(program: Command, context: CommandContext): void {
     .option("--seed <text>", "random seed; the same seed gives the same results (default: quorate)")
     .option("--save <dir>", "save a minimized scenario for each failing run in this directory")
     .option("--report <file>", "also write an HTML report to this file")
-    .option("--json", "print the result as JSON")
+    .option("-j, --json", "print the result as JSON")
     .addHelpText(
       "after",
       "\nExamples:\n  quorate rehearse --stack prod\n  quorate rehearse pks-lost-job-directory\n  quorate rehearse lost-member.yaml\n  quorate rehearse --runs 500 --seed tonight",

@@ -22,6 +22,7 @@ import { findSite, type SiteOptions, withSite } from "../backup/site";
 import { withSourceOptions } from "../backup/source-options";
 import { type CommandContext, collect } from "../context";
 import { controlPlaneOfNodes } from "../options/nodes";
+import { OldSpelling } from "../options/old-spelling";
 import { writeData } from "../screen";
 
 interface RestoreOptions extends SiteOptions, SourceOptions {
@@ -32,7 +33,7 @@ interface RestoreOptions extends SiteOptions, SourceOptions {
   readonly path: readonly string[];
   readonly sshConfig?: string;
   readonly replaceAuthorities?: boolean;
-  readonly dryRun?: boolean;
+  readonly previewOnly?: boolean;
 }
 
 export function register(program: Command, context: CommandContext): void {
@@ -58,7 +59,8 @@ export function register(program: Command, context: CommandContext): void {
       "if the node has generated new CAs: archive them and restore the CAs from the backup; `quorate up` then reissues the other certificates",
     )
     .option("--ssh-config <file>", "ssh config file to use instead of your own")
-    .option("--dry-run", "print the commands that would run on the node, and change nothing")
+    .option("--preview-only", "print the commands that would run on the node, and change nothing")
+    .addOption(new OldSpelling("--dry-run", "--preview-only"))
     .addHelpText(
       "after",
       "\nExamples:\n  quorate restore-pki -n cp-0 --replace-authorities\n  quorate restore-pki -n taco-m1=root@10.0.0.11 --backup /srv/backups/20261121T101500Z",
@@ -99,7 +101,7 @@ async function restorePki(context: CommandContext, options: RestoreOptions): Pro
   try {
     const archive = await openArchive(backup, wanted.node, secrets, { ...options, needsSharedCas }, directory.path);
     const restore: PkiRestore = { ...selection, ...archive };
-    if (options.dryRun === true) {
+    if (options.previewOnly === true) {
       writeData(process.stdout, renderStep(restorePkiStep(restore)));
       return;
     }
@@ -148,7 +150,7 @@ async function openArchive(
   found: NodeBackup,
   node: string,
   secrets: BackupSecrets,
-  { needsSharedCas, from, dryRun }: RestoreOptions & { readonly needsSharedCas: boolean },
+  { needsSharedCas, from, previewOnly }: RestoreOptions & { readonly needsSharedCas: boolean },
   directory: string,
 ): Promise<Pick<PkiRestore, "localFile" | "sha256">> {
   const backup = await authenticate(found, secrets);
@@ -157,7 +159,7 @@ async function openArchive(
     requireSharedCas(
       backup.kind === "stack" ? backup.record : { authorities: await sharedCasOf(backup, secrets), files: [] },
     );
-  if (backup.kind === "stack" && dryRun === true) {
+  if (backup.kind === "stack" && previewOnly === true) {
     const file = archiveOf(backup.record.files, node, from === undefined);
     return { localFile: path.join(backup.folder, file.name), sha256: file.dataSha256 };
   }

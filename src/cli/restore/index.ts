@@ -25,8 +25,9 @@ Example:
 
 export function register(parent: Command, context: CommandContext): void {
   const command = parent
-    .command("restore [backup]")
-    .description("rebuild etcd from a backup, a time, a survivor or a snapshot file");
+    .command("restore")
+    .argument("[backup]", 'an ID from `quorate backup list`, "latest", or the directory of a backup')
+    .description("rebuild etcd from a backup, a time, a survivor or a snapshot");
   withNodes(withSourceOptions(withSite(command)))
     .option("--local", "restore this machine, which must be the only control-plane node")
     .option("--keep-project <dir>", "with node options: save the derived declaration as a project")

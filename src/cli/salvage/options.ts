@@ -4,7 +4,7 @@ import type { SourceOptions } from "../../runs/backup/source";
 import type { SiteOptions } from "../backup/site";
 
 export interface SalvageOptions extends SiteOptions, Omit<SourceOptions, "cwd"> {
-  readonly out?: string;
+  readonly output?: string;
   readonly backup?: string;
   readonly walDir?: string;
   readonly keepMissing?: boolean;

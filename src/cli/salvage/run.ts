@@ -25,7 +25,7 @@ export async function runSalvage(context: CommandContext, given: string, options
     throw inputError("--keep-missing needs a backup", { hint: "pass --backup too" });
   const directory = pathOf(given);
   const files = findMemberFiles(directory, options.walDir === undefined ? undefined : pathOf(options.walDir));
-  const out = options.out === undefined ? undefined : pathOf(options.out);
+  const out = options.output === undefined ? undefined : pathOf(options.output);
   if (out !== undefined) checkOutput(out, [directory, files.walDirectory]);
   const backup = options.backup === undefined ? undefined : await openBackup(context, options.backup, options);
   try {

@@ -128,7 +128,7 @@ export function renderSalvage(
   });
   const end =
     snapshot === undefined
-      ? ["No file was written. Pass --out FILE to write the snapshot."]
+      ? ["No file was written. Pass --output FILE to write the snapshot."]
       : [
           `Wrote ${snapshot.path} (revision ${report.revision}, SHA-256 ${snapshot.sha256}).`,
           ...(missingBasics.length > 0

@@ -16,11 +16,12 @@ import { hostUnreachableError, inputError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import { withVerboseSetting } from "../../core/verbose";
 import { ask, type CommandContext } from "../context";
+import { OldSpelling } from "../options/old-spelling";
 
 /** The options of `quorate trust`. */
 export interface TrustOptions {
   readonly port?: number;
-  readonly configFile?: string;
+  readonly sshConfig?: string;
   readonly jumpHost?: string;
   /** The expected fingerprint. If set, the user is not prompted. */
   readonly fingerprint?: string;
@@ -32,13 +33,14 @@ export function register(program: Command, context: CommandContext): void {
   program
     .command("trust")
     .argument("<host>", "host name, address or ssh config alias")
-    .description("review and accept the ssh host key of a new or recreated node")
+    .description("review and accept the ssh host key of a new or rebuilt node")
     .option("-p, --port <port>", "TCP port", parsePort)
-    .option("-F, --config-file <file>", "ssh config file to use instead of your own")
+    .option("--ssh-config <file>", "ssh config file to use instead of your own")
+    .addOption(new OldSpelling("-F, --config-file <file>", "--ssh-config"))
     .option("-J, --jump-host <host>", "connect through this jump host")
     .option("--fingerprint <SHA256:...>", "accept the key without a prompt, only if it has this fingerprint")
     .option("-y, --yes", "do not prompt; requires --fingerprint, because unverified keys are never accepted")
-    .option("--json", "print the result as JSON")
+    .option("-j, --json", "print the result as JSON")
     .addHelpText(
       "after",
       "\nExample:\n  quorate trust cp-1 --yes --fingerprint SHA256:Nh0Me49Zh9fDw/VYUfq43IJmI1T+XrjiYONPND8GzaM",
@@ -99,10 +101,10 @@ export async function trustHost(host: string, options: TrustOptions, context: Co
   context.stdout.write(`${options.json === true ? JSON.stringify(result) : message}\n`);
 }
 
-function accessFrom(host: string, { port, configFile, jumpHost }: TrustOptions): SshAccess {
+function accessFrom(host: string, { port, sshConfig, jumpHost }: TrustOptions): SshAccess {
   // Same rule as for a declared host: reject anything that ssh could parse as an option.
   if (!/^[A-Za-z0-9_:][A-Za-z0-9_.:%-]*$/.test(host)) throw inputError(`"${host}" is not a host name or address`);
-  return { kind: "ssh", host, ...knownFields({ port, configFile, jumpHost }) };
+  return { kind: "ssh", host, ...knownFields({ port, configFile: sshConfig, jumpHost }) };
 }
 
 async function checkAccepted(

@@ -36,7 +36,7 @@ export function register(program: Command, context: CommandContext): void {
     .option("--node-kubeconfig <path>", "the kubeconfig on the nodes; default: /etc/kubernetes/admin.conf")
     .option("--preview-only", "show what would come back and exit")
     .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
-    .option("-j, --json", "print output as JSON; requires --yes or --preview-only")
+    .option("-j, --json", "print the result as JSON; requires --yes or --preview-only")
     .addHelpText(
       "after",
       "\nExisting objects are never overwritten. The data in volumes does not come back." +

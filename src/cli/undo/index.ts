@@ -5,12 +5,17 @@ import { type CommandContext, collect, requireConsent, runCommand, withLocation 
 import type { UndoOptions } from "./options";
 
 export function register(program: Command, context: CommandContext): void {
-  withLocation(program.command("undo <run>").description("restore the manifests and files that a past run replaced"))
+  withLocation(
+    program
+      .command("undo")
+      .argument("<run>", "the ID of a run, from `quorate history`")
+      .description("restore the manifests and files that a past run replaced"),
+  )
     .option("-n, --node <name>", "restore files only on this node (repeatable)", collect)
     .option("--file <name>", "restore only this file, by name or path (repeatable)", collect)
     .option("--preview-only", "show what would be restored and exit")
     .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
-    .option("-j, --json", "print output as JSON; requires --yes or --preview-only")
+    .option("-j, --json", "print the result as JSON; requires --yes or --preview-only")
     .addHelpText(
       "after",
       "\nFiles are restored from the archive on each node. etcd manifests are restored one member" +

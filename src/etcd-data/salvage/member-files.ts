@@ -42,7 +42,7 @@ export function checkOutput(out: string, directories: readonly string[]): void {
   // guard: salvage-over-existing-file
   if (lstatSync(out, { throwIfNoEntry: false }) !== undefined)
     throw inputError(`${out} already exists`, {
-      hint: "pass a new file name to --out; salvage never overwrites a file",
+      hint: "pass a new file name to --output; salvage never overwrites a file",
     });
   const target = withFileErrors("write", out, () => {
     accessSync(dirname(out), constants.W_OK);
@@ -53,7 +53,7 @@ export function checkOutput(out: string, directories: readonly string[]): void {
   );
   // guard: salvage-into-data-directory
   if (parent !== undefined)
-    throw inputError(`${out} is inside ${parent}`, { hint: "pass a path outside the data directory to --out" });
+    throw inputError(`${out} is inside ${parent}`, { hint: "pass a path outside the data directory to --output" });
 }
 
 /** Returns a function that throws if the files have changed since this call. */

@@ -76,9 +76,7 @@ function dataLossNotes({ hasQuorum, request: { source }, etcdHosts, brokenEtcd }
   if (hasQuorum || source.kind !== "snapshot") return [];
   const survivor = etcdHosts.find((host) => !brokenEtcd.includes(host));
   const instead =
-    survivor === undefined
-      ? ""
-      : ` ${survivor} is not broken and may have them: to keep them, use --source-survivor instead.`;
+    survivor === undefined ? "" : ` ${survivor} is not broken and may have them: to keep them, use --survivor instead.`;
   const text = `etcd is restored from ${source.path}, so all writes since that snapshot are lost.${instead}`;
   return [note("snapshot-loses-writes", "etcd", text)];
 }

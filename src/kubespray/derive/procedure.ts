@@ -36,7 +36,7 @@ export function chooseProcedure(situation: Situation): ChosenProcedure | Violati
 }
 
 function sourceNotNeeded(kind: "snapshot" | "survivor"): Violation {
-  const option = kind === "snapshot" ? "--snapshot" : "--source-survivor";
+  const option = kind === "snapshot" ? "--snapshot" : "--survivor";
   return {
     code: "data-source-not-needed",
     message: "no restore is needed: etcd has quorum, and joining members copy the data from their peers",
@@ -50,7 +50,7 @@ function chooseFirst(situation: Situation, survivors: readonly string[]): string
   switch (source.kind) {
     case "none": {
       const advice =
-        survivors.length === 0 ? "" : `, or restore from a survivor with --source-survivor ${best ?? survivors[0]}`;
+        survivors.length === 0 ? "" : `, or restore from a survivor with --survivor ${best ?? survivors[0]}`;
       const survived = survivors.length === 0 ? "none survived" : `only ${survivors.join(", ")} survived`;
       return {
         code: "data-source-missing",
@@ -64,7 +64,7 @@ function chooseFirst(situation: Situation, survivors: readonly string[]): string
       if (!survivors.includes(source.host)) {
         return {
           code: "data-source-not-a-survivor",
-          message: `--source-survivor: '${source.host}' is ${situation.etcdHosts.includes(source.host) ? "broken" : "not an etcd host"}`,
+          message: `--survivor: '${source.host}' is ${situation.etcdHosts.includes(source.host) ? "broken" : "not an etcd host"}`,
           smallestChange: survivors.length === 0 ? "use --snapshot FILE" : `use one of ${survivors.join(", ")}`,
         };
       }
@@ -103,7 +103,7 @@ function behindViolation(situation: Situation, host: string, best: string | unde
       : `raft index ${facts.raftIndex ?? "unknown"}, revision ${facts.revision ?? "unknown"}`;
   return {
     code: "data-source-behind",
-    message: `--source-survivor ${host} (${progressOf(own)}) is behind ${ahead.host} (${progressOf(ahead)}): the newer writes would be lost`,
-    smallestChange: `use --source-survivor ${ahead.host}`,
+    message: `--survivor ${host} (${progressOf(own)}) is behind ${ahead.host} (${progressOf(ahead)}): the newer writes would be lost`,
+    smallestChange: `use --survivor ${ahead.host}`,
   };
 }

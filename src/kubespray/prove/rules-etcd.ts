@@ -47,7 +47,7 @@ export const etcdRules: readonly Rule[] = [
       switch (request.source.kind) {
         case "none":
           return violated("etcd has no quorum, and no restore source was specified", {
-            smallestChange: "pass --snapshot or --source-survivor",
+            smallestChange: "pass --snapshot or --survivor",
             code: "data-source-missing",
           });
         case "snapshot":

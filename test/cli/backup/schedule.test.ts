@@ -27,7 +27,7 @@ describe("quorate backup schedule", () => {
 
   it("writes only the timer and its service with --no-stream", async () => {
     const { details } = JSON.parse(
-      expectExit(await schedule("--no-stream", "--every", "6h", "--out", "units", "--json"), 0),
+      expectExit(await schedule("--no-stream", "--every", "6h", "--output", "units", "--json"), 0),
     );
     const directory = join(project.folder, "units");
     expect(readdirSync(directory)).to.deep.equal(["quorate-backup-prod.service", "quorate-backup-prod.timer"]);

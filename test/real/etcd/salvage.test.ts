@@ -50,7 +50,7 @@ for (const { name: minor } of chooseCases("salvage", versions, (version) => (ver
       const context = new TestContext();
       const backup = damaged.backup === undefined ? [] : ["--backup", `${copy()}.db`];
       await runCommandLine(
-        ["salvage", copy(), "--out", out, "--json", ...backup],
+        ["salvage", copy(), "--output", out, "--json", ...backup],
         context,
         new Command().exitOverride(),
       );

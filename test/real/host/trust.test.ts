@@ -36,7 +36,7 @@ describe("trustHost against a real sshd", function () {
 
   function trust(options: TrustOptions, answer?: string): Promise<void> {
     const { stdin, read } = terminalUser(answer);
-    const all = { port: sshd.port, configFile: sshd.configFile, ...options };
+    const all = { port: sshd.port, sshConfig: sshd.configFile, ...options };
     return trustHost("127.0.0.1", all, {
       ...new TestContext(),
       stdin,

@@ -107,9 +107,9 @@ describe("access to a real node", function () {
         const preview = await project.preview("--expect-no-changes");
         expect(preview.exitCode).to.be.greaterThan(0);
         expect(preview.output).to.contain(known).and.contain(fresh).and.contain("quorate trust");
-        const wrong = await project.run("trust", "cp-0", "--config-file", sshConfig(), "--yes", "--fingerprint", known);
+        const wrong = await project.run("trust", "cp-0", "--ssh-config", sshConfig(), "--yes", "--fingerprint", known);
         expect(wrong.exitCode, wrong.output).to.be.greaterThan(0);
-        await project.succeed("trust", "cp-0", "--config-file", sshConfig(), "--yes", "--fingerprint", fresh);
+        await project.succeed("trust", "cp-0", "--ssh-config", sshConfig(), "--yes", "--fingerprint", fresh);
         const after = await project.preview("--expect-no-changes");
         expect(after.exitCode, after.output).to.equal(0);
         const restored = await runProcess(

@@ -36,7 +36,7 @@ describe("quorate salvage on a single real kubeadm node", function () {
     await host.powerOn();
     await host.run("mv /etc/kubernetes/manifests/etcd.yaml /root/");
 
-    const output = expectExit(await project.run("salvage", "copy", "--out", "salvaged.db", "-s", project.stack), 0);
+    const output = expectExit(await project.run("salvage", "copy", "--output", "salvaged.db", "-s", project.stack), 0);
     expect(output).to.contain("has an invalid header").and.not.to.contain("swordfish");
     const printed = /quorate (restore [^`\n]+)/.exec(output)?.[1] ?? expect.fail(output);
     expectExit(await project.run(...printed.split(" "), "--yes"), 0);

@@ -49,7 +49,7 @@ describe("quorate up with three of five members lost", function () {
           const up = ["up", "--yes", "--skip-preview"];
           expect(await stack.refused(...up))
             .to.contain("data-source-missing")
-            .and.to.contain("--source-survivor taco-w2");
+            .and.to.contain("--survivor taco-w2");
           stack.declare({ ...wanted, sourceSurvivor: "taco-w1" });
           expect(await stack.refused(...up))
             .to.contain("data-source-behind")

@@ -59,7 +59,7 @@ describe("a recovery with the real kubespray", function () {
     const { lab, output, generate, runScript, recover, expectRecovered } = await start({ isDataMounted: true });
     for (const name of ["node1", "node3"])
       await lab.host(name).run("mountpoint /var/lib/etcd && systemctl stop etcd && rm -r /var/lib/etcd/member/wal");
-    await generate("--broken-etcd", "node1,node3", "--source-survivor", "node2");
+    await generate("--broken-etcd", "node1,node3", "--survivor", "node2");
     // The cluster now has two voters, and the second one has not started.
     const killed = await runScript([], "Join Member | Refresh etcd config");
     expect(killed.exitCode, killed.tail).to.equal(null);
