@@ -5,6 +5,7 @@
 // dist/quorate.js            the CLI
 // dist/plugin.js             the Pulumi plugin
 // dist/index.js              the library that programs import
+// dist/parser-worker.js      parses large input files within a memory limit and a deadline
 // dist/typescript.js         the loader for users' programs (see src/engine)
 // dist/deferred-modules.js   lazy module loading, so that programs start faster
 // dist/late-optimizer.js     V8 settings that reduce CPU time
@@ -121,6 +122,7 @@ async function build(forPackage = false) {
   const { outputFiles, metafile } = await compile({
     quorate: "src/cli/main.ts",
     plugin: "src/provider/index.ts",
+    "parser-worker": "src/runs/parser-worker.ts",
     "rehearsal-thread": "src/runs/rehearsal-thread.ts",
     ...late,
   });

@@ -4,8 +4,8 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { isRecoveryError } from "../src/core/errors";
-import { readUserText } from "../src/core/user-file";
-import { type Cluster, clusterVariable, fleetFileName, overlay, parseFleet } from "../src/fleet/declaration";
+import { type Cluster, clusterVariable, fleetFileName, overlay } from "../src/fleet/declaration";
+import { readFleet } from "../src/fleet/read-fleet";
 import { noteSource, stackSettings } from "./stack-config";
 
 /**
@@ -29,7 +29,7 @@ function findCluster(file: string, stack: string): Cluster | undefined {
   if (fromEnv.name === stack) return fromEnv;
   if (!existsSync(file)) return undefined;
   try {
-    return parseFleet(file, readUserText(file)).find(({ name }) => name === stack);
+    return readFleet(file).find(({ name }) => name === stack);
   } catch (error) {
     throw isRecoveryError(error) ? new pulumi.RunError([error.message, ...error.problems].join("\n  * ")) : error;
   }

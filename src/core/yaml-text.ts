@@ -24,8 +24,6 @@ export type YamlOptions = ParseOptions & DocumentOptions & SchemaOptions;
 export interface YamlLimits {
   readonly tokens?: Limit;
   readonly aliasValues?: Limit;
-  /** An extra check before parsing, for file types that may be large. */
-  readonly findExcess?: ((text: string) => Limit | undefined) | undefined;
 }
 
 /** The text exceeds a limit. */
@@ -97,7 +95,7 @@ export function parseYamlDocument(
   options: YamlOptions = {},
   overrides: YamlLimits = {},
 ): Document.Parsed {
-  const excess = findYamlExcess(text, overrides.tokens) ?? overrides.findExcess?.(text);
+  const excess = findYamlExcess(text, overrides.tokens);
   if (excess !== undefined) throw new YamlLimitError(excess);
   const document = parseWithPlainErrors(text, options);
   if (document.errors.some(({ code }) => code === "RESOURCE_EXHAUSTION")) throw new YamlLimitError(limits.nesting);

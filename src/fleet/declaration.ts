@@ -17,7 +17,6 @@ import {
 import { limits } from "../core/limits";
 import { plainMessages } from "../core/mistake";
 import { parseUserYaml } from "../core/user-yaml";
-import type { YamlLimits } from "../core/yaml-text";
 
 /** The fleet file is stored in the same directory as the stack's program. */
 export const fleetFileName = "fleet.yaml";
@@ -108,9 +107,9 @@ const fleetSchema = z.strictObject({
 });
 
 /** Returns the clusters in file order, with the defaults applied. @throws RecoveryError "input" that lists every error. */
-export function parseFleet(file: string, text: string, findExcess?: YamlLimits["findExcess"]): readonly Cluster[] {
+export function parseFleet(file: string, text: string): readonly Cluster[] {
   const data = parseUserYaml(file, text, {
-    limits: { tokens: limits.fleetTokens, findExcess },
+    limits: { tokens: limits.fleetTokens },
     invalid: " is not valid YAML",
   });
   const parsed = fleetSchema.safeParse(data ?? {}, plainMessages);

@@ -5,10 +5,9 @@ import * as path from "node:path";
 import { expect } from "chai";
 import { privateDirectory } from "../../src/adapters/private-directory";
 import { isRecoveryError } from "../../src/core/errors";
-import { readUserText } from "../../src/core/user-file";
 import { readYamlFields } from "../../src/engine/project";
 import { readConfigDocument } from "../../src/engine/stack-config";
-import { parseFleet } from "../../src/fleet/declaration";
+import { readFleet } from "../../src/fleet/read-fleet";
 import { readInventory, readSite } from "../../src/kubespray/read/read-site";
 import { parseDeclaredManifest, readManifestText } from "../../src/nodes/declared-manifest";
 import { findDrills } from "../../src/simulator/drill";
@@ -89,7 +88,7 @@ export const fileKinds: readonly FileKind[] = [
     name: "fleet.yaml",
     sample: "defaults:\n  topology: kubeadm\nclusters:\n  shop:\n    manifests: shop/pods\n    rehearse: true\n",
     word: "shop/pods",
-    read: (file) => parseFleet(file, readUserText(file)),
+    read: readFleet,
   },
   {
     title: "a YAML inventory",

@@ -3,9 +3,9 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
-import { readFleet } from "../../src/cli/fleet/read-fleet";
 import { type Limit, limits, limitValue } from "../../src/core/limits";
 import { parseFleet } from "../../src/fleet/declaration";
+import { readFleet } from "../../src/fleet/read-fleet";
 import { readInventory } from "../../src/kubespray/read/read-site";
 import { findDrills, openDrills } from "../../src/simulator/drill";
 import { chooseParameters, modelParameter } from "../../src/simulator/drill/parts";
@@ -70,9 +70,8 @@ describe("the limits", () => {
     expectRefused("fleet.yaml", (file) => parseFleet(file, text), limits.aliasValues);
   });
 
-  it("bound the aliases of a long fleet.yaml before it is parsed", () => {
-    // The parser would stop at the repeated key.
-    const text = `clusters:\n${lines(6000, () => "  c:\n    topology: kubeadm")}${laughs}`;
+  it("bound the aliases of a long fleet.yaml", () => {
+    const text = `clusters:\n${lines(6000, (at) => `  c${at}:\n    topology: kubeadm`)}${laughs}`;
     expectRefused(saved("fleet.yaml", text), readFleet, limits.aliasValues);
   });
 
@@ -103,12 +102,10 @@ describe("the limits", () => {
         limits.hosts,
       );
       refused("hosts.yml", `all:\n  hosts:\n${lines(count, (at) => `    h${at}:`)}`, limits.hosts);
-      const json = saved("hosts.json", `{"all": {"hosts": {${lines(count, (at) => `"h${at}": {},`)}`);
-      // The file is cut off, so only a count before parsing can find the limit.
-      expectRefused(json, readInventory, limits.hosts);
+      refused("hosts.json", `{"all": {"hosts": {${lines(count, (at) => `"h${at}": {},`)}}}}`, limits.hosts);
     });
 
-    it("bound a long file before it is parsed", () => {
+    it("bound a long file", () => {
       const value = "x".repeat(1000);
       const yaml = `all:\n  hosts:\n${lines(1100, (at) => `    h${at}:\n      a: ${value}`)}`;
       const json = `{"all":{"hosts":{${lines(1100, (at) => `"h${at}":{"a":"${value}"},`)}`;
@@ -121,9 +118,7 @@ describe("the limits", () => {
         ["hosts.ini", `${lines(1100, (at) => `h${at} a=${value}`)}z[1:199999]\n`, limits.hosts],
         ["hosts.ini", "h\n".repeat(limits.hostEntries.max + 1), limits.hostEntries],
       ];
-      // An error from the parser would include a line number.
-      for (const [name, text, limit] of cases)
-        expect(refusalOf(() => readInventory(saved(name, text)))).to.contain(`${name} exceeds the ${limit.name} limit`);
+      for (const [name, text, limit] of cases) refused(name, text, limit);
       const shared = `${yaml}    a: &a {b: "${"[".repeat(300)}"}\n    c: *a\n    z[1:3]:\n`;
       expect(readInventory(saved("hosts.yml", shared)).hosts).to.have.length(1105);
     });

@@ -11,6 +11,7 @@ import { objectAt } from "../../core/json";
 import { type Project, readProject } from "../../engine/project";
 import { type Cluster, fleetFileName, machinesIn } from "../../fleet/declaration";
 import { type ClusterOutcome, canContinueFleet, fleetResult, hasNewChanges, isCleanResult } from "../../fleet/outcome";
+import { readFleet } from "../../fleet/read-fleet";
 import { type RunResult, runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
 import {
@@ -32,7 +33,6 @@ import { prefixed, renderFleet } from "./display";
 import type { FleetEngine, Previewed } from "./engine";
 import { fleetEngine } from "./engine";
 import { lockFleet, requireStacksUnlocked } from "./locks";
-import { readFleet } from "./read-fleet";
 
 export type FleetAction = "init" | "doctor" | "preview" | "up";
 

@@ -1,25 +1,11 @@
 // Rejects an oversized inventory before the expensive steps: parsing it and expanding its ranges.
 
 import { type Limit, limitError, limits } from "../../core/limits";
-import { NameTable } from "../../core/read/name-table";
-import type { YamlOutline } from "../../core/read/yaml-outline";
-import { scanYaml } from "../../core/read/yaml-scanner";
 import type { HostPattern } from "./host-pattern";
-
-/** Shorter input is not scanned first. The parsers handle it in well under a second, and their errors include the line number. */
-export const longTextCharacters = 400_000;
-
-/** Receives the host entries and child groups that a scan finds. */
-export interface InventoryCounter {
-  readonly names: NameTable;
-  hosts(entry: string, variables: number): void;
-  /** Both arguments are numbers from `names`. */
-  child(group: number, child: number): void;
-}
 
 /** Counts the hosts across all inventory files, with ranges expanded. */
 export class HostTally {
-  private readonly names = new NameTable();
+  private readonly names = new Set<string>();
   private entries = 0;
   private variables = 0;
 
@@ -29,7 +15,7 @@ export class HostTally {
     this.variables += pattern.count * variables;
     if (this.entries > limits.hostEntries.max) return limits.hostEntries;
     if (this.variables > limits.hostVariables.max) return limits.hostVariables;
-    for (let index = 0; index < pattern.count; index += 1) this.names.numberOf(pattern.nameAt(index));
+    for (let index = 0; index < pattern.count; index += 1) this.names.add(pattern.nameAt(index));
     return this.names.size > limits.hosts.max ? limits.hosts : undefined;
   }
 }
@@ -42,15 +28,4 @@ export function checkLength(path: string, text: string): void {
     if (text[separator.lastIndex - 1] === "\r" && text[separator.lastIndex] === "\n") separator.lastIndex += 1;
     if (count > limits.inventoryTokens.max) throw limitError(path, limits.inventoryTokens);
   }
-}
-
-/**
- * Checks the length, nesting and aliases of a YAML text without parsing it. Returns its outline, unless the syntax is invalid.
- * @throws RecoveryError "input" if a limit is exceeded.
- */
-export function checkYaml(path: string, text: string): YamlOutline | undefined {
-  checkLength(path, text);
-  const { outline, excess } = scanYaml(text);
-  if (excess !== undefined) throw limitError(path, excess);
-  return outline;
 }

@@ -10,12 +10,12 @@ import { InventoryBuilder } from "./inventory-builder";
 import { checkLength } from "./inventory-size";
 import { parsePythonLiteral } from "./python-literal";
 
-export const sectionPattern = /^\[([^:\]\s]+)(?::(\w+))?\]\s*(#.*)?$/;
-export const childPattern = /^([^:\]\s]+)\s*(#.*)?$/;
+const sectionPattern = /^\[([^:\]\s]+)(?::(\w+))?\]\s*(#.*)?$/;
+const childPattern = /^([^:\]\s]+)\s*(#.*)?$/;
 
 // Ansible uses Python's splitlines, which also breaks lines at these characters.
 const lineSeparators = String.fromCharCode(0x0b, 0x0c, 0x1c, 0x1d, 0x1e, 0x85, 0x2028, 0x2029);
-export const lineBreak = new RegExp(`\r\n|[\n\r${lineSeparators}]`);
+const lineBreak = new RegExp(`\r\n|[\n\r${lineSeparators}]`);
 
 /** A reference to a group. If the group is never declared, the error message starts with `description`. */
 interface GroupReference {
@@ -190,7 +190,7 @@ const piece = /[ \t\r]+|(#.*)|\\(.)|'([^']*)'|"([^"\\]*(?:\\.[^"\\]*)*)"|([^ \t\
  * Splits a line on whitespace. Handles quotes, backslashes and `#` as Python's shlex does.
  * @throws EntrySyntaxError for an unclosed quote or a trailing backslash.
  */
-export function splitHostLine(line: string): { readonly words: readonly string[]; readonly comment?: string } {
+function splitHostLine(line: string): { readonly words: readonly string[]; readonly comment?: string } {
   // Fast path: a large site has many lines, and most contain no special characters.
   if (!/["'\\#\u00a0-\uffff]/.test(line)) return { words: line.split(/[ \t\r]+/).filter(Boolean) };
   const words: string[] = [];

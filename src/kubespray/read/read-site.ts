@@ -3,14 +3,13 @@
 import { isUtf8 } from "node:buffer";
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { basename, extname, join, resolve } from "node:path";
+import { type FileText, type Parser, type ParserInput, parseBounded } from "../../core/bounded-parser";
 import { inputError } from "../../core/errors";
 import { limits } from "../../core/limits";
 import { encodingOf, readUserBytes } from "../../core/user-file";
 import type { Inventory, Site, VariablesFile } from "../inventory";
 import { GroupTree } from "./group-tree";
 import { InventoryBuilder } from "./inventory-builder";
-import { InventoryScan } from "./inventory-scan";
-import { checkYaml, longTextCharacters } from "./inventory-size";
 import { type InventoryFile, isDirectory, listInventoryFiles } from "./inventory-sources";
 import { addIniInventory } from "./parse-ini";
 import { addYamlInventory, dynamicInventoryHint, parseVariables } from "./parse-yaml";
@@ -23,11 +22,6 @@ export interface ExtraVarsOption {
   readonly playbookFolder: string | undefined;
 }
 
-interface FileText {
-  readonly path: string;
-  readonly text: string;
-}
-
 interface InventoryText extends FileText {
   readonly format: Inventory["format"];
 }
@@ -37,31 +31,44 @@ interface VariablesText extends Pick<VariablesFile, "kind" | "owner" | "path"> {
   readonly source: FileText;
 }
 
+export const inventoryParser: Parser<
+  { readonly sources: readonly string[]; readonly files: readonly InventoryText[] },
+  Inventory
+> = {
+  name: "inventory",
+  cost: 1,
+  parse: ({ sources, files }) => mergeFiles(sources, files),
+};
+
+export const variablesParser: Parser<ParserInput, readonly VariablesFile["variables"][]> = {
+  name: "variables",
+  cost: 1,
+  parse: ({ files }) => files.map(({ path, text }) => parseVariables(path, text)),
+};
+
 /**
  * Reads a site (an inventory with its variable files) from one or more sources. Each source is a file or a directory.
  * @throws RecoveryError "input" with file and line.
  */
 export function readSite(source: string | readonly string[], extraVars: ExtraVarsOption): Site {
   const sources = [source].flat();
-  // Check the limits of every file before parsing any.
-  const parseInventory = loadInventory(sources);
+  const inventory = readInventory(sources);
   const layers = variablesLayers(sources);
   const variablesTexts = layers.flatMap(({ directory, copy }, layer) => {
     const files = [...readVariablesFiles(directory, "group"), ...readVariablesFiles(directory, "host")];
     return files.map((file) => ({ ...file, path: join(copy, file.path), layer }));
   });
   const extraTexts = extraVars.paths.map((path) => readExtraVars(path, extraVars.playbookFolder));
-  const texts = [...variablesTexts.map(({ source }) => source), ...extraTexts];
-  if (texts.reduce((sum, { text }) => sum + text.length, 0) >= longTextCharacters)
-    for (const { path, text } of texts) checkYaml(path, text);
-  const inventory = parseInventory();
+  const variables = parseBounded(variablesParser, {
+    files: [...variablesTexts.map(({ source }) => source), ...extraTexts],
+  });
   return {
     inventory,
-    variablesFiles: variablesTexts.map(({ source, ...file }) => ({
+    variablesFiles: variablesTexts.map(({ source: _source, ...file }, index) => ({
       ...file,
-      variables: parseVariables(source.path, source.text),
+      variables: variables[index],
     })),
-    extraVars: extraTexts.map(({ path, text }) => ({ path, variables: parseVariables(path, text) })),
+    extraVars: extraTexts.map(({ path }, index) => ({ path, variables: variables[variablesTexts.length + index] })),
     copies: directoriesToCopy(sources, inventory),
     variablesSources: layers.slice(0, -1).map(({ copy }) => join(copy, "hosts.ini")),
   };
@@ -73,15 +80,12 @@ export function readSite(source: string | readonly string[], extraVars: ExtraVar
  * define no etcd hosts.
  */
 export function readInventory(source: string | readonly string[]): Inventory {
-  return loadInventory([source].flat())();
-}
-
-/** Reads the inventory files and checks their limits. Returns the function that parses them. */
-function loadInventory(sources: readonly string[]): () => Inventory {
+  const sources = [source].flat();
   const files = listInventoryFiles(sources);
   const iniFiles = files.filter(({ path, isFound }) => isFound && path.endsWith(".ini"));
-  const texts = loadFiles(files.filter((file) => !iniFiles.includes(file)));
-  return () => withIniFiles(mergeFiles(sources, texts), iniFiles, () => mergeFiles(sources, loadFiles(files)));
+  const read = (chosen: readonly InventoryFile[]) =>
+    parseBounded(inventoryParser, { sources, files: loadFiles(chosen) });
+  return withIniFiles(read(files.filter((file) => !iniFiles.includes(file))), iniFiles, () => read(files));
 }
 
 function withIniFiles(others: Inventory, iniFiles: readonly InventoryFile[], readAll: () => Inventory): Inventory {
@@ -96,24 +100,15 @@ function withIniFiles(others: Inventory, iniFiles: readonly InventoryFile[], rea
   return { ...inventory, remarks: [...remarks, ...inventory.remarks] };
 }
 
-/** Reads inventory files. Once they are long enough to be slow to parse, scans them for exceeded limits. */
 function loadFiles(files: readonly InventoryFile[]): readonly InventoryText[] {
   const texts: InventoryText[] = [];
-  let scan: InventoryScan | undefined;
-  let [characters, scanned] = [0, 0];
   for (const { path } of files) {
     const text = readText(path, "the inventory");
     // An empty YAML file is an error on its own, but harmless alongside other files.
     const isEmpty = !/^(?![^\S\n]*(#|$)|---[^\S\n]*$)/m.test(text);
     if (isEmpty && files.length > 1 && !text.startsWith("#!")) continue;
     texts.push({ path, text, format: formatOf(path, text) });
-    characters += text.length;
-    if (characters < longTextCharacters) continue;
-    scan ??= new InventoryScan();
-    for (const file of texts.slice(scanned)) scan.add(file.path, file.text, file.format);
-    scanned = texts.length;
   }
-  scan?.finish();
   return texts;
 }
 

@@ -3,12 +3,12 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { isJsonObject, type JsonObject, type JsonValue, objectAt, textAt } from "../../core/json";
-import { readUserText } from "../../core/user-file";
 import { checkedAliases } from "../../core/yaml-text";
 import { structureOf } from "../../engine/config-value";
 import type { Project } from "../../engine/project";
 import { readConfigDocument } from "../../engine/stack-config";
-import { fleetFileName, overlay, parseFleet } from "../../fleet/declaration";
+import { fleetFileName, overlay } from "../../fleet/declaration";
+import { readFleet } from "../../fleet/read-fleet";
 import { readManifestText } from "../../nodes/declared-manifest";
 import type { ManifestFiles } from "./manifest-layout";
 
@@ -28,7 +28,7 @@ export function settingsOf(project: Project, stack: string): JsonObject {
 
 function clustersOf({ programDirectory }: Project) {
   const file = path.join(programDirectory, fleetFileName);
-  return fs.existsSync(file) ? parseFleet(file, readUserText(file)) : [];
+  return fs.existsSync(file) ? readFleet(file) : [];
 }
 
 /** Returns the absolute path of a stack's manifest directory, or undefined if there is none. */
