@@ -6,9 +6,11 @@ import type { JsonObject } from "../../src/core/json";
 import { recoveryInventoryResource } from "../../src/provider/kubespray/inventory";
 import type { ResourceContext, ResourceType } from "../../src/provider/resource";
 import { expectRejection, expectWording } from "../wording";
-import { copySite, releases, type Site } from "./site";
+import { copySite, releases, releasesWith, type Site } from "./site";
 
-for (const release of releases) {
+const withPreflight = releasesWith("site/recovery/preflight.yml");
+
+for (const release of releases.filter((name) => !withPreflight.includes(name))) {
   describe(`the recovery directory of ${release}`, () => {
     let site: Site;
     let resource: ResourceType;

@@ -1,21 +1,24 @@
 // Opens the backups that the releases wrote, as `quorate restore` does. test/real/lab/restore-released.test.ts restores the real ones.
 
-import { statSync, writeFileSync } from "node:fs";
+import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
+import { verifyJournal } from "../../src/backup/journal/verify";
+import { listPolicyBackups } from "../../src/backup/repository";
 import { readArchive } from "../../src/backup/repository/file-archive";
 import { fetchPart, readNodeFiles } from "../../src/backup/repository/node-backups";
-import { findBackup } from "../../src/backup/repository/open-data";
+import { type DataRequest, findBackup, openData } from "../../src/backup/repository/open-data";
+import { openStore } from "../../src/backup/repository/open-store";
 import { verifySnapshotHash } from "../../src/etcd-data/snapshot";
 import { openSnapshotData } from "../../src/runs/restore/source";
 import { useDirectory } from "../backup/repository/stored-backups";
 import { TestContext } from "../cli/test-context";
-import { releasedPassphrase, releasedStores, releases, releasesDirectory } from "./site";
+import { releasedPassphrase, releasedStores, releasesDirectory, releasesWith } from "./site";
 
 describe("the source of a restore", () => {
   const directory = useDirectory();
 
-  for (const release of releases) {
+  for (const release of releasesWith("site/backups")) {
     it(`can be the backup that ${release} wrote, up to its placeholder snapshot`, async () => {
       const secrets = { identities: [], passphrase: releasedPassphrase, isUnsealed: release === "2c9218c" };
       const places = async () => ({ directory: join(releasesDirectory, release, "site/backups") });
@@ -40,6 +43,25 @@ describe("the source of a restore", () => {
       const archive = join(directory(), "files.tar");
       await data.backup?.fetchArchive(data.backup.nodes[0], archive);
       expect(String((await readArchive(archive)).get("/tmp/site/pki/ca.key"))).to.equal("a placeholder\n");
+    });
+  }
+
+  for (const release of releasesWith("real-backups/stream")) {
+    it(`can be the encrypted backup and the journal that ${release} wrote`, async () => {
+      const path = join(releasesDirectory, release, "real-backups/stream");
+      const secrets = { identities: [readFileSync(`${path}-key.txt`, "utf8").trim()] };
+      const store = openStore({ kind: "directory", path }, {});
+      const { records } = await listPolicyBackups(store);
+      const valueAt = async (request: DataRequest) => {
+        const data = await openData(request, { secrets, places: async () => ({ store }) });
+        const value = String(data.keys.get("/fixture")?.value);
+        data.close();
+        return value;
+      };
+      expect(await valueAt({ kind: "backup", id: records[0].id })).to.equal("from the backup");
+      expect(await valueAt({ kind: "latest" })).to.equal("from the journal");
+      const { isGood, summary } = await verifyJournal(store, records, secrets.identities, true);
+      expect(isGood, summary).to.equal(true);
     });
   }
 });

@@ -9,25 +9,28 @@ import { digestOf } from "../../src/kubespray/write/written-recovery";
 
 export const repository = path.resolve(__dirname, "../..");
 export const releasesDirectory = path.join(__dirname, "releases");
-/** The released commits, oldest first. */
-export const releases = ["2c9218c", "c042a489"] as const;
-/** The releases whose site has stacks. */
-export const releasesWithStacks = [...releases, "22fcb509"] as const;
-export type Release = (typeof releasesWithStacks)[number];
+/** The releases, oldest first. Those before 0.3.0 have no tag, and are named by their commit. */
+export const releases = ["2c9218c", "c042a489", "22fcb509", "0.3.0"] as const;
+export type Release = (typeof releases)[number];
+
+/** Returns the releases that have a fixture, such as "site/fleet.yaml". */
+export function releasesWith(fixture: string): readonly Release[] {
+  return releases.filter((release) => fs.existsSync(path.join(releasesDirectory, release, fixture)));
+}
 
 /** The stores that the releases filled from a real etcd. 2c9218c did not seal its records. */
-export const releasedStores = [...releasesWithStacks.map((release) => [release, "stack"]), ["22fcb509", "policy"]].map(
-  ([release, format]) => ({
+export const releasedStores = ["stack", "policy"].flatMap((format) =>
+  releasesWith(`real-backups/${format}`).map((release) => ({
     release,
     format,
     path: path.join(releasesDirectory, release, "real-backups", format),
     isUnsealed: release === "2c9218c",
-  }),
+  })),
 );
 export const releasedPassphrase = "fixture-backup";
 
 /** Where the releases wrote their sites. */
-const originalDirectory = "/tmp/site";
+export const originalDirectory = "/tmp/site";
 const recoveryFiles = ["hosts.ini", "prepare.yml", "verify.yml", "recover.sh", "recovery-vars.yml", "PROOF.md"];
 
 /** Logs a warning, so that every result has a message whose fields can be compared. */
@@ -53,7 +56,13 @@ export interface Site {
 
 /** Copies a release's site to a temporary directory. Only the absolute paths in its files change. */
 export function copySite(release: Release): Site {
-  const directory = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), "quorate-compat-")));
+  const site = createSite(fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), "quorate-compat-"))));
+  relocate(path.join(releasesDirectory, release, "site"), site.directory);
+  return site;
+}
+
+/** Creates a project without stacks in an empty directory. */
+export function createSite(directory: string): Site {
   const inSite = (name: string) => path.join(directory, name);
   const read = (name: string) => fs.readFileSync(inSite(name), "utf8");
   const { environment } = createDemoProject(directory, repository);
@@ -64,7 +73,6 @@ export function copySite(release: Release): Site {
   fs.writeFileSync(inSite("index.ts"), program);
   fs.mkdirSync(inSite("bin"));
   fs.writeFileSync(inSite("bin/ssh"), unreachableSsh, { mode: 0o755 });
-  relocate(path.join(releasesDirectory, release, "site"), directory);
   const env = {
     ...process.env,
     ...environment,

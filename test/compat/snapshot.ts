@@ -6,7 +6,7 @@ import { expect } from "chai";
 import { documentFacts } from "./facts";
 import { releases, releasesDirectory } from "./site";
 
-const unreleasedFile = path.join(__dirname, "unreleased-surface.txt");
+export const unreleasedFile = path.join(__dirname, "unreleased-surface.txt");
 /** Each file contains only the facts that no earlier file has. */
 const files = [...releases.map((release) => path.join(releasesDirectory, release, "surface.txt")), unreleasedFile];
 

@@ -2,6 +2,7 @@
 
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
+import * as path from "node:path";
 import { buffer } from "node:stream/consumers";
 import { expect } from "chai";
 import { localFiles } from "../../src/adapters/local-files";
@@ -17,7 +18,7 @@ import { runResultSchema } from "../../src/reports/run-result";
 import { observeNode, openWorldFile } from "../../src/simulator";
 import { findDrills, openDrills } from "../../src/simulator/drill";
 import { listRuns } from "../../src/stack/run-history";
-import { copySite, releases, type Site } from "./site";
+import { copySite, releasedPassphrase, releases, releasesDirectory, type Site } from "./site";
 
 /** Blanks the ciphertexts, which differ on every encryption. */
 const withoutCiphertexts = (text: string) => JSON.parse(text, (key, value) => (key === "ciphertext" ? "" : value));
@@ -59,16 +60,19 @@ for (const release of releases) {
     });
 
     it("a backup is verified, and each file is decrypted", async () => {
-      const { verified, notes } = await listBackups(localBackupStore(site.path("backups")), () => false);
-      const folder = site.path("backups/20260101T000000Z");
-      const record = json("backups/20260101T000000Z/backup.json");
+      const directory = fs.existsSync(site.path("backups"))
+        ? site.path("backups")
+        : path.join(releasesDirectory, release, "real-backups/stack");
+      const { verified, notes } = await listBackups(localBackupStore(directory), () => false);
+      const folder = path.join(directory, fs.readdirSync(directory).join());
+      const record = JSON.parse(fs.readFileSync(path.join(folder, "backup.json"), "utf8"));
       expect([notes, verified]).to.deep.equal([[], [{ kind: "recorded", folder, record }]]);
       for (const { name, dataSha256 } of record.files) {
-        const data = await buffer(localFiles.read({ path: `${folder}/${name}`, passphrase: "fixture-backup" }).data);
+        const data = await buffer(localFiles.read({ path: `${folder}/${name}`, passphrase: releasedPassphrase }).data);
         expect(createHash("sha256").update(data).digest("hex")).to.equal(dataSha256);
       }
       // The first release had no seals.
-      expect(await readSealedRecord(folder, "fixture-backup")).to.deep.equal(
+      expect(await readSealedRecord(folder, releasedPassphrase)).to.deep.equal(
         release === "2c9218c" ? "unsealed" : record,
       );
     });

@@ -6,7 +6,7 @@ import * as path from "node:path";
 import { expect } from "chai";
 import { advance, injectFault, openWorldFile } from "../../../src/simulator";
 import { runInProcess } from "../../cli/in-process";
-import { copySite, releasesWithStacks, repository, type Site } from "../../compat/site";
+import { copySite, releases, repository, type Site } from "../../compat/site";
 import { misspeltScheduler } from "../../simulator/worlds";
 import { skip } from "../../skip";
 import { expectExit } from "../lab/project";
@@ -39,7 +39,7 @@ describe("both engines on a released state", function () {
       result: undefined,
     }));
 
-  for (const release of releasesWithStacks) {
+  for (const release of releases) {
     it(`show and repair drift in turn, starting from ${release}`, async () => {
       site = copySite(release);
       fs.symlinkSync(path.join(repository, "dist"), site.path("dist"));

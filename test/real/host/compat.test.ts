@@ -2,12 +2,12 @@
 // and every command must keep its exit code and JSON fields.
 
 import { spawnSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
 import { openWorldFile } from "../../../src/simulator";
 import { argumentsOf, childProcessCases } from "../../compat/command-cases";
-import { copySite, releases, repository, type Site } from "../../compat/site";
+import { copySite, releases, releasesWith, repository, type Site } from "../../compat/site";
 import { answerFacts, caseOf, expectNothingLost } from "../../compat/snapshot";
 
 for (const release of releases) {
@@ -16,7 +16,8 @@ for (const release of releases) {
     let site: Site;
     before(() => {
       site = copySite(release);
-      // An unused recovery of these releases is drift, because it is unsafe. test/compat/recovery-directory.test.ts covers that.
+      // An unused recovery without a preflight is drift, because it is unsafe. test/compat/recovery-directory.test.ts covers that.
+      if (existsSync(site.path("recovery/preflight.yml"))) return;
       for (const marker of ["started", "finished"]) writeFileSync(site.path(`recovery/${marker}`), "");
     });
     after(() => site.remove());
@@ -27,15 +28,39 @@ for (const release of releases) {
     );
     for (const [name, line] of cases) {
       it(`keeps the exit code and the JSON fields of ${name}`, () => {
-        const words = [path.join(repository, "bin/quorate.js"), ...argumentsOf(line, site.directory)];
-        const options = { cwd: site.directory, env: site.env, encoding: "utf8", maxBuffer: 2 ** 26 } as const;
-        const { status, stdout, stderr } = spawnSync(process.execPath, words, options);
+        const { status, stdout, stderr } = run(site, line);
         expect(stdout, stderr).to.match(/^\{/).and.not.include("not-a-real-token");
-        expectNothingLost(answerFacts(name, status ?? -1, stdout), (fact) => caseOf(fact) === name);
+        expectNothingLost(
+          answerFacts(name, status ?? -1, stdout),
+          (fact) => caseOf(fact) === name && appliesTo(site, fact),
+        );
         if (name === "preview") expectOneUpdate(JSON.parse(stdout));
         if (name === "up") expectRepaired(site);
       });
     }
+
+    if (!releasesWith("site/Pulumi.etcd.yaml").includes(release)) return;
+
+    it("finds no change in the stack that declares etcd", () => {
+      const { status, stdout, stderr } = run(site, "preview --stack etcd --expect-no-changes");
+      expect(status, stdout + stderr).to.equal(0);
+    });
+  });
+}
+
+/** A preview's finding has these fields only if `up` cannot repair it. The first two sites have such a fault: no controller manager. */
+function appliesTo(site: Site, fact: string): boolean {
+  const needsCause = /^json (preview\S*|runbook) \.findings\[\]\.(code|nextStep):/.test(fact);
+  return !needsCause || !existsSync(site.path("manifests/kube-controller-manager.yaml"));
+}
+
+function run(site: Site, line: string) {
+  const words = [path.join(repository, "bin/quorate.js"), ...argumentsOf(line, site.directory)];
+  return spawnSync(process.execPath, words, {
+    cwd: site.directory,
+    env: site.env,
+    encoding: "utf8",
+    maxBuffer: 2 ** 26,
   });
 }
 

@@ -21,5 +21,5 @@ config:
       values:
         address: 10.0.0.13
   site:token:
-    secure: v1:QRF2TOc/bhSMmogp:jhoIaDMf+QS/bZmCuQuu1p5DgsGlEDP/O4LdENLtPOI=
-encryptionsalt: v1:FmpZTns4FpI=:v1:BXmAAHkAxBKp2fIQ:2eNKJCndreF5NqLbqP1K7zsxFm652w==
+    secure: v1:jadOTu9EOFyJcO4w:2gMLuUKa/efv8ZNXxIVhaKt53vUjtHYe/RqI+04ZS2I=
+encryptionsalt: v1:EdbdCLnV2og=:v1:NiPSQf8Rdx1vDeRD:IjhpAYMIEy7YPnMQxVAiApIF4uTVNw==

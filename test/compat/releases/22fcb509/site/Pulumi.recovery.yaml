@@ -8,4 +8,4 @@ config:
   quorate:brokenControlPlane:
     - m1
   quorate:run: false
-encryptionsalt: v1:MPb54HRGZOo=:v1:T4au1wvXeM5e+iyA:dbAesMV8X5hC6NOA6lcxgu0icjV8xw==
+encryptionsalt: v1:kb5JXOGIhuo=:v1:n+ZXilFUEvijkLrs:UZ0DcTStzY3Orh8QsjTJB4kIrcjdDw==

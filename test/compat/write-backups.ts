@@ -1,0 +1,86 @@
+// Writes a release's backups from a real etcd member on loopback: a backup stack's, a policy's, and an encrypted store with a journal.
+
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { parse, stringify } from "yaml";
+import { openStore } from "../../src/backup/repository/open-store";
+import { openEtcdBinaries } from "../real/etcd/loopback-cluster";
+import { SingleMemberSite } from "../real/etcd/single-member-site";
+import { StreamProcess, untilReached } from "../real/etcd/stream-site";
+import { originalDirectory, releasedPassphrase } from "./site";
+
+const pki = path.join(originalDirectory, "pki");
+
+function configFile(site: SingleMemberSite, stack: string): string {
+  return path.join(site.project.folder, `stacks/Pulumi.${stack}.yaml`);
+}
+
+function declarePolicy(site: SingleMemberSite, directory: string, recipients: readonly string[]): void {
+  const settings = parse(fs.readFileSync(configFile(site, "site"), "utf8"));
+  settings.config["quorate:backupPolicy"] = {
+    store: { kind: "directory", path: directory },
+    recipients,
+    extraPaths: [pki],
+  };
+  fs.writeFileSync(configFile(site, "site"), stringify(settings));
+}
+
+async function writeStackBackup(site: SingleMemberSite, directory: string): Promise<void> {
+  const { config: own } = parse(fs.readFileSync(configFile(site, "site"), "utf8"));
+  const config = {
+    "quorate:topology": "backup",
+    "quorate:nodes": own["quorate:nodes"],
+    "quorate:etcd": own["quorate:etcd"],
+    "quorate:directory": directory,
+    "quorate:pkiPaths": [pki],
+  };
+  fs.writeFileSync(configFile(site, "backup"), stringify({ config }));
+  await site.project.succeed("stack", "init", "backup");
+  await site.project.succeed(
+    "config",
+    "set",
+    "--secret",
+    "quorate:passphrase",
+    releasedPassphrase,
+    "--stack",
+    "backup",
+  );
+  await site.project.succeed("up", "--yes", "--stack", "backup");
+}
+
+async function writeJournal(site: SingleMemberSite, directory: string): Promise<void> {
+  declarePolicy(site, directory, [site.recipient]);
+  const store = openStore({ kind: "directory", path: directory }, {});
+  const stream = new StreamProcess(site.project.start(["backup", "stream", "--stack", "site", "--json"]).child);
+  try {
+    await stream.until("backup");
+    await site.put([["/fixture", "from the journal"]]);
+    await untilReached(store);
+  } finally {
+    await stream.stop("SIGTERM");
+  }
+}
+
+export async function writeBackups(target: string): Promise<void> {
+  const binaries = await openEtcdBinaries("3.5");
+  if (binaries.kind !== "found") throw new Error(`etcd 3.5 is not available: ${binaries.reason}`);
+  const stores = path.join(originalDirectory, "real-backups");
+  fs.mkdirSync(stores);
+  fs.mkdirSync(pki);
+  fs.writeFileSync(path.join(pki, "ca.key"), "a placeholder\n");
+  const site = await SingleMemberSite.open(binaries);
+  try {
+    await site.put([["/fixture", "from the backup"]]);
+    await site.put([["/other", "another key"]]);
+    site.declare({ usesEtcdctl: true });
+    await writeStackBackup(site, path.join(stores, "stack"));
+    site.declare();
+    declarePolicy(site, path.join(stores, "policy"), []);
+    await site.project.succeed("backup", "create", "--stack", "site");
+    await writeJournal(site, path.join(stores, "stream"));
+    fs.copyFileSync(site.keyFile, path.join(stores, "stream-key.txt"));
+  } finally {
+    await site.close();
+  }
+  fs.cpSync(stores, target, { recursive: true });
+}
