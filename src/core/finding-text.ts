@@ -92,6 +92,15 @@ export function nextStepLine(nextStep: string): string {
   return detailLine(detail("next", [nextStep]));
 }
 
+/** Removes the advice to run `quorate preview`, for output that already shows what a preview would. */
+export function withoutPreviewAdvice<Advised extends Pick<Finding, "nextStep">>(finding: Advised): Advised {
+  const nextStep = finding.nextStep?.replace(
+    /; run `quorate preview` to see how$| \(run `quorate preview` to see how\)/,
+    "",
+  );
+  return nextStep === undefined ? finding : { ...finding, nextStep };
+}
+
 /** Appends the next step, if there is one. By default it goes on an indented line of its own. */
 export function withNextStep(text: string, nextStep: string | undefined, separator = "\n  "): string {
   return nextStep === undefined ? text : `${text}${separator}${nextStepLine(nextStep)}`;

@@ -8,6 +8,7 @@ import { choicesAsTypeScript } from "./settings-text";
 export function textForProgram(text: string): string {
   return text
     .replace(/run `(quorate config set quorate:allowRollback '[^']*')`/g, "$1")
+    .replace(/run `quorate config set --path (quorate:[\w.]+) ([^`]+)`/g, 'set `$1: "$2"`')
     .replace(/quorate config set (quorate:\w+) '([^']*)'/g, "set `$1: $2`")
     .replace(/`quorate:([^`]+)`/g, "the input `$1`")
     .replace(/(?<=^| )quorate:(\w+(?:\.[\w-]+)*)(?![\w:])/g, "the input `$1`")

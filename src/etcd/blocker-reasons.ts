@@ -18,7 +18,7 @@ export const etcdReasons = {
   "etcd-revision-went-back": {
     meaning: "etcd's revision is lower than the recorded revision, so writes have been lost.",
     cause: "An older snapshot was restored, or a member lost its data and started with an empty store.",
-    act: "Find out who restored the cluster. If the current data is correct, set `acceptRevision` under `quorate:etcd`. Otherwise, set `restore` to a source with the correct data.",
+    act: "Find out who restored the cluster. If the current data is correct, set `acceptRevision` under `quorate:etcd`. Otherwise, run `quorate restore` with a source that has the correct data.",
     avoid: "Do not delete old snapshots or archives until this is resolved.",
   },
   "etcd-access-denied": {
@@ -118,20 +118,20 @@ export const etcdReasons = {
   "etcd-corrupt-no-majority": {
     meaning: "The members have different data, and no majority agrees on one version.",
     cause: "A disk fault, or the data inconsistency bug in etcd 3.5.0 to 3.5.2.",
-    act: "Run `quorate up`, which saves a copy of each member's data on this machine. Find out which copy is correct. Stop etcd on every member, then set `restore` under `quorate:etcd` to that file.",
+    act: "Run `quorate up`, which saves a copy of each member's data on this machine. Find out which copy is correct. Stop etcd on every member, then run `quorate restore --snapshot FILE` with that file.",
     avoid: "Do not replace any member: it may be the only one with correct data.",
   },
   "etcd-majority-suspect": {
     meaning: "A member was replaced because its data differed, and the new member differs from the majority again.",
     cause: "The databases of the majority were changed in the same way, or this node's disk or memory is faulty.",
-    act: "Compare the `variant-*.db` copies that `quorate up` saved. Stop etcd on every member, then set `restore` under `quorate:etcd` to a survivor with correct data.",
+    act: "Compare the `variant-*.db` copies that `quorate up` saved. Stop etcd on every member, then run `quorate restore --survivor NODE` with a node whose data is correct.",
     avoid: "Do not replace the member again: it may be the only one with correct data.",
   },
   "etcd-quorum-lost": {
     meaning:
-      "etcd has lost quorum: too few members still have their data. A restore can lose the newest writes, so it only runs if you declare it.",
+      "etcd has lost quorum: too few members still have their data. A restore can lose the newest writes, so `up` does not start one on its own.",
     cause: "More than half of the members are down or have lost their data.",
-    act: "Bring back every node that may still have its data. If that is impossible, set `restore` under `quorate:etcd` to the source that the message suggests.",
+    act: "Bring back every node that may still have its data. If that is impossible, run the `quorate restore` command in the message. With the Pulumi CLI, set `restore` under `quorate:etcd` instead.",
     avoid: "Do not start a member with `--force-new-cluster`, and do not delete any data directory.",
   },
   "etcd-quorum-would-be-lost": {

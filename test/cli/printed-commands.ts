@@ -16,9 +16,17 @@ const forms = [
   new RegExp(`(?<![\`\\w/-])quorate ((?:${known})\\b(?!:)(?: --?[a-z-]+)*)`, "g"),
 ];
 
+/** Returns every string literal of the sources that names Quorate or one of its settings. */
+export function sourceTexts(): readonly string[] {
+  return filesIn("src", ".ts").flatMap((name) => textsOf(name, /quorate|etcd\.restore/));
+}
+
 /** Returns the sorted commands, without the leading `quorate`. `…` stands for an interpolated value. */
 export function printedCommands(): readonly string[] {
-  const texts = [...filesIn("src", ".ts").flatMap(textsOf), ...filesIn("templates", ".hbs").map(read)];
+  const texts = [
+    ...filesIn("src", ".ts").flatMap((name) => textsOf(name, /quorate |commandName\(\)/)),
+    ...filesIn("templates", ".hbs").map(read),
+  ];
   return [...new Set(texts.flatMap(commandsIn))].sort();
 }
 
@@ -34,9 +42,9 @@ export function commandsIn(text: string): readonly string[] {
 }
 
 /** Returns the string literals of a source file, with `…` for each interpolated value. */
-function textsOf(name: string): readonly string[] {
+function textsOf(name: string, wanted: RegExp): readonly string[] {
   const source = read(name);
-  if (!source.includes("quorate ") && !source.includes("commandName()")) return [];
+  if (!wanted.test(source)) return [];
   const texts: string[] = [];
   const visit = (node: ts.Node): void => {
     if (ts.isStringLiteral(node) || ts.isNoSubstitutionTemplateLiteral(node)) texts.push(node.text);

@@ -83,10 +83,12 @@ describe("advice for a hand-written program", function () {
   it("translates config keys, and no other name", () => {
     const texts = [
       `quorate config set quorate:etcd '{"runner":{"kind":"static-pod"}}'`,
+      "run `quorate config set --path quorate:etcd.acceptCluster 12e4@1`",
       "set `quorate:certificates: {}` or quorate:nodes.cp-0.access, then run `quorate up` on quorate:index:ControlPlane",
     ];
     expect(texts.map(textForProgram)).to.deep.equal([
       'set the input `etcd: {"runner":{"kind":"static-pod"}}`',
+      'set the input `etcd.acceptCluster: "12e4@1"`',
       "set the input `certificates: {}` or the input `nodes.cp-0.access`, then run `quorate up` on quorate:index:ControlPlane",
     ]);
   });

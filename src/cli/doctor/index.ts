@@ -30,7 +30,7 @@ import { type ProbeTimeoutOptions, probeTimeoutOption } from "../options/probe-t
 import { writeControls } from "../screen";
 import { WaitingIndicator } from "../waiting-indicator";
 import { type DoctorNodeOptions, type NodesToExamine, nodeArguments, nodesToExamine } from "./nodes";
-import { howToRestore, restoreCommandOf } from "./restore-text";
+import { adviceWithoutProject, howToRestore, restoreCommandOf } from "./restore-text";
 
 interface DoctorOptions extends DoctorNodeOptions, ProbeTimeoutOptions {
   readonly json?: boolean;
@@ -86,28 +86,33 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
       ? (require("../../runs/doctor/preflight") as typeof import("../../runs/doctor/preflight"))
       : undefined,
   );
-  const result = examined.isOfStack ? { ...found, findings: adviceFor(location, found.findings) } : found;
+  const nodes = nodeArguments(options, examined.nodes);
+  const result = {
+    ...found,
+    findings: examined.isOfStack
+      ? adviceFor(location, found.findings)
+      : adviceWithoutProject(found.findings, offers, nodes),
+  };
   writeOutputFiles(context, options, result, observations);
   const quorate = commandName(context.env);
   if (options.json === true) {
     // `node` is an alias of `where`, kept for compatibility with the first release.
     const findings = result.findings.map((finding) => ({ ...finding, node: finding.where }));
-    const restoreCommands = offers.map((offer) =>
-      restoreCommandOf(offer, quorate, nodeArguments(options, examined.nodes)),
-    );
+    const restoreCommands = offers.map((offer) => restoreCommandOf(offer, quorate, nodes));
     const details = offers.length > 0 && { details: { ...result.details, restoreCommands } };
     context.stdout.write(renderResult({ ...result, findings, ...details }));
     return result.exitCode;
   }
   const screen = screenOf(context);
+  const namesPreview = result.findings.some(({ nextStep }) => nextStep?.includes("`quorate preview`"));
   const lines = [
     ...renderResultBody(result, screen),
     ...(result.details?.recoverability === "recoverable"
       ? ["No obstacle to a repair or a restore of etcd was found.\n"]
       : []),
-    ...howToRestore(offers, quorate, nodeArguments(options, examined.nodes)).map(printable),
+    ...howToRestore(offers, quorate, nodes).map(printable),
     ...(offers.length > 0 ? [] : howToDeclare(declarable, examined.isOfStack && hasHandWrittenProgram(location))),
-    ...(examined.isOfStack && result.exitCode === exitCodes.findings ? [howToRepair] : []),
+    ...(examined.isOfStack && result.exitCode === exitCodes.findings && !namesPreview ? [howToRepair] : []),
     ...renderVerdict(result, screen),
   ];
   writeControls(context.stdout, `${lines.join("\n")}\n`);

@@ -2,6 +2,7 @@
 
 import { findCauses } from "../../causes";
 import { type Finding, shellDeniedCode } from "../../core/finding";
+import { withoutPreviewAdvice } from "../../core/finding-text";
 import { isInconclusiveCode } from "../../core/inconclusive-codes";
 import type { EtcdHistory } from "../../etcd/assessment";
 import { type NodeObservation, observedNode } from "../../nodes/observation";
@@ -79,5 +80,6 @@ export function causesOutsidePlan(
       return (
         node === undefined || !(isRewritten(cause, plan) || isRepaired(cause, plan, node) || isOutdated(cause, node))
       );
-    });
+    })
+    .map(withoutPreviewAdvice);
 }

@@ -89,7 +89,16 @@ function adoptionNotes(planning: Planning): readonly Finding[] {
   const { clusterState } = planning.assessment;
   if (clusterState.kind !== "unknown" || clusterState.reason !== "no-recorded-revision") return [];
   const text = `${clusterState.summary}; check the cluster's data before its revision is recorded`;
-  return [note(unrecordedRevisionKind, firstNode(planning), text, { nextStep: "kubectl get namespaces" })];
+  const nextStep = servesKubernetes(planning)
+    ? "kubectl get namespaces"
+    : "etcdctl get '' --prefix --keys-only --limit 20";
+  return [note(unrecordedRevisionKind, firstNode(planning), text, { nextStep })];
+}
+
+/** Checks whether the store has Kubernetes' data, or a node has an API server. */
+function servesKubernetes({ input: { views, separateWriters = [] }, assessment }: Planning): boolean {
+  const hasWriter = observedViews(views).some(({ etcd }) => etcd.writers.length > 0);
+  return assessment.quorum?.kubeSystem !== undefined || hasWriter || separateWriters.length > 0;
 }
 
 /**
@@ -166,11 +175,13 @@ function restoreNotes(planning: Planning): readonly Finding[] {
   const tools = etcdOf(planning, node)?.tools;
   const tool = tools && fileToolFor(quorum.version, tools);
   const isBumped = tools !== undefined && tool !== undefined && canBumpRevision(tool, tools);
-  const hanging =
-    "this etcd version cannot bump the revision: existing watches hang silently until their clients are restarted (API servers first, then kubelets, controllers and network agents)";
+  const isKubernetes = servesKubernetes(planning);
+  const order = isKubernetes ? " (API servers first, then kubelets, controllers and network agents)" : "";
+  const hanging = `this etcd version cannot bump the revision: existing watches hang silently until their clients are restarted${order}`;
+  const restart = isKubernetes ? "systemctl restart kubelet" : "restart etcd's clients";
   return [
-    ...(isBumped ? [] : [note("etcd-revision-not-bumped", node, hanging, { nextStep: "systemctl restart kubelet" })]),
-    ...afterRestore.map(([variant, text, nextStep]) =>
+    ...(isBumped ? [] : [note("etcd-revision-not-bumped", node, hanging, { nextStep: restart })]),
+    ...(isKubernetes ? afterRestore : []).map(([variant, text, nextStep]) =>
       note("after-restore", node, `after a restore: ${text}`, { variant, nextStep }),
     ),
   ];

@@ -76,7 +76,7 @@ function suspectMajority(planning: QuorumPlanning, node: string): EtcdBlocker {
     reason: "etcd-majority-suspect",
     where: node,
     message: `the member on ${node} was rebuilt and differs from the majority again, so the majority's data may be corrupt; the member is not replaced a second time`,
-    nextStep: `compare the copies ${planning.input.history.directory ?? "."}/variant-*.db, stop etcd on every member, then declare etcd.restore with a survivor whose data is correct`,
+    nextStep: `compare the copies ${planning.input.history.directory ?? "."}/variant-*.db, stop etcd on every member, then run \`quorate restore --survivor NODE\` with a node whose data is correct`,
     nextActions: [{ kind: "choose-survivor" }],
   };
 }

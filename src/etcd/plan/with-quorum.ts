@@ -246,7 +246,7 @@ function noMajority(planning: Planning): EtcdBlocker | undefined {
     "etcd-corrupt-no-majority",
     firstNode(planning),
     `${planning.assessment.clusterState.summary}: replacing any member could destroy the only correct data`,
-    `run \`quorate up\` to copy each member's data to ${planning.input.history.directory ?? "."}/variant-*.db; find the correct copy, stop etcd on every member, then declare etcd.restore with that file`,
+    `run \`quorate up\` to copy each member's data to ${planning.input.history.directory ?? "."}/variant-*.db; find the correct copy, stop etcd on every member, then run \`quorate restore --snapshot FILE\` with that file`,
   );
 }
 

@@ -11,6 +11,7 @@ import { wrappedLines } from "../../core/wrapped-text";
 import type { ReportHealth } from "../report";
 import { wholeDirector } from "../run-record";
 import { isShellDeniedBlocker, isUnreachableBlocker, type ResultPart, type RunResult } from "../run-result";
+import { clusterDetail } from "./cluster-detail";
 import { exitCodes } from "./verdict";
 
 export interface Screen {
@@ -46,12 +47,16 @@ export function renderResultBody(result: RunResult, screen: Screen = {}): readon
   const causes = findings.filter(
     ({ severity, code }) => result.command === "up" && severity === "fault" && code !== undefined,
   );
-  const others = findings.filter((finding) => !causes.includes(finding));
+  // A refusal should not be lost among symptoms that their cause already lists.
+  const isListed = ({ where, cause }: StoredFinding): boolean =>
+    blockers.length > 0 && findings.some((root) => root.where === where && root.explains?.includes(cause) === true);
+  const others = findings.filter((finding) => !causes.includes(finding) && !isListed(finding));
+  const states = clusters.map((cluster) => ({ ...cluster, detail: clusterDetail(cluster.detail, blockers) }));
   return sections(
     [
       ...renderParts(nodes, hasFailed, screen),
       ...renderSkipped(result, screen),
-      ...renderParts(clusters, hasFailed, screen),
+      ...renderParts(states, hasFailed, screen),
       ...renderCertificates(nodes, screen),
       ...renderBackup(result, screen),
     ],
@@ -94,14 +99,18 @@ export function renderFindings(
   const merged = new Map<string, StoredFinding & { readonly places: readonly string[] }>();
   for (const finding of findings) {
     const key = JSON.stringify([finding.severity, finding.cause, finding.evidence, finding.nextStep]);
-    merged.set(key, { ...finding, places: [...(merged.get(key)?.places ?? []), finding.where] });
+    const { places = [], explains = [] } = merged.get(key) ?? {};
+    const effects = [...new Set([...explains, ...(finding.explains ?? [])])];
+    merged.set(key, { ...finding, explains: effects, places: [...places, finding.where] });
   }
   const all = [...merged.values()];
   const faults = all.filter(({ severity }) => severity === "fault");
   const notes = all.filter(({ severity }) => severity === "note");
   const lines = (finding: (typeof all)[number]) =>
     layOut(findingParts({ ...finding, where: [...new Set(finding.places)].join(", ") }), screen);
-  const faultLines = titled(`${countText(faults.length, noun)} found`, faults.flatMap(lines));
+  // The rows and the verdict of `doctor` count a problem once for each node.
+  const count = noun === "problem" ? faults.flatMap(({ places }) => places).length : faults.length;
+  const faultLines = titled(`${countText(count, noun)} found`, faults.flatMap(lines));
   const noteLines = titled(countText(notes.length, "note"), notes.flatMap(lines));
   return [...faultLines, ...(faults.length > 0 && noteLines.length > 0 ? [""] : []), ...noteLines];
 }

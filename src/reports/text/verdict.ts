@@ -6,6 +6,7 @@ import { outdatedVerdict } from "../outdated";
 import type { ReportHealth } from "../report";
 import { wholeDirector } from "../run-record";
 import { hidesNode, isShellDeniedBlocker, isUnreachableBlocker, type ResultPart, type RunResult } from "../run-result";
+import { clusterDetail } from "./cluster-detail";
 
 /** The exit codes that all commands share. */
 export const exitCodes = {
@@ -278,9 +279,9 @@ function refusalClauses({ blockers }: RunOutcome): readonly string[] {
   return reasons.length === 0 ? [] : [`refused: ${reasons.join(", ")}`];
 }
 
-function clusterClauses({ clusters, steps }: RunOutcome): readonly string[] {
+function clusterClauses({ clusters, steps, blockers }: RunOutcome): readonly string[] {
   return clusters.flatMap(({ name, now, past }) => {
-    if (now.health === "down" || now.health === "unknown") return [`${name}: ${now.detail}`];
+    if (now.health === "down" || now.health === "unknown") return [`${name}: ${clusterDetail(now.detail, blockers)}`];
     if (steps.length === 0) return now.health === "up" ? [] : [`${name} has quorum`];
     if (past.includes("down")) return [`${name} regained quorum`];
     // With a gap in the observations, it is unknown whether quorum was kept or regained.

@@ -68,7 +68,9 @@ class Outage {
   }
 
   /** Expects `doctor` to report this finding, with and without the stack. Default: the lost quorum as a top-level fault. */
-  async expectDoctorSays(finding = /^ {2}node1: no quorum: .*quorum is lost/m): Promise<void> {
+  async expectDoctorSays(
+    finding = /^ {2}node1: no quorum: .*(quorum is lost|does not restore on its own)/m,
+  ): Promise<void> {
     const named = this.lab.hosts.flatMap(({ name }) => ["--node", `${name}=${name}`]);
     for (const args of [
       ["--stack", this.project.stack],

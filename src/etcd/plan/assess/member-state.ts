@@ -227,7 +227,10 @@ function judgeUnresponsive(
   const evidence = [
     `${data.directory || "its data directory"} is ${data.state}${because(data.detail)}`,
     `its service is ${service.state}${because(service.detail)}`,
-    ...etcd.logTail.slice(-2).map((line) => `log: ${line}`),
+    ...etcd.logTail
+      .slice(-2)
+      .filter((line) => !service.detail.includes(line))
+      .map((line) => `log: ${line}`),
   ];
   if (data.state === "unknown") return { state: "unknown", evidence };
   if (data.state === "present") return judgePresent(etcd, quorum, entry, evidence, otherPeerUrls);

@@ -30,7 +30,7 @@ export function lostBlocker(planning: Planning): EtcdBlocker {
   return advisedBlocker(
     "etcd-quorum-lost",
     survivorNode(planning),
-    `${planning.assessment.clusterState.summary}; the quorum is lost, and a restore must be declared because it can lose acknowledged writes`,
+    `${planning.assessment.clusterState.summary}; \`up\` does not restore on its own, because that can lose acknowledged writes`,
     { text: `${first}${text}`, choices, actions },
   );
 }
