@@ -17,7 +17,9 @@ const root = path.resolve(__dirname, "..");
 const read = (name: string) => fs.readFileSync(path.join(root, name), "utf8");
 const documents = [
   "README.md",
+  "CHANGELOG.md",
   "CONTRIBUTING.md",
+  "SECURITY.md",
   ...fs
     .readdirSync(path.join(root, "docs"), { recursive: true, encoding: "utf8" })
     .filter((name) => name.endsWith(".md"))
@@ -154,7 +156,7 @@ function hasHeading(file: string, heading: string): boolean {
 }
 
 describe("the pages for users", () => {
-  const guides = documents.filter((name) => name.startsWith("docs/") && !name.startsWith("docs/decisions/"));
+  const guides = documents.filter((name) => name.startsWith("docs/") && !/^docs\/(decisions|development)\//.test(name));
 
   it("link only to existing pages and headings", () => {
     const dead = documents.flatMap((name) =>

@@ -11,14 +11,16 @@ const decisions = fs.readdirSync(path.join(root, "docs/decisions")).filter((name
 
 describe("documents", () => {
   it("refer only to existing files and directories", () => {
-    const documents = ["README.md", "CONTRIBUTING.md", "docs/glossary.md", "docs/security.md"];
+    const pages = ["architecture", "glossary", "safety", "security"].map((name) => `docs/${name}.md`);
+    const development = fs.readdirSync(path.join(root, "docs/development")).map((name) => `docs/development/${name}`);
+    const documents = ["README.md", "CONTRIBUTING.md", ...pages, ...development];
     const named = [...documents, ...decisions.map((name) => `docs/decisions/${name}`)].flatMap((document) =>
       [...read(document).matchAll(/`((?:src|test|templates|docs|bin)\/[\w./-]+)`/g)].map(([, place = ""]) => ({
         document,
         place,
       })),
     );
-    const shown = modulesIn("CONTRIBUTING.md");
+    const shown = modulesIn("docs/development/extending.md");
     expect(named.filter(({ place }) => !shown.has(place) && !fs.existsSync(path.join(root, place)))).to.deep.equal([]);
   });
 
@@ -36,7 +38,7 @@ describe("documents", () => {
 
   it("show example modules that compile at their stated paths", function () {
     this.timeout(120_000);
-    const shown = modulesIn("CONTRIBUTING.md");
+    const shown = modulesIn("docs/development/extending.md");
     expect([...shown.keys()]).to.have.length(2);
     expect(compileErrorsOf(shown)).to.deep.equal([]);
   });
@@ -52,7 +54,7 @@ function modulesIn(document: string): ReadonlyMap<string, string> {
 describe("decisions", () => {
   it("have a number, a status, a date, and the same sections", () => {
     const form =
-      /^# (\d{4}): .+\n\n- Status: (accepted|superseded by \d{4})\n- Date: \d{4}-\d\d-\d\d\n\n## Context\n[\s\S]+\n## Decision\n[\s\S]+\n## Refused options\n/;
+      /^# (\d{4}): .+\n\n- Status: accepted\n- Date: \d{4}-\d\d-\d\d\n\n## Context\n[\s\S]+\n## Decision\n[\s\S]+\n## Refused options\n/;
     const odd = decisions.filter((name) => form.exec(read(`docs/decisions/${name}`))?.[1] !== name.slice(0, 4));
     expect(odd).to.deep.equal([]);
   });

@@ -336,11 +336,11 @@ describe("source files", () => {
     const own = ["ANSWERS", "CALLS", "EVENTS", "HOLD", "KEYS", "LIVE"];
     // System and product variables.
     const others =
-      /^(AWS_ENDPOINT_URL_STS|AWS_EC2_METADATA_(DISABLED|SERVICE_ENDPOINT)|CI|HOME|PATH|XDG_CACHE_HOME|PULUMI_HOME|QUORATE_GZIP_DETAILS|QUORATE_LOCK_FOLDER|PULUMI_NODEJS_TYPESCRIPT|NODE_TLS_REJECT_UNAUTHORIZED)$/;
+      /^(AWS_ENDPOINT_URL_STS|AWS_EC2_METADATA_(DISABLED|SERVICE_ENDPOINT)|CI|HOME|PATH|XDG_CACHE_HOME|PULUMI_HOME|QUORATE_GZIP_DETAILS|QUORATE_LOCK_FOLDER|PULUMI_NODEJS_TYPESCRIPT|NODE_OPTIONS|NODE_TLS_REJECT_UNAUTHORIZED)$/;
     const read = sourceFiles("test").flatMap(({ text }) =>
       [...text.matchAll(/process\.env(?:\.|\[")(\w+)/g)].map(([, name = ""]) => name),
     );
-    const documented = fs.readFileSync(path.join(root, "CONTRIBUTING.md"), "utf8");
+    const documented = fs.readFileSync(path.join(root, "docs/development/tests.md"), "utf8");
     const undocumented = [...new Set(read)].filter(
       (name) =>
         !others.test(name) &&

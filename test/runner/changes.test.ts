@@ -11,8 +11,8 @@ import { changedFiles } from "./git";
 const root = path.resolve(__dirname, "../..");
 
 describe("the tests to run for a change", () => {
-  it("match the table in CONTRIBUTING.md (QUORATE_TEST_GOLDEN=update writes it)", () => {
-    const file = path.join(root, "CONTRIBUTING.md");
+  it("match the table in docs/development/tests.md (QUORATE_TEST_GOLDEN=update writes it)", () => {
+    const file = path.join(root, "docs/development/tests.md");
     const text = fs.readFileSync(file, "utf8");
     const marked = /(## If you change X, run Y\n\n)\|[\s\S]*?\n\n/;
     const wanted = text.replace(marked, (_, title: string) => `${title}${renderChangeRules()}\n\n`);

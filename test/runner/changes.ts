@@ -1,4 +1,5 @@
-// Maps changed files to the tests to run in addition to the fast tier. Used by `--changed` and `--within`, and shown in CONTRIBUTING.md.
+// Maps changed files to the tests to run in addition to the fast tier. Used by `--changed` and `--within`.
+// The rules are shown in docs/development/tests.md.
 
 import { reachedFrom } from "../imports";
 import { allFiles, specOf, tierOf } from "../tiers";
@@ -153,7 +154,7 @@ export function filesFor(changed: readonly string[]): readonly string[] {
     .sort();
 }
 
-/** Renders the table for CONTRIBUTING.md. */
+/** Renders the table for docs/development/tests.md. */
 export function renderChangeRules(): string {
   const code = (all: readonly string[]) => all.map((one) => `\`${one}\``).join(", ");
   const rows = changeRules.map(({ change, run, note }) => {
