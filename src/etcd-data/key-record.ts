@@ -1,7 +1,8 @@
 // Reads and writes the records of etcd's "key" bucket. A record's key is a revision, and its value is an mvccpb.KeyValue.
 // Source: etcd server/storage/mvcc/revision.go and api/mvccpb/kv.proto.
-// A database has millions of records, so this parser works in place. The general one in core/protobuf allocates for every field.
+// A database has millions of records, so the fields are read in place, and not with `listFields`.
 
+import { encodeVarint, varintBigInt, varintEnd, varintNumber } from "../core/protobuf";
 import { leafSpan, type Page } from "./bolt/page";
 import type { KeyEvent, KeyValue } from "./key-space";
 
@@ -86,14 +87,11 @@ function readFields(record: KeyRecord, start: number, end: number): boolean {
   while (at < end) {
     const tag = bytes[at];
     const numberStart = at + 1;
-    at = numberStart;
-    let number = 0;
-    for (let scale = 1, byte = 0x80; byte >= 0x80; scale *= 0x80, at += 1) {
-      if (at >= end || at - numberStart >= 10) return false;
-      byte = bytes[at] ?? 0;
-      number += (byte & 0x7f) * scale;
-    }
-    if (tag === tags.lease) record.lease = readInt64(bytes, numberStart, at);
+    const numberEnd = varintEnd(bytes, numberStart, end);
+    if (numberEnd === undefined) return false;
+    at = numberEnd;
+    const number = varintNumber(bytes, numberStart, at);
+    if (tag === tags.lease) record.lease = BigInt.asIntN(64, varintBigInt(bytes, numberStart, at));
     else if (number > Number.MAX_SAFE_INTEGER) return false;
     else if (tag === tags.createRevision) record.createRevision = number;
     else if (tag === tags.modRevision) record.modRevision = number;
@@ -109,12 +107,6 @@ function readFields(record: KeyRecord, start: number, end: number): boolean {
     } else return false;
   }
   return at === end;
-}
-
-function readInt64(bytes: Buffer, start: number, end: number): bigint {
-  let value = 0n;
-  for (let at = end - 1; at >= start; at -= 1) value = (value << 7n) | BigInt((bytes[at] ?? 0) & 0x7f);
-  return BigInt.asIntN(64, value);
 }
 
 /** Returns the key and value of a put. The value shares the record's memory. */
@@ -152,9 +144,5 @@ export function encodeKeyValue({ key, createRevision, modRevision, version, valu
 
 /** Encodes a tag and an int64. Protobuf leaves out a field whose value is zero. */
 export function varintField(tag: number, value: number | bigint): readonly number[] {
-  let rest = BigInt.asUintN(64, BigInt(value));
-  if (rest === 0n) return [];
-  const bytes = [tag];
-  for (; rest >= 0x80n; rest >>= 7n) bytes.push(Number(rest & 0x7fn) | 0x80);
-  return [...bytes, Number(rest)];
+  return value === 0 || value === 0n ? [] : [tag, ...encodeVarint(value)];
 }

@@ -1,15 +1,13 @@
 // Converts the few fields that Quorate reads or changes between protobuf and JSON. All other fields pass through byte for byte, so
 // objects of any Kubernetes release survive without that release's schemas.
 
-import { isJsonList, isJsonObject, type JsonObject, type JsonValue, objectAt, ownValue } from "../core/json";
-import { listFields, readFields } from "../core/protobuf";
+import { isJsonList, type JsonObject, type JsonValue, objectAt, ownValue } from "../core/json";
+import { type FieldTable, readFields, readNamedFields, writeField } from "../core/protobuf";
 
 /** "bytes" becomes base64, and "map" is a map of strings. */
 type FieldType = "string" | "integer" | "bool" | "bytes" | "map" | Fields;
 
-interface Fields {
-  readonly [number: number]: readonly [name: string, type: FieldType, repeated?: "repeated"];
-}
+interface Fields extends FieldTable<FieldType> {}
 
 /** The property that holds a message's other fields, in base64. */
 const otherFields = "(other fields)";
@@ -122,46 +120,31 @@ export function metadataFromProtobuf(message: Buffer): JsonObject | undefined {
 
 /** Returns the body of a request: the magic bytes, then a runtime.Unknown with the type and the object. */
 export function toProtobuf(apiVersion: string, kind: string, object: JsonObject): Buffer {
-  const type = Buffer.concat([field(1, Buffer.from(apiVersion)), field(2, Buffer.from(kind))]);
+  const type = Buffer.concat([writeField(1, Buffer.from(apiVersion)), writeField(2, Buffer.from(kind))]);
   return Buffer.concat([
     Buffer.from("k8s\0"),
-    field(1, type),
-    field(2, writeMessage(object, fieldsOf(apiVersion, kind))),
+    writeField(1, type),
+    writeField(2, writeMessage(object, fieldsOf(apiVersion, kind))),
   ]);
 }
 
 function readMessage(bytes: Buffer, fields: Fields): JsonObject | undefined {
-  const found = listFields(bytes);
-  if (found === undefined) return undefined;
-  const object: Record<string, JsonValue> = {};
-  const lists: Record<string, JsonValue[]> = {};
   const others: Buffer[] = [];
-  for (const [number, raw] of found) {
-    const [name, type, repeated] = fields[number] ?? [];
-    if (name === undefined || type === undefined) {
-      others.push(field(number, raw));
-      continue;
-    }
-    const value = readValue(raw, type);
-    if (value === undefined) return undefined;
-    if (type === "map" && isJsonObject(value))
-      object[name] = { ...objectAt(object, name), [String(value.key ?? "")]: value.value ?? "" };
-    else if (repeated === undefined) object[name] = value;
-    else if (lists[name] === undefined) lists[name] = [value];
-    else lists[name].push(value);
-  }
-  if (others.length > 0) object[otherFields] = Buffer.concat(others).toString("base64");
-  return { ...object, ...lists };
+  const object = readNamedFields(bytes, fields, readValue, (number, raw) => others.push(writeField(number, raw)));
+  if (object !== undefined && others.length > 0) object[otherFields] = Buffer.concat(others).toString("base64");
+  return object;
 }
 
-function readValue(raw: bigint | Buffer, type: FieldType): JsonValue | undefined {
+function readValue(raw: bigint | Buffer, type: FieldType, earlier: JsonValue | undefined): JsonValue | undefined {
   if (typeof raw === "bigint") {
     if (type === "bool") return raw !== 0n;
     return type === "integer" ? Number(BigInt.asIntN(64, raw)) : undefined;
   }
   if (type === "integer" || type === "bool") return undefined;
   if (type === "string" || type === "bytes") return raw.toString(type === "string" ? "utf8" : "base64");
-  return readMessage(raw, type === "map" ? mapEntry : type);
+  if (type !== "map") return readMessage(raw, type);
+  const entry = readMessage(raw, mapEntry);
+  return entry && { ...objectAt(earlier), [String(entry.key ?? "")]: entry.value ?? "" };
 }
 
 function writeMessage(object: JsonObject, fields: Fields): Buffer {
@@ -169,7 +152,7 @@ function writeMessage(object: JsonObject, fields: Fields): Buffer {
     const value = ownValue(object, name);
     if (value === undefined) return [];
     const items = type === "map" ? entriesOf(objectAt(object, name)) : isJsonList(value) ? value : [value];
-    return items.map((item) => field(Number(number), writeValue(item, type)));
+    return items.map((item) => writeField(Number(number), writeValue(item, type)));
   });
   return Buffer.concat([...known, Buffer.from(String(object[otherFields] ?? ""), "base64")]);
 }
@@ -182,14 +165,4 @@ function writeValue(value: JsonValue, type: FieldType): bigint | Buffer {
   if (type === "integer" || type === "bool") return BigInt(Number(value));
   if (type === "string" || type === "bytes") return Buffer.from(String(value), type === "string" ? "utf8" : "base64");
   return writeMessage(objectAt(value), type === "map" ? mapEntry : type);
-}
-
-function field(number: number, value: bigint | Buffer): Buffer {
-  const tag = BigInt(number) << 3n;
-  if (typeof value === "bigint") return Buffer.from([...varint(tag), ...varint(BigInt.asUintN(64, value))]);
-  return Buffer.concat([Buffer.from([...varint(tag | 2n), ...varint(BigInt(value.length))]), value]);
-}
-
-function varint(value: bigint): readonly number[] {
-  return value < 0x80n ? [Number(value)] : [0x80 | Number(value & 0x7fn), ...varint(value >> 7n)];
 }

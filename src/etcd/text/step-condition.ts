@@ -1,5 +1,6 @@
 // Renders a step's preconditions as shell commands that run at the start of the step's script.
 
+import { writeMessage } from "../../core/protobuf";
 import { renderTemplate } from "../../core/template";
 import { walDirectoryOf } from "../directories";
 import { etcdctlCommand } from "../etcdctl-command";
@@ -64,12 +65,5 @@ function voterQuery(voters: EtcdVotersCondition, url: string, timeoutSeconds?: n
  * Source: etcd api/etcdserverpb Metadata { NodeID = 1; ClusterID = 2 }.
  */
 function identityBytes({ memberId, clusterId }: EtcdDataIdentity): string {
-  return `08${varint(memberId)}10${varint(clusterId)}`;
-}
-
-function varint(hexId: string): string {
-  const bytes: number[] = [];
-  let value = BigInt(`0x${hexId}`);
-  for (; value > 0x7fn; value >>= 7n) bytes.push(Number(value & 0x7fn) | 0x80);
-  return Buffer.from([...bytes, Number(value)]).toString("hex");
+  return writeMessage({ 1: BigInt(`0x${memberId}`), 2: BigInt(`0x${clusterId}`) }).toString("hex");
 }

@@ -2,13 +2,13 @@
 
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { varintField } from "../../../src/etcd-data/key-record";
+import { encodeVarint } from "../../../src/core/protobuf";
 import { crc32c } from "../../../src/etcd-data/wal/crc32c";
 import { recordTypes } from "../../../src/etcd-data/wal/segment";
 
 type Field = readonly [number: number, value: number | string | Buffer];
 
-const varint = (value: number) => Buffer.from(value === 0 ? [0] : varintField(0, value).slice(1));
+const varint = (value: number) => Buffer.from(encodeVarint(value));
 
 function message(...fields: readonly Field[]): Buffer {
   return Buffer.concat(

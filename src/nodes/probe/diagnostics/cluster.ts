@@ -2,6 +2,7 @@
 
 import { parsedJson, textAt } from "../../../core/json";
 import { decodeBytes, recordsOf } from "../../../core/probe-output";
+import { varintEnd, varintNumber } from "../../../core/protobuf";
 import type { NodeDiagnostics } from "../../diagnostics";
 
 const key = "ClusterConfiguration";
@@ -28,11 +29,9 @@ function storedValue(bytes: Buffer): string {
   const mark = Buffer.from(`${key}\x12`, "latin1");
   const at = bytes.indexOf(mark);
   if (at < 0) return "";
-  let [start, length, shift] = [at + mark.length, 0, 0];
-  for (let more = true; more && shift < 28; shift += 7, start += 1) {
-    const byte = bytes[start] ?? 0;
-    length += (byte & 0x7f) << shift;
-    more = byte >= 0x80;
-  }
-  return bytes.subarray(start, start + length).toString("utf8");
+  const lengthStart = at + mark.length;
+  const start = varintEnd(bytes, lengthStart);
+  return start === undefined
+    ? ""
+    : bytes.subarray(start, start + varintNumber(bytes, lengthStart, start)).toString("utf8");
 }
