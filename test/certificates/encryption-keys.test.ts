@@ -209,6 +209,14 @@ describe("encryption keys", () => {
       expect(holds.map(({ steps }) => steps)).to.deep.equal([[restart, copy], [copy], []]);
       expectWording(holds[0].blockers.flatMap(({ message, nextStep }) => [message, nextStep]));
     });
+
+    it("are not loaded by an API server whose containers are unknown [guard: hold-undeclared-encryption]", () => {
+      const restart = { kind: "restartPod", node: "cp-0", pod: "kube-apiserver" };
+      const containers = { kind: "unknown", reason: "crictl timed out" };
+      const facts = factsOf([{ ...serving(intact, afterBackup), containers }, intact], {}, flagged);
+      Object.assign(facts.controlPlane.nodes["cp-0"], { unverified: "etcd is down", files: undefined });
+      expect(holdUndeclaredEncryption({ steps: [restart] }, facts).steps).to.deep.equal([restart]);
+    });
   });
 
   describe("in `capture --update`", () => {
