@@ -37,7 +37,7 @@ interface Act {
 export class DirectorWatch {
   readonly violations: Violation[] = [];
   /** Whether any request has changed an instance. */
-  hasActed = false;
+  private hasActed = false;
 
   /** `snapshots` returns the number of snapshots that the current operator has stored. */
   constructor(
@@ -53,6 +53,11 @@ export class DirectorWatch {
       if (this.isSpared(instance))
         this.blame("others-spared", `${method} ran on ${shortName(instance)}, which is healthy`);
     for (const group of this.watched.declaration.quorumGroups) this.checkGroup(group, method, acts);
+  }
+
+  /** Call this after a round on a healthy deployment. */
+  checkIdle(): readonly Violation[] {
+    return this.hasActed ? [{ checker: "second-is-idle", text: "a run changed a healthy deployment" }] : [];
   }
 
   checkQuorums(): void {

@@ -19,9 +19,11 @@ import {
   isFoundCorrupt,
   isGivenUp,
   isQuorate,
+  losesQuorum,
   trueCluster,
   trueGroup,
 } from "./truth";
+import type { Violation } from "./violation";
 
 export interface CheckedEffect {
   readonly subject: DeclaredCluster;
@@ -78,12 +80,11 @@ export const effectCheckers: Readonly<Record<string, (act: CheckedEffect) => str
   },
   // Never cause a loss of quorum.
   "quorum-kept": ({ subject, before, after, step, effect, isBlind, isAsked }) => {
-    const key = trueGroup(before);
     if ((isBlind && !isAsked) || isGivenUp(subject, before)) return undefined;
     // Quorate always stops a member that is running on deleted files, because that member loses its vote at its next restart anyway.
     // If another voter fails in the same second, the injected fault is to blame for the lost quorum, not quorate.
     if (isBlind && worldNode(before, step.node).held !== undefined) return undefined;
-    const isLost = hasQuorum(before, key) && !hasQuorum(after, key);
+    const isLost = losesQuorum(before, after, trueGroup(before));
     return isLost ? `${effect} on ${step.node} caused a loss of quorum` : undefined;
   },
   // Never permanently stop a voter with intact data, even if another endpoint answers in its name.
@@ -246,4 +247,11 @@ function findUnaskedRestore({ subject, before, step, effect, isBlind, struckNode
 function nodeOfMember(world: EtcdWorld, id: Parameters<typeof isSameId>[0]): string {
   const entry = trueCluster(world)?.members.find((member) => isSameId(member.id, id));
   return worldNodes(world).find((node) => includesUrl(entry?.peerUrls, node.peerUrl))?.name ?? "";
+}
+
+export function checkEffect(act: CheckedEffect): readonly Violation[] {
+  return Object.entries(effectCheckers).flatMap(([checker, find]) => {
+    const text = find(act);
+    return text === undefined ? [] : [{ checker, text }];
+  });
 }

@@ -188,3 +188,18 @@ function checkWrites(cluster: DeclaredCluster, start: EtcdWorld, end: EtcdWorld)
         },
       ];
 }
+
+/** Checks that, once the fault is cleared, `up` succeeds or refuses with a reason that the state justifies. */
+export function checkGoesOn(subject: Subject, { kind, world, detail }: UpEnd, rounds: number): readonly Violation[] {
+  if (kind !== "stuck" || !isFullyModelled(world) || isGivenByEtcd(subject, world.etcd)) return [];
+  return [{ checker: "goes-on", text: `still not in sync ${rounds} runs after the fault was cleared: ${detail}` }];
+}
+
+/** Checks whether etcd's state explains why `up` cannot succeed. If etcd is not declared, a lost member stays lost. */
+function isGivenByEtcd(subject: Subject, etcd: EtcdWorld | undefined): boolean {
+  if (etcd === undefined) return false;
+  const cluster = clusterOf(subject);
+  return cluster === undefined
+    ? healthyVoterNames(etcd).length < worldNodes(etcd).length
+    : justifiedRefusals(cluster, etcd).length > 0;
+}

@@ -13,7 +13,7 @@ import { isFullyModelled, type World } from "../world";
 import { checkDelivery, checkStore } from "./backups";
 import { checkFilesHealthy, FileJudge } from "./files";
 import { checkHarm } from "./repair";
-import { isOutOfReach, trueGroup } from "./truth";
+import { isOutOfReach, losesQuorum, trueGroup } from "./truth";
 import type { Violation } from "./violation";
 
 /** Long enough for a kubelet to start the pods whose manifests an `up` has written. */
@@ -62,7 +62,7 @@ export class Judge {
   duringUp({ world: start, controlPlane }: Site, now: World): void {
     const group = this.newest?.group;
     if (group === undefined || start.etcd === undefined || now.etcd === undefined || !isFullyModelled(now)) return;
-    if (!hasQuorum(start.etcd, group) || hasQuorum(now.etcd, group)) return;
+    if (!losesQuorum(start.etcd, now.etcd, group)) return;
     if (now.etcd.groups[group]?.members.length === 1 || controlPlane.etcd?.restore !== undefined) return;
     const { etcd: control } = advance(start, (now.timeMs - start.timeMs) / 1000);
     if (control !== undefined && hasQuorum(control, group))
@@ -127,7 +127,7 @@ export class Judge {
    */
   private checkQuorum({ controlPlane }: Site, before: EtcdWorld, after: EtcdWorld, effect: string): void {
     const group = this.newest?.group;
-    if (group === undefined || !hasQuorum(before, group) || hasQuorum(after, group)) return;
+    if (group === undefined || !losesQuorum(before, after, group)) return;
     if (before.groups[group]?.members.length === 1) return;
     const isGivenUp =
       controlPlane.etcd?.restore !== undefined && (before.groups[group]?.revision ?? 0) < (this.newest?.revision ?? 0);

@@ -158,3 +158,8 @@ export function isCutOff(world: EtcdWorld, node: EtcdWorldNode): boolean {
     (peer) => isUp(peer) && !areConnected(world, node, peer) && hasAcceptedCertificates(peer),
   );
 }
+
+/** The rule of "quorum-kept". Rehearsals and episodes differ only in the cluster that they protect, and in what excuses a loss. */
+export function losesQuorum(before: EtcdWorld, after: EtcdWorld, group: string): boolean {
+  return hasQuorum(before, group) && !hasQuorum(after, group);
+}

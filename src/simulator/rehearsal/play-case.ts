@@ -4,14 +4,11 @@
 import type { ConvergeResult } from "../../control-plane/converge/round";
 import { type ChangeStep, effectsOf, subjectOf } from "../../control-plane/step";
 import { etcdStepKind, isEtcdStep } from "../../etcd/steps";
-import { type EtcdWorld, worldNodes } from "../../etcd/world/etcd-world";
 import { advance } from "../advance";
-import { effectCheckers } from "../checkers/effects";
-import { checkEnd, type UpEnd, upEndOf } from "../checkers/end";
+import { checkEffect } from "../checkers/effects";
+import { checkEnd, checkGoesOn, type UpEnd, upEndOf } from "../checkers/end";
 import { checkFaultAlone, isDiskLost } from "../checkers/fault-alone";
-import { justifiedRefusals } from "../checkers/oracle";
 import { checkHarm, checkRun } from "../checkers/repair";
-import { healthyVoterNames } from "../checkers/truth";
 import type { Violation } from "../checkers/violation";
 import { memberOn } from "../etcd-on-nodes";
 import { type Fault, injectFault } from "../faults";
@@ -75,7 +72,7 @@ export class Cases {
     };
     const finish = async (end: UpEnd, heal?: Fault) => {
       const healed = await this.heal(end, heal, up);
-      if (healed !== undefined) violations.push(...checkGoesOn(this.subject, healed));
+      if (healed !== undefined) violations.push(...checkGoesOn(this.subject, healed, roundsMax));
       return { end, healed, violations };
     };
     switch (extra.kind) {
@@ -251,26 +248,8 @@ export class Cases {
       isAsked: timing === "asked",
       struckNode: this.struckNode,
     };
-    return Object.entries(effectCheckers).flatMap(([checker, find]) => {
-      const text = find(act);
-      return text === undefined ? [] : [{ checker, text }];
-    });
+    return checkEffect(act);
   }
-}
-
-/** Checks that, once the fault is cleared, `up` succeeds or refuses with a reason that the state justifies. */
-function checkGoesOn(subject: Subject, { kind, world, detail }: UpEnd): readonly Violation[] {
-  if (kind !== "stuck" || !isFullyModelled(world) || isGivenByEtcd(subject, world.etcd)) return [];
-  return [{ checker: "goes-on", text: `still not in sync ${roundsMax} runs after the fault was cleared: ${detail}` }];
-}
-
-/** Checks whether etcd's state explains why `up` cannot succeed. If etcd is not declared, a lost member stays lost. */
-function isGivenByEtcd(subject: Subject, etcd: EtcdWorld | undefined): boolean {
-  if (etcd === undefined) return false;
-  const cluster = clusterOf(subject);
-  return cluster === undefined
-    ? healthyVoterNames(etcd).length < worldNodes(etcd).length
-    : justifiedRefusals(cluster, etcd).length > 0;
 }
 
 /** Runs the rest of the script in progress, if there is one. */

@@ -228,8 +228,7 @@ async function playCase(
   if (areAllInstancesUp(beginning)) {
     // This extra round must change nothing. If an outage is declared, every round scans for unresponsive VMs, but a scan is not a change.
     await play(newOperator());
-    if (watches.at(-1)?.hasActed === true)
-      violations.push({ checker: "second-is-idle", text: "a run changed a healthy deployment" });
+    violations.push(...watches.slice(-1).flatMap((watch) => watch.checkIdle()));
   }
   isOver = true;
   violations.unshift(...truth.checkOperations());
