@@ -319,6 +319,27 @@ describe("source files", () => {
     expect(others.map((file) => file.name)).to.deep.equal([]);
   });
 
+  const filesWith = (pattern: RegExp) => files.filter((file) => pattern.test(codeOf(file))).map(({ name }) => name);
+
+  it("read and write protobuf's varints in one module", () => {
+    expect(filesWith(/& (0x7fn?|127)\b|(<<|>>)=? 7n?\b|[%*/]=? 0x80\b/i)).to.deep.equal(["src/core/protobuf.ts"]);
+  });
+
+  it("replace a file atomically in one module", () => {
+    expect(filesWith(/\brenameSync\b|\b(fs|promises)\.rename\b|\brename\b[^;]*from "node:fs/)).to.have.members([
+      "src/core/durable-file.ts",
+      // These move a directory or a finished file.
+      "src/backup/repository/local-backup-store.ts",
+      "src/backup/snapshot/stored.ts",
+      "src/kubespray/derive/earlier-recovery.ts",
+      "src/kubespray/write/write-recovery.ts",
+    ]);
+  });
+
+  it("keep the simulator's checkers in one directory", () => {
+    expect(filesWith(/\bchecker: "/).filter((name) => !name.startsWith("src/simulator/checkers/"))).to.deep.equal([]);
+  });
+
   it("contain no TODO markers or disabled checks", () => {
     const marks = [...files, ...sourceFiles("stacks"), ...sourceFiles("test")]
       .filter((file) => file.name !== path.join("test", "tidy.test.ts"))

@@ -4,14 +4,14 @@
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { createReadStream, mkdirSync, renameSync, rmSync } from "node:fs";
+import { createReadStream } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { type Readable, Writable } from "node:stream";
 import { pipeline } from "node:stream/promises";
+import { replaceFileFromStream } from "../core/durable-file";
 import { openSslCommand } from "../core/encryption";
 import type { LocalFiles, WriteOutcome } from "../core/local-files";
 import type { FileSums, LocalFile } from "../core/step";
-import { syncPath } from "../core/sync-path";
 import { ChecksumStream, transferBufferBytes } from "./checksum-stream";
 import { SyncedFileStream } from "./synced-file-stream";
 
@@ -29,11 +29,10 @@ async function writeLocalFile<T>(
   isComplete: (filled: T) => boolean,
   snapshotSha256?: string,
 ): Promise<WriteOutcome<T>> {
-  const part = join(dirname(path), `${partialFileMarker}${basename(path)}-${randomBytes(4).toString("hex")}`);
-  try {
-    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+  const temporary = join(dirname(path), `${partialFileMarker}${basename(path)}-${randomBytes(4).toString("hex")}`);
+  const writePart = async (): Promise<WriteOutcome<T>> => {
     const [data, file] = sumsFor(passphrase);
-    const disk = new SyncedFileStream(part);
+    const disk = new SyncedFileStream(temporary);
     const stages = passphrase === undefined ? [disk] : [openSsl("encrypt", passphrase), file, disk];
     const writing = failureOf(flow(data, ...stages));
     try {
@@ -50,17 +49,22 @@ async function writeLocalFile<T>(
         if (data.digest !== snapshotSha256) return { kind: "refused", filled };
         if (data.hasWrongTrailer) return { kind: "failed", message: damagedSnapshotMessage };
       }
-      renameSync(part, path);
-      syncPath(dirname(path));
       return { kind: "kept", filled, sums: sumsOf(data, file) };
     } finally {
       data.destroy();
       await writing;
     }
+  };
+  try {
+    let outcome!: WriteOutcome<T>;
+    const isKept = async (): Promise<boolean> => {
+      outcome = await writePart();
+      return outcome.kind === "kept";
+    };
+    await replaceFileFromStream(path, isKept, { temporary });
+    return outcome;
   } catch (error) {
     return failed(path, error);
-  } finally {
-    rmSync(part, { force: true });
   }
 }
 

@@ -1,10 +1,9 @@
 // Writes a key space as a snapshot that `snapshot restore` of etcd 3.4 to 3.7 accepts. Each key keeps its revisions, version and lease.
 // The snapshot has no history: it is marked as compacted at its revision.
 
-import { closeSync, fsyncSync, openSync, renameSync, rmSync } from "node:fs";
-import { dirname } from "node:path";
+import { closeSync, fsyncSync, openSync, rmSync } from "node:fs";
+import { replaceFile } from "../core/durable-file";
 import { inputError, invariantError } from "../core/errors";
-import { syncPath } from "../core/sync-path";
 import type { Pair } from "./bolt/page";
 import { writeBolt } from "./bolt/write";
 import { Appender, openReadable, readFully, writeFully } from "./file-bytes";
@@ -42,7 +41,8 @@ export function writeSnapshot(out: string, keys: KeySpace, like?: Pick<Snapshot,
     descriptors.push(descriptor);
     return descriptor;
   };
-  return withFileErrors("write", out, () => {
+  let written!: ReturnType<typeof appendHash>;
+  const write = (): void => {
     try {
       // The spool file loses its name at once, so that it disappears even if the process is killed.
       const spool = create();
@@ -50,16 +50,15 @@ export function writeSnapshot(out: string, keys: KeySpace, like?: Pick<Snapshot,
       const { records, leases } = sortByRevision(keys, spool);
       const buckets = new Map<string, Iterable<Pair>>(otherBucketsFor(keys.revision, leases, like?.otherBuckets()));
       const descriptor = create();
-      const written = appendHash(partial, descriptor, writeBolt(descriptor, buckets.set("key", records)));
+      written = appendHash(partial, descriptor, writeBolt(descriptor, buckets.set("key", records)));
+      // The kernel may report a write error only to the descriptor that wrote.
       fsyncSync(descriptor);
-      renameSync(partial, out);
-      syncPath(dirname(out));
-      return { ...written, revision: keys.revision };
     } finally {
       for (const descriptor of descriptors) closeSync(descriptor);
-      if (descriptors.length > 0) rmSync(partial, { force: true });
     }
-  });
+  };
+  withFileErrors("write", out, () => replaceFile(out, write, { backup: false, temporary: partial }));
+  return { ...written, revision: keys.revision };
 }
 
 /** Copies the entries to the spool file, and reads them back in revision order. Only their revisions and positions stay in memory. */

@@ -4,6 +4,7 @@
 import * as fs from "node:fs";
 import { createRequire } from "node:module";
 import * as path from "node:path";
+import { replaceFile } from "../core/durable-file";
 import { packageRoot } from "../core/package-root";
 
 /** The plugin's directory, relative to the project. */
@@ -73,7 +74,5 @@ function findPackage(name: string, installation: string): string | undefined {
 /** Replaces the link atomically, because another command may be running in the project. */
 function writeLink({ file, target }: Link): void {
   fs.mkdirSync(path.dirname(file), { recursive: true });
-  const temporary = `${file}.${process.pid}.tmp`;
-  fs.symlinkSync(target, temporary);
-  fs.renameSync(temporary, file);
+  replaceFile(file, (temporary) => fs.symlinkSync(target, temporary), { backup: false, sync: false });
 }

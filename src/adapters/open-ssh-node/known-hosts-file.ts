@@ -1,16 +1,7 @@
 // Writes an accepted host key to the operator's known_hosts file, replacing the old keys of that host.
 
-import {
-  copyFileSync,
-  existsSync,
-  mkdirSync,
-  readFileSync,
-  realpathSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
-import { dirname } from "node:path";
+import { copyFileSync, existsSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { replaceFileFromStream } from "../../core/durable-file";
 import { commandFailedError, inputError } from "../../core/errors";
 import { runProcess, textOf } from "../run-process";
 import type { HostKey, HostKeySource } from "./host-key";
@@ -31,11 +22,10 @@ export async function replaceKnownKey(source: HostKeySource, key: HostKey): Prom
 }
 
 async function rewrite(file: string, name: string, addition: string): Promise<void> {
-  mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
   // If the file is a symbolic link, replace its target, not the link.
   const path = existsSync(file) ? realpathSync(file) : file;
   const draft = `${path}.quorate-${process.pid}`;
-  try {
+  const fill = async (): Promise<boolean> => {
     if (existsSync(path)) {
       copyFileSync(path, draft);
       await removeName(draft, name);
@@ -43,9 +33,11 @@ async function rewrite(file: string, name: string, addition: string): Promise<vo
     const endsWithNewline = !existsSync(draft) || /(^|\n)$/.test(readFileSync(draft, "utf8"));
     writeFileSync(draft, endsWithNewline ? addition : `\n${addition}`, { flag: "a", mode: 0o600, flush: true });
     if (existsSync(path)) copyFileSync(path, `${path}.old`);
-    renameSync(draft, path);
+    return true;
+  };
+  try {
+    await replaceFileFromStream(path, fill, { temporary: draft });
   } finally {
-    rmSync(draft, { force: true });
     rmSync(`${draft}.old`, { force: true });
   }
 }

@@ -1,12 +1,13 @@
 // Opens the archive that a restore uses for a node: the node's own, or the shared part of another node's.
 
-import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { idOf } from "../../certificates/pem";
 import type { Lender } from "../../control-plane/backup-files";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import { identityOf } from "../../control-plane/plan/certificate-names";
+import { replaceFile } from "../../core/durable-file";
 import { inputError } from "../../core/errors";
 import { mapStrings } from "../../core/json";
 import type { RestoreFiles } from "../../etcd/restore-files";
@@ -68,10 +69,10 @@ export async function openNodeArchive(
 
   const borrowed = await borrowFiles({ controlPlane, node, packed, contents: archive.contents, renames });
   const file = `${source.file}.${borrowed.sha256.slice(0, 16)}`;
-  const part = `${file}.${encodeURIComponent(node)}.part`;
-  rmSync(part, { force: true });
-  writeFileSync(part, borrowed.packed, { mode: 0o600, flag: "wx" });
-  renameSync(part, file);
+  const temporary = `${file}.${encodeURIComponent(node)}.part`;
+  rmSync(temporary, { force: true });
+  const create = () => writeFileSync(temporary, borrowed.packed, { mode: 0o600, flag: "wx" });
+  replaceFile(file, create, { backup: false, sync: false, temporary });
   const rename = <T>(value: T): T => mapStrings(value, (text) => renamed(text, renames)) as T;
   const models = certificates.certificates.map((certificate) => ({
     ...certificate,

@@ -4,6 +4,7 @@ import { randomUUID } from "node:crypto";
 import * as fs from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Readable } from "node:stream";
+import { replaceFileFromStream } from "../../core/durable-file";
 import { inputError, invariantError, isRecoveryError } from "../../core/errors";
 import type { ObjectStore, PutOptions, StoredObject } from "../object-store";
 
@@ -18,35 +19,6 @@ function ifPresent<T>(action: Promise<T>): Promise<T | undefined> {
     if (codeOf(error) === "ENOENT") return undefined;
     throw error;
   });
-}
-
-async function syncDirectory(path: string): Promise<void> {
-  const handle = await fs.open(path, "r");
-  await handle.sync().finally(() => handle.close());
-}
-
-/** Creates a directory and its parents so that they survive a power failure. */
-async function makeDirectory(path: string): Promise<void> {
-  const first = await fs.mkdir(path, { recursive: true, mode: 0o700 });
-  if (first === undefined) return;
-  for (let created = path; created.length >= first.length; created = dirname(created))
-    await syncDirectory(dirname(created));
-}
-
-async function publish(temporary: string, path: string, onlyIfAbsent: boolean): Promise<"stored" | "exists"> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      await makeDirectory(dirname(path));
-      // Unlike a rename, a link fails if the file exists, also on NFS.
-      await (onlyIfAbsent ? fs.link(temporary, path) : fs.rename(temporary, path));
-      await syncDirectory(dirname(path));
-      return "stored";
-    } catch (error) {
-      if (codeOf(error) === "EEXIST" && (error as NodeJS.ErrnoException).syscall === "link") return "exists";
-      // Another process may have removed the directory while it was still empty.
-      if (codeOf(error) !== "ENOENT" || attempt === 3) throw error;
-    }
-  }
 }
 
 export function directoryStore(root: string): ObjectStore {
@@ -76,9 +48,9 @@ export function directoryStore(root: string): ObjectStore {
     const temporary = join(root, unfinishedDirectory, randomUUID());
     // An error that comes before the loop starts is thrown by the loop.
     if (!Buffer.isBuffer(data)) data.on("error", () => undefined);
-    try {
-      const path = pathOf(key);
-      await writing(makeDirectory(dirname(temporary)));
+    let isFilling = false;
+    const fill = async (): Promise<boolean> => {
+      isFilling = true;
       const handle = await writing(fs.open(temporary, "ax", 0o600));
       try {
         for await (const chunk of Buffer.isBuffer(data) ? [data] : data) await writing(handle.appendFile(chunk));
@@ -86,10 +58,19 @@ export function directoryStore(root: string): ObjectStore {
       } finally {
         await writing(handle.close());
       }
-      return await writing(publish(temporary, path, options.onlyIfAbsent === true));
+      isFilling = false;
+      return true;
+    };
+    try {
+      const outcome = await replaceFileFromStream(pathOf(key), fill, {
+        temporary,
+        onlyIfAbsent: options.onlyIfAbsent === true,
+      });
+      return outcome === "exists" ? "exists" : "stored";
+    } catch (error) {
+      throw isFilling ? error : failure("write to", error);
     } finally {
       if (!Buffer.isBuffer(data)) data.destroy();
-      await fs.unlink(temporary).catch(() => undefined);
     }
   }
 

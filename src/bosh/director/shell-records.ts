@@ -1,9 +1,11 @@
 // Records on disk which ssh users were requested on which instance, so that the next run can remove users that a killed run left
 // behind. A record is written before the request to the director, and removed after the user has been removed.
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
 import { processLiveness } from "../../adapters/process-identity";
+import { replaceFile } from "../../core/durable-file";
 
 const recordSchema = z.object({
   user: z.string().regex(/^bosh_[0-9a-f]{15}$/),
@@ -32,8 +34,7 @@ export class ShellRecords {
   add(record: ShellRecord): void {
     mkdirSync(this.directory, { recursive: true, mode: 0o700 });
     const path = this.pathOf(record.user);
-    writeFileSync(`${path}.new`, JSON.stringify(record), { mode: 0o600 });
-    renameSync(`${path}.new`, path);
+    replaceFile(path, JSON.stringify(record), { backup: false, sync: false, temporary: `${path}.new` });
   }
 
   remove(user: string): void {

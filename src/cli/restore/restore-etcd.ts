@@ -1,13 +1,13 @@
 // The second half of `quorate restore`: previews and applies the restore with the engine, as `up` does, and checks that it took place.
 
-import { constants, copyFileSync, existsSync, mkdirSync, renameSync } from "node:fs";
+import { constants, copyFileSync, existsSync, mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { storedSnapshotsDirectory } from "../../backup/snapshot/stored";
 import { countText } from "../../core/count";
+import { replaceFile } from "../../core/durable-file";
 import { blockedError } from "../../core/errors";
 import { nextStepLine } from "../../core/finding-text";
 import { quoteWord } from "../../core/quote";
-import { syncPath } from "../../core/sync-path";
 import { idsRestoredUnder } from "../../etcd/cluster-id";
 import type { EtcdRestore } from "../../etcd/declaration";
 import { type RunResult, runResult } from "../../reports/run-result";
@@ -164,10 +164,8 @@ function keepReplacedData(
   if (existsSync(file)) return file;
   if (currentFile === undefined) return undefined;
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-  copyFileSync(currentFile, `${file}.part`, constants.COPYFILE_FICLONE);
-  syncPath(`${file}.part`);
-  renameSync(`${file}.part`, file);
-  syncPath(dirname(file));
+  const copy = (temporary: string) => copyFileSync(currentFile, temporary, constants.COPYFILE_FICLONE);
+  replaceFile(file, copy, { backup: false, temporary: `${file}.part` });
   return file;
 }
 
