@@ -199,7 +199,7 @@ describe("source files", () => {
   it("plan a control plane through the one planner, so that a rehearsal proves the plan that up runs", () => {
     const policies = [
       "agreed-plan",
-      "boot-order",
+      "boot/order",
       "changes/guard",
       "control-plane",
       "limit",

@@ -5,7 +5,7 @@ import { podSettings } from "../etcd/pod-launch";
 import type { EtcdClient } from "../etcd/settings";
 import { outdatedBecause } from "../nodes/container-diff";
 import type { NodeDiagnostics, UnitLine } from "../nodes/diagnostics";
-import { isEtcdPod } from "../nodes/etcd-pod";
+import { isEtcdPod } from "../nodes/etcd/pod";
 import {
   type ContainerObservation,
   containersOf,

@@ -1,7 +1,7 @@
 // Inspects a member's declared Pod: where it stores data on the host, and whether it can start a new member.
 
 import { isJsonList, type JsonObject, objectsAt, textAt } from "../core/json";
-import { etcdContainer, isEtcdProgram } from "../nodes/etcd-pod";
+import { etcdContainer, isEtcdProgram } from "../nodes/etcd/pod";
 import { hostPathOf } from "../nodes/pod";
 import { directoryMismatch, type EtcdDirectories } from "./directories";
 import { absoluteIn, computed, type LaunchSettings } from "./launch";

@@ -3,7 +3,7 @@
 
 import type { JsonObject } from "../core/json";
 import { includesUrl } from "../core/url";
-import { etcdContainer, withMembershipFlags } from "../nodes/etcd-pod";
+import { etcdContainer, withMembershipFlags } from "../nodes/etcd/pod";
 import { isMemberName } from "./declared-fields";
 import type { EtcdDefinition, EtcdMember } from "./observation";
 

@@ -2,7 +2,7 @@
 
 import { type JsonObject, objectsAt, textAt } from "../core/json";
 import { memoized } from "../core/memoized";
-import { etcdContainer, isEtcdPod, isEtcdProgram } from "../nodes/etcd-pod";
+import { etcdContainer, isEtcdPod, isEtcdProgram } from "../nodes/etcd/pod";
 import { commandLineOf, hostPathOf, podName } from "../nodes/pod";
 import { computed, type EtcdLaunch, type LaunchSettings, readLaunch, type Variable } from "./launch";
 import { followCommand } from "./wrapper-script";

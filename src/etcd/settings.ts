@@ -4,7 +4,7 @@ import type { JsonObject } from "../core/json";
 import { memoized } from "../core/memoized";
 import { includesUrl } from "../core/url";
 import { manifestFileName } from "../nodes/declaration";
-import { etcdContainer } from "../nodes/etcd-pod";
+import { etcdContainer } from "../nodes/etcd/pod";
 import type { EtcdDeclaration } from "./declaration";
 import type { EtcdWriter } from "./declared-fields";
 import { separateWalOf } from "./directories";

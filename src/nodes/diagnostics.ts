@@ -1,7 +1,7 @@
 // Schemas for the diagnostics that explain why a component is not running.
 
 import { z } from "zod";
-import { etcdMetricsSchema, etcdMetricsTimeoutSeconds } from "./etcd-metrics";
+import { etcdMetricsSchema, etcdMetricsTimeoutSeconds } from "./etcd/metrics";
 import { seconds } from "./managers/service-manager";
 import { preflightSchema, preflightTimeoutSeconds } from "./preflight";
 

@@ -8,7 +8,7 @@ import { type JsonObject, type JsonValue, objectAt, stringsAt } from "../core/js
 import { knownFields } from "../core/known-fields";
 import { isCoveredBy, isValidPath } from "../core/property-path";
 import { accessSchema, nodeSchema, podSchema } from "../nodes/declaration";
-import { isEtcdPod } from "../nodes/etcd-pod";
+import { isEtcdPod } from "../nodes/etcd/pod";
 import { objectName } from "../nodes/names";
 import { diffPods } from "../nodes/plan/pod-diff";
 import type { OpenNodes } from "../runs/open/nodes";

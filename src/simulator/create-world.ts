@@ -11,7 +11,7 @@ import { createEtcdWorld } from "../etcd/simulated/create-etcd-world";
 import { lowerVersion } from "../etcd/version";
 import { endProcess } from "../etcd/world/boot";
 import { changeNode, type EtcdWorld } from "../etcd/world/etcd-world";
-import { isEtcdPod, withMembershipFlags } from "../nodes/etcd-pod";
+import { isEtcdPod, withMembershipFlags } from "../nodes/etcd/pod";
 import { versionedImage } from "../nodes/image";
 import type { ManagerName } from "../nodes/managers";
 import { containersIn, podName } from "../nodes/pod";

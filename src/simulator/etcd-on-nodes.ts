@@ -7,7 +7,7 @@ import { memoized } from "../core/memoized";
 import { endProcess, passTime, settle, startHosted } from "../etcd/world/boot";
 import { changeNode, type EtcdWorld, type EtcdWorldNode, hasProcess, memberData } from "../etcd/world/etcd-world";
 import { quorumNodes, writeOnce } from "../etcd/world/raft";
-import { isEtcdPod } from "../nodes/etcd-pod";
+import { isEtcdPod } from "../nodes/etcd/pod";
 import { versionedImage } from "../nodes/image";
 import { containerFlag } from "../nodes/pod";
 import { programOf, runsProgram } from "./container-start";

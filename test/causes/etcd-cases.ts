@@ -1,7 +1,7 @@
 // The minimal evidence for each etcd cause.
 
 import type { EtcdObservation } from "../../src/etcd/observation";
-import type { EtcdLogEvent, EtcdMetrics } from "../../src/nodes/etcd-metrics";
+import type { EtcdLogEvent, EtcdMetrics } from "../../src/nodes/etcd/metrics";
 import { nowSeconds, observed, pod, seen } from "../builders";
 import { id, memberOf, membership, voterEtcd } from "../etcd/plan/builders";
 import { type CauseCases, exitedContainer, type NodeEvidence, servers, withDiagnostics } from "./builders";

@@ -10,7 +10,7 @@ import { directoryStore } from "../../src/backup/stores/directory";
 import { planCertificates } from "../../src/control-plane/plan/certificates";
 import { noteUnusedFileConsents } from "../../src/control-plane/plan/changes/file-changes";
 import { findFaults } from "../../src/control-plane/plan/findings";
-import { holdRestartWithoutKey, planKeyFiles } from "../../src/control-plane/plan/key-files";
+import { holdRestartWithoutKey, planKeyFiles } from "../../src/control-plane/plan/keys/files";
 import { isRepaired } from "../../src/control-plane/plan/repaired-causes";
 import { objectToUpdate, rotatedOnPeers } from "../../src/control-plane/plan/update/credentials";
 import { renderStep } from "../../src/control-plane/text/step-command";

@@ -2,7 +2,7 @@
 
 import { expect } from "chai";
 import { planCertificates } from "../../src/control-plane/plan/certificates";
-import { holdRestartWithoutKey } from "../../src/control-plane/plan/key-files";
+import { holdRestartWithoutKey } from "../../src/control-plane/plan/keys/files";
 import { seen } from "../../src/nodes/observation";
 import { observeNode } from "../../src/simulator";
 import { kubeadmWorld } from "../simulator/worlds";

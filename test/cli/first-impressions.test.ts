@@ -14,7 +14,7 @@ import type { RunEntry } from "../../src/reports/run-record";
 import { renderReport } from "../../src/reports/text/html";
 import { resultOfRun } from "../../src/reports/text/result-of-run";
 import { renderResultBody } from "../../src/reports/text/result-text";
-import { reportOfUp } from "../../src/reports/text/up-report";
+import { reportOfUp } from "../../src/reports/text/up/report";
 import type { UpRun } from "../../src/reports/up-run";
 import type { Fault } from "../../src/simulator";
 import { recordedRun } from "../provider/recorded-run";

@@ -2,7 +2,7 @@
 
 import { expect } from "chai";
 import { podWithMembership } from "../../src/etcd/membership";
-import { isEtcdPod } from "../../src/nodes/etcd-pod";
+import { isEtcdPod } from "../../src/nodes/etcd/pod";
 import { containersIn } from "../../src/nodes/pod";
 
 const podOf = (...containers: readonly object[]) => ({

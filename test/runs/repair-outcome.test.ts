@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { fault } from "../../src/core/finding";
 import type { RunEntry } from "../../src/reports/run-record";
-import { reportOfUp } from "../../src/reports/text/up-report";
+import { reportOfUp } from "../../src/reports/text/up/report";
 import { repairOutcome } from "../../src/runs/record/outcome";
 import { upRun } from "../reports/text/up-runs";
 

@@ -1,6 +1,6 @@
 // Detects an etcd member that cannot read its data.
 
-import { dataFaultPattern, isEnvironmentFault } from "../../nodes/etcd-log";
+import { dataFaultPattern, isEnvironmentFault } from "../../nodes/etcd/log";
 import type { Cause } from "../cause";
 import type { NodeFacts } from "../node-facts";
 import { dataDirectoryOf, isOnlyMember, matchExitError, memberOf } from "./member";

@@ -1,7 +1,7 @@
 // Builds etcdctl commands that an operator can paste on a node.
 
 import { quoteWord } from "../../core/quote";
-import { isEtcdPod } from "../../nodes/etcd-pod";
+import { isEtcdPod } from "../../nodes/etcd/pod";
 import { valueIn } from "../../nodes/observation";
 import type { NodeFacts } from "../node-facts";
 import { etcdServerOf, isBoshJob } from "./member";

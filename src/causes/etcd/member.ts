@@ -5,8 +5,8 @@ import { parseUrl } from "../../core/url";
 import { effectiveSettingsOf } from "../../etcd/effective-settings";
 import { membersOf } from "../../etcd/membership";
 import { answered, clusterHeldBy, type EtcdObservation } from "../../etcd/observation";
-import type { EtcdLogEvent } from "../../nodes/etcd-metrics";
-import { isEtcdPod } from "../../nodes/etcd-pod";
+import type { EtcdLogEvent } from "../../nodes/etcd/metrics";
+import { isEtcdPod } from "../../nodes/etcd/pod";
 import { valueIn } from "../../nodes/observation";
 import type { NodeFacts, ServerFacts } from "../node-facts";
 

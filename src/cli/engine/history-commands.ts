@@ -8,7 +8,7 @@ import { tableLines } from "../../core/table";
 import { findStack, missingStackError } from "../../engine/stack";
 import { wholeDirector } from "../../reports/run-record";
 import { summarizeStoredRun } from "../../reports/text/result-of-run";
-import { reportOfUp } from "../../reports/text/up-report";
+import { reportOfUp } from "../../reports/text/up/report";
 import { stackEngine } from "../../stack/choose-engine";
 import { findRun, listRuns } from "../../stack/run-history";
 import {

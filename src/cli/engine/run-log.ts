@@ -10,7 +10,7 @@ import type { EngineEvent, Step } from "../../engine/events";
 import { isDefaultProvider, parseUrn, stackType } from "../../engine/urn";
 import type { RunEntry } from "../../reports/run-record";
 import { renderReport } from "../../reports/text/html";
-import { reportOfUp, type UpAuthor } from "../../reports/text/up-report";
+import { reportOfUp, type UpAuthor } from "../../reports/text/up/report";
 import type { UpResource, UpRun } from "../../reports/up-run";
 import type { RunRequest } from "../../runs/record/recorder";
 import { RunDirectory } from "../../stack/run-directory";

@@ -5,7 +5,7 @@ import { isEtcdStep } from "../../etcd/steps";
 import type { NodeObservation } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
-import { awaitsPause } from "../plan/boot-order";
+import { awaitsPause } from "../plan/boot/order";
 import { cannotCauseOutage, revivesKubelet } from "../plan/harmless-steps";
 import {
   type ChangeStep,

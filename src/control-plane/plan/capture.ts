@@ -7,7 +7,7 @@ import { knownFields } from "../../core/known-fields";
 import { addressPattern, hostOfUrl, isLoopbackHost } from "../../core/url";
 import { mainEtcdPod, podSettings } from "../../etcd/pod-launch";
 import { manifestFileName } from "../../nodes/declaration";
-import { isEtcdPod, withMembershipFlags } from "../../nodes/etcd-pod";
+import { isEtcdPod, withMembershipFlags } from "../../nodes/etcd/pod";
 import { type ObservedNode, valueIn } from "../../nodes/observation";
 import { canonicalPod } from "../../nodes/plan/canonical-pod";
 import { loadBalancersOn } from "../../nodes/plan/load-balancers";

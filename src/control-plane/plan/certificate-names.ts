@@ -3,7 +3,7 @@
 import type { NamedPeer, NodeIdentity } from "../../certificates/plan/missing";
 import type { AddressChange } from "../../certificates/renewal";
 import { hostOfUrl, isSameHost } from "../../core/url";
-import { isEtcdPod } from "../../nodes/etcd-pod";
+import { isEtcdPod } from "../../nodes/etcd/pod";
 import { objectName } from "../../nodes/names";
 import { containersOf, type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
 import { containerFlag, controlPlaneComponents } from "../../nodes/pod";

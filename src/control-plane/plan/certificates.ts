@@ -25,7 +25,7 @@ import { identityOf, isApiServerStopped, moveOf, peersOf, serviceNamesOf } from 
 import { describeForeign, planCaCopy } from "./copy-cas";
 import { issuedFactsOf } from "./declared-credentials";
 import type { History, KeyHistory } from "./history";
-import { type KeyPlan, keyRollbackCommand, planKeyFiles, withRestoredCas } from "./key-files";
+import { type KeyPlan, keyRollbackCommand, planKeyFiles, withRestoredCas } from "./keys/files";
 import { checkNewMachine, modelInBackup } from "./new-machine";
 import { renewableWithRestart, renewal } from "./renewal-steps";
 import { replacedFault } from "./replaced-ca-findings";

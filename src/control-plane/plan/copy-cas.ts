@@ -7,7 +7,7 @@ import { commandLineOf, containersIn, controlPlaneComponents, hostPathOf } from 
 import type { CopyAuthoritiesStep } from "../../nodes/steps/copy-authorities";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { identityOf } from "./certificate-names";
-import { isEncryption, keyStatesOf } from "./key-states";
+import { isEncryption, keyStatesOf } from "./keys/states";
 
 /** The kubelet configuration files that kubeadm writes. instance-config.yaml was added in 1.34. */
 const kubeletFiles = ["config.yaml", "kubeadm-flags.env", "instance-config.yaml"].map(

@@ -24,7 +24,7 @@ import { summarizeChanges } from "../../nodes/plan/pod-diff";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { isAboutServer, isWaitForServer, type Step } from "../step";
-import { insertPauses } from "./boot-order";
+import { insertPauses } from "./boot/order";
 import { restoresApiServer } from "./harmless-steps";
 import { retiredPods, retirementOf } from "./retirement";
 import { findSeparateWriters } from "./separate-writers";

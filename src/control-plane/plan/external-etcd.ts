@@ -3,7 +3,7 @@
 import { type Finding, note } from "../../core/finding";
 import { quoteWord } from "../../core/quote";
 import { hostOfUrl, isLoopbackHost, isSameHost, withBrackets } from "../../core/url";
-import { isEtcdPod } from "../../nodes/etcd-pod";
+import { isEtcdPod } from "../../nodes/etcd/pod";
 import { type NodeObservation, observedNode, valueIn } from "../../nodes/observation";
 import { containerFlag } from "../../nodes/pod";
 import type { ControlPlaneDeclaration } from "../declaration";

@@ -11,7 +11,7 @@ import { timeFaults } from "../../etcd/plan/assess/certificates";
 import { forcesNewClusterKind } from "../../etcd/plan/assess/unsafe-start";
 import { isKubelet } from "../../nodes/declaration";
 import { describeUnreadable, podUnprobedKind } from "../../nodes/drift";
-import { isEtcdPod } from "../../nodes/etcd-pod";
+import { isEtcdPod } from "../../nodes/etcd/pod";
 import { managers } from "../../nodes/managers";
 import { type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
 import { canonicalPod } from "../../nodes/plan/canonical-pod";

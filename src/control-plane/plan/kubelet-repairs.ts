@@ -2,7 +2,7 @@
 
 import { type FailedStart, hasDependencies } from "../../causes/failed-starts";
 import { isKubelet, type NodeDeclaration } from "../../nodes/declaration";
-import { versionFaultPattern } from "../../nodes/etcd-log";
+import { versionFaultPattern } from "../../nodes/etcd/log";
 import { isFileDrift } from "../../nodes/files/drift";
 import { kubeletCheckpoints, kubeletDirectories } from "../../nodes/kubelet-state";
 import { containersOf, type ObservedNode, valueIn } from "../../nodes/observation";

@@ -8,7 +8,7 @@ import { describeFileDrift, isFileDrift } from "../../nodes/files/drift";
 import { type Blocker, type Drift, isWithoutQuorum, type Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { guideStep, isForecast, isWait, type Step } from "../step";
-import { holdUnpausedStarts } from "./boot-order";
+import { holdUnpausedStarts } from "./boot/order";
 import { driftFinding } from "./drift-finding";
 import type { ScopeFacts } from "./holds/facts";
 import { noHold, type PlanHold } from "./holds/hold";

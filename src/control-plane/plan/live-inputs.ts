@@ -4,7 +4,7 @@
 import { isJsonObject, type JsonObject, type JsonValue, mapValues, objectAt, valueAt } from "../../core/json";
 import type { NodeDeclaration } from "../../nodes/declaration";
 import { describeUnreadable } from "../../nodes/drift";
-import { judgeMembershipFlags } from "../../nodes/etcd-pod";
+import { judgeMembershipFlags } from "../../nodes/etcd/pod";
 import { type NodeObservation, type ObservedNode, observedNode, valueIn } from "../../nodes/observation";
 import { alignPod, canonicalPod } from "../../nodes/plan/canonical-pod";
 import { effectiveServiceState, manifestOf, strayFiles } from "../../nodes/plan/drift";

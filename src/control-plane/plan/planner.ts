@@ -25,7 +25,7 @@ import { recordLoaded } from "./files/loaded";
 import type { History, RecordedState, StoredSnapshots } from "./history";
 import { applyScopeRules } from "./holds/apply";
 import type { DeclaredPart } from "./holds/facts";
-import { mayHaveKeyInMemory } from "./keys-in-memory";
+import { mayHaveKeyInMemory } from "./keys/in-memory";
 import { withWaitsInScope } from "./known-causes";
 import { reportIgnored } from "./leave-alone";
 import { withNextActions } from "./next-actions";

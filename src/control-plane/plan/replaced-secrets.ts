@@ -7,8 +7,8 @@ import type { NodeObservation } from "../../nodes/observation";
 import { isPodRunning } from "../../nodes/plan/pod-stability";
 import type { ControlPlaneDeclaration } from "../declaration";
 import type { KeyHistory } from "./history";
-import { allKeyStates, consentOf, isEncryption, type KeyState, type KeyVersion } from "./key-states";
-import { hasNeverReadStoredData, isDeclaredVersionProven, isNewerThan, mayHaveLoadedOther } from "./loaded-keys";
+import { hasNeverReadStoredData, isDeclaredVersionProven, isNewerThan, mayHaveLoadedOther } from "./keys/loaded";
+import { allKeyStates, consentOf, isEncryption, type KeyState, type KeyVersion } from "./keys/states";
 
 interface Facts {
   readonly controlPlane: ControlPlaneDeclaration;

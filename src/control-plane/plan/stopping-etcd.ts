@@ -5,7 +5,7 @@ import { unreachable } from "../../core/errors";
 import { mayRun } from "../../etcd/observation";
 import { type EtcdRunner, etcdRunnerKinds, podNameOf } from "../../etcd/runners";
 import { isKubelet } from "../../nodes/declaration";
-import { isEtcdPod } from "../../nodes/etcd-pod";
+import { isEtcdPod } from "../../nodes/etcd/pod";
 import { type ObservedNode, valueIn } from "../../nodes/observation";
 import { kubeletOf } from "../../nodes/plan/crash-loop";
 import { manifestOf } from "../../nodes/plan/drift";

@@ -2,7 +2,7 @@
 
 import { type Finding, note } from "../../core/finding";
 import { quoteWord } from "../../core/quote";
-import { isEtcdPod } from "../../nodes/etcd-pod";
+import { isEtcdPod } from "../../nodes/etcd/pod";
 import type { NodeObservation } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";

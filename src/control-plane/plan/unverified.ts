@@ -8,7 +8,7 @@ import { isAboutPod } from "../step";
 import { flaggedPath } from "./declared-credentials";
 import type { ScopeFacts } from "./holds/facts";
 import { type Hold, noHold } from "./holds/hold";
-import { restartedPods } from "./key-files";
+import { restartedPods } from "./keys/files";
 
 // guard: hold-unverified
 export function holdUnverified({ drifts, steps }: Plan, { controlPlane: { nodes }, observations }: ScopeFacts): Hold {

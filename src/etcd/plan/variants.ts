@@ -2,7 +2,7 @@
 // correct, so a verified copy of each is stored on the operator's machine before any member is replaced.
 
 import { basename } from "node:path";
-import { reportsInconsistency } from "../../nodes/etcd-log";
+import { reportsInconsistency } from "../../nodes/etcd/log";
 import { type AssessedMember, observedViews } from "../assessment";
 import { isListedForReplacement } from "../declaration";
 import type { EtcdBlocker } from "../etcd-plan";

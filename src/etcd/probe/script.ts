@@ -5,7 +5,7 @@ import type { JsonObject } from "../../core/json";
 import { scaleLimit } from "../../core/probe-timeout";
 import { renderTemplate } from "../../core/template";
 import { lacksEncryption } from "../../nodes/encryption";
-import { isEtcdPod } from "../../nodes/etcd-pod";
+import { isEtcdPod } from "../../nodes/etcd/pod";
 import { containersIn } from "../../nodes/pod";
 import type { EtcdDeclaration } from "../declaration";
 import { dataDirectoryOf, walDirectoryOfPod } from "../declared-pod";

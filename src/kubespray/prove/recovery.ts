@@ -25,9 +25,9 @@ import { renderPlaybooks } from "../text/playbooks";
 import { renderProof, renderRecover } from "../text/recovery-files";
 import type { Derivation } from "./proof-context";
 import { contextOf } from "./proof-context";
-import { etcdRules } from "./rules-etcd";
-import { siteRules } from "./rules-site";
-import { unchangedRules } from "./rules-unchanged";
+import { etcdRules } from "./rules/etcd";
+import { siteRules } from "./rules/site";
+import { unchangedRules } from "./rules/unchanged";
 
 /** Derives a site's recovery inventory and checks every rule against the rendered text. */
 export function deriveRecovery(site: Site, request: RecoveryRequest, facts: EtcdFacts | undefined): RecoveryResult {

@@ -4,7 +4,7 @@
 
 import { isJsonList, isJsonObject, type JsonObject, type JsonValue, ownValue } from "../../core/json";
 import { memoized } from "../../core/memoized";
-import { withMembershipFlags } from "../etcd-pod";
+import { withMembershipFlags } from "../etcd/pod";
 
 // Lists whose elements Kubernetes identifies by a key, so their order does not matter.
 // Source: kubernetes staging/src/k8s.io/api/core/v1/types.go, patchMergeKey of PodSpec and Container.

@@ -9,7 +9,7 @@ import { quoteWord } from "../../core/quote";
 import { manifestFileName, type NodeDeclaration } from "../declaration";
 import type { NodeDrift } from "../drift";
 import { describeUnreadable } from "../drift";
-import { judgeMembershipFlags } from "../etcd-pod";
+import { judgeMembershipFlags } from "../etcd/pod";
 import {
   type ManifestFile,
   type NodeLeftover,

@@ -11,7 +11,7 @@ import {
   type NodeDeclaration,
 } from "../declaration";
 import { describeManifestDrift, isManifestDrift, type NodeDrift } from "../drift";
-import { isEtcdPod, judgeMembershipFlags, withMembershipFlags } from "../etcd-pod";
+import { isEtcdPod, judgeMembershipFlags, withMembershipFlags } from "../etcd/pod";
 import { observedUnit, withoutUnitSuffix } from "../files/readers";
 import { managers } from "../managers";
 import { intendedPod, type ObservedNode, type ServiceObservation, valueIn } from "../observation";

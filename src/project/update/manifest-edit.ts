@@ -17,7 +17,7 @@ import { childPath, type PairElements } from "../../core/property-diff";
 import { renderUserDocument } from "../../core/user-yaml";
 import { checkedAliases } from "../../core/yaml-text";
 import { parseDeclaredManifest } from "../../nodes/declared-manifest";
-import { observedMembershipFlags, withMembershipFlags } from "../../nodes/etcd-pod";
+import { observedMembershipFlags, withMembershipFlags } from "../../nodes/etcd/pod";
 import { canonicalPod } from "../../nodes/plan/canonical-pod";
 import { podChanges } from "../../nodes/plan/drift";
 import { pairPodElements } from "../../nodes/plan/pod-diff";

@@ -2,8 +2,8 @@
 
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { KeyHistory } from "../../control-plane/plan/history";
-import { type KeyPlan, planKeyFiles } from "../../control-plane/plan/key-files";
-import { isEncryption } from "../../control-plane/plan/key-states";
+import { type KeyPlan, planKeyFiles } from "../../control-plane/plan/keys/files";
+import { isEncryption } from "../../control-plane/plan/keys/states";
 import type { NodeObservation } from "../../nodes/observation";
 
 export class BackupKeySearch {

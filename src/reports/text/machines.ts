@@ -3,7 +3,7 @@
 import { knownFields } from "../../core/known-fields";
 import { connectionItem, type RunEntry } from "../run-record";
 import type { ResultPart } from "../run-result";
-import { placeHealth, type ResourceRun, recordedObservations } from "./up-resources";
+import { placeHealth, type ResourceRun, recordedObservations } from "./up/resources";
 
 type Seen = Extract<RunEntry, { kind: "seen" }>;
 

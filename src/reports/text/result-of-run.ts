@@ -6,7 +6,7 @@ import { isStepFailure, oldestBackup, wholeDirector } from "../run-record";
 import { type ResultPart, type RunResult, runResult } from "../run-result";
 import type { UpRun } from "../up-run";
 import { type Machines, machinesOf } from "./machines";
-import { isRecorded, type ResourceRun, recordedObservations, resourceRunsOf, stepsOf } from "./up-resources";
+import { isRecorded, type ResourceRun, recordedObservations, resourceRunsOf, stepsOf } from "./up/resources";
 import { type RunOutcome, verdictOf, verdictOfStateRemoval } from "./verdict";
 
 interface CommandRun {

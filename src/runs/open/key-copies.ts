@@ -6,7 +6,7 @@ import { identifyKeyFile } from "../../certificates/key-material";
 import { idOf } from "../../certificates/pem";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { BackupKeys } from "../../control-plane/plan/history";
-import type { KeyState } from "../../control-plane/plan/key-states";
+import type { KeyState } from "../../control-plane/plan/keys/states";
 import { knownFields } from "../../core/known-fields";
 import { readIdentities } from "../backup/identity";
 

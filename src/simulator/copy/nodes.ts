@@ -8,7 +8,7 @@ import { checkedMove } from "../../control-plane/plan/moved-machine";
 import { type JsonObject, mapValues } from "../../core/json";
 import { etcdRunnerKinds } from "../../etcd/runners";
 import type { EtcdWorld } from "../../etcd/world/etcd-world";
-import { isEtcdPod, observedMembershipFlags, withMembershipFlags } from "../../nodes/etcd-pod";
+import { isEtcdPod, observedMembershipFlags, withMembershipFlags } from "../../nodes/etcd/pod";
 import { type NodeObservation, valueIn } from "../../nodes/observation";
 import { removeManifestFile, writeManifest } from "../../nodes/world/manifest-files";
 import { pauseService, setServiceEnabled, stopService } from "../../nodes/world/services";

@@ -10,7 +10,7 @@ import { createEtcdWorld } from "../../../src/etcd/simulated/create-etcd-world";
 import type { EtcdFault } from "../../../src/etcd/simulated/etcd-fault";
 import { type EtcdWorld, memberData, worldNode } from "../../../src/etcd/world/etcd-world";
 import { hasQuorum, writeOnce } from "../../../src/etcd/world/raft";
-import { isEtcdPod } from "../../../src/nodes/etcd-pod";
+import { isEtcdPod } from "../../../src/nodes/etcd/pod";
 import type { RehearsalSummary } from "../../../src/reports/rehearsal";
 import {
   createWorld,

@@ -3,7 +3,7 @@ import { isSettled, type Plan } from "../../../src/control-plane/control-plane-p
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
 import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
 import type { JsonObject } from "../../../src/core/json";
-import { etcdCommand } from "../../../src/nodes/etcd-pod";
+import { etcdCommand } from "../../../src/nodes/etcd/pod";
 import type { ManifestFile, NodeObservation } from "../../../src/nodes/observation";
 import {
   container,

@@ -10,7 +10,7 @@ import { liveInputs } from "../../../src/control-plane/plan/live-inputs";
 import { updateFiles } from "../../../src/control-plane/plan/update/files";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import { definitionOf } from "../../../src/etcd/probe/runners/definition";
-import { observedMembershipFlags } from "../../../src/nodes/etcd-pod";
+import { observedMembershipFlags } from "../../../src/nodes/etcd/pod";
 import { diffFile } from "../../../src/nodes/files/formats";
 import { controlPlane, etcdPod, nowSeconds, observed, seen } from "../../builders";
 import {

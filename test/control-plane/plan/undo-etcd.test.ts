@@ -7,7 +7,7 @@ import {
   planUndo,
 } from "../../../src/control-plane/plan/undo";
 import type { JsonObject } from "../../../src/core/json";
-import { etcdCommand } from "../../../src/nodes/etcd-pod";
+import { etcdCommand } from "../../../src/nodes/etcd/pod";
 import {
   advance,
   type Fault,

@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import type { JsonObject } from "../../../src/core/json";
 import { podWithMembership } from "../../../src/etcd/membership";
-import { isEtcdPod, observedMembershipFlags, withMembershipFlags } from "../../../src/nodes/etcd-pod";
+import { isEtcdPod, observedMembershipFlags, withMembershipFlags } from "../../../src/nodes/etcd/pod";
 import { podChanges } from "../../../src/nodes/plan/drift";
 import { etcdPod, pod } from "../../builders";
 

@@ -10,7 +10,7 @@ import type { Page } from "playwright-core";
 import type { Report } from "../../../src/reports/report";
 import { reportOfDrill } from "../../../src/reports/text/drill-report";
 import { renderReport } from "../../../src/reports/text/html";
-import { reportOfUp } from "../../../src/reports/text/up-report";
+import { reportOfUp } from "../../../src/reports/text/up/report";
 import { failedRehearsal } from "../../reports/text/rehearsals";
 import { hostileReport, textsOf } from "../../reports/text/reports";
 import { kim, upRun } from "../../reports/text/up-runs";

@@ -4,7 +4,7 @@ import { expect } from "chai";
 import type { Report } from "../../../src/reports/report";
 import { reportOfDrill } from "../../../src/reports/text/drill-report";
 import { renderReport } from "../../../src/reports/text/html";
-import { reportOfUp } from "../../../src/reports/text/up-report";
+import { reportOfUp } from "../../../src/reports/text/up/report";
 import { play, playAll } from "../../simulator/drill/drills";
 import { expectWording } from "../../wording";
 import { failedRehearsal, provedRehearsal } from "./rehearsals";

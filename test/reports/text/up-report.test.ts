@@ -4,7 +4,7 @@ import { expect } from "chai";
 import { fault } from "../../../src/core/finding";
 import type { RunEntry } from "../../../src/reports/run-record";
 import { renderReport } from "../../../src/reports/text/html";
-import { reportOfUp } from "../../../src/reports/text/up-report";
+import { reportOfUp } from "../../../src/reports/text/up/report";
 import { recordedRun, threeFaults } from "../../provider/recorded-run";
 import { expectWording } from "../../wording";
 import { kim, upRun } from "./up-runs";

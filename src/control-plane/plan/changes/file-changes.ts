@@ -22,7 +22,7 @@ import { type ObservedNode, observedNode, valueIn } from "../../../nodes/observa
 import { diffFiles, isAlteredProgram } from "../../../nodes/plan/file-drift";
 import { podEvidence } from "../../../nodes/plan/pod-health";
 import { IgnoredParts } from "../ignored-parts";
-import { allKeyStates, consentOf, keyStatesOf } from "../key-states";
+import { allKeyStates, consentOf, keyStatesOf } from "../keys/states";
 import { appliedVersions, consentValue, entryPath, liveDigest } from "./applied-files";
 import { isNewer, liveVersions, unknownVersion, unknownVersions } from "./file-versions";
 import type { Comparison } from "./live-changes";

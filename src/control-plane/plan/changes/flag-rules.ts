@@ -5,7 +5,7 @@ import { hostOfUrl, includesHost, includesUrl } from "../../../core/url";
 import { defaultQuotaBytes, parseQuota } from "../../../etcd/database-size";
 import { answered } from "../../../etcd/observation";
 import { encryptionFlag } from "../../../nodes/encryption";
-import { isEtcdPod } from "../../../nodes/etcd-pod";
+import { isEtcdPod } from "../../../nodes/etcd/pod";
 import { type NodeObservation, type ObservedNode, valueIn } from "../../../nodes/observation";
 import { commandLineOf, podName } from "../../../nodes/pod";
 import type { ControlPlaneDeclaration } from "../../declaration";

@@ -5,7 +5,7 @@
 import type { JsonObject } from "../../../core/json";
 import type { EtcdPlanInput } from "../../../etcd/planning";
 import type { ChangeBlocker } from "../../../nodes/change-reasons";
-import { isEtcdPod } from "../../../nodes/etcd-pod";
+import { isEtcdPod } from "../../../nodes/etcd/pod";
 import { imageSetting, type LastApplied, type LiveChange } from "../../../nodes/live-change";
 import type { NodeObservation } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";

@@ -5,7 +5,7 @@ import { knownFields } from "../../../core/known-fields";
 import { compareVersions } from "../../../core/version";
 import { podNameOf } from "../../../etcd/runners";
 import { isManifestDrift, type ManifestDrift } from "../../../nodes/drift";
-import { etcdContainer, isEtcdPod } from "../../../nodes/etcd-pod";
+import { etcdContainer, isEtcdPod } from "../../../nodes/etcd/pod";
 import { isSameProgram, type VersionedImage, versionedImage } from "../../../nodes/image";
 import {
   type ContainerObservation,

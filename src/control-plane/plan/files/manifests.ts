@@ -4,7 +4,7 @@ import { isEqualJson, sortKeys } from "../../../core/json";
 import { withoutPasswords } from "../../../core/password";
 import { leaderElectedPods } from "../../../nodes/api/checks";
 import { manifestFileName, type NodeDeclaration } from "../../../nodes/declaration";
-import { isEtcdPod } from "../../../nodes/etcd-pod";
+import { isEtcdPod } from "../../../nodes/etcd/pod";
 import { type FileRecord, sha256Of } from "../../../nodes/files/record";
 import { manifestOf } from "../../../nodes/plan/drift";
 import type { NodeStep } from "../../../nodes/steps";

@@ -3,7 +3,7 @@
 import { withoutUnitSuffix } from "../../../nodes/files/readers";
 import type { NodeStep } from "../../../nodes/steps";
 import { isTakeBack } from "../../step";
-import { mayBootMember } from "../boot-condition";
+import { mayBootMember } from "../boot/condition";
 import type { NodeFilePlan } from "../files/rollout";
 import { type Hold, noHold } from "./hold";
 

@@ -4,12 +4,12 @@ import { type EtcdRunner, etcdRunnerKinds, podNameOf } from "../../../etcd/runne
 import { resolveMember, writersOf } from "../../../etcd/settings";
 import { isVoteNeeded } from "../../../etcd/vote-count";
 import { isKubelet } from "../../../nodes/declaration";
-import { isEtcdPod } from "../../../nodes/etcd-pod";
+import { isEtcdPod } from "../../../nodes/etcd/pod";
 import { type ObservedNode, valueIn } from "../../../nodes/observation";
 import { canBootEtcdMember } from "../../../nodes/plan/steps";
 import { type NodeStep, nodeStepKind } from "../../../nodes/steps";
 import type { Blocker } from "../../control-plane-plan";
-import { mayBootMember } from "../boot-condition";
+import { mayBootMember } from "../boot/condition";
 import type { EtcdGuard } from "../etcd";
 import { describeEtcdStop, isAboutToStop } from "../stopping-etcd";
 import type { FileRuleFacts } from "./file-rules";

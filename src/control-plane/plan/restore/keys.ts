@@ -5,8 +5,8 @@ import { observedNode } from "../../../nodes/observation";
 import type { BackupFiles } from "../../backup-files";
 import type { Blocker } from "../../control-plane-plan";
 import type { KeyHistory } from "../history";
-import { allKeyStates, type KeyState } from "../key-states";
-import { keyInMemoryBlockers } from "../keys-in-memory";
+import { keyInMemoryBlockers } from "../keys/in-memory";
+import { allKeyStates, type KeyState } from "../keys/states";
 import type { RestoreInput } from "./request";
 
 /** Adds the encryption configurations of the backup that is restored to the known copies. */

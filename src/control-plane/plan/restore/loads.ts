@@ -8,7 +8,7 @@ import { restartClient } from "../../../nodes/plan/api-health";
 import { kubeletOf } from "../../../nodes/plan/crash-loop";
 import { isCaCertificate, type NodeFiles } from "../../backup-files";
 import type { Step } from "../../step";
-import { withBootCondition } from "../boot-condition";
+import { withBootCondition } from "../boot/condition";
 import type { RestoreInput } from "./request";
 
 /** The kubelet reloads its own certificates. */

@@ -13,7 +13,7 @@ import type { DeliverPkiStep } from "../../../nodes/steps/deliver-pki";
 import { type NodeFiles, replacesLoadedKey } from "../../backup-files";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import { isFileChange, isWait, type Step } from "../../step";
-import { insertPauses } from "../boot-order";
+import { insertPauses } from "../boot/order";
 import { etcdInputOf } from "../etcd";
 import { type Hold, noHold, type PlanHold } from "../holds/hold";
 import { checkFinalCertificates } from "./certificates";

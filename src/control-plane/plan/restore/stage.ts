@@ -6,7 +6,7 @@ import type { NodeObservation } from "../../../nodes/observation";
 import type { Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import { applyRestoreRules } from "../holds/apply";
-import { mayHaveKeyInMemory } from "../keys-in-memory";
+import { mayHaveKeyInMemory } from "../keys/in-memory";
 import { hasRestoredData, type RestoreInput, whyNotRestored } from "./request";
 
 type Replan = (controlPlane: ControlPlaneDeclaration, observations: readonly NodeObservation[]) => Plan;

@@ -9,7 +9,7 @@ import { walDirectoryOf } from "../../../etcd/directories";
 import { podSettings } from "../../../etcd/pod-launch";
 import { resolveMember } from "../../../etcd/settings";
 import type { EtcdStep } from "../../../etcd/steps";
-import { etcdCommand } from "../../../nodes/etcd-pod";
+import { etcdCommand } from "../../../nodes/etcd/pod";
 import { containersIn } from "../../../nodes/pod";
 import type { Blocker, Plan } from "../../control-plane-plan";
 

@@ -7,7 +7,7 @@ import { knownFields } from "../../../core/known-fields";
 import { podNameOf } from "../../../etcd/runners";
 import { changeReasons } from "../../../nodes/change-reasons";
 import { describeUnreadable, isManifestDrift } from "../../../nodes/drift";
-import { isEtcdPod } from "../../../nodes/etcd-pod";
+import { isEtcdPod } from "../../../nodes/etcd/pod";
 import { type ManifestContent, type NodeObservation, observedNode } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
 import { podName } from "../../../nodes/pod";

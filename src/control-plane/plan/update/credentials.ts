@@ -5,9 +5,9 @@ import { issuedFault } from "../../../certificates/plan/issued";
 import type { DeclaredFiles, FileDeclaration } from "../../../nodes/files/declaration";
 import { observedNode, valueIn } from "../../../nodes/observation";
 import { issuedFactsOf } from "../declared-credentials";
-import { planKeyFiles } from "../key-files";
-import { type KeyFacts, storedKeyScans } from "../key-sources";
-import { allKeyStates, matches, partnersOf } from "../key-states";
+import { planKeyFiles } from "../keys/files";
+import { type KeyFacts, storedKeyScans } from "../keys/sources";
+import { allKeyStates, matches, partnersOf } from "../keys/states";
 import { findReplacedCas } from "../replaced-cas";
 import { objectToEncryption } from "./encryption";
 

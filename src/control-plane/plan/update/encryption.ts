@@ -11,9 +11,9 @@ import { type NodeObservation, observedNode, valueIn } from "../../../nodes/obse
 import { isPodRunning } from "../../../nodes/plan/pod-stability";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import type { KeyEntry } from "../declared-credentials";
-import { storedKeyScans } from "../key-sources";
-import { allKeyStates, isEncryption, keyStatesOf, unverifiedFingerprint } from "../key-states";
-import { failsToDecrypt, isNewerThan, readsStoredData, reloads } from "../loaded-keys";
+import { failsToDecrypt, isNewerThan, readsStoredData, reloads } from "../keys/loaded";
+import { storedKeyScans } from "../keys/sources";
+import { allKeyStates, isEncryption, keyStatesOf, unverifiedFingerprint } from "../keys/states";
 import type { Objection } from "./node-files";
 
 interface Facts {

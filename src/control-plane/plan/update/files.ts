@@ -18,7 +18,7 @@ import { compare } from "../changes/guard";
 import { declareCredentials } from "../discover/credentials";
 import { discoverFiles } from "../discover/files";
 import type { History } from "../history";
-import type { KeyFacts } from "../key-sources";
+import type { KeyFacts } from "../keys/sources";
 import { objectToUpdate, rotatedOnPeers } from "./credentials";
 import { asUnverified, objectToEncryption } from "./encryption";
 import {

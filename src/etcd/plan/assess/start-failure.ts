@@ -1,7 +1,7 @@
 // Finds out why a member keeps exiting. A member is replaced only if there is evidence that its data is the cause.
 
 import { shortenMessage } from "../../../core/shorten-message";
-import { dataFaultPattern, isEnvironmentFault } from "../../../nodes/etcd-log";
+import { dataFaultPattern, isEnvironmentFault } from "../../../nodes/etcd/log";
 import type { StartFailure } from "../../assessment";
 import type { EtcdObservation } from "../../observation";
 

@@ -2,7 +2,7 @@
 
 import { knownFields } from "../../../core/known-fields";
 import { oneLine } from "../../../core/printable";
-import { isHarmfulMembership } from "../../../nodes/etcd-membership";
+import { isHarmfulMembership } from "../../../nodes/etcd/membership";
 import { isTrue } from "../../launch";
 import type { EtcdDefinition } from "../../observation";
 

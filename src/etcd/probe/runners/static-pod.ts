@@ -4,7 +4,7 @@
 import { knownFields } from "../../../core/known-fields";
 import { decodeBytes, recordsOf, valuesOf } from "../../../core/probe-output";
 import { manifestFileName } from "../../../nodes/declaration";
-import { etcdContainer } from "../../../nodes/etcd-pod";
+import { etcdContainer } from "../../../nodes/etcd/pod";
 import { versionedImage } from "../../../nodes/image";
 import { parseManifest } from "../../../nodes/manifest-reader";
 import { containersOf, intendedPod, type ManifestContent, type ManifestFile } from "../../../nodes/observation";

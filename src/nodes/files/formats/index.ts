@@ -13,7 +13,7 @@ import {
 import { diffProperties, type PropertyChange } from "../../../core/property-diff";
 import { parsePath } from "../../../core/property-path";
 import { positionIn } from "../../../core/yaml-text";
-import { isHarmfulMembership, isMembershipKey } from "../../etcd-membership";
+import { isHarmfulMembership, isMembershipKey } from "../../etcd/membership";
 import { maskChange, mayHoldCredential } from "../credentials";
 import { parseEnvironment } from "./environment";
 import { diffLines } from "./lines";

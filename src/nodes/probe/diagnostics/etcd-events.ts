@@ -2,7 +2,7 @@
 // Source: etcd server/storage/wal/wal.go, server/etcdserver/api/rafthttp/probing_status.go, and raft's node.go.
 
 import { jsonLogMessage } from "../../../core/shorten-message";
-import { type EtcdLogEvent, etcdEventWindowSeconds } from "../../etcd-metrics";
+import { type EtcdLogEvent, etcdEventWindowSeconds } from "../../etcd/metrics";
 
 /** The prefix that the journal or the container runtime adds to a line. */
 const frame = /^\d+\.\d+ \S+ [^\s:]+: |^\S+ (?:stdout|stderr) [FP] /;

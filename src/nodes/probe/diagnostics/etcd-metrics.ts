@@ -2,7 +2,7 @@
 
 import { knownFields } from "../../../core/known-fields";
 import { decodeText, recordsOf, valuesOf } from "../../../core/probe-output";
-import type { EtcdMetrics, EtcdMetricValues } from "../../etcd-metrics";
+import type { EtcdMetrics, EtcdMetricValues } from "../../etcd/metrics";
 import { parseEtcdEvents } from "./etcd-events";
 
 interface Sample {

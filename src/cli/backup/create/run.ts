@@ -1,0 +1,129 @@
+// Implements `quorate backup create`: takes one backup and reports what it contains and what it lacks.
+
+import { keylessCaNotes } from "../../../backup/create/etcd-ca-keys";
+import { realEtcdOf } from "../../../backup/create/live-snapshot";
+import { type CreatedBackup, createBackup } from "../../../backup/create/policy-backup";
+import { isComplete } from "../../../backup/policy-record";
+import { openStore } from "../../../backup/repository/open-store";
+import { countText } from "../../../core/count";
+import { isRecoveryError } from "../../../core/errors";
+import { type Finding, fault, hasFault, note } from "../../../core/finding";
+import { errorText, findingLines } from "../../../core/finding-text";
+import { oneLine } from "../../../core/printable";
+import { encryptionFlag } from "../../../nodes/encryption";
+import { runResult } from "../../../reports/run-result";
+import { exitCodes } from "../../../reports/text/verdict";
+import { openNodes } from "../../../runs/open/nodes";
+import type { DeclaredControlPlane } from "../../../stack/declared-control-planes";
+import { type CommandContext, listenForInterrupts, renderResult, withFittingHint } from "../../context";
+import { resultOfError } from "../../error-result";
+import { findSite, policyOf, type SiteOptions } from "../site";
+import { storedSizeText } from "../stored-size";
+
+const command = "backup create";
+
+/** Takes a backup. Returns the exit code. */
+export async function create(
+  context: CommandContext,
+  options: SiteOptions & { readonly acceptOlder?: boolean; readonly json?: boolean },
+): Promise<number> {
+  const startedMs = Date.now();
+  const site = await findSite(context, options);
+  const { controlPlane } = site;
+  const policy = policyOf(site);
+  realEtcdOf(controlPlane);
+  const store = openStore(policy.store, context.env);
+  const notify = (text: string): void => void context.stderr.write(`${oneLine(text)}\n`);
+  const { nodes, clock } = await openNodes(controlPlane, notify);
+  const { signal, stop } = listenForInterrupts(context);
+  let created: CreatedBackup;
+  try {
+    const onProgress = options.json === true ? undefined : notify;
+    const past = { recorded: recordedPoint(site), acceptsOlder: options.acceptOlder };
+    created = await createBackup({ controlPlane, policy, nodes, store, clock, onProgress, signal, ...past });
+  } catch (thrown) {
+    const error = withFittingHint(context, thrown);
+    if (!isRecoveryError(error) || error.code !== "blocked") throw error;
+    if (options.json === true) context.stdout.write(renderResult(resultOfError(command, error, exitCodes.blocked)));
+    else context.stderr.write(`refused: ${errorText(error)}\n`);
+    return exitCodes.blocked;
+  } finally {
+    stop();
+    await nodes.close();
+  }
+  const { record, pruned } = created;
+  const findings = findingsOf(created);
+  const exitCode = hasFault(findings) ? exitCodes.findings : exitCodes.asWanted;
+  const verdict = isComplete(record)
+    ? `Backup ${record.id} is stored and verified.`
+    : `Backup ${record.id} is stored, but it is incomplete. No old backup was removed.`;
+  const seconds = (Date.now() - startedMs) / 1000;
+  const details = { store: store.location, backup: record, isComplete: isComplete(record), pruned };
+  context.stdout.write(
+    options.json === true
+      ? renderResult(runResult({ command, about: site.resource, verdict, exitCode, seconds, findings, details }))
+      : `${[verdict, ...summaryLines(created, store.location), ...findings.flatMap((finding) => findingLines(finding))].join("\n")}\n`,
+  );
+  return exitCode;
+}
+
+export function recordedPoint(site: DeclaredControlPlane) {
+  const { lastClusterId: clusterId, lastRevision: revision } = site.history();
+  return clusterId === undefined || revision === undefined ? undefined : { clusterId, revision };
+}
+
+function summaryLines({ record, pruned }: CreatedBackup, location: string): readonly string[] {
+  const { files, recipients } = record;
+  const nodesWith = (role: string): string =>
+    files
+      .filter((file) => file.role === role)
+      .map(({ node }) => node)
+      .join(", ");
+  const included = record.encryption.filter(({ key }) => key === "included").map(({ prefix }) => oneLine(prefix));
+  const sealing = recipients.length === 0 ? "not encrypted" : `encrypted to ${countText(recipients.length, "age key")}`;
+  return [
+    `  store:    ${location} (${storedSizeText(record)}, ${sealing})`,
+    `  snapshot: from ${nodesWith("snapshot")}, cluster ${record.clusterId}, revision ${record.revision}, ${countText(record.totalKeys, "key")}`,
+    `  files:    ${nodesWith("files") || "none"}`,
+    ...(included.length === 0 ? [] : [`  keys for: ${included.join(", ")}`]),
+    ...(pruned.length === 0 ? [] : [`  removed:  ${countText(pruned.length, "old backup")}`]),
+  ];
+}
+
+function findingsOf({ record, nodeFailures, unowned, pruneFailure }: CreatedBackup): readonly Finding[] {
+  const findings = nodeFailures.map(({ node, message }) =>
+    fault("backup-files-missing", node, `could not archive the node's files: ${oneLine(message)}`, {
+      nextStep: "run `quorate doctor`, fix the node, then take another backup",
+    }),
+  );
+  for (const { prefix, values, key } of record.encryption) {
+    const subject = `${countText(values, "value")} encrypted with ${oneLine(prefix)}`;
+    if (key === "missing") {
+      findings.push(
+        fault("backup-key-missing", "etcd", `no archived key decrypts the ${subject}`, {
+          nextStep: `add that key to the file that ${encryptionFlag} names, or delete the objects if the key is lost; then take another backup`,
+        }),
+      );
+    }
+    if (key === "kms") {
+      findings.push(
+        note("backup-needs-kms", "etcd", `a restore of the ${subject} depends on the KMS, whose key is in no backup`, {
+          nextStep: "keep the KMS key for as long as this backup",
+        }),
+      );
+    }
+  }
+  findings.push(...keylessCaNotes(record));
+  if (unowned.length > 0) {
+    const cause = `retention skips ${countText(unowned.length, "backup")} that may be from another cluster; the newest is ${unowned[0]}`;
+    const nextStep =
+      "check that no other control plane uses this store; delete a backup's directory once you no longer need it";
+    findings.push(note("backup-cluster-unconfirmed", "store", cause, { nextStep }));
+  }
+  if (pruneFailure === undefined) return findings;
+  const nextStep = "check that the store allows deletions; the next backup retries";
+  return [
+    ...findings,
+    fault("backup-not-pruned", "store", `could not remove old backups: ${pruneFailure}`, { nextStep }),
+  ];
+}

@@ -1,0 +1,189 @@
+// Plans the repair of a node's key material. A lost file comes back from a copy that matches. A valid file is overwritten only with consent.
+
+import { idsOf } from "../../../certificates/key-material";
+import { type CertificatesObservation, type ObservedCa, sharesFingerprint } from "../../../certificates/observation";
+import { knownFields } from "../../../core/known-fields";
+import type { NextAction } from "../../../core/next-action";
+import type { NodeDrift } from "../../../nodes/drift";
+import { allowsFileRollback, rollbackCommand } from "../../../nodes/live-change";
+import { observedNode } from "../../../nodes/observation";
+import { mayPodRun } from "../../../nodes/plan/pod-stability";
+import type { Blocker, Plan } from "../../control-plane-plan";
+import type { Step } from "../../step";
+import { flaggedPath } from "../declared-credentials";
+import type { FileWrite } from "../files/changes";
+import type { ScopeFacts } from "../holds/facts";
+import type { Hold } from "../holds/hold";
+import { acceptedKeyIds, type ReplacedCa } from "../replaced-cas";
+import { isNewerThan } from "./loaded";
+import { findKeySource, type KeyFacts } from "./sources";
+import { consentOf, isVerified, type KeyState, keyStatesOf, partnersOf, unverifiedFingerprint } from "./states";
+
+export interface KeyPlan {
+  readonly drifts: readonly NodeDrift[];
+  readonly writes: readonly FileWrite[];
+  readonly blockers: readonly Blocker[];
+  /** The service account key, if it was replaced without consent. Like the CAs, it is part of the cluster's identity. */
+  readonly replaced: readonly ReplacedCa[];
+  readonly states: readonly KeyState[];
+}
+
+/** `copied` lists the files that another step of the plan provides. */
+export function planKeyFiles(facts: KeyFacts, node: string, copied: readonly string[] = []): KeyPlan {
+  const states = keyStatesOf(facts.controlPlane, node, facts.observations);
+  const plans = states.filter(({ path }) => !copied.includes(path)).map((file) => planFile(file, facts));
+  return {
+    drifts: plans.flatMap(({ drifts = [] }) => drifts),
+    writes: plans.flatMap(({ writes = [] }) => writes),
+    blockers: plans.flatMap(({ blockers = [] }) => blockers),
+    replaced: plans.flatMap(({ replaced = [] }) => replaced),
+    states,
+  };
+}
+
+function planFile(file: KeyState, facts: KeyFacts): Partial<KeyPlan> {
+  const { node, path } = file;
+  const { controlPlane, observations, history } = facts;
+  if (file.state === "unknown") return { blockers: unknownBlockers(file, facts) };
+  if (file.state === "lost") return restore(file, file.fault, facts);
+  if (file.state === "intact") return {};
+  const { ids } = file.live;
+  const fault = "is valid, but is not the declared version";
+  const consent = { file: path, from: consentOf(file.live) };
+  const isAllowed = allowsFileRollback(controlPlane.allowRollback, path, consent.from);
+  const cas = [file, ...partnersOf(file, keyStatesOf(controlPlane, node, observations))];
+  const accepted = [...acceptedKeyIds(controlPlane), ...cas.flatMap((ca) => history.lastAuthorities?.[ca.path] ?? [])];
+  // A restored snapshot needs the keys of its backup.
+  const source = controlPlane.etcd?.restore?.source;
+  const isRestored = source?.kind === "snapshot" && source.authorities !== undefined;
+  if (!isAllowed && (isRestored || sharesFingerprint(ids, accepted))) return {};
+  if (file.entry.fingerprint === unverifiedFingerprint) return unverifiedPlan(file);
+  const apiServer = controlPlane.nodes[node]?.staticPods["kube-apiserver"];
+  const rejectsTokens =
+    path === flaggedPath(apiServer, "--service-account-signing-key-file") && !isVerified(file, observations);
+  // guard: overwrite-valid-key
+  if (!isAllowed) {
+    const value = [...(controlPlane.allowRollback ?? []), consent].map((rollback) => knownFields(rollback));
+    const cost = file.entry.contains === "encryption" ? ", which cannot read what a new secret has encrypted" : "";
+    const blocker: Blocker = {
+      reason: "key-file-changed",
+      where: node,
+      message: `node ${node}: ${path} ${fault}`,
+      nextStep: `if the key was rotated on purpose, run \`quorate capture --update\`; to put the declared version back${cost}, run \`${rollbackCommand(controlPlane.allowRollback, consent)}\`, then \`quorate up\``,
+      nextActions: [
+        { kind: "update-declaration" },
+        { kind: "edit-declaration", edits: [{ path: ["allowRollback"], value: value }] },
+      ],
+    };
+    const replaced = rejectsTokens ? [{ path, keyIds: ids, evidence: "is not the declared service account key" }] : [];
+    return { drifts: [driftOf(file, fault)], blockers: [blocker], replaced };
+  }
+  return restore(file, fault, facts);
+}
+
+function unverifiedPlan(file: KeyState): Partial<KeyPlan> {
+  const fault = "was not proven to work when it was captured";
+  const blocker: Blocker = {
+    reason: "key-file-changed",
+    where: file.node,
+    message: `node ${file.node}: ${file.path} ${fault}`,
+    nextStep: "run `quorate capture --update`, which adopts the file or says what is missing",
+    nextActions: [{ kind: "update-declaration" }],
+  };
+  return { drifts: [driftOf(file, fault)], blockers: [blocker] };
+}
+
+function restore(file: KeyState, fault: string, facts: KeyFacts): Partial<KeyPlan> {
+  const { node, path } = file;
+  const drifts = [driftOf(file, fault)];
+  const source = findKeySource(file, facts);
+  // No program works with a certificate or key that it could not read. But an API server may have loaded another encryption key.
+  const sparesWorkingReaders = !("live" in file) && (file.entry.contains ?? "encryption") !== "encryption";
+  if ("kind" in source) return { drifts, writes: [{ path, source, reason: `${path} ${fault}`, sparesWorkingReaders }] };
+  const message = `node ${node}: ${path} ${fault}, and cannot be restored: ${source.why}`;
+  const nextActions: readonly NextAction[] = [
+    { kind: "fix-node", node, problem: "certificates" },
+    ...(source.isInBackup === true ? [{ kind: "restore-pki", node, paths: [path] } as const] : []),
+  ];
+  return {
+    drifts,
+    blockers: [{ reason: "key-file-lost", where: node, message, nextStep: source.nextStep, nextActions }],
+  };
+}
+
+function driftOf({ node, path }: KeyState, fault: string): NodeDrift {
+  return { kind: "certificate", node, path, fault, isRefused: true };
+}
+
+/** A section that could not be read has its own blocker. */
+function unknownBlockers({ node, path }: KeyState, { observations }: KeyFacts): readonly Blocker[] {
+  const { files, certificates } = observedNode(observations, node) ?? {};
+  if (files?.kind !== "seen" || certificates?.kind !== "seen") return [];
+  return [
+    {
+      reason: "observation-unknown",
+      where: node,
+      section: "certificates",
+      message: `node ${node}: could not check ${path}`,
+      nextStep: `make sure that openssl is installed on ${node} and can read the file, then run \`quorate preview\` again`,
+    },
+  ];
+}
+
+/** Returns the command that lets `up` put back a node's changed CAs and service account keys, or undefined if there are none. */
+export function keyRollbackCommand({ allowRollback = [] }: KeyFacts["controlPlane"], { states }: KeyPlan) {
+  const consents = states
+    .flatMap((file) => (file.state === "changed" ? [{ file, from: consentOf(file.live) }] : []))
+    .filter(({ file }) => (file.entry.contains ?? "encryption") !== "encryption")
+    .filter(({ file, from }) => !allowsFileRollback(allowRollback, file.path, from))
+    .map(({ file, from }) => ({ file: file.path, from }));
+  const last = consents.pop();
+  return last && rollbackCommand([...allowRollback, ...consents], last);
+}
+
+/** Returns the node's certificates with the CAs as they will be after the writes. The next plan reads the details of a restored CA. */
+export function withRestoredCas(seen: CertificatesObservation, { states, writes }: KeyPlan): CertificatesObservation {
+  const isWritten = (file: KeyState) => writes.some(({ path }) => path === file.path);
+  const restored = states.flatMap((file): readonly ObservedCa[] => {
+    const { path, entry } = file;
+    const key = partnersOf(file, states).find(
+      (partner) => partner.entry.contains === "private-key" && (partner.state === "intact" || isWritten(partner)),
+    );
+    if (entry.contains !== "certificate" || !(isWritten(file) || (key && isWritten(key)))) return [];
+    const ca = isWritten(file)
+      ? { path, subject: "", fingerprints: [], keyIds: idsOf(entry), notAfterSeconds: Number.MAX_SAFE_INTEGER }
+      : seen.authorities.find((present) => present.path === path);
+    return ca === undefined ? [] : [{ ...ca, ...(key && { keyPath: key.path }) }];
+  });
+  const isLost = (path: string) => states.some((file) => file.path === path && file.state === "lost");
+  const kept = seen.authorities.filter(({ path }) => !isLost(path) && !restored.some((ca) => ca.path === path));
+  return { ...seen, authorities: [...kept, ...restored] };
+}
+
+/**
+ * Holds the restart of a running pod whose key file is lost, or was replaced without consent after the pod had started. The pod may have
+ * the only copy of the key.
+ */
+// guard: hold-restart-without-key
+export function holdRestartWithoutKey({ steps, blockers }: Plan, facts: ScopeFacts): Hold {
+  const { controlPlane, observations } = facts;
+  const isHeld = (step: Step) => {
+    const { node } = step;
+    if (!blockers.some(({ reason, where }) => reason.startsWith("key-file-") && where === node)) return false;
+    const isWritten = (path: string) =>
+      steps.some((other) => other.kind === "writeFile" && other.node === node && other.path === path);
+    const isUnsafe = (file: KeyState, pod: string) =>
+      file.state === "lost" ||
+      (file.state === "changed" && file.entry.contains !== undefined && isNewerThan(pod, file, facts));
+    const files = keyStatesOf(controlPlane, node, observations).filter(({ path }) => !isWritten(path));
+    return restartedPods(step)
+      .filter((pod) => mayPodRun(observations, node, pod))
+      .some((pod) => files.some((file) => file.entry.pods?.includes(pod) && isUnsafe(file, pod)));
+  };
+  return { steps: steps.filter(isHeld) };
+}
+
+export function restartedPods(step: Step): readonly string[] {
+  if (step.kind === "renewCertificates") return step.restarted?.programs ?? [];
+  return step.kind === "restartPod" || step.kind === "writeManifest" ? [step.pod] : [];
+}

@@ -1,0 +1,85 @@
+// Keeps a restore from stopping an API server whose memory may hold the only copy of an encryption key.
+
+import { restartCommand } from "../../../causes/requests/commands";
+import { isEtcdStep } from "../../../etcd/steps";
+import { lacksEncryption } from "../../../nodes/encryption";
+import { containersOf, observedNode, valueIn } from "../../../nodes/observation";
+import { manifestOf } from "../../../nodes/plan/drift";
+import type { Blocker, Plan } from "../../control-plane-plan";
+import type { ScopeFacts } from "../holds/facts";
+import { type Hold, noHold } from "../holds/hold";
+import { isDeclaredVersionProven, isNewerThan, mayHaveLoadedOther } from "./loaded";
+import type { KeyFacts } from "./sources";
+import { allKeyStates, isEncryption, type KeyState } from "./states";
+
+const apiServer = "kube-apiserver";
+
+/** Holds all of etcd's steps, because the kubelet also restarts an API server that has lost etcd. */
+// guard: hold-restore-without-key
+export function holdRestoreWithoutKey({ steps }: Plan, scope: ScopeFacts): Hold {
+  const stopped = steps.filter(({ kind }) => kind === "etcdStopWriters").map(({ node }) => node);
+  if (stopped.length === 0) return noHold;
+  const files = allKeyStates(scope.controlPlane, scope.observations).filter(({ node }) => stopped.includes(node));
+  const blockers = keyInMemoryBlockers(files, { ...scope, history: scope.readHistory?.() ?? {} });
+  return blockers.length === 0 ? noHold : { steps: steps.filter(isEtcdStep), blockers };
+}
+
+/** Returns a blocker for each of these files whose API server must not be stopped. */
+export function keyInMemoryBlockers(files: readonly KeyState[], facts: KeyFacts): readonly Blocker[] {
+  return files
+    .filter((file) => isEncryption(file, facts.controlPlane) && mayDifferFromLoaded(file, facts))
+    .filter((file) => mayHaveLoadedOther(file, facts) && !isDeclaredVersionProven(file, facts))
+    .filter(({ node }) => !isKnownToBeStopped(node, facts) && !runsWithoutEncryption(node, facts))
+    .map((file) => blockerFor(file, facts));
+}
+
+/** Checks whether a restore depends on what the other API servers can read, which only the API checks show. */
+export function mayHaveKeyInMemory(facts: Pick<KeyFacts, "controlPlane" | "observations">): boolean {
+  return allKeyStates(facts.controlPlane, facts.observations).some(
+    (file) => isEncryption(file, facts.controlPlane) && mayDifferFromLoaded(file, facts),
+  );
+}
+
+function mayDifferFromLoaded(file: KeyState, facts: Pick<KeyFacts, "controlPlane" | "observations">): boolean {
+  return file.state === "changed" ? isNewerThan(apiServer, file, facts) : file.state !== "intact";
+}
+
+/** A reinstalled node may list no containers. The member's probe then looks for the manifest and the process. */
+function isKnownToBeStopped(name: string, { observations }: KeyFacts): boolean {
+  const node = observedNode(observations, name);
+  if (node === undefined || containersOf(node, apiServer) !== undefined) return false;
+  return valueIn(node.etcd)?.writers.every(({ isRunning }) => !isRunning) === true;
+}
+
+/** Detects an API server without any key, for example after a mistaken `kubeadm init`. */
+function runsWithoutEncryption(name: string, { observations }: KeyFacts): boolean {
+  const node = observedNode(observations, name);
+  const manifest = node && manifestOf(node, apiServer);
+  if (node === undefined || manifest?.content.kind !== "pod") return false;
+  const createdAtSeconds = containersOf(node, apiServer)?.[0]?.createdAtSeconds ?? 0;
+  return lacksEncryption(manifest.content.pod) && createdAtSeconds >= Math.floor(manifest.modifiedAtSeconds);
+}
+
+function blockerFor(file: KeyState, { controlPlane }: KeyFacts): Blocker {
+  const { node, path } = file;
+  const subject = `node ${node}: not stopping the API server for the restore: ${path}`;
+  if (file.state === "unknown")
+    return {
+      reason: "observation-unknown",
+      where: node,
+      section: "files",
+      message: `${subject} could not be checked`,
+      nextStep: "run the same command again",
+    };
+  const fault = file.state === "lost" ? file.fault : "was changed after the API server had started";
+  const isPod = controlPlane.nodes[node]?.staticPods[apiServer] !== undefined;
+  const restart = isPod ? `run \`${restartCommand(apiServer)}\`` : "restart the API server";
+  // With this resource version, the API server answers from its cache, even without etcd.
+  const save = "kubectl get --raw '/api/v1/secrets?resourceVersion=0'";
+  return {
+    reason: "key-only-in-memory",
+    where: node,
+    message: `${subject} ${fault}, so that process may have the only copy of an encryption key`,
+    nextStep: `save the output of \`${save}\` from that API server; then put the file that it has loaded back on ${node}, or, to give up the keys in its memory, ${restart} there; then run the same command again`,
+  };
+}
