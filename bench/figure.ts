@@ -27,7 +27,7 @@ export interface Table {
   readonly title: string;
   /** The first row is the header. */
   readonly rows: readonly (readonly string[])[];
-  /** Marks profiler output, which is printed in the terminal but left out of docs/performance.md. */
+  /** Marks a profile of CPU time or of steps, which is printed in the terminal but left out of docs/performance.md. */
   readonly isProfile?: boolean;
 }
 

@@ -15,14 +15,18 @@ const color = ["#0072b2", "#d55e00", "#009e73", "#cc79a7"];
 
 /** The scenario of each benchmark, shown above its results. */
 const descriptions: Readonly<Record<string, string>> = {
-  drift: "A drift check of 30 real hosts, each with its own sshd, systemd and containerd.",
+  drift:
+    "A drift check of 30 real hosts, each with its own sshd, systemd and containerd. Both sides check two services, two files, the manifests and etcd's directory.",
   member:
     "One of three PKS masters has lost its etcd data, and its member is replaced. The script runs the same commands without checks.",
-  kubespray: "An etcd-only host of a cluster that kubespray set up has lost its data, and its member is replaced.",
+  kubespray:
+    "An etcd-only host of a cluster that kubespray set up has lost its data, and its member is replaced. The baseline downloads nothing, and its time leaves out Quorate's preflight and preparation.",
   quorum:
     "Two of three kubeadm control-plane nodes have lost their etcd data. The cluster is rebuilt from the third node. The time ends when three members vote and three API servers are ready.",
   "node-cpu":
     "The CPU time that observations cost a whole kubeadm node, including sshd, openssl, etcd, containerd and processes started in containers. Idle use is subtracted. Network interrupts and the operator's machine are not counted. Every third round of the repair follows a change to the node.",
+  backup:
+    "The data is synthetic, and the store is a directory unless stated. Unlike its baseline, `backup create` also archives the nodes' files, checks the encryption keys and reads the stored files back.",
   listing:
     "The snapshot reader writes the kind, namespace and name of each object to a file. Objects have 0.5 to 7 kB, a tenth are custom resources, and a sixth of the records are older revisions. The file is in the page cache. The time includes the start of Node.js.",
   pod: "The API server's manifest is missing on a single kubeadm node, and is restored.",
@@ -36,7 +40,7 @@ const descriptions: Readonly<Record<string, string>> = {
   foundation:
     "A simulated Cloud Foundry loses a zone with a tenth of its VMs. In the drill, one more cell is lost a day later.",
   database:
-    "One of three etcd members survives. Its snapshot is saved, verified, downloaded and restored, and the other two members rejoin.",
+    "One of three etcd members survives. Its snapshot is saved, verified, downloaded and restored, and the other two members rejoin. The project comes from `init`, so it declares the nodes' files.",
 };
 
 function markdownTable([head = [], ...rows]: Table["rows"]): string {
@@ -44,7 +48,8 @@ function markdownTable([head = [], ...rows]: Table["rows"]): string {
 }
 
 function figureTable(figures: readonly Figure[]): string {
-  return markdownTable(figureRows(figures)).replaceAll("| missed |", "| **missed** |");
+  // The targets in the last two columns are for developers.
+  return markdownTable(figureRows(figures).map((row) => row.slice(0, -2)));
 }
 
 function section({ name, figures, tables, skipped, error }: BenchResult): readonly string[] {

@@ -34,8 +34,10 @@ export function hostOf({ hosts }: Site, index: number): LabHost {
   return host;
 }
 
+type ProjectPlace = Pick<Project, "folder" | "environment" | "stack">;
+
 /** Returns the working directory and environment for a project's commands. */
-export function commandOptionsOf({ folder, environment, stack }: Project) {
+export function commandOptionsOf({ folder, environment, stack }: ProjectPlace) {
   return { cwd: folder, env: { ...environment, PULUMI_STACK: stack } };
 }
 
@@ -43,7 +45,7 @@ export function commandOptionsOf({ folder, environment, stack }: Project) {
  * Runs `quorate up --yes --json`, which must succeed. Returns its duration, peak memory and history entries. With `showsPreview`, it
  * runs without `--json`, so it first prints a preview.
  */
-export async function up(project: Project, { samplesMemory = false, showsPreview = false } = {}) {
+export async function up(project: ProjectPlace, { samplesMemory = false, showsPreview = false } = {}) {
   const startedAtMs = Date.now();
   const { seconds, megabytes } = await measure([...quorate, "up", "--yes", ...(showsPreview ? [] : ["--json"])], {
     ...commandOptionsOf(project),
@@ -103,6 +105,7 @@ export function stepTable(title: string, repairs: readonly Repair[]): Table {
   rows.push(["Wait until everything is running", ...observationsIn(sinceMs, startedAtMs + 1000 * seconds), ""]);
   return {
     title,
+    isProfile: true,
     rows: [["step", "observations before the step", "seconds observing and waiting", "seconds in the step"], ...rows],
   };
 }

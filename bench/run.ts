@@ -1,4 +1,4 @@
-// `npm run bench -- [NAME...] [--runs N] [--profile] [--json]`: measures the targets in docs/performance.md. Exits with 1 if a target is
+// `npm run bench -- [NAME...] [--runs N] [--profile] [--json]`: measures the figures in docs/performance.md. Exits with 1 if a target is
 // missed, a benchmark fails, or a benchmark named on the command line could not run.
 
 import { mkdtempSync, rmSync } from "node:fs";
@@ -43,9 +43,11 @@ const benchmarks = {
   foundation,
 };
 
-/** Short benchmarks are cheap to repeat and more sensitive to noise, so they run this many times as often as the others. */
+/** Benchmarks that are sensitive to noise run this many times as often as the others. */
 const repeats: Readonly<Record<string, number>> = {
   member: 5,
+  database: 3,
+  drift: 3,
   listing: 3,
   preview: 5,
   files: 9,

@@ -4,10 +4,10 @@
 import { equal } from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { systemdProject } from "../../test/real/lab/etcd-project";
 import { openSystemdEtcdLab, type SystemdEtcdLab, waitUntil } from "../../test/real/lab/lab";
-import { alternate, type Bench } from "../measure";
-import { hostOf, type Repair, stepTable, timeScript, up, useLab } from "../real-nodes";
+import { Project } from "../../test/real/lab/project";
+import { alternate, type Bench, measure, quorate } from "../measure";
+import { commandOptionsOf, hostOf, type Repair, stepTable, timeScript, up, useLab } from "../real-nodes";
 
 const sizeMb = 2000;
 const etcdctl = "env $(grep ^ETCDCTL /etc/etcd.env) etcdctl --command-timeout=5m";
@@ -49,15 +49,15 @@ export async function database(bench: Bench): Promise<void> {
   const repairs: Repair[] = [];
   const { ours, theirs } = await alternate(bench.runs, {
     ours: async () => {
-      const project = await systemdProject(lab);
+      const project = new Project("prod");
       try {
-        await up(project);
+        const site = await adopt(project, lab);
         const restore = JSON.stringify({
           name: `run-${repairs.length}`,
           source: { kind: "survivor", node: survivor.name },
         });
-        await project.succeed("config", "set", "-s", project.stack, "--path", "quorate:etcd.restore", restore);
-        const repair = await afterLoss(lab, () => up(project, { samplesMemory: true }));
+        await measure([...quorate, "config", "set", "--path", "quorate:etcd.restore", restore], commandOptionsOf(site));
+        const repair = await afterLoss(lab, () => up(site, { samplesMemory: true }));
         repairs.push(repair);
         return repair.seconds;
       } finally {
@@ -76,7 +76,7 @@ export async function database(bench: Bench): Promise<void> {
       unit: "s",
       ours,
       against: { name: "etcdctl and scp", theirs },
-      atMost: 1.15,
+      atMost: 1,
       isHeadline: true,
     },
     {
@@ -88,6 +88,17 @@ export async function database(bench: Bench): Promise<void> {
     },
   );
   bench.tables.push(stepTable("Steps of one 2 GB restore", repairs));
+}
+
+/** Declares the cluster as `init` does, with the nodes' files, and records it in the state. */
+async function adopt(project: Project, lab: SystemdEtcdLab) {
+  const nodes = lab.hosts.flatMap(({ name }) => ["--node", `${name}=root@${name}`]);
+  await project.succeed("init", "site", ...nodes, "--ssh-config", lab.sshConfig);
+  const environment = { ...project.environment, XDG_STATE_HOME: project.folder };
+  const site = { folder: join(project.folder, "site"), environment, stack: project.stack };
+  await measure([...quorate, "stack", "init", site.stack], commandOptionsOf(site));
+  await up(site);
+  return site;
 }
 
 /**

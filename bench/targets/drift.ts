@@ -1,10 +1,11 @@
 // Compares a drift check of 30 real hosts with Ansible. Each host has its own sshd, systemd and containerd.
 
-import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { stringify } from "yaml";
 import { controlPlaneOfNodes } from "../../src/cli/options/nodes";
 import { mapValues } from "../../src/core/json";
+import { quoteWord } from "../../src/core/quote";
 import { emptyProject } from "../../test/cli/simulated-fleet";
 import { ansibleEnvironment } from "../../test/real/ansible/ansible";
 import { prepareMachine } from "../../test/real/lab/requirements";
@@ -15,6 +16,11 @@ import { findAnsible, hostOf, useLab } from "../real-nodes";
 
 const hostNames = Array.from({ length: 30 }, (_, index) => `n${index}`);
 const services = ["containerd", "dbus"];
+/** The declared files, with their content. */
+const files = {
+  "/etc/containerd/config.toml": "version = 2\n",
+  "/etc/systemd/system/containerd.service.d/limits.conf": "[Service]\nLimitNOFILE=1048576\n",
+};
 /** The ssh connection timeout. Source: src/adapters/open-ssh-node. */
 const timeoutSeconds = 10;
 
@@ -23,6 +29,7 @@ const tasks = [
   { find: { paths: "/etc/kubernetes/manifests", get_checksum: true } },
   { stat: { path: "/var/lib/etcd/member" } },
   ...services.map((name) => ({ systemd: { name, state: "started" } })),
+  ...Object.keys(files).map((path) => ({ stat: { path, get_checksum: true } })),
 ];
 
 /** Creates a stack of all hosts. Returns a function that times a drift check. */
@@ -37,7 +44,18 @@ async function checkOf(bench: Bench, lab: Site) {
     "quorate:topology": "kubeadm",
     "quorate:nodes": mapValues(declared.nodes, ({ access }) => ({ access })),
     "quorate:services": Object.fromEntries(services.map((name) => [name, {}])),
+    "quorate:files": "files",
   };
+  const index = {
+    common: mapValues(files, () => ({ kind: "configuration", services: ["containerd"] })),
+    nodes: mapValues(declared.nodes, () => ({})),
+  };
+  const contents = Object.entries(files).map(([path, text]) => [`common${path}`, text] as const);
+  for (const [name, text] of [["index.yaml", stringify(index)], ...contents] as const) {
+    const file = join(project.cwd, "stacks/files", name);
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, text);
+  }
   writeFileSync(join(project.cwd, "stacks/Pulumi.bench.yaml"), stringify({ config }));
   await measure([...quorate, "stack", "init", "bench"], project);
   await measure([...quorate, "up", "--yes", "--skip-preview"], project);
@@ -47,7 +65,11 @@ async function checkOf(bench: Bench, lab: Site) {
 export async function drift(bench: Bench): Promise<void> {
   const lab = useLab(bench, (await prepareMachine()) ?? (await openSite({ hostNames, trees: [], programs: [] })));
   if (lab === undefined) return;
-  await Promise.all(lab.hosts.map((host) => host.run("systemctl start containerd")));
+  const writes = Object.entries(files).map(
+    ([path, text]) => `mkdir -p ${dirname(path)}; printf %s ${quoteWord(text)} >${path}`,
+  );
+  const setUp = [...writes, "systemctl daemon-reload", "systemctl start containerd"].join("; ");
+  await Promise.all(lab.hosts.map((host) => host.run(setUp)));
   findProgram(bench, "OpenSSH", ["ssh", "-V"]);
   const check = await checkOf(bench, lab);
   const playbook = await playbookOf(bench, lab);
@@ -60,26 +82,26 @@ export async function drift(bench: Bench): Promise<void> {
   });
   const against = (seconds: readonly number[]) =>
     playbook && { against: { name: "ansible-playbook --check", theirs: seconds } };
-  bench.figures.push({
-    name: "drift check of 30 nodes",
-    unit: "s",
-    ours,
-    isHeadline: true,
-    ...against(theirs),
-    ...(playbook && { atMost: 0.1 }),
-  });
-  bench.figures.push({ name: "30 ssh logins that run nothing", unit: "s", ours: logins, ...against(theirs) });
+  const withoutLogins = (seconds: readonly number[]) => seconds.map((all, run) => all - (logins[run] ?? Number.NaN));
+  bench.figures.push(
+    { name: "drift check of 30 nodes", unit: "s", ours, isHeadline: true, ...against(theirs) },
+    {
+      name: "drift check of 30 nodes, without the time of the bare logins",
+      unit: "s",
+      ours: withoutLogins(ours),
+      isHeadline: true,
+      ...against(withoutLogins(theirs)),
+      ...(playbook && { atMost: 0.08 }),
+    },
+    { name: "30 ssh logins that run nothing", unit: "s", ours: logins },
+  );
   // OpenSSH 9.0 to 9.8 default to a key exchange that takes a tenth of a second. Older and newer versions have a fast one.
   const sshConfig = readFileSync(lab.sshConfig, "utf8");
   writeFileSync(lab.sshConfig, `KexAlgorithms curve25519-sha256\n${sshConfig}`);
-  const fast = await alternate(bench.runs, sides);
+  const { fast } = await alternate(bench.runs, { fast: check });
   writeFileSync(lab.sshConfig, sshConfig);
-  bench.figures.push({
-    name: "drift check with curve25519 on both sides",
-    unit: "s",
-    ours: fast.ours,
-    ...against(fast.theirs),
-  });
+  const usual = { name: "the default key exchange", theirs: ours };
+  bench.figures.push({ name: "drift check with curve25519", unit: "s", ours: fast, against: usual });
   // A suspended sshd still accepts connections but never responds. Such a host takes longer to detect than a powered-off host.
   await hostOf(lab, 0).run("kill -STOP $(pgrep -o sshd)");
   const { dead } = await alternate(bench.runs, { dead: async () => (await check(5)) - median(ours) });

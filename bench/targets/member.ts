@@ -60,7 +60,7 @@ export async function member(bench: Bench): Promise<void> {
       unit: "s",
       ours: repairs.map(({ seconds }) => seconds),
       against,
-      atMost: 2.5,
+      atMost: 2,
       isHeadline: true,
     },
     {
@@ -72,10 +72,12 @@ export async function member(bench: Bench): Promise<void> {
       isHeadline: true,
     },
     {
-      name: "whole command, with a printed preview",
+      name: "replace a member, with a printed preview",
       unit: "s",
       ours: previewed.map(({ seconds }) => seconds),
       against,
+      atMost: 2.2,
+      isHeadline: true,
     },
   );
   bench.tables.push(stepTable("Steps of one replacement", repairs));

@@ -27,7 +27,7 @@ async function writeLocalFile<T>(
   { path, passphrase }: LocalFile,
   fill: (sink: Writable) => Promise<T>,
   isComplete: (filled: T) => boolean,
-  snapshotSha256?: string,
+  snapshot?: { readonly sha256?: string },
 ): Promise<WriteOutcome<T>> {
   const temporary = join(dirname(path), `${partialFileMarker}${basename(path)}-${randomBytes(4).toString("hex")}`);
   const writePart = async (): Promise<WriteOutcome<T>> => {
@@ -45,8 +45,8 @@ async function writeLocalFile<T>(
       }
       const broken = await writing;
       if (broken !== undefined) return failed(path, broken);
-      if (snapshotSha256 !== undefined) {
-        if (data.digest !== snapshotSha256) return { kind: "refused", filled };
+      if (snapshot !== undefined) {
+        if (snapshot.sha256 !== undefined && data.digest !== snapshot.sha256) return { kind: "refused", filled };
         if (data.hasWrongTrailer) return { kind: "failed", message: damagedSnapshotMessage };
       }
       return { kind: "kept", filled, sums: sumsOf(data, file) };

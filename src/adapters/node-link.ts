@@ -3,6 +3,7 @@
 import { type ControlPlaneDeclaration, probeTimeoutOf } from "../control-plane/declaration";
 import type { NodeAccess } from "../control-plane/node-access";
 import type { LockOutcome } from "../core/step";
+import { EarlyDownload } from "./early-download";
 import { withEtcdctlLogin } from "./etcd-client/etcdctl-login";
 import { StoppedMembers } from "./etcd-client/stopped-members";
 import { type NodeObserver, openObserver } from "./node-observer";
@@ -36,6 +37,13 @@ export function accessByLinks(controlPlane: ControlPlaneDeclaration, linkTo: (no
   const afterStep = (step: Parameters<NodeObserver["afterStep"]>[0]) => () => {
     for (const { observer } of opened.values()) observer.afterStep(step);
   };
+  /** The download that began with the last step. */
+  let early: EarlyDownload | undefined;
+  const takeEarly = () => {
+    const taken = early;
+    early = undefined;
+    return taken;
+  };
   return withVerboseLog({
     observe: async (node, wish) => open(node).observer.observe(wish),
     watch: async (node, request) => watchNode(open(node).observer, request),
@@ -50,10 +58,20 @@ export function accessByLinks(controlPlane: ControlPlaneDeclaration, linkTo: (no
       (require("./wal-download") as typeof import("./wal-download")).downloadWal(open(node).link, ...paths),
     lock: async (node) => open(node).link.lock(),
     unlock: async (node) => opened.get(node)?.link.unlock(),
-    apply: async (step) => applyThrough(open(step.node).link.run, step).finally(afterStep(step)),
-    collect: async (step, into) => collectThrough(open(step.node).link.run, step, into),
+    apply: async (step) => {
+      await takeEarly()?.discard();
+      const { run } = open(step.node).link;
+      if (step.kind === "etcdSaveSnapshot") early = EarlyDownload.start(run, step);
+      const outcome = await applyThrough(run, step).finally(afterStep(step));
+      if (outcome.kind !== "done") await takeEarly()?.discard();
+      return outcome;
+    },
+    collect: async (step, into) =>
+      (step.kind === "etcdCollectSnapshot" ? await takeEarly()?.finish(step, into) : undefined) ??
+      collectThrough(open(step.node).link.run, step, into),
     deliver: async (step, from) => deliverThrough(open(step.node).link.run, step, from).finally(afterStep(step)),
     close: async () => {
+      await takeEarly()?.discard();
       const entries = [...opened.values()];
       opened.clear();
       await Promise.all(entries.map(({ link, observer }) => observer.close().finally(() => link.close())));

@@ -1,5 +1,6 @@
 // Assembles the observations of one node. An observer lives as long as the access to its node.
 
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { type ControlPlaneDeclaration, probeTimeoutOf } from "../control-plane/declaration";
 import type { ObserveOptions } from "../control-plane/node-access";
 import { apiSection, parseApiSection } from "../control-plane/probe/api-checks";
@@ -61,6 +62,8 @@ export function openObserver(
   };
   const observe = async (options: ObserveOptions = {}): Promise<NodeObservation> => {
     const { timeoutSeconds = probeTimeoutOf(controlPlane), sections, ...extra } = options;
+    // Let each node start its login before the next node's scripts are rendered.
+    if (rendered.size === 0) await nextTurn();
     const startedAtMs = Date.now();
     const wasKubeletHurried = isKubeletHurried;
     const scripts = scriptsFor(extra, timeoutSeconds).filter(

@@ -43,7 +43,7 @@ export type RunScript = (
 ) => Promise<ScriptRun | UnreachableNode>;
 
 /** Enough for 8 GiB, the largest database size that etcd recommends, at 10 Mbit/s. A dead connection fails much earlier. */
-const transferSecondsMax = 7200;
+export const transferSecondsMax = 7200;
 
 /** Applies one step through `run`. Node failures are returned, not thrown. */
 export async function applyThrough(run: RunScript, step: AppliedStep): Promise<StepOutcome> {
@@ -72,7 +72,7 @@ export async function collectThrough(run: RunScript, step: CollectStep, into: Lo
     },
     (outcome) => outcome.kind === "done",
     // Verify the checksum locally, because a background process of the login may print into the data.
-    step.kind === "etcdCollectSnapshot" ? step.sha256 : undefined,
+    step.kind === "etcdCollectSnapshot" ? { sha256: step.sha256 } : undefined,
   );
   if (written.kind === "failed") return { kind: "failed", message: written.message };
   if (written.kind === "kept") return { kind: "done", ...written.sums };

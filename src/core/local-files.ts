@@ -12,14 +12,14 @@ export type WriteOutcome<T> =
 export interface LocalFiles {
   /**
    * Writes a file with mode 0600. `fill` must write the data to the sink, end the sink and then resolve. An existing file is replaced
-   * only if `isComplete` returns true and all data is synced to disk. If `snapshotSha256` is given, the data must match it, and also
-   * the checksum at the end of an etcd snapshot. Never throws.
+   * only if `isComplete` returns true and all data is synced to disk. If `snapshot` is given, the data must match its `sha256`, and
+   * also the checksum at the end of an etcd snapshot. Never throws.
    */
   write<T>(
     file: LocalFile,
     fill: (sink: Writable) => Promise<T>,
     isComplete: (filled: T) => boolean,
-    snapshotSha256?: string,
+    snapshot?: { readonly sha256?: string },
   ): Promise<WriteOutcome<T>>;
   /** Streams a file's data. A read or decryption error destroys `data` with that error. `sums` is valid once the stream has ended. */
   read(file: LocalFile): { readonly data: Readable; sums(): FileSums };

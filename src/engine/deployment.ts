@@ -6,58 +6,24 @@ import { inputError, isRecoveryError } from "../core/errors";
 import type { Checkpoint } from "./checkpoint";
 import { migrateCommandProvider } from "./command-version";
 import { deleteUnregistered } from "./delete-resources";
+import type { DeploymentOptions, DeploymentResult } from "./deployment-options";
 import { startEngineServer } from "./engine-server";
 import { cliOnlyError, isCliOnly } from "./errors";
-import { type DeploymentKind, type EngineEvent, type EventSink, message, type StepOp, StepTally } from "./events";
+import { type EngineEvent, type EventSink, message, StepTally } from "./events";
 import { takeLock } from "./lock";
 import { PluginHost } from "./plugin/host";
 import { PreviewReads } from "./preview-reads";
 import { briefProgramError, exitAfterLogging, startProgram } from "./program-process";
+import { ProgramRecord } from "./program-record";
 import { ProviderRegistry } from "./provider-registry";
 import { refresh } from "./refresh";
 import { Registrations } from "./registrations";
 import { indexOlds, type RunContext } from "./run-context";
 import { SnapshotStore } from "./snapshot-store";
-import { findStack, openStackEarly, type ReadStack, requireState, type StackLocation, saveStack } from "./stack";
+import { findStack, openStackEarly, type ReadStack, requireState, saveStack } from "./stack";
 import { withProjectConfig } from "./stack-config";
 import { unknownTargetsText } from "./targets";
 import { matchesTarget, packageOf, parseUrn, stackUrn } from "./urn";
-
-export interface DeploymentOptions extends StackLocation {
-  readonly kind: DeploymentKind;
-  /** The maximum number of resources processed in parallel. */
-  readonly parallel: number;
-  /** True refreshes all resources first, and false refreshes none. If undefined, the project and resource settings decide. */
-  readonly refresh: boolean | undefined;
-  /** If false, no new step starts after a failure. */
-  readonly continueOnError: boolean;
-  /** URNs or names of the only resources that may be read, changed or deleted. Default: all. */
-  readonly targets?: readonly string[];
-  /** Leaves the resources of other packages alone. Default: all packages take part. */
-  readonly onlyPackage?: string;
-  /** With kind "preview": the operation to preview. Default: "up". */
-  readonly previewOf?: "up" | "refresh" | "destroy";
-  /** With kind "preview": only check the declared inputs, without asking providers to preview changes. Default: false. */
-  readonly isInputsOnly?: boolean;
-  /** For an `up` that follows a preview: the cached results of the preview's resource reads. Default: read everything again. */
-  readonly previewReads?: PreviewReads | undefined;
-  /** Shares plugin processes between a preview and the run that follows it. The caller closes it. Default: nothing is shared. */
-  readonly plugins?: PluginHost | undefined;
-  /** Cancels the run. Running steps finish, and no new step starts. */
-  readonly signal?: AbortSignal;
-}
-
-export interface DeploymentResult {
-  readonly succeeded: boolean;
-  readonly isCancelled: boolean;
-  /** Resource counts by operation. Default providers are not counted. */
-  readonly counts: Readonly<Partial<Record<StepOp, number>>>;
-  readonly failedCount: number;
-  /** True if something was changed or, in a preview, would be changed. */
-  readonly hasChanges: boolean;
-  readonly durationMs: number;
-  readonly reads: PreviewReads;
-}
 
 /** Indexed by the protocol's enum value. */
 const severities = ["debug", "info", "warning", "error"] as const;
@@ -67,6 +33,7 @@ class Deployment {
   private hasReportedError = false;
   private readonly context: RunContext;
   private readonly registrations: Registrations;
+  private readonly program: ProgramRecord;
   private readonly operation: "up" | "refresh" | "destroy";
   /** The address of the engine's gRPC server. Empty until the run starts, which is before any provider is loaded. */
   private engineAddress = "";
@@ -103,13 +70,17 @@ class Deployment {
       readBy: new Map(),
     };
     this.registrations = new Registrations(this.context, options.continueOnError);
+    this.program = new ProgramRecord(this.context.config);
   }
 
   async run(): Promise<DeploymentResult> {
     const { registrations, context } = this;
     const { signal, kind, plugins } = this.options;
-    const server = await startEngineServer(plugins.engineSocket, context, registrations, (request) =>
-      this.log(request),
+    const server = await startEngineServer(
+      plugins.engineSocket,
+      context,
+      this.program.watch(registrations),
+      (request) => this.log(request),
     );
     this.engineAddress = server.address;
     const cancel = () => {
@@ -129,7 +100,7 @@ class Deployment {
     if (!succeeded && (isCancelled || !this.hasReportedError) && (await this.isUnlocked)) {
       context.emit(message("error", "", `${kind === "up" ? "update" : kind} ${isCancelled ? "cancelled" : "failed"}`));
     }
-    const totals = { ...this.tally.read(), reads: context.reads };
+    const totals = { ...this.tally.read(), reads: context.reads, program: this.program };
     return { ...totals, succeeded: succeeded && !isCancelled && totals.failedCount === 0, isCancelled };
   }
 
@@ -203,6 +174,8 @@ class Deployment {
     // Outside a preview, the program's own code may have side effects.
     if (!context.preview && !(await this.isUnlocked)) return false;
     if (registrations.stopped.aborted) return false;
+    const { previewProgram } = this.options;
+    if (previewProgram?.canReplace(context.config) === true) return this.repeat(previewProgram);
     const printed: string[] = [];
     const program = startProgram(context, this.engineAddress, this.options.env, (stream, line) => {
       if (stream === "stderr") printed.push(line);
@@ -210,19 +183,34 @@ class Deployment {
     });
     registrations.stopped.addEventListener("abort", () => void program.stop());
     const code = await program.ended;
-    await registrations.settle();
-    const { aborted, reason } = registrations.stopped;
-    // `registrations` has already reported the errors of individual resources. Only an unsupported feature is reported here.
-    if (aborted && isRecoveryError(reason) && reason.code === "unsupported") {
-      context.emit(message("error", this.stackUrn(), reason.message));
-    }
-    if (registrations.hasFailed()) return false;
+    if (!(await this.settle())) return false;
     if (code !== 0 && code !== exitAfterLogging) {
       const detail = briefProgramError(printed.join("\n")).split("\n").slice(0, 3).join("\n");
       const text = `the program exited with ${code}${detail === "" ? "" : `:\n${detail}`}`;
       context.emit(message("error", this.stackUrn(), text));
     }
     return code === 0;
+  }
+
+  private async repeat(program: ProgramRecord): Promise<boolean> {
+    await program.repeat(this.registrations).catch((error: unknown) => {
+      if (!this.registrations.hasFailed() && !isCliOnly(error))
+        this.context.emit(message("error", this.stackUrn(), error instanceof Error ? error.message : String(error)));
+      this.registrations.stop(error);
+    });
+    return this.settle();
+  }
+
+  /** Waits for the running steps. Returns false if one has failed or the run was stopped. */
+  private async settle(): Promise<boolean> {
+    const { context, registrations } = this;
+    await registrations.settle();
+    const { aborted, reason } = registrations.stopped;
+    // `registrations` has already reported the errors of individual resources. Only an unsupported feature is reported here.
+    if (aborted && isRecoveryError(reason) && reason.code === "unsupported") {
+      context.emit(message("error", this.stackUrn(), reason.message));
+    }
+    return !registrations.hasFailed();
   }
 
   private log(request: LogRequest): void {
@@ -262,15 +250,16 @@ export async function runDeployment(options: DeploymentOptions, sink: EventSink)
   const plugins = options.plugins ?? new PluginHost();
   try {
     for (const note of lock?.notes ?? []) sink(message("info", "", note));
+    plugins.startEarly({ project: found.project, env: options.env, emit: sink });
     return await openAndRun({ ...options, plugins }, sink);
   } finally {
+    await plugins.stopEarly();
     if (options.plugins === undefined) await plugins.close();
     lock?.release();
   }
 }
 
-// Deriving the encryption key from the passphrase takes as long as starting the plugin. To save time, both are done in parallel if the
-// stack has no secrets.
+// Deriving the encryption key from the passphrase takes a third of a second. If the stack has no secrets, the run starts meanwhile.
 async function openAndRun(options: DeploymentOptions & { readonly plugins: PluginHost }, sink: EventSink) {
   const { stack, unlocked } = await openStackEarly(options);
   let save: ((checkpoint: Checkpoint) => void) | undefined;

@@ -18,8 +18,8 @@ import { listenAtSocket } from "../wire/private-listener";
 import { cliOnlyError, isCliOnly } from "./errors";
 import { type Goal, parseGoal } from "./goal";
 import type { ProgramContext } from "./program-process";
+import type { ProgramCalls } from "./program-record";
 import { parseStruct, renderStruct } from "./property-value";
-import type { Registrations } from "./registrations";
 import { organization, type RunContext } from "./run-context";
 
 const messageBytesMax = 400 * 1024 * 1024;
@@ -108,7 +108,7 @@ export function programHandlers(
 
 async function registerResource(
   context: RunContext,
-  registrations: Registrations,
+  registrations: ProgramCalls,
   request: messages.RegisterResourceRequest,
 ): Promise<messages.RegisterResourceResponse> {
   let goal: Goal;
@@ -136,7 +136,7 @@ async function registerResource(
 export async function startEngineServer(
   socket: string,
   context: RunContext,
-  registrations: Registrations,
+  registrations: ProgramCalls,
   onLog: (request: engineMessages.LogRequest) => void,
 ) {
   const server = new Server({
@@ -167,7 +167,7 @@ export async function startEngineServer(
   }
 }
 
-function refuse(registrations: Registrations, call: string): AnyHandler {
+function refuse(registrations: ProgramCalls, call: string): AnyHandler {
   return serve(() => {
     const what = refused[call] ?? call;
     const error = cliOnlyError(`the program uses ${what}, which the embedded engine does not support`);

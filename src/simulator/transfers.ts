@@ -32,7 +32,7 @@ export async function collectFrom(
       return outcome;
     },
     () => outcome.kind === "done",
-    step.kind === "etcdCollectSnapshot" ? step.sha256 : undefined,
+    step.kind === "etcdCollectSnapshot" ? { sha256: step.sha256 } : undefined,
   );
   if (kept.kind === "kept") return { kind: "done", ...kept.sums };
   if (kept.kind === "failed") return { kind: "failed", message: kept.message };

@@ -13,6 +13,7 @@ import { removeLocks, takeLock } from "../engine/lock";
 import { openCrypter } from "../engine/passphrase";
 import type { PluginHost } from "../engine/plugin/host";
 import type { PreviewReads } from "../engine/preview-reads";
+import type { ProgramRecord } from "../engine/program-record";
 import type { Project } from "../engine/project";
 import type { ResourceState } from "../engine/resource-state";
 import {
@@ -57,6 +58,8 @@ export class EmbeddedEngine implements StackEngine {
   private plugins: PluginHost | undefined;
   /** Set once a preview has run. */
   private previewReads: PreviewReads | undefined;
+  /** What a generated program declared in the preview that has just ended. Any other program runs again in the update. */
+  private previewProgram: ProgramRecord | undefined;
 
   constructor(
     private readonly location: StackLocation,
@@ -102,13 +105,20 @@ export class EmbeddedEngine implements StackEngine {
 
   async run(options: RunOptions, sink: EventSink): Promise<RunSummary> {
     const isUnchecked = options.kind === "up" && this.previewReads === undefined;
-    if (isUnchecked && !isGeneratedProgram(this.stack.project)) await this.checkProgram(options.signal);
+    const isGenerated = isGeneratedProgram(this.stack.project);
+    if (isUnchecked && !isGenerated) await this.checkProgram(options.signal);
     if (options.keepsPlugin === true) this.plugins ??= pluginHost(true);
     const isPreview = options.kind === "preview";
-    const shared = { plugins: this.plugins, previewReads: isPreview ? undefined : this.previewReads };
+    const { plugins, previewReads, previewProgram } = this;
+    const shared = isPreview ? { plugins } : { plugins, previewReads, previewProgram };
+    this.previewProgram = undefined;
     const env = { ...this.location.env, ...options.env };
-    const { reads, ...summary } = await deploy({ ...options, ...this.location, ...shared, env }, sink);
+    const { reads, program, ...summary } = await deploy({ ...options, ...this.location, ...shared, env }, sink);
     if (isPreview) this.previewReads = reads;
+    const isRepeated = isGenerated && options.keepsPlugin === true && (options.previewOf ?? "up") === "up";
+    // guard: repeat-incomplete-program
+    if (!summary.succeeded) return summary;
+    if (isPreview && isRepeated) this.previewProgram = program;
     return summary;
   }
 

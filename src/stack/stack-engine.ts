@@ -1,7 +1,7 @@
 // The interface through which commands reach a stack. The embedded engine and the Pulumi CLI implement it; choose-engine.ts selects one.
 
 import type { PathPart } from "../core/property-path";
-import type { DeploymentOptions, DeploymentResult } from "../engine/deployment";
+import type { DeploymentOptions, DeploymentResult } from "../engine/deployment-options";
 import type { EventSink } from "../engine/events";
 import type { ResourceState } from "../engine/resource-state";
 import type { FoundStack, StackLocation } from "../engine/stack";
@@ -33,7 +33,7 @@ export interface RunOptions
   readonly onRestart?: () => void;
 }
 
-export type RunSummary = Omit<DeploymentResult, "reads">;
+export type RunSummary = Omit<DeploymentResult, "reads" | "program">;
 
 export interface StackLock {
   /** One sentence for each abandoned lock that was taken over. */

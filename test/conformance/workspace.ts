@@ -15,7 +15,8 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { typescriptHook } from "../../src/engine/child-process";
-import { type DeploymentOptions, type DeploymentResult, runDeployment } from "../../src/engine/deployment";
+import { runDeployment } from "../../src/engine/deployment";
+import type { DeploymentOptions, DeploymentResult } from "../../src/engine/deployment-options";
 import type { EngineEvent } from "../../src/engine/events";
 import { passphrase } from "./compare";
 import type { PluginCall } from "./plugin/wire-json";

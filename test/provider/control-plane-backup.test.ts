@@ -109,7 +109,7 @@ class Members {
       into,
       (sink) => new Promise<void>((resolve) => sink.on("error", () => resolve()).end(sent, () => resolve())),
       () => true,
-      sha256,
+      sha256 === undefined ? undefined : { sha256 },
     );
     if (kept.kind === "kept") return { kind: "done", ...kept.sums };
     return { kind: "failed", message: kept.kind === "failed" ? kept.message : snapshotMismatchMessage };

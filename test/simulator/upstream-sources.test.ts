@@ -10,7 +10,8 @@ import { upstreamSources } from "./upstream-sources";
 const root = path.resolve(__dirname, "../../src");
 const folders = [
   ["bosh/simulated", /\.ts$/],
-  ["simulator/drill", /^(foundation-.*|director-operator)\.ts$/],
+  ["simulator/drill/foundation", /\.ts$/],
+  ["simulator/drill/director", /^operator\.ts$/],
 ] as const;
 const files = folders.flatMap(([folder, pattern]) =>
   fs

@@ -77,7 +77,7 @@ export const upstreamSources: Readonly<Record<string, Upstream>> = {
   "bosh/simulated/direct-access.ts: accessDirectly": wiring,
   "bosh/simulated/request-error.ts: RequestError": wiring,
   "bosh/simulated/simulated-director.ts: SimulatedDirector": wiring,
-  "simulator/drill/foundation-old-names.ts: translateOldParameters": wiring,
+  "simulator/drill/foundation/old-names.ts: translateOldParameters": wiring,
   "bosh/simulated/direct-access.ts: SimulatedInstanceAccess": {
     repository: "cloudfoundry/bosh-linux-stemcell-builder",
     file: "stemcell_builder/stages/bosh_monit/assets/monitrc",
@@ -131,9 +131,9 @@ export const upstreamSources: Readonly<Record<string, Upstream>> = {
   "bosh/simulated/problems.ts: currentForm": director("problem_handlers/invalid_problem.rb"),
   "bosh/simulated/vm-lifecycle.ts: runPostDeploy": director("post_deployment_script_runner.rb"),
   "bosh/simulated/world.ts: stemcellVersionOf": director("jobs/vm_state.rb"),
-  "simulator/drill/director-operator.ts: DirectorOperator": cli("cmd/cloud_check.go"),
-  "simulator/drill/foundation-apps.ts: AppInstance": { repository: "cloudfoundry/bbs", file: "converger/converger.go" },
-  "simulator/drill/foundation-drill.ts: withZones": practice,
-  "simulator/drill/foundation-services.ts: foundationServiceHealth": zonesLost,
-  "simulator/drill/foundation-site.ts: foundationSite": zonesLost,
+  "simulator/drill/director/operator.ts: DirectorOperator": cli("cmd/cloud_check.go"),
+  "simulator/drill/foundation/apps.ts: AppInstance": { repository: "cloudfoundry/bbs", file: "converger/converger.go" },
+  "simulator/drill/foundation/drill.ts: withZones": practice,
+  "simulator/drill/foundation/services.ts: foundationServiceHealth": zonesLost,
+  "simulator/drill/foundation/site.ts: foundationSite": zonesLost,
 };

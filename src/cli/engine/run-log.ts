@@ -5,7 +5,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { systemClock } from "../../adapters/system-clock";
 import { inputError } from "../../core/errors";
-import type { DeploymentResult } from "../../engine/deployment";
+import type { DeploymentResult } from "../../engine/deployment-options";
 import type { EngineEvent, Step } from "../../engine/events";
 import { isDefaultProvider, parseUrn, stackType } from "../../engine/urn";
 import type { RunEntry } from "../../reports/run-record";

@@ -35,6 +35,8 @@ export interface ConvergeOptions {
   readonly planner: MakePlan;
   /** True if etcd had no quorum a moment ago. The first round then reads the data hashes only if there are voters to compare. */
   readonly expectsNoQuorum?: boolean;
+  /** The observations of a moment ago, if they called for a change. The run then takes the locks first, which saves a round. */
+  readonly expectsChangeTo?: readonly NodeObservation[] | undefined;
   /** True if the run must not end with the API checks, because it is not about the health of a whole control plane. */
   readonly skipsApiChecks?: boolean;
   /** Checked before every step and poll. If it returns true, the current step finishes and no other step starts. */

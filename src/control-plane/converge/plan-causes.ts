@@ -3,11 +3,11 @@
 import { withCurrentLogs } from "../../causes/obstacles";
 import type { Finding } from "../../core/finding";
 import { adviceForProgram } from "../../core/program-advice";
-import type { NodeObservation } from "../../nodes/observation";
+import { type NodeObservation, observedNode } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import type { NodeAccess } from "../node-access";
-import { causesOutsidePlan, needsDiagnosis } from "../plan/diagnose";
+import { causesOutsidePlan, needsDiagnosis, needsDiagnosisOf } from "../plan/diagnose";
 import { IgnoredParts } from "../plan/ignored-parts";
 import { withHashes } from "./freshness";
 import { type ConvergeResult, observeAll, observeSkippingHashes } from "./round";
@@ -23,7 +23,14 @@ export async function observeCauses(
   // The hashes have just been read. Read them again only if they differed, because the diagnosis must show the same fault.
   const { corrupt = [], isUndecided = false } = plan.etcd?.assessment.hashes ?? {};
   const observe = corrupt.length > 0 || isUndecided ? observeAll : observeSkippingHashes;
-  return observe(controlPlane, nodes, { withClues: true, sections: withHashes }, justSeen);
+  const observeIfNeeded: NodeAccess["observe"] = async (node, wish) =>
+    (needsDiagnosisOf(plan, node) ? undefined : observedNode(justSeen, node)) ?? nodes.observe(node, wish);
+  return observe(
+    controlPlane,
+    { ...nodes, observe: observeIfNeeded },
+    { withClues: true, sections: withHashes },
+    justSeen,
+  );
 }
 
 /** Returns the causes that the plan does not repair. Of a service's log, only its last start counts. */

@@ -94,6 +94,7 @@ type Action = Step | TransientWait | { readonly kind: "observe-again" } | { read
 export async function converge(options: ConvergeOptions): Promise<ConvergeResult> {
   const locks = new RunLocks(options.nodes, options.clock);
   try {
+    if (options.expectsChangeTo !== undefined) await locks.takeEarly(options.expectsChangeTo);
     return await runRounds(options, locks);
   } finally {
     await locks.release();

@@ -51,6 +51,11 @@ export class RunLocks {
     return own?.kind === "failed" ? fail(own.message) : { kind: "go" };
   }
 
+  /** Tries to take the locks before the first observation. `clear` deals with any lock that is still missing. */
+  async takeEarly(observations: readonly NodeObservation[]): Promise<void> {
+    await this.takeAll(observations);
+  }
+
   /** Takes the locks of the nodes that have rebooted or come back. The caller must observe the nodes again before a change. */
   async renew(observations: readonly NodeObservation[]): Promise<void> {
     if (this.isEngaged) await this.takeAll(observations);

@@ -64,6 +64,16 @@ export function needsDiagnosis({ drifts, problems, blockers }: Plan): boolean {
   return drifts.length + problems.length > 0 || blockers.some(({ reason }) => isExplainable(reason));
 }
 
+/** Checks whether a node is worth diagnosing. If only nodes that have lost their etcd data differ, and nothing is refused, no other is. */
+export function needsDiagnosisOf({ drifts, problems, blockers }: Plan, node: string): boolean {
+  const emptied = drifts.flatMap((drift) =>
+    drift.kind === "etcd-member" && drift.observed === "empty" ? drift.node : [],
+  );
+  const isOnlyLostData =
+    problems.length + blockers.length === 0 && drifts.every((drift) => emptied.includes(drift.node));
+  return !isOnlyLostData || emptied.includes(node);
+}
+
 /** Returns the causes that a plan does not repair, such as a full disk or a port in use. */
 export function causesOutsidePlan(
   controlPlane: ControlPlaneDeclaration,

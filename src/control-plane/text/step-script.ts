@@ -4,6 +4,7 @@
 import { renderPkiStep } from "../../certificates/text/step-command";
 import { oneLine } from "../../core/printable";
 import { renderTemplate, shellText } from "../../core/template";
+import type { EtcdSaveSnapshotStep } from "../../etcd/steps/save-snapshot";
 import { renderEtcdStep } from "../../etcd/text/step-command";
 import { collectArchivedManifest } from "../../nodes/steps/collect-archived-manifest";
 import { type AppliedStep, type CollectStep, type DeliverStep, subjectOf } from "../step";
@@ -34,6 +35,12 @@ export function renderLockCommands(operator: Operator, boundary: string, seconds
 /** Renders the script for a step that prints data. The status line goes to standard error. */
 export function renderCollectScript(step: CollectStep, boundary: string): string {
   return renderTemplate("core/parts/collect", { step: shellText(renderTransfer(step)), boundary });
+}
+
+/** Renders the script that prints a snapshot while `step` saves it. etcdctl writes to its target's name with `.part` appended. */
+export function renderFollowScript({ path }: EtcdSaveSnapshotStep, boundary: string): string {
+  const follow = renderTemplate("etcd/follow-snapshot", { path, growingPath: `${path}.part.part` });
+  return renderTemplate("core/parts/collect", { step: shellText(follow), boundary });
 }
 
 /** Renders the script for a step that reads data from its standard input. */

@@ -14,7 +14,7 @@ import type { Provider } from "../provider";
 import { noDiff } from "../provider";
 import type { ResourceState } from "../resource-state";
 import { isComponentOrProvider, packageOf } from "../urn";
-import { pluginArgs, startPlugin } from "./process";
+import { type PluginProcess, pluginArgs, startPlugin } from "./process";
 import { connectPlugin } from "./provider";
 
 /** The run that needs a provider. */
@@ -29,6 +29,8 @@ export class PluginHost {
   /** The directory of each provider's plugin. */
   private readonly origins = new WeakMap<Provider, string>();
   private readonly kept = new Set<Provider>();
+  /** quorate's own plugin, if it was started before a run asked for it. */
+  private early: { readonly directory: string; readonly process: Promise<PluginProcess> } | undefined;
   /** Sends the plugins' output to the current run. */
   private emit: EventSink | undefined;
 
@@ -58,17 +60,25 @@ export class PluginHost {
     this.emit = emit;
     const running = await this.takeKept(plugin.directory, env);
     if (running !== undefined) return running;
-    const engineAddress = `${socketScheme}${this.engineSocket}`;
-    const process = await startPlugin({
-      plugin,
-      cwd: project.programDirectory,
-      engineAddress,
-      env,
-      onLine: (_stream, line) => this.emit?.(message("info", "", `${packageName}: ${line}`)),
-    });
-    const provider = await connectPlugin(process, plugin, engineAddress);
+    const early = this.early?.directory === plugin.directory ? this.takeEarly() : undefined;
+    const process = await (early ?? this.start(plugin, { project, env }));
+    const provider = await connectPlugin(process, plugin, `${socketScheme}${this.engineSocket}`);
     this.origins.set(provider, plugin.directory);
     return provider;
+  }
+
+  /** Starts quorate's own plugin for the next `load`, which also reports a failure. Does nothing if the plugin is not in the project. */
+  startEarly({ project, env, emit }: Run): void {
+    const plugin = project.plugins.find(({ name }) => name === "quorate");
+    if (plugin === undefined || !this.startsPlugins || this.kept.size > 0 || this.early !== undefined) return;
+    this.emit = emit;
+    this.early = { directory: plugin.directory, process: this.start(plugin, { project, env }) };
+    this.early.process.catch(() => undefined);
+  }
+
+  /** Stops the plugin that `startEarly` has started, unless a run has taken it. */
+  async stopEarly(): Promise<void> {
+    await (await this.takeEarly()?.catch(() => undefined))?.stop();
   }
 
   /** Keeps a provider of a finished run for the next run. Returns false if the provider cannot be reused. */
@@ -82,6 +92,22 @@ export class PluginHost {
     await Promise.all([...this.kept].map(stop));
     this.kept.clear();
     this.directory?.remove();
+  }
+
+  private start(plugin: ProjectPlugin, { project, env }: Omit<Run, "emit">): Promise<PluginProcess> {
+    return startPlugin({
+      plugin,
+      cwd: project.programDirectory,
+      engineAddress: `${socketScheme}${this.engineSocket}`,
+      env,
+      onLine: (_stream, line) => this.emit?.(message("info", "", `${plugin.name}: ${line}`)),
+    });
+  }
+
+  private takeEarly(): Promise<PluginProcess> | undefined {
+    const process = this.early?.process;
+    this.early = undefined;
+    return process;
   }
 
   private async takeKept(directory: string, env: NodeJS.ProcessEnv): Promise<Provider | undefined> {

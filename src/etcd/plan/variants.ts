@@ -162,7 +162,10 @@ function copyFrom(planning: QuorumPlanning, node: string, id: MemberId, reason: 
     const save = saveSnapshot(planning, node, nodeFileName(id), reason, isOfFiles);
     // The checksum and revision are known only after the snapshot is saved. Until the next plan, the download step has placeholders.
     const forecast = { path: save.path, sha256: "", localFile: `${directory}/variant-${id}-${side}-${node}-*.db` };
-    return [save, collectSnapshot(planning, node, { ...forecast, isVariant: true }, reason)];
+    return [
+      { ...save, downloadDirectory: directory },
+      collectSnapshot(planning, node, { ...forecast, isVariant: true }, reason),
+    ];
   }
   const { path, sha256, revision = 0, takenAtSeconds } = saved;
   const localFile = `${directory}/${variantFileName({ memberId: id, side, node, sha256, revision, takenAtSeconds })}`;

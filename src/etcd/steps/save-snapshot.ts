@@ -33,7 +33,10 @@ export function saveSnapshot(planning: Planning, node: string, fileName: string,
 const lastWritesCaveat =
   "if the member crashed and has not restarted since, its last writes (usually 100 ms) are missing";
 
-export type EtcdSaveSnapshotStep = ReturnType<typeof saveSnapshot>;
+export type EtcdSaveSnapshotStep = ReturnType<typeof saveSnapshot> & {
+  /** Set if the next step downloads the snapshot to this directory on the operator's machine. The download can then start early. */
+  readonly downloadDirectory?: string;
+};
 
 export const savingSnapshot: EtcdStepKind<
   EtcdSaveSnapshotStep,

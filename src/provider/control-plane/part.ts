@@ -2,7 +2,7 @@
 // declaration. This file then observes the nodes, plans the repair and applies it.
 
 import { withRetiredNodes } from "../../control-plane/change-members";
-import { isWithoutQuorum, type Plan } from "../../control-plane/control-plane-plan";
+import type { Plan } from "../../control-plane/control-plane-plan";
 import { planWithApiChecks, withApiChecks } from "../../control-plane/converge/api-checks";
 import { withDiagnostics } from "../../control-plane/converge/diagnostics";
 import { diagnoseFailure, diagnosePlan, observeCauses } from "../../control-plane/converge/plan-causes";
@@ -54,7 +54,7 @@ import { withFileDrift } from "./file-drift";
 import { noteUndeclaredFiles } from "./files-note";
 import { keptPodNames, noteLostPods } from "./ignored-pods";
 import { logNotes, logProgress } from "./log";
-import { declarationKey, ObservationCache } from "./observation-cache";
+import { ObservationCache } from "./observation-cache";
 import { LoggedObstacles, noteObstacles } from "./recovery-notes";
 import { Rehearsal } from "./rehearsal";
 import { plannerFor } from "./run-planner";
@@ -94,8 +94,6 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
   };
   const loggedObstacles = new LoggedObstacles();
   const cache = new ObservationCache();
-  /** The declarations whose etcd had no quorum when it was last observed. */
-  const withoutQuorum = new Set<string>();
   return resourceType<Observed>({
     ...part,
     hasNodes: true,
@@ -127,7 +125,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         const diagnosed = isToBeShown ? await observeCauses(controlPlane, nodes, plain, observations) : [];
         const explained = withDiagnostics(controlPlane, observed, diagnosed);
         const fullPlan = explained === observed ? plain : await planFor(explained);
-        if (isWithoutQuorum(fullPlan)) withoutQuorum.add(declarationKey(controlPlane));
+        cache.notePlan(controlPlane, fullPlan, observed);
         const floor = { ...recorded, ...planner.adoptCas(fullPlan), ...planner.adoptIdentity(fullPlan) };
         const podNames = podNamesOf(controlPlane, context.recorded);
         const checked = noteObstacles(fullPlan, planner, podNames, controlPlane, context);
@@ -236,7 +234,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
             }
             return guarded.plan;
           },
-          expectsNoQuorum: withoutQuorum.delete(declarationKey(controlPlane)),
+          ...cache.takeExpectations(controlPlane),
           skipsApiChecks: !isWhole,
           isCancelled: context.isCancelled,
           onEvent: withEachWaitOnce((event) => {

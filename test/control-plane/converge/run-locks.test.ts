@@ -19,7 +19,7 @@ class Site {
   answer: (run: string, node: string) => Promise<LockOutcome | undefined> = async () => undefined;
 
   /** Runs a repair that has one step for each of `targets`. */
-  async repair(run: string, targets: readonly string[]) {
+  async repair(run: string, targets: readonly string[], isExpected = false) {
     const left = [...targets];
     let nowMs = 0;
     const nodes: NodeAccess = {
@@ -61,7 +61,9 @@ class Site {
       await new Promise(setImmediate);
     };
     const declared = controlPlane(names, [pod("kube-scheduler")]);
-    const result = await converge({ controlPlane: declared, nodes, planner, clock: { nowMs: () => nowMs, sleep } });
+    const clock = { nowMs: () => nowMs, sleep };
+    const expectsChangeTo = isExpected ? names.map((node) => observed(node, [])) : undefined;
+    const result = await converge({ controlPlane: declared, nodes, planner, clock, expectsChangeTo });
     return { ...result, seconds: nowMs / 1000 };
   }
 
@@ -85,6 +87,25 @@ describe("the locks of a run", () => {
     await site.repair("a", ["cp-1"]);
     expect(site.log).to.deep.equal(["a plans", "a locks cp-0", "a locks cp-1", "a plans", "a changes cp-1", "a plans"]);
     expect(site.holders).to.be.empty;
+  });
+
+  it("are taken before the first round if a change is expected", async () => {
+    await site.repair("a", ["cp-1"], true);
+    expect(site.log).to.deep.equal(["a locks cp-0", "a locks cp-1", "a plans", "a changes cp-1", "a plans"]);
+    expect(site.holders).to.be.empty;
+  });
+
+  it("cost another round if one was missed before the first", async () => {
+    site.answer = async (_run, node) =>
+      node === "cp-1" && !site.log.includes("a plans") ? { kind: "interrupted", message: "lost" } : undefined;
+    await site.repair("a", ["cp-0"], true);
+    expect(site.log).to.deep.equal(["a locks cp-0", "a plans", "a locks cp-1", "a plans", "a changes cp-0", "a plans"]);
+  });
+
+  it("allow no expected change while another run holds one", async () => {
+    site.holders.set("cp-1", "b");
+    await site.repair("a", ["cp-0"], true);
+    expect([site.changes, [...site.holders]]).to.deep.equal([[], [["cp-1", "b"]]]);
   });
 
   it("are released if the run throws", async () => {

@@ -110,7 +110,8 @@ function storeSource(planning: Planning, goal: RestoreGoal): readonly EtcdStep[]
   if (saved === undefined) {
     const reason = `${from} has the newest data, so a snapshot is taken before anything is moved`;
     const isOfFiles = isReadFromFiles(planning, goal);
-    steps.push(saveSnapshot(planning, from, restoreFileName(goal.restore), reason, isOfFiles));
+    const save = saveSnapshot(planning, from, restoreFileName(goal.restore), reason, isOfFiles);
+    steps.push({ ...save, downloadDirectory: history.directory ?? "." });
   }
   if (backup === undefined) {
     const reason = "the only copy of the data must not be on the node that is about to be changed";
