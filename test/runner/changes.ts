@@ -84,7 +84,14 @@ export const changeRules: readonly ChangeRule[] = [
   },
   { change: ["src/certificates", "templates/certificates"], run: ["real/lab/backup", "real/lab/restore"] },
   {
-    change: ["src/backup", "templates/backup", "src/cli/backup", "src/cli/restore"],
+    change: [
+      "src/backup",
+      "templates/backup",
+      "src/cli/backup",
+      "src/cli/restore",
+      "src/runs/backup",
+      "src/runs/restore",
+    ],
     run: [
       "real/lab/backup",
       "real/lab/restore",
@@ -99,7 +106,7 @@ export const changeRules: readonly ChangeRule[] = [
     run: ["real/etcd/snapshot-data", "real/etcd/salvage", "real/lab/salvage"],
   },
   {
-    change: ["src/objects", "src/cli/undelete"],
+    change: ["src/objects", "src/cli/undelete", "src/runs/undelete"],
     run: ["real/etcd/undelete", "real/etcd/verify-", "real/lab/undelete", "real/lab/backup-inspect"],
   },
   {
@@ -114,7 +121,7 @@ export const changeRules: readonly ChangeRule[] = [
   },
   { change: ["src/adapters/proxy", "src/bosh/director"], run: ["real/host/bosh-proxy"] },
   { change: ["src/cli/trust"], run: ["real/host/trust"] },
-  { change: ["src/cli/undo"], run: ["real/host/undo"] },
+  { change: ["src/cli/undo", "src/runs/undo"], run: ["real/host/undo"] },
   { change: ["src/cli/capture", "src/cli/init", "src/project"], run: ["real/host/bundle", "real/lab/adopt"] },
   {
     change: ["package.json", "package-lock.json", ".npmrc"],
