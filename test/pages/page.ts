@@ -22,13 +22,13 @@ interface Block {
   readonly text: string;
 }
 
-/** The repository paths of the pages whose commands are tested. */
+/** The repository paths of the pages whose commands are tested. test/cli/printed-commands.test.ts has the examples of the help. */
 export const pages: readonly string[] = [
   "README.md",
-  ...["docs", "docs/how-to"].flatMap((directory) =>
+  ...["docs", "docs/how-to", "docs/reference"].flatMap((directory) =>
     fs
       .readdirSync(path.join(root, directory))
-      .filter((name) => name.endsWith(".md"))
+      .filter((name) => name.endsWith(".md") && name !== "commands.md")
       .sort()
       .map((name) => `${directory}/${name}`),
   ),
@@ -50,7 +50,7 @@ export function commandsOf(page: string): readonly PageCommand[] {
   return commands;
 }
 
-function blocksOf(page: string): readonly Block[] {
+export function blocksOf(page: string): readonly Block[] {
   const markdown = fs.readFileSync(path.join(root, page), "utf8");
   return [...markdown.matchAll(/^( *)```(.*)\n([\s\S]*?)^ *```$/gm)].map(([, indent, language = "", text = ""]) => ({
     language,

@@ -1,9 +1,14 @@
 // Checks that every documented command is either run by a test or listed in left-out.ts with a reason.
 
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
 import { expect } from "chai";
+import { etcdPages } from "./etcd-pages";
+import { installPages } from "./install-pages";
 import { leftOut } from "./left-out";
+import { objectPages } from "./object-pages";
 import { note } from "./outcomes";
-import { commandsOf, pages } from "./page";
+import { blocksOf, commandsOf, pages } from "./page";
 import { pksPages } from "./pks-pages";
 import { readme, realPages } from "./real-pages";
 import { simulatedPages } from "./simulated-pages";
@@ -17,6 +22,9 @@ const tables: readonly Rows[] = [
   simulatedPages,
   realPages,
   pksPages,
+  ...etcdPages,
+  objectPages,
+  installPages,
   { "README.md": readme, "docs/tutorial.md": tutorial },
 ];
 
@@ -31,6 +39,23 @@ describe("the documented commands", () => {
       return !isTested && reason === undefined;
     });
     expect(untested.map(({ page, text }) => `${page}: ${text}`)).to.deep.equal([]);
+  });
+
+  it("are not hidden in a block that counts as output", () => {
+    const hidden = pages.flatMap((page) =>
+      blocksOf(page)
+        .filter(
+          ({ language, text }) => ["", "text"].includes(language) && /^(quorate|npm|pulumi) [a-z-]+( |$)/m.test(text),
+        )
+        .map(({ text }) => `${page}: ${text}`),
+    );
+    expect(hidden).to.deep.equal([]);
+  });
+
+  it("are the same in Korean, with the same output", () => {
+    const korean = readdirSync(join(__dirname, "../../docs/ko"), { recursive: true, encoding: "utf8" });
+    for (const name of korean.filter((file) => file.endsWith(".md")))
+      expect(blocksOf(`docs/ko/${name}`), name).to.deep.equal(blocksOf(name === "README.md" ? name : `docs/${name}`));
   });
 
   it("include every command that is listed as left out", () => {

@@ -18,14 +18,14 @@ const onNode =
     lab.hosts[node]?.run(commands.join("\n"));
 
 /** A terminal on the first node, for commands that the page runs there. */
-const atNode = ({ lab }: Reader) => ({
+export const atNode = ({ lab }: Reader) => ({
   type: async (command: string): Promise<TypedEnd> => {
     const end = await lab.hosts[0]?.ssh(`export KUBECONFIG=/etc/kubernetes/admin.conf; ${command}`);
     return { exitCode: end?.exitCode ?? null, output: `${end?.stdout}${end?.stderr}` };
   },
 });
 
-const type =
+export const type =
   (...commands: readonly string[]) =>
   async ({ terminal }: Reader) => {
     for (const command of commands) {
@@ -84,15 +84,11 @@ export const readme: readonly TypedRow<Reader>[] = [
 ];
 
 /** These pages repair what the previous page has left broken. */
-export const continuesOutage = ["docs/how-to/second-operator.md", "docs/how-to/restore.md"];
+export const continuesOutage = ["docs/how-to/keys.md", "docs/how-to/second-operator.md", "docs/how-to/restore.md"];
 
 export const realPages: Readonly<Record<string, readonly TypedRow<Reader>[]>> = {
   "docs/how-to/adopt-a-cluster.md": [
-    {
-      types: "npm link",
-      before: type(`cd '${process.cwd()}'`),
-    },
-    { types: init, before: type('cd "$HOME"') },
+    { types: init },
     {
       types: "quorate init site --inventory inventory/prod/hosts.ini",
       before: ({ home }) => {
@@ -198,11 +194,6 @@ export const realPages: Readonly<Record<string, readonly TypedRow<Reader>[]>> = 
     },
     { types: "quorate up -s backup --yes --skip-preview", shows: /saved and verified backup/ },
     { types: "quorate preview -s backup --expect-no-changes" },
-    {
-      types: "quorate restore-pki -n cp-1",
-      before: onNode(1, "rm /etc/kubernetes/pki/etcd/peer.crt /etc/kubernetes/pki/sa.key"),
-      shows: /: restored from the backup of /,
-    },
   ],
   "docs/how-to/one-broken-master.md": [
     {
@@ -213,12 +204,14 @@ export const realPages: Readonly<Record<string, readonly TypedRow<Reader>[]>> = 
       shows: /2 of 3 nodes are in sync; cp-1 cannot be reached; etcd has quorum/,
     },
     { types: "quorate trust", before: both(({ lab }) => lab.hosts[1]?.restoreNetwork(), changeHostKey(1)) },
+  ],
+  "docs/how-to/keys.md": [
     {
-      types: "quorate restore-pki",
+      types: "quorate restore-pki -n cp-1=",
       before: both(nameBackup, loseNode(1)),
       shows: /: restored from the backup of /,
     },
-    { types: "quorate restore-pki", shows: /: restored from the backup of / },
+    { types: "quorate restore-pki -n cp-1=", shows: /: restored from the backup of / },
   ],
   "docs/how-to/second-operator.md": [
     { types: "mkdir -p /srv/quorate-state" },
@@ -264,12 +257,12 @@ export const realPages: Readonly<Record<string, readonly TypedRow<Reader>[]>> = 
   ],
 };
 
-function stackFile({ home }: Reader, stack: string): string {
+export function stackFile({ home }: Reader, stack: string): string {
   return `${home}/site/stacks/Pulumi.${stack}.yaml`;
 }
 
 /** Declares the backup stack as the page describes: `quorate:etcd` and each node's access come from the captured file. */
-function declareBackup(reader: Reader): void {
+export function declareBackup(reader: Reader): void {
   const { config } = parse(readFileSync(stackFile(reader, "prod"), "utf8"));
   const nodes = Object.entries<{ access: object }>(config["quorate:nodes"]).map(([name, { access }]) => [
     name,

@@ -194,6 +194,7 @@ export const simulatedPages: Readonly<Record<string, readonly TypedRow<Simulated
       before: inject(onMember("cp-1", "etcd-data-damaged"), onMember("cp-2", "etcd-data-damaged")),
       exitCode: 3,
     },
+    { types: "quorate restore -s prod --survivor cp-0", shows: /etcd was restored/ },
   ],
   "docs/how-to/restore.md": [
     {

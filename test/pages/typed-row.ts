@@ -12,6 +12,8 @@ export interface TypedRow<Place> {
   readonly types: string;
   /** Prepares the environment. `printed` is the latest output that contained a run ID or a demo directory. */
   readonly before?: (place: Place, printed: string) => unknown;
+  /** Maps the command's placeholders, such as a URL or a time, to the reader's own values. */
+  readonly fills?: (place: Place) => Readonly<Record<string, string>> | Promise<Readonly<Record<string, string>>>;
   /** Default: 0. */
   readonly exitCode?: number;
   /** Output that the page promises in prose. Output blocks on the page are compared separately. */
@@ -36,7 +38,8 @@ export async function typePage<Place extends { readonly terminal: Terminal }>(
   const own = new Map<RegExp, string>();
   for (const [command, row] of pair(commandsOf(page), rows)) {
     await row.before?.(place, printed);
-    const typed = [...own].reduce((text, [name, value]) => text.replaceAll(name, value), command.text);
+    const values = [...own, ...Object.entries((await row.fills?.(place)) ?? {})];
+    const typed = values.reduce((text, [name, value]) => text.replaceAll(name, value), command.text);
     const end = await (row.at?.(place) ?? place.terminal).type(typed, row.answers);
     for (const name of exampleValues) {
       const [value] = end.output.match(name) ?? [];

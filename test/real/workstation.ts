@@ -66,12 +66,16 @@ export class Workstation {
 
   /** Runs an npm command that needs packages, with this machine's real registry settings and cache. */
   runOnline(command: string): string {
+    return this.run(command, 0, this.onlineEnv());
+  }
+
+  onlineEnv(): NodeJS.ProcessEnv {
     const setting = (name: string) => inRepository("npm", "config", "get", name).trim();
     const npm = { npm_config_cache: setting("cache"), npm_config_userconfig: setting("userconfig") };
     // With a Pulumi CLI on PATH, the install script of @pulumi/command would download its plugin.
     const folders = (this.env.PATH ?? "").split(":").filter((folder) => !fs.existsSync(path.join(folder, "pulumi")));
     const PATH = [...folders, path.dirname(process.execPath)].join(":");
-    return this.run(command, 0, { ...this.env, ...npm, PATH, npm_config_prefer_offline: "true" });
+    return { ...this.env, ...npm, PATH, npm_config_prefer_offline: "true" };
   }
 
   /** Commits the checkout's current files to a new repository, and returns its URL for npm. */

@@ -105,7 +105,7 @@ export function register(program: Command, context: CommandContext, observe: Obs
   withBackupOptions(command)
     .addHelpText(
       "after",
-      "\nExamples:\n  quorate inventory -i inventory/prod/hosts.ini --broken-etcd cp2 --broken-control-plane cp2 \\\n    --kubespray-version v2.28.1 -o recovery\n  quorate inventory -i inventory/prod/hosts.ini --observe --kubespray-dir ~/kubespray -o recovery\n  quorate inventory -i inventory/prod/hosts.ini --observe --kubespray-dir ~/kubespray \\\n    --backup latest --stack prod --identity key.txt -o recovery\n",
+      "\nExamples:\n  quorate inventory -i inventory/prod/hosts.ini --broken-etcd cp2 --broken-control-plane cp2 \\\n    --kubespray-version v2.28.1 -o recovery\n  quorate inventory -i inventory/prod/hosts.ini --observe --kubespray-dir ~/kubespray -o recovery\n  quorate inventory -i inventory/prod/hosts.ini --observe --kubespray-dir ~/kubespray \\\n    --backup latest --stack prod --identity backup-key.txt -o recovery\n",
     )
     .action((options: InventoryOptions) => runCommand(context, () => runInventory(options, context, observe)));
 }

@@ -18,8 +18,8 @@ Exits with code 3 if the restore is refused, and with code 4 if a node is unreac
 With the node options of \`doctor\`, it needs no project: the declaration is derived from the nodes.
 
 Example:
-  quorate restore --stack prod --identity key.txt
-  quorate restore --stack prod --identity key.txt --at 14:02 --roll-back
+  quorate restore --stack prod --identity backup-key.txt
+  quorate restore --stack prod --identity backup-key.txt --at 14:02 --roll-back
   quorate restore --stack prod --survivor cp-0
   quorate restore --snapshot etcd.db.gz -n cp-0=root@10.0.0.10`;
 

@@ -24,7 +24,7 @@ export function register(program: Command, context: CommandContext): void {
       "\nReads the database pages, the write-ahead log (WAL) and the backup. It never changes them and" +
         '\ncontacts no node. A stack is only needed for a backup ID or "latest" without --store.' +
         "\nExits with code 2 if data is lost or uncertain; the snapshot is still written." +
-        "\n\nExample:\n  quorate salvage ./etcd-copy --backup latest --identity key.txt --stack prod --output salvaged.db",
+        "\n\nExample:\n  quorate salvage ./etcd-copy --backup latest --identity backup-key.txt --stack prod --output salvaged.db",
     )
     .action((directory: string, options: SalvageOptions) =>
       runCommand(context, async () => {

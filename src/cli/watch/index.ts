@@ -14,7 +14,7 @@ export function register(program: Command, context: CommandContext): void {
     .option("--metrics <file>", "write metrics to this .prom file for node_exporter's textfile collector")
     .option(
       "--backups <dir>",
-      "verify the newest backup in this directory and export its time; requires --metrics (default: quorate:backups, unverified)",
+      "verify the newest backup in a backup stack's directory and export its time; requires --metrics (default: the stack's newest backup, unverified)",
     )
     .addOption(probeTimeoutOption())
     .option("-j, --json", "print each check as one line of JSON")

@@ -59,6 +59,7 @@ export function useUndeleteSite() {
   return {
     site: () => site,
     folder: () => folder,
+    programs: () => programs,
     kubernetes: () => kubernetes,
     kubectl,
     saveSnapshot,

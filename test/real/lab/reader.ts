@@ -5,15 +5,15 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { Terminal } from "../../pages/terminal";
-import type { KubeadmLab } from "./lab";
+import type { KubeadmLab, SystemdEtcdLab } from "./lab";
 
 const repository = path.resolve(__dirname, "../../..");
 
-export class Reader {
+export class Reader<Lab extends KubeadmLab | SystemdEtcdLab = KubeadmLab | SystemdEtcdLab> {
   readonly home = fs.mkdtempSync(path.join(os.tmpdir(), "quorate-reader-"));
   readonly terminal: Terminal;
 
-  constructor(readonly lab: KubeadmLab) {
+  constructor(readonly lab: Lab) {
     for (const name of [".ssh", "srv", "bin"]) fs.mkdirSync(path.join(this.home, name), { mode: 0o700 });
     fs.copyFileSync(lab.knownHosts, this.inHome(".ssh/known_hosts"));
     this.configureSsh();
