@@ -4,7 +4,7 @@
 import { randomBytes } from "node:crypto";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import type { Writable } from "node:stream";
+import { addAbortSignal, type Writable } from "node:stream";
 import { renderFollowScript } from "../control-plane/text/step-script";
 import { replaceFileFromStream } from "../core/durable-file";
 import type { FileSums, LocalFile, TransferOutcome } from "../core/step";
@@ -19,7 +19,7 @@ const databaseBytesMin = 64 * 1024 * 1024;
 export class EarlyDownload {
   private readonly file: string;
   private readonly sums: Promise<FileSums | undefined>;
-  private sink: Writable | undefined;
+  private readonly discarded = new AbortController();
 
   /** Starts the download, unless none will follow or it would save no time. */
   static start(run: RunScript, step: EtcdSaveSnapshotStep): EarlyDownload | undefined {
@@ -31,7 +31,7 @@ export class EarlyDownload {
   private constructor(run: RunScript, step: EtcdSaveSnapshotStep, directory: string) {
     this.file = join(directory, `${partialFileMarker}${randomBytes(6).toString("hex")}`);
     const fill = (output: Writable) => {
-      this.sink = output;
+      addAbortSignal(this.discarded.signal, output);
       return run(renderFollowScript(step, newBoundary()), transferSecondsMax, { output });
     };
     this.sums = localFiles
@@ -57,7 +57,7 @@ export class EarlyDownload {
   }
 
   async discard(): Promise<void> {
-    this.sink?.destroy();
+    this.discarded.abort();
     await this.sums;
     rmSync(this.file, { force: true });
   }

@@ -68,7 +68,18 @@ describe("the download of a snapshot that is still being saved", function () {
 
   it("leaves no file if it is discarded halfway", async () => {
     await (await start()).discard();
-    fs.rmSync(at("s.db.part.part"));
+    expect(local()).to.be.empty;
+  });
+
+  it("ends at once if it is discarded before it has begun", async () => {
+    const scripts: Promise<unknown>[] = [];
+    const run: typeof link.run = (...args) => {
+      scripts.push(link.run(...args));
+      return scripts.at(-1) as ReturnType<typeof link.run>;
+    };
+    await (EarlyDownload.start(run, saving()) ?? expect.fail("no download")).discard();
+    // A script that waits in vain exits with 1. One that is killed has no exit code.
+    expect(await Promise.all(scripts)).to.have.nested.property("[0].exitCode", undefined);
     expect(local()).to.be.empty;
   });
 
