@@ -15,6 +15,10 @@ describe("renderBackupGuide", () => {
     files: [{ name: "snapshot.db.enc", role: "snapshot", node: "cp-1", sha256: "cd".repeat(32), dataSha256, bytes: 5 }],
   });
 
+  it("offers the restore command before the declaration", () => {
+    expect(guide.split("quorate:etcd")[0]).to.contain("  quorate restore /path/to/this/directory");
+  });
+
   it("includes a restore declaration that lacks only the path of the file", () => {
     const [yaml = ""] = /^ {4}restore:\n(?: {6}.*\n)+/m.exec(guide) ?? [];
     const restore = etcdRestoreSchema.parse(parse(yaml).restore);

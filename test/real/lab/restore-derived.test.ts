@@ -43,8 +43,10 @@ describe("a broken cluster without a project, with etcd under systemd", function
     await waitUntil("node1 has no leader", async () =>
       (await lab.etcdctl("endpoint status", host(0))).includes("no leader"),
     );
-    const [command] = user.restoreCommandsIn(await user.expect(2, `quorate doctor ${nodes}`));
+    const report = await user.expect(2, `quorate doctor ${nodes}`);
+    const [command] = user.restoreCommandsIn(report);
     expect(command).to.contain("--survivor node1");
+    expect(report).to.contain(`next: run \`${command}\``);
 
     expect(await user.expect(0, `quorate init site ${nodes}`)).to.contain("not verified");
     const config = () => fs.readFileSync(user.at("site/stacks/Pulumi.prod.yaml"), "utf8");

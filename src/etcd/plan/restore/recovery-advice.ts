@@ -118,11 +118,12 @@ function rollBackActions(planning: Planning): readonly NextAction[] {
 
 /**
  * Offers sources to recover from, newest first, with the settings to paste. For each cluster, only the best source of each kind is offered.
- * The kinds are a serving cluster, a member's data and a snapshot.
+ * The kinds are a serving cluster, a member's data and a snapshot. `alternative` is offered after the command.
  */
 export function adviseSources(
   planning: Planning,
   sources: readonly RestoreSource[] = restoreSources(planning),
+  alternative = "",
 ): Advice {
   const isFirstOfItsKind = (source: RestoreSource): boolean =>
     sources.find(({ kind, clusterId }) => kind === source.kind && clusterId === source.clusterId) === source;
@@ -158,7 +159,7 @@ export function adviseSources(
   const command = best && `run ${restoreCommand(best)}; or `;
   const restores = [mayLackData ? restoreNewestBackup : undefined, replay, ...offers.map((offer) => offer.command)];
   return {
-    text: `${lost}${replayed ?? ""}${salvageFirst(planning, sources)}${command ?? ""}declare ${what} by adding these lines under quorate:etcd in the stack config file`,
+    text: `${lost}${replayed ?? ""}${salvageFirst(planning, sources)}${command ?? ""}${alternative}declare ${what} by adding these lines under quorate:etcd in the stack config file`,
     choices: offers.map(({ title, settings }) => ({ title, settings })),
     actions: [...offers.map(({ settings }) => editEtcd(settings)), ...restores.flatMap((restore) => restore ?? [])],
   };

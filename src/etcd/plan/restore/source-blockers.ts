@@ -169,15 +169,11 @@ function newerDataBlocker(planning: Planning, goal: RestoreGoal): EtcdBlocker | 
   if (best === undefined) return undefined;
   const declared = source.kind === "survivor" ? source.node : "the declared snapshot";
   const holder = best.kind === "survivor" ? best.node : "a snapshot";
-  const { text, choices, actions } = adviseSources(planning, newer);
+  const discard = `to discard the newer data, declare etcd.acceptRevision: ${revision}; otherwise `;
   return refuseSource(
     planning,
     source.node ?? goal.nodes[0] ?? "",
     `${declared} is at revision ${revision}, but ${holder} is at revision ${best.revision}: restoring from ${declared} would lose the newer writes`,
-    {
-      text: `to discard the newer data, declare etcd.acceptRevision: ${revision}; otherwise ${text}`,
-      choices,
-      actions,
-    },
+    adviseSources(planning, newer, discard),
   );
 }
