@@ -1,1 +1,1 @@
-encryptionsalt: v1:RiiAjsU1C2w=:v1:TEQ9KX5xUSeXWgnO:FNRDL3iME0v6YGHfEucQOjWz+BOizw==
+encryptionsalt: v1:cWUYI+0xK0w=:v1:9Hu7lYatXVsBQ9qH:mOkzvaqEcocjgK9B1+rM7YqvEslxog==

@@ -37,4 +37,4 @@ config:
         peerUrl: https://10.0.0.13:2380
         clientUrl: https://10.0.0.13:2379
   quorate:files: /tmp/site/files
-encryptionsalt: v1:XptCV4B42AM=:v1:27JfVR7zSdvvfNtA:zyJIaiZY5Wqnu+h+ZLeLmBJAdmxV6A==
+encryptionsalt: v1:Mq/0bHoNaLc=:v1:3AO4/iYD7IcRd4aD:NbpsF6eRzsaf20JCHiB2VRcOqwCcYQ==

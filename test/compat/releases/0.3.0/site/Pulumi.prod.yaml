@@ -21,5 +21,5 @@ config:
       values:
         address: 10.0.0.13
   site:token:
-    secure: v1:TCulz2bqjOGBP+Oj:iJJahHnN61bQD1ecX3tlW5xuVSJUrVQWpPaP+fImwCc=
-encryptionsalt: v1:Azp9RcvNQsg=:v1:fl9Y1hJCv6cR0N6Q:KUTJhuxPK9y01kkPrVWwzdIExhR6zg==
+    secure: v1:TZvyrlOxOGKpShNA:/jXvcAGwapSTxohShovW2xHi3krA+2/hOzZ38wAw0kY=
+encryptionsalt: v1:aePy548vhhk=:v1:4HeubwhVigOu4gvj:0woTSTrAUh90LV/VFuAAKhH9hWUIYw==

@@ -8,4 +8,4 @@ config:
   quorate:brokenControlPlane:
     - m1
   quorate:run: false
-encryptionsalt: v1:sHO7VWx3xDU=:v1:S2cVtyzan9YHsqS7:DF9vC9BuccuvY0wQEF5u5o4SRosHyA==
+encryptionsalt: v1:si470K3kT+c=:v1:2JxIE4o+nBL2RxUK:Kh/5C5iKl7fOzfNhu6IxF4dmlcHpGg==

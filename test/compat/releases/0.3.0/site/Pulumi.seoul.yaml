@@ -1,1 +1,1 @@
-encryptionsalt: v1:E9QG90cVidE=:v1:qz58rQRGIunuojja:AM/2/5oJmJbXrLrh/NFQ2+y6qvZIjw==
+encryptionsalt: v1:NEa1MfrXW0g=:v1:fZU6zf5pTJCH1I2+:ji7OQnDSk7PNk9We6IWbH0slqFPszA==

@@ -140,7 +140,7 @@ check_source_survivor() {
     elif [ "$(fact "$host" cluster-id)" = "$(fact "$FIRST_ETCD" cluster-id)" ] &&
       [ "$(fact "$host" raft-index)" -gt "$(fact "$FIRST_ETCD" raft-index)" ]; then
       # guard: source-behind
-      problem source-behind "$host has newer data than $FIRST_ETCD" "generate the recovery with --source-survivor $host"
+      problem source-behind "$host has newer data than $FIRST_ETCD" "generate the recovery with --survivor $host"
     fi
   done
 }
