@@ -121,7 +121,11 @@ export async function nodeCpu(bench: Bench): Promise<void> {
     });
     bench.figures.push(
       { ...figure("node CPU for a first full observation of a kubeadm node", "first"), atMost: 0.3, isHeadline: true },
-      { ...figure("node CPU for each later round of a repair", "later"), isHeadline: true },
+      {
+        ...figure("node CPU for each later round of a repair", "later"),
+        ...(variant === "with crictl" && { atMost: 0.05 }),
+        isHeadline: true,
+      },
       figure("node CPU for a later round if nothing has changed", "unchanged"),
     );
   }
