@@ -115,7 +115,7 @@ export class EmbeddedEngine implements StackEngine {
     const env = { ...this.location.env, ...options.env };
     const { reads, program, ...summary } = await deploy({ ...options, ...this.location, ...shared, env }, sink);
     if (isPreview) this.previewReads = reads;
-    const isRepeated = isGenerated && options.keepsPlugin === true && (options.previewOf ?? "up") === "up";
+    const isRepeated = isGenerated && options.keepsProgram === true && (options.previewOf ?? "up") === "up";
     // guard: repeat-incomplete-program
     if (!summary.succeeded) return summary;
     if (isPreview && isRepeated) this.previewProgram = program;

@@ -27,6 +27,8 @@ export interface RunOptions
   readonly env: NodeJS.ProcessEnv;
   /** True for a preview that an update may follow at once. The caller must then close the engine. */
   readonly keepsPlugin?: boolean;
+  /** True if that run may use the declaration that this preview has read. */
+  readonly keepsProgram?: boolean;
   /** True if only some nodes may be changed. */
   readonly isNodeLimited?: boolean;
   /** Called before a preview starts again with another engine. */

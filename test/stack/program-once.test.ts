@@ -4,7 +4,9 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
+import { Command } from "commander";
 import { stringify } from "yaml";
+import { runCommandLine } from "../../src/cli/program";
 import { packageRoot } from "../../src/core/package-root";
 import type { Goal } from "../../src/engine/goal";
 import { ProgramRecord } from "../../src/engine/program-record";
@@ -14,6 +16,8 @@ import { createWorldFile } from "../../src/simulator";
 import { EmbeddedEngine } from "../../src/stack/embedded-engine";
 import { runInProcess } from "../cli/in-process";
 import { emptyProject } from "../cli/simulated-fleet";
+import { terminalUser } from "../cli/terminal-user";
+import { TestContext } from "../cli/test-context";
 import { expectExit } from "../real/lab/project";
 import { kubeadmWorld } from "../simulator/worlds";
 import { testPassphrase, testSalt } from "../stack-secrets";
@@ -55,6 +59,14 @@ describe("the program of an up with a preview", function () {
     expect(JSON.parse(await run("stack export")).deployment.resources).to.deep.equal(resources);
   });
 
+  it("runs again after a prompt, and so sees a manifest that was edited meanwhile", async () => {
+    const edit = async () => fs.writeFileSync(manifest(), "{");
+    const { isTTY, stdin, read } = terminalUser("yes", edit);
+    const context = Object.assign(new TestContext(), { cwd, env, stdin, stdout: { isTTY, write: read } });
+    await runCommandLine(["up"], context, new Command().exitOverride());
+    expect([starts(), context.code]).to.deep.equal([2, 1]);
+  });
+
   it("runs twice if it has code of its own", async () => {
     fs.appendFileSync(join(cwd, "stacks/index.ts"), "export const answer = 42;\n");
     await run("up --yes");
@@ -68,7 +80,7 @@ describe("the program of an up with a preview", function () {
     const text = fs.readFileSync(manifest());
     fs.writeFileSync(manifest(), "{");
     try {
-      expect((await engine.run({ ...options, kind: "preview", keepsPlugin: true }, () => {})).succeeded).to.be.false;
+      expect((await engine.run({ ...options, kind: "preview", keepsProgram: true }, () => {})).succeeded).to.be.false;
       fs.writeFileSync(manifest(), text);
       await engine.run({ ...options, kind: "up" }, () => {});
     } finally {

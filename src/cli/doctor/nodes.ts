@@ -19,6 +19,7 @@ import type { CurrentDeclaration } from "../../runs/doctor/outdated";
 import { recordedEtcdState } from "../../runs/state/etcd-history";
 import type { DeclaredBackups } from "../../runs/state/newest-backup";
 import { stackEngine } from "../../stack/choose-engine";
+import { pendingRestoreNote } from "../../stack/pending-restore";
 import { type RecordedControlPlane, recordedControlPlane } from "../../stack/recorded-control-plane";
 import type { RecordedStack } from "../../stack/stack-engine";
 import { type CommandContext, type LocationOptions, locate } from "../context";
@@ -70,6 +71,7 @@ export async function nodesToExamine(
   const answers = foundationAnswers(options);
   if (stack !== undefined || (!hasNodeOptions(options) && hasStack(context, options))) {
     const state = await stackEngine(location).state();
+    context.stderr.write(pendingRestoreNote(state));
     const { readDeclaration } = require("../../runs/doctor/outdated") as typeof import("../../runs/doctor/outdated");
     const { controlPlanes, resources, compare } = await readDeclaration(
       location,

@@ -1,6 +1,5 @@
 // Runs preview, up, refresh and destroy: shows the plan, asks for confirmation, applies it and records the run in the history.
 
-import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { inputError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
@@ -15,7 +14,7 @@ import { exitCodes } from "../../reports/text/verdict";
 import type { UpRun } from "../../reports/up-run";
 import type { RunRequest } from "../../runs/record/recorder";
 import { stackEngine } from "../../stack/choose-engine";
-import { pendingFileOf } from "../../stack/pending-restore";
+import { pendingRestoreNote } from "../../stack/pending-restore";
 import { runSaver, saveIntervalMs } from "../../stack/run-history";
 import type { RunOptions, RunSummary, StackEngine } from "../../stack/stack-engine";
 import {
@@ -31,6 +30,7 @@ import {
 } from "../context";
 import type { ProbeTimeoutOptions } from "../options/probe-timeout";
 import { writeControls, writeData } from "../screen";
+import { withoutPreviewed } from "./display/after-preview";
 import { Details } from "./display/details";
 import { Progress } from "./display/progress";
 import { PulumiFields } from "./pulumi-fields";
@@ -85,8 +85,9 @@ async function runAndPrint(
   context: CommandContext,
   options: DeployOptions,
   engine: StackEngine,
-  run: Pick<RunOptions, "kind" | "previewOf" | "signal" | "keepsPlugin">,
+  run: Pick<RunOptions, "kind" | "previewOf" | "signal" | "keepsPlugin" | "keepsProgram">,
   log: RunLog,
+  before?: RunResult,
 ): Promise<DeploymentOutcome> {
   const location = locate(context, options);
   const { name } = findStack(location);
@@ -135,7 +136,7 @@ async function runAndPrint(
     const diff = details === undefined ? [] : details.render(deployment, run.kind).map(printable);
     const lines = [
       "",
-      ...renderResultBody(isPreview ? result : { ...result, plan: [] }, screen),
+      ...renderResultBody(isPreview ? result : withoutPreviewed(result, before), screen),
       ...diff,
       ...renderVerdict(result, screen),
     ];
@@ -170,8 +171,10 @@ export async function preview(
     isPreviewOnly: !keepsPlugin,
     restore: options.restore,
   });
+  // The project's files may be edited while a prompt waits.
+  const kept = { keepsPlugin, keepsProgram: keepsPlugin && options.yes === true };
   try {
-    return await runAndPrint(context, options, engine, { kind: "preview", previewOf, signal, keepsPlugin }, log);
+    return await runAndPrint(context, options, engine, { kind: "preview", previewOf, signal, ...kept }, log);
   } finally {
     log.close();
   }
@@ -212,7 +215,7 @@ export async function runAndRecord(
     save();
     const saveTimer = setInterval(save, saveIntervalMs).unref();
     try {
-      const shown = await runAndPrint(context, options, engine, { kind, signal }, log);
+      const shown = await runAndPrint(context, options, engine, { kind, signal }, log, before?.result);
       end = shown.deployment;
       return shown;
     } finally {
@@ -263,8 +266,7 @@ export async function deploy(given: CommandContext, action: DeploymentKind, opti
   if (!(await engine.exists())) throw missingStackError(stack);
   // Ask for the passphrase only once. Do it now, because the progress line would overwrite a later prompt.
   const context = { ...given, env: await withPassphrase(location, stack) };
-  if (existsSync(pendingFileOf(stack)))
-    context.stderr.write("note: a `quorate restore` of this stack has not finished; to resume it, run it again\n");
+  context.stderr.write(pendingRestoreNote(stack));
   const { signal, stop } = listenForInterrupts(context);
   try {
     const kind = action === "preview" ? "up" : action;

@@ -131,6 +131,7 @@ export function renderSalvage(
       ? ["No file was written. Pass --output FILE to write the snapshot."]
       : [
           `Wrote ${snapshot.path} (revision ${report.revision}, SHA-256 ${snapshot.sha256}).`,
+          "It holds the cluster's Secrets: keep it out of version control, and delete it after the restore.",
           ...(missingBasics.length > 0
             ? []
             : [

@@ -9,6 +9,7 @@ import type { EtcdHistory } from "../../etcd/assessment";
 import { unrecordedRevisionKind } from "../../etcd/etcd-plan";
 import { timeFaults } from "../../etcd/plan/assess/certificates";
 import { forcesNewClusterKind } from "../../etcd/plan/assess/unsafe-start";
+import { podNameOf } from "../../etcd/runners";
 import { isKubelet } from "../../nodes/declaration";
 import { describeUnreadable, podUnprobedKind } from "../../nodes/drift";
 import { isEtcdPod } from "../../nodes/etcd/pod";
@@ -55,7 +56,10 @@ export function findFaults(
     .map((finding) => ({ ...finding, about: "host" }));
   const loadBalancers = observed.flatMap((node) => diffLoadBalancers(node, controlPlane.containerStartTimeoutSeconds));
   // Doctor runs no step, so it also reports the settings that the plan would correct.
-  const blockers = mergeBlockers(plan.blockers, unsafeStartBlockers(declared, observations));
+  const blockers = mergeBlockers(plan.blockers, unsafeStartBlockers(declared, observations)).filter(
+    // This plan knows only the pods on the nodes.
+    ({ reason, where }) => reason !== "etcd-pod-undeclared" || !declaresEtcdPod(controlPlane, where),
+  );
   const findings = [
     // `findFileFaults` reports the files. They are no symptom, because their readers may still work.
     ...blockers.filter(({ reason }) => !reason.startsWith("file-")).map(blockerFinding),
@@ -100,6 +104,11 @@ export function withLivePods(
     staticPods: podsOn(name, observations),
   }));
   return { ...controlPlane, nodes };
+}
+
+function declaresEtcdPod({ nodes, etcd }: ControlPlaneWithRoles, node: string): boolean {
+  const name = etcd && podNameOf(etcd.runner);
+  return name !== undefined && nodes[node]?.staticPods[name] !== undefined;
 }
 
 function blockerFinding(blocker: Blocker): Finding {

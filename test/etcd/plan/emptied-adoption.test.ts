@@ -188,12 +188,22 @@ describe("a cluster without a recorded identity", () => {
     const fresh = [created(justNow), namespace(justNow)];
     expect(judge(longAgo, fresh)).to.deep.equal([["etcd-forked"], undefined]);
     expect(judge(longAgo, fresh, { acceptCluster: uid })[0]).to.deep.equal([]);
+    const underApiServer = [created(justNow), fields({ writers: [{ name: "kube-apiserver", isRunning: true }] })];
+    expect(judge(longAgo, underApiServer)).to.deep.equal([["etcd-forked"], undefined]);
+    expect(judge(longAgo, underApiServer, { acceptCluster: `${clusterId}@${justNow}` })[0]).to.deep.equal([]);
+    expect([judge(justNow - 600, underApiServer)[0], judge(longAgo, [created(justNow)])[0]]).to.deep.equal([[], []]);
     const [installed, restored, settled] = [
       judge(justNow - 600, fresh),
       judge(longAgo, [namespace(justNow)]),
       judge(longAgo, [created(longAgo + day), namespace(longAgo + day)]),
     ];
     for (const result of [installed, restored, settled]) expect(result).to.deep.equal([[], uid]);
+  });
+
+  it("is told to restore a backup if its only member has lost its files while it runs", () => {
+    const { blockers } = plan(oldState, [data({ isDeletedUnderProcess: true })]);
+    expect(blockers.map(({ reason }) => reason)).to.deep.equal(["etcd-quorum-would-be-lost"]);
+    expect(blockers[0]?.nextStep).to.contain("`quorate restore --roll-back`");
   });
 
   it("needs it also if the earlier data was copied later", () => {

@@ -161,15 +161,21 @@ const installSeconds = 3600;
 /** A cluster that has served for this long is the one that its owner wants. */
 const settledSeconds = 7 * 24 * 3600;
 
-/** Finds a recent kube-system that no installation explains. A new installation, or an upgrade, rewrites the manifests. */
+/** Finds a recent kube-system or store that no installation explains. A new installation, or an upgrade, rewrites the manifests. */
 // guard: adopt-cluster-younger-than-its-manifests
 function compareWithManifests(views: readonly ObservedView[], quorum: EtcdQuorum): string | undefined {
   const { kubeSystem } = quorum;
-  const created = kubeSystem?.createdAtSeconds;
-  if (kubeSystem === undefined || created === undefined || !mayHaveStartedEmpty(quorum)) return undefined;
+  if (kubeSystem === undefined || !mayHaveStartedEmpty(quorum)) return undefined;
+  // An API server that keeps running does not create kube-system again.
+  const lacksIt = kubeSystem.uid === undefined && views.some(({ etcd }) => etcd.writers.length > 0);
+  const created = lacksIt ? quorum.createdAtSeconds : kubeSystem.createdAtSeconds;
+  if (created === undefined) return undefined;
+  const what = lacksIt
+    ? `it started empty at ${toMinute(created)} UTC and has no kube-system namespace`
+    : describeNamespace(kubeSystem);
   for (const { node, timeSeconds, apiServerSinceSeconds: since } of views) {
     if (since === undefined || created - since <= installSeconds || timeSeconds - created > settledSeconds) continue;
-    return `${describeNamespace(kubeSystem)}, but the API server on ${node} was set up at ${toMinute(since)} UTC`;
+    return `${what}, but the API server on ${node} was set up at ${toMinute(since)} UTC`;
   }
   return undefined;
 }

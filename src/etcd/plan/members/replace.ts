@@ -57,7 +57,7 @@ function asReplaced(planning: Planning, member: AssessedMember): Replaced | unde
 /** Plans the replacement of a member whose data cannot be trusted or is gone. */
 export function replaceMember(planning: QuorumPlanning, member: AssessedMember): PlanPart {
   const replaced = asReplaced(planning, member);
-  if (replaced === undefined) return noSurvivor(member);
+  if (replaced === undefined) return noSurvivor(planning, member);
   const { node, entry } = member;
   const { etcd, survivor } = replaced;
   const silent = unresponsiveVoters(planning, member);
@@ -148,7 +148,7 @@ export function startOwnMember(planning: QuorumPlanning, { node, entry }: Assess
 export function finishLearner(planning: QuorumPlanning, member: AssessedMember): PlanPart {
   const { node, entry } = member;
   const [survivor] = healthyVoters(planning, node);
-  if (survivor === undefined) return noSurvivor(member);
+  if (survivor === undefined) return noSurvivor(planning, member);
   const indexOn = (name: string) => answered(etcdOf(planning, name)?.status)?.raftIndex;
   const ahead = Math.max(0, ...planning.quorum.nodes.flatMap((voter) => indexOn(voter) ?? []));
   // Source: etcd server readyPercentThreshold, 0.9 of the leader's index.
@@ -285,8 +285,10 @@ function isJoining(planning: QuorumPlanning, { member, etcd: { service, definiti
   return !isFailing && isStartedAs(definition, members);
 }
 
-function noSurvivor({ node, state }: AssessedMember): PlanPart {
+function noSurvivor({ quorum }: QuorumPlanning, { node, state }: AssessedMember): PlanPart {
   if (state === "voting") return nothing;
   const what = `cannot replace ${node}: no other healthy voter is available to make the membership change`;
-  return refuse(blocker("etcd-quorum-would-be-lost", node, what, "bring another voter back first"));
+  const restore = "the cluster has no other member; restore its newest backup with `quorate restore --roll-back`";
+  const nextStep = quorum.members.length === 1 ? restore : "bring another voter back first";
+  return refuse(blocker("etcd-quorum-would-be-lost", node, what, nextStep));
 }

@@ -116,5 +116,5 @@ describe("host keys against a real sshd", function () {
 
 /** Matches the command that accepts the host's key, with the options of the refused connection. */
 function trusting(host: string): RegExp {
-  return new RegExp(`run \`quorate trust (-[FJp] \\S+ )*${host.replaceAll(".", "\\.")}\``);
+  return new RegExp(`run \`quorate trust ((-[Jp]|--ssh-config) \\S+ )*${host.replaceAll(".", "\\.")}\``);
 }

@@ -1,0 +1,51 @@
+// What `up` and `doctor` repeat, and what they must not claim, in the middle of an outage.
+
+import * as fs from "node:fs";
+import { dirname } from "node:path";
+import { expect } from "chai";
+import { findFaults } from "../../src/control-plane/plan/findings";
+import { findStack } from "../../src/engine/stack";
+import { advance, injectFault, memoryWorld, openWorldFile, simulatedNodes } from "../../src/simulator";
+import { pendingFileOf } from "../../src/stack/pending-restore";
+import { etcdDeclaration, kubeadmWorld } from "../simulator/worlds";
+import { OwnStack } from "../stack/own-stack";
+
+describe("in an outage", function () {
+  this.timeout(120_000);
+  let site: OwnStack;
+  before(async () => {
+    site = new OwnStack();
+    await site.run(0, "stack init prod");
+    await site.run(0, "up --yes --skip-preview");
+  });
+  after(() => site.remove());
+
+  it("doctor mentions a restore that has not finished", async () => {
+    const file = pendingFileOf(findStack({ cwd: site.cwd, env: site.env, stack: "prod" }));
+    fs.mkdirSync(dirname(file), { recursive: true });
+    fs.writeFileSync(file, "{}");
+    expect(await site.run(0, "doctor")).to.contain("`quorate restore` of this stack has not finished");
+    fs.rmSync(file);
+  });
+
+  it("a refused up gives its next step once, with or without a preview", async () => {
+    await openWorldFile(site.file("world.json")).change((world) => ({
+      world: injectFault(world, { kind: "power-lost", node: "cp-0" }),
+      result: undefined,
+    }));
+    for (const line of ["up --yes", "up --yes --skip-preview"])
+      expect((await site.run(4, line)).match(/next: /g), line).to.have.length(1);
+  });
+
+  it("doctor does not call a declared etcd Pod undeclared when its manifest is gone", async () => {
+    const controlPlane = etcdDeclaration();
+    const removed = injectFault(kubeadmWorld(), { kind: "manifest-removed", node: "cp-0", fileName: "etcd.yaml" });
+    const world = injectFault(advance(removed, 60), { kind: "etcd-data-lost", node: "cp-0", state: "empty" });
+    const nodes = simulatedNodes(memoryWorld(world), { controlPlane });
+    const seen = await Promise.all(Object.keys(controlPlane.nodes).map((node) => nodes.observe(node)));
+    const kinds = (declared: typeof controlPlane) => findFaults(declared, seen).map(({ kind }) => kind);
+    const withoutPods = Object.entries(controlPlane.nodes).map(([name, node]) => [name, { ...node, staticPods: {} }]);
+    expect(kinds({ ...controlPlane, nodes: Object.fromEntries(withoutPods) })).to.include("etcd-pod-undeclared");
+    expect(kinds(controlPlane)).to.not.be.empty.and.not.include("etcd-pod-undeclared");
+  });
+});
