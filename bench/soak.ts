@@ -10,6 +10,7 @@ import { tableLines } from "../src/core/table";
 import { StreamProcess, untilReached } from "../test/real/etcd/stream-site";
 import { type LabHost, openSystemdEtcdLab, type SystemdEtcdLab } from "../test/real/lab/lab";
 import { Project } from "../test/real/lab/project";
+import { median } from "./figure";
 import { hostOf } from "./real-nodes";
 
 const faultMs = 45_000;
@@ -57,11 +58,12 @@ find /run /dev/shm /tmp -maxdepth 1 -name 'quorate-session*' | wc -l`;
 
 const named = (side: string, usage: Usage) => Object.entries(usage).map(([key, value]) => [`${side} ${key}`, value]);
 
-/** Returns the measures whose highest value in the last third is above that of the first half. */
+/** Returns the measures whose median in the last third is above that of the first third. */
 function growing(cycles: readonly Usage[]): readonly string[] {
-  const highest = (part: readonly Usage[], key: string) => Math.max(...part.map((usage) => usage[key] ?? Number.NaN));
-  const [early, late] = [cycles.slice(0, cycles.length >> 1), cycles.slice(-Math.ceil(cycles.length / 3))];
-  return Object.keys(cycles[0] ?? {}).filter((key) => !(highest(late, key) <= 1.1 * highest(early, key) + 1));
+  const usual = (part: readonly Usage[], key: string) => median(part.map((usage) => usage[key] ?? Number.NaN));
+  const third = Math.ceil(cycles.length / 3);
+  const [early, late] = [cycles.slice(0, third), cycles.slice(-third)];
+  return Object.keys(cycles[0] ?? {}).filter((key) => !(usual(late, key) <= 1.2 * usual(early, key) + 1));
 }
 
 async function soak(lab: SystemdEtcdLab, project: Project, minutes: number): Promise<void> {

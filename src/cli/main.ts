@@ -12,7 +12,4 @@ const args = [first === "version" ? "--version" : first, ...rest];
 // A fleet run starts hundreds of engines in this process, one after another. By default, V8 would let the heap grow to twice the size
 // that is needed.
 if (first === "fleet" && ["preview", "up"].includes(rest[0] ?? "")) setFlagsFromString("--optimize-for-size");
-// A backup allocates large buffers and few objects. V8 then lets the heap grow so little that it collects it ten times a second.
-if (first === "backup" && ["create", "stream"].includes(rest[0] ?? ""))
-  setFlagsFromString("--heap-growing-percent=200");
 void runCommandLine(args, processContext(args));

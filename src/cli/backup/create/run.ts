@@ -17,6 +17,7 @@ import { openNodes } from "../../../runs/open/nodes";
 import type { DeclaredControlPlane } from "../../../stack/declared-control-planes";
 import { type CommandContext, listenForInterrupts, renderResult, withFittingHint } from "../../context";
 import { resultOfError } from "../../error-result";
+import { withGrowingHeap } from "../growing-heap";
 import { findSite, policyOf, type SiteOptions } from "../site";
 import { storedSizeText } from "../stored-size";
 
@@ -40,7 +41,9 @@ export async function create(
   try {
     const onProgress = options.json === true ? undefined : notify;
     const past = { recorded: recordedPoint(site), acceptsOlder: options.acceptOlder };
-    created = await createBackup({ controlPlane, policy, nodes, store, clock, onProgress, signal, ...past });
+    created = await withGrowingHeap(() =>
+      createBackup({ controlPlane, policy, nodes, store, clock, onProgress, signal, ...past }),
+    );
   } catch (thrown) {
     const error = withFittingHint(context, thrown);
     if (!isRecoveryError(error) || error.code !== "blocked") throw error;

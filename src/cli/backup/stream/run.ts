@@ -19,6 +19,7 @@ import { parseInterval } from "../../../watch/schedule";
 import { type CommandContext, listenForInterrupts, locate } from "../../context";
 import { metricsFile } from "../../watch/run";
 import { recordedPoint } from "../create/run";
+import { withGrowingHeap } from "../growing-heap";
 import { findSite, policyOf, type SiteOptions } from "../site";
 import { renderStreamMetrics } from "./metrics";
 
@@ -55,7 +56,7 @@ export async function stream(
   const { nodes, clock } = await openNodes(controlPlane, warn);
   const request = { controlPlane, policy, nodes, store, clock: { ...clock, nowMs: Date.now } };
   const takeBackup = async (signal: AbortSignal) =>
-    (await createBackup({ ...request, signal, recorded: recordedPoint(site) })).record;
+    (await withGrowingHeap(() => createBackup({ ...request, signal, recorded: recordedPoint(site) }))).record;
   const checkCluster = (signal: AbortSignal) => requireOwnStore({ ...request, signal });
   const { signal, stop } = listenForInterrupts(context);
   let status: StreamStatus;
