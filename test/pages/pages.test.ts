@@ -10,6 +10,7 @@ import { objectPages } from "./object-pages";
 import { note } from "./outcomes";
 import { blocksOf, commandsOf, pages } from "./page";
 import { pksPages } from "./pks-pages";
+import { pulumiPages } from "./pulumi-pages";
 import { readme, realPages } from "./real-pages";
 import { simulatedPages } from "./simulated-pages";
 import { tutorial } from "./tutorial";
@@ -22,6 +23,7 @@ const tables: readonly Rows[] = [
   simulatedPages,
   realPages,
   pksPages,
+  pulumiPages,
   ...etcdPages,
   objectPages,
   installPages,
