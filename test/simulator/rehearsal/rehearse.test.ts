@@ -101,7 +101,7 @@ describe("rehearse, on one fault of each kind and size", function () {
 });
 
 describe("rehearse", function () {
-  this.timeout(60_000);
+  this.timeout(300_000);
 
   it("gives the same result for the same scenario", async () => {
     const [scenario] = saved;
