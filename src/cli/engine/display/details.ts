@@ -1,10 +1,10 @@
 // Formats a run's changes to each resource, property by property, like the Pulumi CLI.
 
 import { unreachable } from "../../../core/errors";
-import type { DeploymentResult } from "../../../engine/deployment-options";
 import type { DeploymentKind, EngineEvent, Step, StepOp } from "../../../engine/events";
 import type { ResourceState } from "../../../engine/resource-state";
 import { isDefaultProvider, parseUrn, stackType } from "../../../engine/urn";
+import type { RunSummary } from "../../../stack/stack-engine";
 import { diffValues, renderProperties, renderStepDiff } from "./diff";
 import { operations } from "./operations";
 import { keyed, renderValue } from "./values";
@@ -35,7 +35,7 @@ export class Details {
   }
 
   /** Returns the lines for the changes, outputs and resource counts. */
-  render(result: Omit<DeploymentResult, "reads" | "program">, kind: DeploymentKind): readonly string[] {
+  render(result: RunSummary, kind: DeploymentKind): readonly string[] {
     const changes = this.renderChanges();
     return [
       ...(changes.length === 0 ? [] : ["Changes:", ...changes, ""]),
@@ -69,7 +69,7 @@ export class Details {
     return ["Outputs:", ...lines, ""];
   }
 
-  private renderCounts(result: Omit<DeploymentResult, "reads" | "program">, kind: DeploymentKind): readonly string[] {
+  private renderCounts(result: RunSummary, kind: DeploymentKind): readonly string[] {
     const isPreview = kind === "preview";
     const lines = countedOps.flatMap((op) => {
       const count = result.counts[op] ?? 0;
