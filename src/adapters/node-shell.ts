@@ -1,6 +1,7 @@
 // What an observation needs from the connection to one node, over ssh or in a local shell.
 
 import type { Readable, Writable } from "node:stream";
+import type { KeptOutput } from "../control-plane/probe/reuse-rules";
 import type { SectionsToRun } from "../control-plane/probe/session-script";
 import type { ProbeSections } from "../core/probe-output";
 import type { UnreachableNode } from "../nodes/observation";
@@ -16,6 +17,13 @@ export interface SectionsAnswer {
   readonly connection: string;
 }
 
+/** The last output of a section, which may be reused on the same connection and for the same script. */
+export interface KeptSection extends KeptOutput {
+  readonly script: string;
+  readonly connection: string;
+  readonly readAtMs: number;
+}
+
 /** The standard input and output of a script that is running on a node. An open channel does not keep this process alive. */
 export interface Channel {
   readonly input: Writable;
@@ -28,6 +36,8 @@ export interface Channel {
 
 /** Runs read-only scripts on one node, with the privileges of a step. Node failures are returned, not thrown. */
 export interface NodeShell {
+  /** By section name. Set if the connection outlives one declaration, so that the next one need not read everything again. */
+  readonly keptSections?: Map<string, KeptSection>;
   /** Runs probe sections. Reconnects once if the connection is lost. */
   runSections(request: SectionsRequest): Promise<SectionsAnswer | UnreachableNode>;
   /** Starts a script that is stopped after `secondsMax`. It must check its own PATH (templates/core/parts/path.hbs). */

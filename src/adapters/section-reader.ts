@@ -4,12 +4,12 @@
 import type { ControlPlaneDeclaration } from "../control-plane/declaration";
 import { type Fingerprint, parseFingerprint } from "../control-plane/probe/fingerprint";
 import { fingerprintScripts } from "../control-plane/probe/fingerprint-script";
-import { type KeptOutput, keepOutput, reuseOutput } from "../control-plane/probe/reuse-rules";
+import { keepOutput, reuseOutput } from "../control-plane/probe/reuse-rules";
 import type { SectionScript } from "../control-plane/probe/session-script";
 import { requestFor, type SectionRequests } from "../control-plane/sections";
 import { finishedSection, hasTimedOut, type ProbeSection, type ProbeSections } from "../core/probe-output";
 import type { UnreachableNode } from "../nodes/observation";
-import type { NodeShell, SectionsAnswer } from "./node-shell";
+import type { KeptSection, NodeShell, SectionsAnswer } from "./node-shell";
 
 export interface ReadSections {
   readonly sections: ProbeSections;
@@ -31,15 +31,17 @@ interface Check {
 const pauseMs = 60_000;
 
 export class SectionReader {
-  private readonly kept = new Map<string, KeptOutput & { readonly connection: string; readonly readAtMs: number }>();
+  private readonly kept: Map<string, KeptSection>;
   private readonly checksByTimeout = new Map<number, ReturnType<typeof fingerprintScripts>>();
   private pausedUntilMs = 0;
 
   constructor(
     private readonly controlPlane: ControlPlaneDeclaration,
     private readonly node: string,
-    private readonly shell: Pick<NodeShell, "runSections">,
-  ) {}
+    private readonly shell: Pick<NodeShell, "runSections" | "keptSections">,
+  ) {
+    this.kept = shell.keptSections ?? new Map();
+  }
 
   /**
    * Starts an observation. All calls of the returned function share the fingerprint that the first call takes. A section requested
@@ -51,15 +53,18 @@ export class SectionReader {
       return "kind" in answer ? answer : { sections: answer.sections, reusedAtMs: {} };
     };
     if (requests === undefined || Date.now() < this.pausedUntilMs) return readAll;
-    const keptOf = (name: string) => (requestFor(requests, name) === "read" ? undefined : this.kept.get(name));
+    const keptOf = ({ name, text }: SectionScript) => {
+      const kept = this.kept.get(name);
+      return requestFor(requests, name) !== "read" && kept?.script === text ? kept : undefined;
+    };
     let check: Check | undefined;
     return async (scripts) => {
       const sections = new Map<string, ProbeSection>();
       let rest = scripts;
       if (check === undefined) {
         // The sections that must be read in any case go with the fingerprint, so one request is enough if nothing else has changed.
-        const certain = scripts.filter(({ name }) => keptOf(name) === undefined);
-        const needsKubelet = scripts.some(({ name }) => keptOf(name)?.kubeletPods !== undefined);
+        const certain = scripts.filter((script) => keptOf(script) === undefined);
+        const needsKubelet = scripts.some((script) => keptOf(script)?.kubeletPods !== undefined);
         const checked = await this.takeFingerprint(certain, needsKubelet, timeoutSeconds);
         if ("kind" in checked) return checked;
         check = checked.check;
@@ -68,8 +73,9 @@ export class SectionReader {
       }
       const { fingerprint, kubeletPods, connection } = check;
       const reusedAtMs: Record<string, number> = {};
-      for (const { name } of rest) {
-        const kept = keptOf(name);
+      for (const script of rest) {
+        const { name } = script;
+        const kept = keptOf(script);
         if (fingerprint === undefined || kept?.connection !== connection) continue;
         const output = reuseOutput(name, kept, fingerprint, kubeletPods);
         if (output === undefined) continue;
@@ -119,10 +125,10 @@ export class SectionReader {
     before: Fingerprint | undefined,
     readAtMs: number,
   ): void {
-    for (const { name } of scripts) {
+    for (const { name, text } of scripts) {
       const kept = before && keepOutput(name, finishedSection(sections, name), before);
       if (kept === undefined) this.kept.delete(name);
-      else this.kept.set(name, { ...kept, connection, readAtMs });
+      else this.kept.set(name, { ...kept, script: text, connection, readAtMs });
     }
   }
 }

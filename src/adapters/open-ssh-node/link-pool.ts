@@ -1,8 +1,9 @@
 // Shares the link to a node among its users. A refresh and the update after it use different declarations if the declaration has
-// changed, and should still log in only once.
+// changed, and should still log in and read each section only once.
 
 import { type JsonValue, sortKeys } from "../../core/json";
 import type { NodeLink } from "../node-link";
+import type { KeptSection } from "../node-shell";
 import { type PrivateDirectory, privateDirectory } from "../private-directory";
 import { type LinkOptions, SessionLink } from "../session/session-link";
 import { SshConnection } from "./connection";
@@ -11,6 +12,7 @@ import type { SshAccess } from "./ssh-options";
 interface SharedLink {
   readonly link: SessionLink;
   readonly connection: SshConnection;
+  readonly keptSections: Map<string, KeptSection>;
   users: number;
 }
 
@@ -27,8 +29,9 @@ export class SshLinkPool {
     const entry = this.shared.get(key) ?? this.open(node, access, options);
     this.shared.set(key, entry);
     entry.users += 1;
-    const { link } = entry;
+    const { link, keptSections } = entry;
     return {
+      keptSections,
       run: link.run,
       lock: () => link.lock(),
       unlock: () => link.unlock(),
@@ -47,7 +50,7 @@ export class SshLinkPool {
     this.directory ??= privateDirectory();
     this.openCount += 1;
     const connection = new SshConnection(node, access, this.directory.path, this.nextIndex++);
-    return { link: new SessionLink(node, connection, options), connection, users: 0 };
+    return { link: new SessionLink(node, connection, options), connection, keptSections: new Map(), users: 0 };
   }
 
   private async close({ link, connection }: SharedLink): Promise<void> {

@@ -2,15 +2,18 @@
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { expect } from "chai";
+import { openSshNodes } from "../../../../src/adapters/open-ssh-node";
 import { SshConnection } from "../../../../src/adapters/open-ssh-node/connection";
 import { SshLinkPool } from "../../../../src/adapters/open-ssh-node/link-pool";
 import { SessionLink } from "../../../../src/adapters/session/session-link";
+import { controlPlaneSchema } from "../../../../src/control-plane/declaration";
 import { packageRoot } from "../../../../src/core/package-root";
 import { skip } from "../../../skip";
+import { ReuseCheck, reusedSections } from "../../reuse";
 import { useOperator } from "../open-ssh-node/operator";
 import { processesWithVariable, untilNothingIsLeft } from "./traces";
 
@@ -153,6 +156,30 @@ describe("the lifetime of a session on a real sshd", function () {
     expect([await where(second), operator.sshd.logins - logins]).to.deep.equal([before, 1]);
     await second.close();
     expect([existsSync(before.directory), sshProcesses()]).to.deep.equal([false, []]);
+  });
+
+  it("keeps sections for the next declaration, unless that changes their script", async () => {
+    mkdirSync(join(operator.sshd.root, "kubernetes/manifests"), { recursive: true });
+    const pool = new SshLinkPool();
+    const open = (services: object) =>
+      openSshNodes(
+        controlPlaneSchema.parse({
+          nodes: { "cp-0": { access: { ...access(), sudo: false }, services } },
+          manifestDirectory: join(operator.sshd.root, "kubernetes/manifests"),
+        }),
+        { pool },
+      );
+    const [refresh, update] = [open({}), open({ "quorate-absent": {} })];
+    try {
+      await new ReuseCheck(refresh, "cp-0").untilReused("residue", "services");
+      const check = new ReuseCheck(update, "cp-0");
+      expect(reusedSections(await check.observe()))
+        .to.include("residue")
+        .and.not.include("services");
+      await check.expectFresh();
+    } finally {
+      await Promise.all([refresh.close(), update.close()]);
+    }
   });
 
   describe("with MaxSessions 1", () => {
