@@ -96,8 +96,13 @@ export function locateInSdk(name: string, directory: string, owner: string): str
   }
 }
 
+/** Limits the young generation of child processes, which V8 would grow to 32 MB in each. Options in `env` take precedence. */
+export function withSmallHeap(env: NodeJS.ProcessEnv, semiSpaceMegabytes: number): NodeJS.ProcessEnv {
+  return { ...env, NODE_OPTIONS: `--max-semi-space-size=${semiSpaceMegabytes} ${env.NODE_OPTIONS ?? ""}` };
+}
+
 export function startNode(options: ChildOptions): NodeChild {
-  const child = spawnGroup(process.execPath, options.args, { cwd: options.cwd, env: options.env });
+  const child = spawnGroup(process.execPath, options.args, { cwd: options.cwd, env: withSmallHeap(options.env, 2) });
   child.stdin.end();
   const exit = waitForExit(child);
   const printed = Promise.all([

@@ -7,3 +7,7 @@ const v8 = require("node:v8");
 
 // Later V8 versions already wait longer. They do not know this flag, and would print a warning about it to stderr.
 if (Number.parseInt(process.versions.v8, 10) < 12) v8.setFlagsFromString("--interrupt-budget=1000000");
+
+// V8 has already sized the heap. Without this reset, a process that was started with a smaller young generation would reject every
+// code cache, because a cache records the flags.
+v8.setFlagsFromString("--max-semi-space-size=0");

@@ -1,5 +1,6 @@
 // Runs a fleet's stacks, with the same engines, locks and history as `quorate preview` and `quorate up`.
 
+import { withSmallHeap } from "../../engine/child-process";
 import { findProject, withPassphrase } from "../../engine/stack";
 import { type Cluster, clusterVariable } from "../../fleet/declaration";
 import type { RunResult } from "../../reports/run-result";
@@ -61,7 +62,7 @@ export async function fleetEngine(
       const chosen = engineOf(cluster.name, env);
       const options = { ...settings, stack: cluster.name, parallel: 8, continueOnError: true };
       const shown = await preview(
-        { ...given, env: withSmallHeap(env) },
+        { ...given, env: withSmallHeap(env, 1) },
         { ...options, json: true },
         chosen,
         "up",
@@ -74,12 +75,4 @@ export async function fleetEngine(
       return { result: shown.result, up: shown.deployment.succeeded && shown.deployment.hasChanges ? up : undefined };
     },
   };
-}
-
-/**
- * Limits the V8 heap of child processes. Each process then uses about 25% less memory and runs about 20% longer.
- * The user's NODE_OPTIONS come last and take precedence.
- */
-function withSmallHeap(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  return { ...env, NODE_OPTIONS: `--max-semi-space-size=1 ${env.NODE_OPTIONS ?? ""}` };
 }
