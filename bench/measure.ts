@@ -42,7 +42,12 @@ export async function measure([program = "", ...argv]: readonly string[], option
   child.stdout.setEncoding("utf8").on("data", (text: string) => (stdout += text));
   child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
   child.stdin.on("error", () => undefined).end(options.input);
-  const sampleMemory = () => (megabytes = Math.max(megabytes, megabytesOf(String(child.pid))));
+  let ticks = 0;
+  const sampleMemory = () => {
+    // A sample costs a few percent of a core, which the baseline does not pay. So after five seconds, take one a second.
+    ticks += 1;
+    if (ticks <= 25 || ticks % 5 === 0) megabytes = Math.max(megabytes, sumOverProcesses(String(child.pid), pssOf));
+  };
   const timer = options.samplesMemory === true ? setInterval(sampleMemory, 200) : undefined;
   const [code] = await once(child, "close").finally(() => clearInterval(timer));
   if (code !== (options.exitCode ?? 0))
@@ -62,12 +67,16 @@ export async function secondsOf(work: () => Promise<unknown>): Promise<number> {
   return (performance.now() - startedMs) / 1000;
 }
 
-/** Returns the proportional set size (PSS) of a process and its children. PSS counts shared pages once. */
-function megabytesOf(pid: string): number {
+/** Returns the proportional set size (PSS) of a process in MB. PSS counts shared pages once. */
+function pssOf(pid: string): number {
+  return Number(/^Pss: +(\d+)/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, "utf8"))?.[1] ?? 0) * 0.001024;
+}
+
+/** Adds up a measure of a process and its descendants. */
+export function sumOverProcesses(pid: string, measureOne: (pid: string) => number): number {
   try {
-    const own = Number(/^Pss: +(\d+)/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, "utf8"))?.[1] ?? 0) * 0.001024;
     const children = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? [];
-    return [...children].reduce((sum, child) => sum + megabytesOf(child), own);
+    return [...children].reduce((sum, child) => sum + sumOverProcesses(child, measureOne), measureOne(pid));
   } catch {
     // The process has already exited.
     return 0;

@@ -11,6 +11,7 @@ import { StreamProcess, untilReached } from "../test/real/etcd/stream-site";
 import { type LabHost, openSystemdEtcdLab, type SystemdEtcdLab } from "../test/real/lab/lab";
 import { Project } from "../test/real/lab/project";
 import { median } from "./figure";
+import { sumOverProcesses } from "./measure";
 import { hostOf } from "./real-nodes";
 
 const faultMs = 45_000;
@@ -32,18 +33,13 @@ const faults: Readonly<Record<string, (host: LabHost, up: Repair) => Promise<Rep
 };
 
 /** Returns what a process and its descendants use. */
-function usageOf(pid: string): { readonly MB: number; readonly files: number; readonly processes: number } {
-  try {
-    const kB = Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1] ?? 0);
-    const own = { MB: kB / 1000, files: readdirSync(`/proc/${pid}/fd`).length, processes: 1 };
-    const children: readonly string[] = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? [];
-    return children.map(usageOf).reduce((sum, { MB, files, processes }) => {
-      return { MB: sum.MB + MB, files: sum.files + files, processes: sum.processes + processes };
-    }, own);
-  } catch {
-    // The process has just exited.
-    return { MB: 0, files: 0, processes: 0 };
-  }
+function usageOf(root: string): Usage {
+  const kB = (pid: string) => Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1] ?? 0);
+  return {
+    MB: sumOverProcesses(root, kB) / 1000,
+    files: sumOverProcesses(root, (pid) => readdirSync(`/proc/${pid}/fd`).length),
+    processes: sumOverProcesses(root, () => 1),
+  };
 }
 
 /** Returns the sum over all nodes. The memory leaves out etcd and the journal, which grow with the writes and the logins. */
@@ -63,7 +59,9 @@ function growing(cycles: readonly Usage[]): readonly string[] {
   const usual = (part: readonly Usage[], key: string) => median(part.map((usage) => usage[key] ?? Number.NaN));
   const third = Math.ceil(cycles.length / 3);
   const [early, late] = [cycles.slice(0, third), cycles.slice(-third)];
-  return Object.keys(cycles[0] ?? {}).filter((key) => !(usual(late, key) <= 1.2 * usual(early, key) + 1));
+  // The resident size also has garbage, and the number of connections depends on the last fault.
+  const allowance = (key: string) => (key.endsWith("live MB") ? 1.05 : 1.2);
+  return Object.keys(cycles[0] ?? {}).filter((key) => !(usual(late, key) <= allowance(key) * usual(early, key) + 1));
 }
 
 async function soak(lab: SystemdEtcdLab, project: Project, minutes: number): Promise<void> {
@@ -77,14 +75,20 @@ async function soak(lab: SystemdEtcdLab, project: Project, minutes: number): Pro
   const up = () => project.succeed("up", "--yes", ...site);
   await up();
   mkdirSync(at("tmp"));
-  const start = (...args: readonly string[]) => project.start([...args, ...site, "--json"], { TMPDIR: at("tmp") });
-  const watch = start("watch", "--every", "20s", "--metrics", at("watch.prom"));
-  const stream = start("backup", "stream", "--backup-after", "10m", "--metrics", at("stream.prom"));
+  const start = (name: string, ...args: readonly string[]) =>
+    project.start([...args, "--metrics", at(`${name}.prom`), ...site, "--json"], {
+      TMPDIR: at("tmp"),
+      NODE_OPTIONS: `--require ${JSON.stringify(join(__dirname, "live-heap.js"))}`,
+      QUORATE_LIVE_HEAP: at(`${name}.heap`),
+    });
+  const liveHeapOf = (name: string) => ({ "live MB": Number(readFileSync(at(`${name}.heap`), "utf8")) });
+  const watch = start("watch", "watch", "--every", "20s");
+  const stream = start("stream", "backup", "stream", "--backup-after", "10m");
   const events = new StreamProcess(stream.child);
   const sample = async (): Promise<Usage> =>
     Object.fromEntries([
-      ...named("watch", usageOf(String(watch.child.pid))),
-      ...named("stream", usageOf(String(stream.child.pid))),
+      ...named("watch", { ...usageOf(String(watch.child.pid)), ...liveHeapOf("watch") }),
+      ...named("stream", { ...usageOf(String(stream.child.pid)), ...liveHeapOf("stream") }),
       ["temporary", readdirSync(at("tmp")).length],
       ...named("nodes", await usageOfNodes(lab)),
     ]);
@@ -115,7 +119,10 @@ async function soak(lab: SystemdEtcdLab, project: Project, minutes: number): Pro
       const lowest = keys.map((key) => [key, Math.min(...samples.map((usage) => usage[key] ?? Number.NaN))] as const);
       cycles.push(Object.fromEntries(lowest));
       if (cycle === 0) rows.push(["fault", ...keys]);
-      rows.push([`${name} on ${host.name}`, ...lowest.map(([, value]) => value.toFixed(0))]);
+      rows.push([
+        `${name} on ${host.name}`,
+        ...lowest.map(([, value]) => value.toFixed(Number.isInteger(value) ? 0 : 1)),
+      ]);
       process.stderr.write(`${rows.at(-1)?.join(" ")}\n`);
     }
     const exitCodes = [...watch.output().matchAll(/"exitCode":(\d+)/g)].map(([, code]) => code);
