@@ -241,18 +241,21 @@ export async function askHidden(
   }
 }
 
-/** Returns a function that prompts once for the stack's passphrase, without echoing it. */
-function passphraseAsker(context: CommandContext): () => Promise<string> {
+/** Returns a function that prompts once for the stack's passphrase, without echoing it. A new one must be typed twice. */
+function passphraseAsker(context: CommandContext): (isNew: boolean) => Promise<string> {
   let answer: Promise<string> | undefined;
-  const askPassphrase = async () => {
-    const question =
-      "Enter the passphrase for this stack's secrets (may be empty; set PULUMI_CONFIG_PASSPHRASE to skip this prompt): ";
+  const askPassphrase = async (isNew: boolean) => {
+    const question = `${isNew ? "Choose a" : "Enter the"} passphrase for this stack's secrets (may be empty; set PULUMI_CONFIG_PASSPHRASE to skip this prompt): `;
     const passphrase = await askHidden(context, context.stdout, question);
-    if (passphrase !== undefined) return passphrase;
-    throw inputError("no passphrase entered", { hint: "set PULUMI_CONFIG_PASSPHRASE; it may be empty" });
+    if (passphrase === undefined)
+      throw inputError("no passphrase entered", { hint: "set PULUMI_CONFIG_PASSPHRASE; it may be empty" });
+    // After a typing error, nobody could read the stack's secrets.
+    if (isNew && passphrase !== "" && (await askHidden(context, context.stdout, "Enter it again: ")) !== passphrase)
+      throw inputError("the passphrases do not match", { hint: "run the command again" });
+    return passphrase;
   };
-  return () => {
-    answer ??= askPassphrase();
+  return (isNew) => {
+    answer ??= askPassphrase(isNew);
     return answer;
   };
 }

@@ -37,13 +37,19 @@ export interface StackLocation {
   readonly stack: string | undefined;
   readonly env: NodeJS.ProcessEnv;
   /** Prompts for the passphrase if the environment does not provide it. Undefined if prompting is not possible. */
-  readonly askPassphrase?: (() => Promise<string>) | undefined;
+  readonly askPassphrase?: ((isNew: boolean) => Promise<string>) | undefined;
 }
 
-/** Returns the stack's passphrase. @throws RecoveryError "input" if it is not set and prompting is not possible. */
-export async function passphraseFor({ env, askPassphrase }: Pick<StackLocation, "env" | "askPassphrase">) {
+/**
+ * Returns the stack's passphrase. `isNew` is true if there is no salt yet against which it could be checked.
+ * @throws RecoveryError "input" if it is not set and prompting is not possible.
+ */
+export async function passphraseFor(
+  { env, askPassphrase }: Pick<StackLocation, "env" | "askPassphrase">,
+  isNew = false,
+) {
   const isSet = env.PULUMI_CONFIG_PASSPHRASE !== undefined || (env.PULUMI_CONFIG_PASSPHRASE_FILE ?? "") !== "";
-  return isSet || askPassphrase === undefined ? findPassphrase(env) : askPassphrase();
+  return isSet || askPassphrase === undefined ? findPassphrase(env) : askPassphrase(isNew);
 }
 
 /** Checks whether a passphrase protects the stack's secrets, rather than Pulumi Cloud or a key service. */
@@ -55,10 +61,14 @@ export function usesPassphrase({ project, backend, name }: FoundStack): boolean 
 }
 
 /** Returns the environment with the stack's passphrase, if it has one. Prompts if necessary. */
-export async function withPassphrase(location: StackLocation, stack: FoundStack): Promise<NodeJS.ProcessEnv> {
+export async function withPassphrase(
+  location: StackLocation,
+  stack: FoundStack,
+  isNew = false,
+): Promise<NodeJS.ProcessEnv> {
   const { env } = location;
   if (env.PULUMI_CONFIG_PASSPHRASE !== undefined || !usesPassphrase(stack)) return env;
-  return { ...env, PULUMI_CONFIG_PASSPHRASE: await passphraseFor(location) };
+  return { ...env, PULUMI_CONFIG_PASSPHRASE: await passphraseFor(location, isNew) };
 }
 
 /** A stack that has been located but not read. */
@@ -233,7 +243,7 @@ export async function createStack(
   const config = StackConfig.read(found.project, name);
   config.requireSupported();
   const salt = config.findSalt();
-  const crypter = await openCrypter(await passphraseFor(location), salt ?? newSalt);
+  const crypter = await openCrypter(await passphraseFor(location, (salt ?? newSalt) === undefined), salt ?? newSalt);
   const checkpoint = emptyCheckpoint(`${organization}/${found.project.name}/${name}`);
   writeState(found.backend, found.project.name, name, renderCheckpoint(checkpoint, crypter, new Date()));
   if (salt === undefined) {

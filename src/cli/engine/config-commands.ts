@@ -94,13 +94,14 @@ async function set(
   const location = locate(context, options);
   const found = findStack(location);
   const engine = stackEngine(location, found);
-  const { isFile, path: file } = StackConfig.read(found.project, found.name);
+  const stored = StackConfig.read(found.project, found.name);
+  const { isFile, path: file } = stored;
   if (!isFile && !(await engine.exists()))
     throw inputError(`stack ${found.name} not found, and ${file} does not exist`, {
       hint: withSimilarStack(found, `run \`quorate stack init ${found.name}\`, or select another stack with --stack`),
     });
   // Prompt for the passphrase before the value is read from the terminal.
-  if (options.secret === true) await withPassphrase(location, found);
+  if (options.secret === true) await withPassphrase(location, found, stored.findSalt() === undefined);
   const value = given ?? (await readValue(context, key, isPassword));
   if (options.secret === true) await engine.setSecret({ key, path }, value);
   else

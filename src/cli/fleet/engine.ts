@@ -40,8 +40,9 @@ export async function fleetEngine(
   let location = { ...locate(given, {}), engine };
   const project = findProject(location);
   // Prompt now, because the progress line would overwrite a later prompt.
+  const isNew = location.askPassphrase !== undefined && (await stackNames(location)).length === 0;
   for (const { name } of clusters)
-    location = { ...location, env: await withPassphrase(location, { ...project, name }) };
+    location = { ...location, env: await withPassphrase(location, { ...project, name }, isNew) };
   const engineOf = (stack: string, env = location.env): StackEngine => stackEngine({ ...location, stack, env });
   // The first stack that this run has created. Stacks are created in turn, so that the others can share its key.
   let first: Promise<string | undefined> = Promise.resolve(undefined);

@@ -17,7 +17,7 @@ export type PassphraseSource = Pick<StackLocation, "env" | "askPassphrase">;
 export async function findCrypter(source: PassphraseSource, salt: string | undefined): Promise<Crypter | undefined> {
   const { env, askPassphrase } = source;
   if (!env.PULUMI_CONFIG_PASSPHRASE && !env.PULUMI_CONFIG_PASSPHRASE_FILE && !askPassphrase) return undefined;
-  const passphrase = await passphraseFor(source);
+  const passphrase = await passphraseFor(source, salt === undefined);
   return passphrase === "" ? undefined : openCrypter(passphrase, salt);
 }
 

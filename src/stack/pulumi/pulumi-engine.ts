@@ -6,7 +6,13 @@ import { unsealed } from "../../engine/checkpoint-resource";
 import { type EventSink, message } from "../../engine/events";
 import { takeLock } from "../../engine/lock";
 import { openCrypter } from "../../engine/passphrase";
-import { type FoundStack, missingStackError, passphraseFor, type StackLocation } from "../../engine/stack";
+import {
+  type FoundStack,
+  missingStackError,
+  passphraseFor,
+  type StackLocation,
+  withPassphrase,
+} from "../../engine/stack";
 import { type PlainConfig, StackConfig } from "../../engine/stack-config";
 import { recordedResources } from "../recorded-resources";
 import type {
@@ -99,7 +105,9 @@ export class PulumiEngine implements StackEngine {
     const other = sibling === undefined ? "{}" : await this.cli.output(["stack", "export", "--stack", sibling]);
     const salt = textAt(JSON.parse(other), "deployment", "secrets_providers", "state", "salt");
     if (salt !== undefined) await openCrypter(await passphraseFor(this.location), salt);
-    const provider = StackConfig.read(project, name).secretsProvider;
+    const config = StackConfig.read(project, name);
+    await withPassphrase(this.location, this.stack, (salt ?? config.findSalt()) === undefined);
+    const provider = config.secretsProvider;
     const flags = provider === undefined ? [] : [`--secrets-provider=${provider}`];
     await this.withSecrets(["stack", "init", "--no-select", ...flags]);
   }
