@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { expect } from "chai";
 import { etcdPages } from "./etcd-pages";
 import { installPages } from "./install-pages";
+import { kubesprayPage, kubesprayRows } from "./kubespray-pages";
 import { leftOut } from "./left-out";
 import { objectPages } from "./object-pages";
 import { note } from "./outcomes";
@@ -27,7 +28,7 @@ const tables: readonly Rows[] = [
   ...etcdPages,
   objectPages,
   installPages,
-  { "README.md": readme, "docs/tutorial.md": tutorial },
+  { "README.md": readme, "docs/tutorial.md": tutorial, [kubesprayPage]: Object.values(kubesprayRows) },
 ];
 
 describe("the documented commands", () => {

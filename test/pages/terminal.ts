@@ -40,14 +40,14 @@ export class Terminal {
   /** `home` is the directory for the terminal's state file. `within` is a wrapper command that starts the terminal. */
   constructor(
     home: string,
-    private readonly start: { readonly cwd: string; readonly env: NodeJS.ProcessEnv },
+    private readonly start: { readonly cwd: string; readonly env: NodeJS.ProcessEnv; readonly timeoutMs?: number },
     private readonly within: readonly string[] = [],
   ) {
     this.state = path.join(home, ".terminal");
     fs.rmSync(this.state, { force: true });
   }
 
-  /** Runs one command and waits for it to exit (timeout 10 minutes). */
+  /** Runs one command and waits for it to exit (default timeout: 10 minutes). */
   async type(command: string, answers: readonly Answer[] = []): Promise<TypedEnd> {
     const [program = "", ...args] = [...this.within, "script", "-qefc", 'bash -c "$TERMINAL_SCRIPT"', "/dev/null"];
     const child = spawn(program, args, {
@@ -63,7 +63,7 @@ export class Terminal {
         TERMINAL_LAST: String(this.last),
       },
       stdio: ["pipe", "pipe", "inherit"],
-      timeout: 10 * 60_000,
+      timeout: this.start.timeoutMs ?? 10 * 60_000,
     });
     let shown = "";
     let answered = 0;

@@ -6,6 +6,10 @@ import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
 import { parse } from "yaml";
+import { packageRoot } from "../../../../src/core/package-root";
+import { kubesprayPage, kubesprayRows } from "../../../pages/kubespray-pages";
+import { Terminal } from "../../../pages/terminal";
+import { typePage } from "../../../pages/typed-row";
 import { declare } from "../../lab/etcd-project";
 import { labOrSkip, openTimeoutMs, waitUntil } from "../../lab/lab";
 import { logCommand, Project } from "../../lab/project";
@@ -23,7 +27,7 @@ export async function startOperator(lab: UpstreamLab, project: Project, options 
   await lab.reset(options);
   await lab.kubectl("create secret generic before --from-literal=password=written-before");
   const ca = await lab.host("node1").run("cat /etc/kubernetes/ssl/ca.crt");
-  const output = join(lab.directory, "recovery");
+  const output = join(project.folder, "recovery");
   const script = join(output, "recover.sh");
 
   /** Runs recover.sh, and kills it with Ansible once it prints `killAt`. */
@@ -43,6 +47,22 @@ export async function startOperator(lab: UpstreamLab, project: Project, options 
     const [exitCode] = await once(child, killAt === undefined ? "close" : "exit");
     logCommand(`$ recover.sh\n${printed.slice(-3000)}--> ${exitCode} after ${(Date.now() - startedAt) / 1000} s\n\n`);
     return { exitCode, printed, tail: printed.slice(-8000) };
+  }
+
+  /** Runs commands of the kubespray page as printed, in the project. */
+  async function typeFromPage(...names: readonly (keyof typeof kubesprayRows)[]): Promise<void> {
+    const env = { ...process.env, ...project.environment };
+    const terminal = new Terminal(project.folder, { cwd: project.folder, env, timeoutMs: caseTimeoutMs });
+    await terminal.type(`alias quorate=${join(packageRoot, "bin/quorate.js")}`);
+    const paths = {
+      "inventory/prod/hosts.ini": `${lab.inventory} --extra-vars ${lab.extraVars}`,
+      "~/kubespray": lab.checkout,
+    };
+    await typePage(
+      kubesprayPage,
+      names.map((name) => kubesprayRows[name]),
+      { terminal, paths },
+    );
   }
 
   const expectHealthy = (...nodes: readonly string[]) =>
@@ -71,6 +91,7 @@ export async function startOperator(lab: UpstreamLab, project: Project, options 
     project,
     output,
     runScript,
+    typeFromPage,
     generate: (...args: readonly string[]) =>
       project.succeed(
         ...["inventory", "-i", lab.inventory, "--extra-vars", lab.extraVars],

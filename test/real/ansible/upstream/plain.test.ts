@@ -1,7 +1,7 @@
 // Recoveries with the unmodified kubespray: two control-plane hosts, an etcd-only host, a worker and no load balancer.
 
 import { spawnSync } from "node:child_process";
-import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
 import { stringify } from "yaml";
@@ -40,8 +40,10 @@ describe("a recovery with the real kubespray", function () {
   });
 
   it("rebuilds the first control-plane host while the worker is down, and cluster.yml then does no harm", async () => {
-    const { lab, generate, recover, expectRecovered } = await start();
+    const { lab, output, generate, typeFromPage, recover, expectRecovered } = await start();
     await lab.reinstall("node1");
+    await typeFromPage("observe");
+    rmSync(output, { recursive: true });
     await lab.host("node4").powerOff();
     await generate("--broken-etcd", "node1", "--broken-control-plane", "node1");
     const printed = await recover();
@@ -56,7 +58,9 @@ describe("a recovery with the real kubespray", function () {
   });
 
   it("restores data on its own mount, and resumes after it is killed while a member joins", async () => {
-    const { lab, output, generate, runScript, recover, expectRecovered } = await start({ isDataMounted: true });
+    const { lab, output, generate, typeFromPage, runScript, recover, expectRecovered } = await start({
+      isDataMounted: true,
+    });
     for (const name of ["node1", "node3"])
       await lab.host(name).run("mountpoint /var/lib/etcd && systemctl stop etcd && rm -r /var/lib/etcd/member/wal");
     await generate("--broken-etcd", "node1,node3", "--survivor", "node2");
@@ -64,6 +68,7 @@ describe("a recovery with the real kubespray", function () {
     const killed = await runScript([], "Join Member | Refresh etcd config");
     expect(killed.exitCode, killed.tail).to.equal(null);
     const id = readFileSync(join(output, "id"), "utf8").trim();
+    await typeFromPage("earlier");
     expect(await recover()).to.contain("resuming the recovery");
     await expectRecovered();
     expect(readFileSync(join(output, "id"), "utf8").trim()).to.equal(id);
@@ -71,17 +76,15 @@ describe("a recovery with the real kubespray", function () {
   });
 
   it("rebuilds all hosts from a Quorate backup", async () => {
-    const { lab, project, output, generate, recover, expectRecovered } = await start();
+    const { lab, project, output, typeFromPage, expectRecovered } = await start();
     await waitUntil("capture", () => project.succeed("capture", "-s", "prod", "--inventory", lab.inventory));
     const identity = await declareBackups(project, { kind: "directory", path: join(lab.directory, "backups") });
     await project.succeed("backup", "create", "-s", "prod");
     await lab.reinstall("node1", "node2", "node3");
-    await generate(
-      ...["--broken-etcd", "node1,node2,node3", "--broken-control-plane", "node1,node2"],
-      ...["--backup", "latest", "-s", "prod", "--identity", identity],
-    );
+    copyFileSync(identity, join(project.folder, "backup-key.txt"));
+    await typeFromPage("backup");
     expect(existsSync(join(output, "decrypted"))).to.equal(true);
-    await recover();
+    await typeFromPage("preflight", "recover");
     await expectRecovered();
     expect(existsSync(join(output, "decrypted"))).to.equal(false);
     expect(await lab.host("node1").run("find /var/lib/quorate -name '*.db'")).to.equal("");
