@@ -22,8 +22,24 @@ on node1 'systemctl stop etcd && mv /var/lib/etcd /var/lib/by-hand.old'
 ${restoreScript(lab)}`;
 }
 
+/** The same script with Quorate's reads of the data, each overlapped as far as possible. Quorate cannot be faster than this. */
+function checkedScript(lab: SystemdEtcdLab): string {
+  const status = "etcdutl snapshot status";
+  return `${client}
+ctl snapshot save /var/lib/by-hand.db & saving=$!
+on node1 'until [ -e /var/lib/by-hand.db.part ]; do sleep 0.1; done; tail -c +1 -f -s 0.1 --pid "$(pgrep -nx etcdctl)" /var/lib/by-hand.db.part' |
+  tee by-hand.db | openssl dgst -sha256 & copying=$!
+wait $saving
+on node1 'openssl dgst -sha256 /var/lib/by-hand.db & ${status} /var/lib/by-hand.db; wait'
+wait $copying; sync by-hand.db
+on node1 'systemctl stop etcd && ${status} /var/lib/etcd/member/snap/db && mv /var/lib/etcd /var/lib/by-hand.old'
+on node1 openssl dgst -sha256 /var/lib/by-hand.db &
+${restoreScript(lab, `on node1 ${status} /var/lib/etcd/member/snap/db`)}
+ctl endpoint hashkv --cluster`;
+}
+
 /** Returns a script that builds a three-member cluster from the snapshot on the first host. */
-function restoreScript(lab: SystemdEtcdLab): string {
+function restoreScript(lab: SystemdEtcdLab, beforeStart = ""): string {
   const url = (number: number) => `https://${hostOf(lab, number - 1).address}:2380`;
   const cluster = (count: number) =>
     lab.hosts
@@ -35,6 +51,7 @@ until ctl member add etcd${number} --learner --peer-urls ${url(number)}; do slee
 on node${number} "sed -i.whole 's#^ETCD_INITIAL_CLUSTER=.*#ETCD_INITIAL_CLUSTER=${cluster(number)}#' /etc/etcd.env; systemctl start etcd; mv /etc/etcd.env.whole /etc/etcd.env"
 until ctl member promote "$(ctl member list | grep ${url(number)} | cut -d , -f 1)"; do sleep 0.5; done`;
   return `on node1 etcdutl snapshot restore /var/lib/by-hand.db --data-dir /var/lib/etcd --name etcd1 --initial-cluster ${cluster(1)} --initial-advertise-peer-urls ${url(1)} --initial-cluster-token $RANDOM
+${beforeStart}
 on node1 systemctl start etcd${joinScript(2)}${joinScript(3)}
 until ctl endpoint health --cluster; do sleep 0.5; done`;
 }
@@ -47,7 +64,12 @@ export async function database(bench: Bench): Promise<void> {
     await host.run("printf '%s\\n' ETCD_QUOTA_BACKEND_BYTES=8000000000 >> /etc/etcd.env; systemctl restart etcd");
   await fill(bench, lab);
   const repairs: Repair[] = [];
-  const { ours, theirs } = await alternate(bench.runs, {
+  const byHand = (text: string) => async () => {
+    const { seconds } = await afterLoss(lab, () => timeScript(bench, lab, text));
+    rmSync(join(bench.directory, "by-hand.db"));
+    return seconds;
+  };
+  const { ours, theirs, checked } = await alternate(bench.runs, {
     ours: async () => {
       const project = new Project("prod");
       try {
@@ -64,11 +86,8 @@ export async function database(bench: Bench): Promise<void> {
         project.remove();
       }
     },
-    theirs: async () => {
-      const { seconds } = await afterLoss(lab, () => timeScript(bench, lab, script(lab)));
-      rmSync(join(bench.directory, "by-hand.db"));
-      return seconds;
-    },
+    theirs: byHand(script(lab)),
+    checked: byHand(checkedScript(lab)),
   });
   bench.figures.push(
     {
@@ -78,6 +97,12 @@ export async function database(bench: Bench): Promise<void> {
       against: { name: "etcdctl and scp", theirs },
       atMost: 1,
       isHeadline: true,
+    },
+    {
+      name: "the same restore, compared with a script that has Quorate's checks of the data",
+      unit: "s",
+      ours,
+      against: { name: "etcdctl, ssh and openssl", theirs: checked },
     },
     {
       name: "memory during the 2 GB restore, all processes",
