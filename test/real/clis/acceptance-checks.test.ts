@@ -10,7 +10,9 @@ import { skip } from "../../skip";
 
 const { version } = require("@pulumi/command/package.json") as { readonly version: string };
 const pluginFolder = `plugins/resource-command-v${version}`;
-const installedPlugin = path.join(process.env.PULUMI_HOME ?? path.join(os.homedir(), ".pulumi"), pluginFolder);
+// The test runner changes HOME, and the CLI finds its directory through the account.
+const pulumiHome = process.env.PULUMI_HOME ?? path.join(os.userInfo().homedir, ".pulumi");
+const installedPlugin = path.join(pulumiHome, pluginFolder);
 
 describe("AcceptanceChecks under the Pulumi CLI", function () {
   this.timeout(600_000);
