@@ -96,7 +96,7 @@ const inputFlag = /^--(?!log-)[\w-]*(?:file|certificate|key|config)=(\/[\w./+-]+
 function findUnloggedMissingFiles(node: NodeFacts, reported: ReadonlySet<string>): readonly CauseFinding[] {
   return node.servers.flatMap((server) => {
     if (server.isWell || reported.has(server.name)) return [];
-    const paths = server.args.flatMap((word) => inputFlag.exec(word)?.[1] ?? []);
+    const paths = [...new Set(server.args.flatMap((word) => inputFlag.exec(word)?.[1] ?? []))];
     const missing = paths.flatMap((path) => {
       const place = server.onHost(path);
       const kind = place === undefined ? undefined : node.file(place)?.kind;

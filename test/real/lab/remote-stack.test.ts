@@ -87,14 +87,17 @@ describe("a hand-written program with an s3:// backend and a second provider", f
     writeProgram("pending");
     expect(await quorate("backup", "create")).to.contain("is stored and verified");
     await Promise.all(lab.hosts.map(wipe));
-    // A missing file is written outside the engine, under the backend's lock.
+    // The same run puts a missing file back.
     await host(2).run("rm /etc/ssl/etcd/ssl/ca.pem");
-    expect(await quorate("restore", "--yes")).to.contain("etcd was restored");
+    expect(await quorate("restore", "--yes"))
+      .to.contain("etcd was restored")
+      .and.contain("etcd needs /etc/ssl/etcd/ssl/ca.pem, which is missing");
+    await host(2).run("test -s /etc/ssl/etcd/ssl/ca.pem");
     await expectData();
     expect(fs.readFileSync(file("note"), "utf8")).to.equal("applied\n");
     expect(await quorate("doctor"))
       .to.contain(host(0).name)
       .and.not.contain("could not compare");
-    expect((await history()).map(({ command }) => command)).to.deep.equal(["restore", "restore-files", "up", "up"]);
+    expect((await history()).map(({ command }) => command)).to.deep.equal(["restore", "up", "up"]);
   });
 });
