@@ -11,6 +11,7 @@ describe("a recovery with the real kubespray behind a load balancer", function (
   it("finds and rebuilds the second of three control-plane hosts, and keeps the endpoint", async () => {
     const { lab, generate, recover, expectRecovered } = await start();
     await lab.reinstall("node2");
+    await lab.waitForLeader("node1");
     await generate("--observe");
     await recover();
     await expectRecovered();

@@ -42,6 +42,7 @@ describe("a recovery with the real kubespray", function () {
   it("rebuilds the first control-plane host while the worker is down, and cluster.yml then does no harm", async () => {
     const { lab, output, generate, typeFromPage, recover, expectRecovered } = await start();
     await lab.reinstall("node1");
+    await lab.waitForLeader("node2");
     await typeFromPage("observe");
     rmSync(output, { recursive: true });
     await lab.host("node4").powerOff();

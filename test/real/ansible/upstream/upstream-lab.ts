@@ -130,6 +130,13 @@ export async function openUpstreamLab(layout: Layout) {
     runClusterPlaybook,
     kubectl,
     waitReady,
+    /** Waits until a member serves reads, which takes an election if the leader was lost. */
+    waitForLeader: (name: string) =>
+      waitUntil("etcd has a leader", () =>
+        host(name)
+          .run("etcdctl.sh endpoint health")
+          .then(() => true),
+      ),
     /** Brings up the healthy cluster. With `isDataMounted`, /var/lib/etcd is a mount point. */
     async reset({ isDataMounted = false } = {}): Promise<void> {
       writeSite();
