@@ -69,11 +69,13 @@ describe("a recovery with the real kubespray", function () {
     const killed = await runScript([], "Join Member | Refresh etcd config");
     expect(killed.exitCode, killed.tail).to.equal(null);
     const id = readFileSync(join(output, "id"), "utf8").trim();
-    await typeFromPage("earlier");
     expect(await recover()).to.contain("resuming the recovery");
     await expectRecovered();
     expect(readFileSync(join(output, "id"), "utf8").trim()).to.equal(id);
     for (const name of lab.layout.etcd) await lab.host(name).run(`test -s /var/lib/etcd/quorate-${id}/member/snap/db`);
+    await lab.reinstall("node3");
+    await lab.waitForLeader("node1");
+    await typeFromPage("earlier");
   });
 
   it("rebuilds all hosts from a Quorate backup", async () => {
