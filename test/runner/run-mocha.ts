@@ -58,6 +58,8 @@ export async function runMocha(run: MochaRun): Promise<MochaEnd> {
         QUORATE_TEST_RESULTS: undefined,
         MOCHA_OPTIONS: undefined,
         XDG_CACHE_HOME: cacheHome,
+        // cargo builds uutils and sudo-rs, and would not find its toolchain in the private HOME.
+        RUSTUP_HOME: process.env.RUSTUP_HOME ?? join(homedir(), ".rustup"),
         ...(run.isBare ? {} : quickStart(folder)),
         ...run.variables,
         ...own,
