@@ -54,14 +54,17 @@ find /run /dev/shm /tmp -maxdepth 1 -name 'quorate-session*' | wc -l`;
 
 const named = (side: string, usage: Usage) => Object.entries(usage).map(([key, value]) => [`${side} ${key}`, value]);
 
-/** Returns the measures whose median in the last third is above that of the first third. */
+/** Returns the measures that are higher in the last third than in the first. */
 function growing(cycles: readonly Usage[]): readonly string[] {
-  const usual = (part: readonly Usage[], key: string) => median(part.map((usage) => usage[key] ?? Number.NaN));
   const third = Math.ceil(cycles.length / 3);
-  const [early, late] = [cycles.slice(0, third), cycles.slice(-third)];
-  // The resident size also has garbage, and the number of connections depends on the last fault.
-  const allowance = (key: string) => (key.endsWith("live MB") ? 1.05 : 1.2);
-  return Object.keys(cycles[0] ?? {}).filter((key) => !(usual(late, key) <= allowance(key) * usual(early, key) + 1));
+  return Object.keys(cycles[0] ?? {}).filter((key) => {
+    const values = cycles.map((usage) => usage[key] ?? Number.NaN);
+    const [early, late] = [values.slice(0, third), values.slice(-third)];
+    // A collection during a backup also finds its buffers, so compare the lowest values. A leak raises those too.
+    if (key.endsWith("live MB")) return !(Math.min(...late) <= 1.05 * Math.min(...early) + 1);
+    // The resident size includes garbage, and the number of connections depends on the last fault.
+    return !(median(late) <= 1.2 * median(early) + 1);
+  });
 }
 
 async function soak(lab: SystemdEtcdLab, project: Project, minutes: number): Promise<void> {
