@@ -68,6 +68,10 @@ describe("a recovery with the real kubespray", function () {
     // The cluster now has two voters, and the second one has not started.
     const killed = await runScript([], "Join Member | Refresh etcd config");
     expect(killed.exitCode, killed.tail).to.equal(null);
+    // The preflight refuses a restore for as long as the first voter calls itself the leader.
+    await waitUntil("node2 steps down", async () =>
+      (await lab.host("node2").run("etcdctl.sh endpoint status -w fields")).includes('"Leader" : 0'),
+    );
     const id = readFileSync(join(output, "id"), "utf8").trim();
     expect(await recover()).to.contain("resuming the recovery");
     await expectRecovered();
