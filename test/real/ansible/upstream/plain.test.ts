@@ -64,14 +64,12 @@ describe("a recovery with the real kubespray", function () {
     });
     for (const name of ["node1", "node3"])
       await lab.host(name).run("mountpoint /var/lib/etcd && systemctl stop etcd && rm -r /var/lib/etcd/member/wal");
+    await lab.waitForNoLeader("node2");
     await generate("--broken-etcd", "node1,node3", "--survivor", "node2");
     // The cluster now has two voters, and the second one has not started.
     const killed = await runScript([], "Join Member | Refresh etcd config");
     expect(killed.exitCode, killed.tail).to.equal(null);
-    // The preflight refuses a restore for as long as the first voter calls itself the leader.
-    await waitUntil("node2 steps down", async () =>
-      (await lab.host("node2").run("etcdctl.sh endpoint status -w fields")).includes('"Leader" : 0'),
-    );
+    await lab.waitForNoLeader("node2");
     const id = readFileSync(join(output, "id"), "utf8").trim();
     expect(await recover()).to.contain("resuming the recovery");
     await expectRecovered();
@@ -106,6 +104,7 @@ describe("a recovery with the real kubespray", function () {
     const packed = await lab.host("node1").run("tar -cz -C / etc/kubernetes/ssl etc/kubernetes/pki | base64 -w0");
     writeFileSync(pkiBackup, Buffer.from(packed, "base64"));
     await lab.reinstall("node1", "node2");
+    await lab.waitForNoLeader("node3");
     const pulumi = async (...args: readonly string[]) => expectExit(await project.startPulumi(args).ended, 0);
     await pulumi("stack", "init", "prod");
     const settings = {

@@ -137,6 +137,11 @@ export async function openUpstreamLab(layout: Layout) {
           .run("etcdctl.sh endpoint health")
           .then(() => true),
       ),
+    /** Waits until a member has noticed that quorum is lost. Until then, a restore is refused. */
+    waitForNoLeader: (name: string) =>
+      waitUntil("etcd has no leader", async () =>
+        (await host(name).run("etcdctl.sh endpoint status -w fields")).includes('"Leader" : 0'),
+      ),
     /** Brings up the healthy cluster. With `isDataMounted`, /var/lib/etcd is a mount point. */
     async reset({ isDataMounted = false } = {}): Promise<void> {
       writeSite();
