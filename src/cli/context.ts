@@ -249,7 +249,7 @@ function passphraseAsker(context: CommandContext): (isNew: boolean) => Promise<s
     const passphrase = await askHidden(context, context.stdout, question);
     if (passphrase === undefined)
       throw inputError("no passphrase entered", { hint: "set PULUMI_CONFIG_PASSPHRASE; it may be empty" });
-    // After a typing error, nobody could read the stack's secrets.
+    // A typo in a new passphrase would make the stack's secrets unreadable.
     if (isNew && passphrase !== "" && (await askHidden(context, context.stdout, "Enter it again: ")) !== passphrase)
       throw inputError("the passphrases do not match", { hint: "run the command again" });
     return passphrase;
