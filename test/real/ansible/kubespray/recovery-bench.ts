@@ -153,6 +153,16 @@ export function recoveryBench(lab: SystemdEtcdLab, tools: AnsibleTools & { reado
     return writeInventory("hosts.ini", `[etcd]\n${hosts}\n[kube_control_plane]\n${controlPlanes.join("\n")}\n`);
   }
 
+  /** Returns Ansible's reasons for the last failed tasks, which the command leaves in the log. */
+  function failedTasks(): string {
+    const log = join(folder, "out", "ansible.log");
+    const lines = existsSync(log) ? readFileSync(log, "utf8").split("\n") : [];
+    return lines
+      .filter((line) => line.includes("fatal: "))
+      .slice(-3)
+      .join("\n");
+  }
+
   /** A stack that runs Ansible against the lab's hosts. */
   function openStack(declared: Readonly<Record<string, unknown>>): RecoveryStack {
     const project = new Project("kubespray");
@@ -180,7 +190,7 @@ export function recoveryBench(lab: SystemdEtcdLab, tools: AnsibleTools & { reado
       start,
       run: async (...args) => {
         const end = await start(...args).ended;
-        expect(end.exitCode, end.output).to.equal(0);
+        expect(end.exitCode, `${end.output}\n${failedTasks()}`).to.equal(0);
         return end.output;
       },
       refused: async (...args) => {
