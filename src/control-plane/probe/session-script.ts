@@ -2,7 +2,6 @@
 // The output of each section is printed between marker lines. The markers contain a random boundary string, so that nothing on the
 // node can forge the end of a section.
 
-import { ParseCache } from "../../core/parse-cache";
 import { quoteWord } from "../../core/quote";
 import { renderTemplate } from "../../core/template";
 
@@ -30,18 +29,6 @@ const sectionBytesMax = 16_000_000;
 
 /** Sections include the same shell functions. Cutting before each comment and function, and after each function, yields equal pieces. */
 const pieceStart = /(?<=\n)(?=#|\w+\(\) )|(?<=\n[})]\n)/;
-
-/** The last pieces of each section. Most nodes get the same text, so it is cut and quoted once for all of them. */
-const lastPieces = new ParseCache();
-
-function piecesOf({ name, text }: SectionScript): readonly { readonly text: string; quoted(): string }[] {
-  return lastPieces.get(name, text, () =>
-    text.split(pieceStart).map((piece) => {
-      let quoted: string | undefined;
-      return { text: piece, quoted: () => (quoted ??= quoteWord(piece)) };
-    }),
-  );
-}
 
 let start: string | undefined;
 
@@ -73,10 +60,9 @@ export class SentTexts {
   sectionCommands({ sections, first, isFollowUp = false }: SectionsToRun): readonly string[] {
     // A session that has received no text is new, and has not checked PATH.
     const commands = isFollowUp && this.count > 0 ? [] : ["check_path"];
-    const call = (command: string, section: SectionScript) => {
-      const { name, deadlineSeconds, text, environment = {} } = section;
+    const call = (command: string, { name, deadlineSeconds, text, environment = {} }: SectionScript) => {
       const stored = this.store(text, commands, () => {
-        const pieces = piecesOf(section).map((piece) => this.store(piece.text, commands, piece.quoted));
+        const pieces = text.split(pieceStart).map((piece) => this.store(piece, commands, () => quoteWord(piece)));
         return `"${pieces.join("")}"`;
       });
       commands.push(
