@@ -2,14 +2,15 @@
 // Prints what both sides use between the faults. Exits with 1 if that grows, if a command ends, or if the journal does not verify.
 
 import { equal, ok } from "node:assert/strict";
-import { mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { openStore } from "../src/backup/repository/open-store";
 import { tableLines } from "../src/core/table";
 import { StreamProcess, untilReached } from "../test/real/etcd/stream-site";
 import { type LabHost, openSystemdEtcdLab, type SystemdEtcdLab } from "../test/real/lab/lab";
-import { Project } from "../test/real/lab/project";
+import { Project, type RunningCommand } from "../test/real/lab/project";
+import { waitUntil } from "../test/real/lab/wait-until";
 import { median } from "./figure";
 import { sumOverProcesses } from "./measure";
 import { hostOf } from "./real-nodes";
@@ -60,8 +61,7 @@ function growing(cycles: readonly Usage[]): readonly string[] {
   return Object.keys(cycles[0] ?? {}).filter((key) => {
     const values = cycles.map((usage) => usage[key] ?? Number.NaN);
     const [early, late] = [values.slice(0, third), values.slice(-third)];
-    // A collection during a backup also finds its buffers, so compare the lowest values. A leak raises those too.
-    if (key.endsWith("live MB")) return !(Math.min(...late) <= 1.05 * Math.min(...early) + 1);
+    if (key.endsWith("live MB")) return !(median(late) <= 1.05 * median(early) + 1);
     // The resident size includes garbage, and the number of connections depends on the last fault.
     return !(median(late) <= 1.2 * median(early) + 1);
   });
@@ -84,14 +84,20 @@ async function soak(lab: SystemdEtcdLab, project: Project, minutes: number): Pro
       NODE_OPTIONS: `--require ${JSON.stringify(join(__dirname, "live-heap.js"))}`,
       QUORATE_LIVE_HEAP: at(`${name}.heap`),
     });
-  const liveHeapOf = (name: string) => ({ "live MB": Number(readFileSync(at(`${name}.heap`), "utf8")) });
+  const liveHeapOf = async (name: string, { child }: RunningCommand) => {
+    const file = at(`${name}.heap`);
+    rmSync(file, { force: true });
+    child.kill("SIGUSR2");
+    await waitUntil(`${name} has measured its heap`, async () => existsSync(file));
+    return [`${name} live MB`, Number(readFileSync(file, "utf8"))] as const;
+  };
   const watch = start("watch", "watch", "--every", "20s");
   const stream = start("stream", "backup", "stream", "--backup-after", "10m");
   const events = new StreamProcess(stream.child);
   const sample = async (): Promise<Usage> =>
     Object.fromEntries([
-      ...named("watch", { ...usageOf(String(watch.child.pid)), ...liveHeapOf("watch") }),
-      ...named("stream", { ...usageOf(String(stream.child.pid)), ...liveHeapOf("stream") }),
+      ...named("watch", usageOf(String(watch.child.pid))),
+      ...named("stream", usageOf(String(stream.child.pid))),
       ["temporary", readdirSync(at("tmp")).length],
       ...named("nodes", await usageOfNodes(lab)),
     ]);
@@ -120,11 +126,12 @@ async function soak(lab: SystemdEtcdLab, project: Project, minutes: number): Pro
       // The lowest value leaves out a check or a backup that is running.
       const keys = Object.keys(samples[0] ?? {});
       const lowest = keys.map((key) => [key, Math.min(...samples.map((usage) => usage[key] ?? Number.NaN))] as const);
-      cycles.push(Object.fromEntries(lowest));
-      if (cycle === 0) rows.push(["fault", ...keys]);
+      const usage = [...lowest, await liveHeapOf("watch", watch), await liveHeapOf("stream", stream)];
+      cycles.push(Object.fromEntries(usage));
+      if (cycle === 0) rows.push(["fault", ...usage.map(([key]) => key)]);
       rows.push([
         `${name} on ${host.name}`,
-        ...lowest.map(([, value]) => value.toFixed(Number.isInteger(value) ? 0 : 1)),
+        ...usage.map(([, value]) => value.toFixed(Number.isInteger(value) ? 0 : 1)),
       ]);
       process.stderr.write(`${rows.at(-1)?.join(" ")}\n`);
     }
