@@ -79,7 +79,7 @@ describe("an old OpenSSH", function () {
     writeFileSync(sshd.knownHosts, `[127.0.0.1]:${sshd.port} ${publicKey("user")}\n`);
     expect(unreachable(await operator.open().observe("cp-0")).message).to.contain(sshd.fingerprint);
     const { port, configFile, fingerprint } = sshd;
-    await trustHost("127.0.0.1", { port, configFile, fingerprint, yes: true }, new TestContext());
+    await trustHost("127.0.0.1", { port, sshConfig: configFile, fingerprint, yes: true }, new TestContext());
     expect(await operator.open().observe("cp-0")).to.include({ kind: "observed" });
   });
 
