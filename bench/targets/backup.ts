@@ -9,7 +9,7 @@ import { openEtcdBinaries } from "../../test/real/etcd/loopback-cluster";
 import { S3Server } from "../../test/real/etcd/s3-server";
 import { SingleMemberSite } from "../../test/real/etcd/single-member-site";
 import { freePort } from "../../test/real/free-port";
-import { installBackupTool } from "../../test/real/lab/binaries";
+import { backupTools, installBackupTool } from "../../test/real/lab/binaries";
 import { alternate, type Bench, findProgram, measure, quorate } from "../measure";
 
 const sizes = [
@@ -36,7 +36,9 @@ export async function backup(bench: Bench): Promise<void> {
   const installed = await installBackupTool("age");
   if (installed.kind === "skipped") return void bench.skipped.push(installed.reason);
   const age = join(installed.directory, "bin/age");
-  if (!findProgram(bench, "age", [age, "--version"]) || !findProgram(bench, "gzip", ["gzip", "--version"])) return;
+  if (!findProgram(bench, "gzip", ["gzip", "--version"])) return;
+  // This build of age prints no version.
+  bench.versions.age = backupTools.age.replace("age=", "");
   bench.versions.etcd = binaries.version;
   const site = await SingleMemberSite.open(binaries);
   bench.defer(() => site.close());

@@ -99,7 +99,7 @@ export async function database(bench: Bench): Promise<void> {
       isHeadline: true,
     },
     {
-      name: "the same restore, compared with a script that has Quorate's checks of the data",
+      name: "restore 2 GB, compared with a script that also checks the data",
       unit: "s",
       ours,
       against: { name: "etcdctl, ssh and openssl", theirs: checked },

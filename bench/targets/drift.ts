@@ -73,11 +73,18 @@ export async function drift(bench: Bench): Promise<void> {
   findProgram(bench, "OpenSSH", ["ssh", "-V"]);
   const check = await checkOf(bench, lab);
   const playbook = await playbookOf(bench, lab);
-  const sides = { ours: check, theirs: playbook ?? (async () => 0) };
+  // OpenSSH 9.0 to 9.8 default to a key exchange that takes a tenth of a second. Older and newer versions have a fast one.
+  const checkWithCurve25519 = () => {
+    const sshConfig = readFileSync(lab.sshConfig, "utf8");
+    writeFileSync(lab.sshConfig, `KexAlgorithms curve25519-sha256\n${sshConfig}`);
+    return check().finally(() => writeFileSync(lab.sshConfig, sshConfig));
+  };
   const input = hostNames.join("\n");
   const logIn = ["xargs", "-P", "8", "-I{}", "ssh", "-n", "-F", lab.sshConfig, "{}", "true"];
-  const { ours, theirs, logins } = await alternate(bench.runs, {
-    ...sides,
+  const { ours, fast, theirs, logins } = await alternate(bench.runs, {
+    ours: check,
+    fast: checkWithCurve25519,
+    theirs: playbook ?? (async () => 0),
     logins: () => secondsOfCommand(logIn, { input }),
   });
   const against = (seconds: readonly number[]) =>
@@ -95,11 +102,6 @@ export async function drift(bench: Bench): Promise<void> {
     },
     { name: "30 ssh logins that run nothing", unit: "s", ours: logins },
   );
-  // OpenSSH 9.0 to 9.8 default to a key exchange that takes a tenth of a second. Older and newer versions have a fast one.
-  const sshConfig = readFileSync(lab.sshConfig, "utf8");
-  writeFileSync(lab.sshConfig, `KexAlgorithms curve25519-sha256\n${sshConfig}`);
-  const { fast } = await alternate(bench.runs, { fast: check });
-  writeFileSync(lab.sshConfig, sshConfig);
   const usual = { name: "the default key exchange", theirs: ours };
   bench.figures.push({ name: "drift check with curve25519", unit: "s", ours: fast, against: usual });
   // A suspended sshd still accepts connections but never responds. Such a host takes longer to detect than a powered-off host.

@@ -86,7 +86,8 @@ export function installOpenssl(version: string): Promise<Built | LabSkipped> {
   return installPackage("openssl", `openssl=${version}`);
 }
 
-const backupTools = { seaweedfs: "seaweedfs=4.18", minio: "minio-server=2025.01.20.14.49.07", age: "age=1.3.1" };
+/** The conda-forge package of each tool, as NAME=VERSION. */
+export const backupTools = { seaweedfs: "seaweedfs=4.18", minio: "minio-server=2025.01.20.14.49.07", age: "age=1.3.1" };
 
 /** An S3 server or age from conda-forge. The programs are bin/weed, bin/minio, bin/age and bin/age-keygen. */
 export function installBackupTool(name: keyof typeof backupTools): Promise<Built | LabSkipped> {
