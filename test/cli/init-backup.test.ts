@@ -48,4 +48,15 @@ describe("init's backup policy", () => {
     const { policy } = await offerBackup({ ...new TestContext(), cwd, stdin, stdout }, `${cwd}/site`, {});
     expect([policy?.store, answers]).to.deep.equal([{ kind: "directory", path: `${cwd}/store` }, []]);
   });
+
+  it("does not take ^C for the answer 'no backups'", async () => {
+    const listeners: (() => void)[] = [];
+    const stdin = Object.assign(new PassThrough(), { isTTY: true });
+    const write = () => {
+      for (const listener of listeners) listener();
+    };
+    const onInterrupt = (listener: () => void) => listeners.push(listener) && (() => undefined);
+    const context = { ...new TestContext(), cwd, stdin, stdout: { isTTY: true, write }, onInterrupt };
+    expect(await offerBackup(context, `${cwd}/site`, {}).catch(String)).to.contain("interrupted; nothing was written");
+  });
 });

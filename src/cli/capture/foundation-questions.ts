@@ -1,8 +1,8 @@
 // Asks the operator for the facts about a Cloud Foundry that neither the director nor an option has given.
 
 import type { DiscoveredSettings } from "../../bosh/foundation";
-import { inputError } from "../../core/errors";
-import { ask, type CommandContext } from "../context";
+import { askOrCancel } from "../ask-or-cancel";
+import type { CommandContext } from "../context";
 import { releasePattern } from "../options/foundation";
 
 /** Returns the answers. A skipped question leaves its setting unknown. @throws RecoveryError "input" after ^C. */
@@ -39,19 +39,10 @@ async function askYesOrNo(context: CommandContext, question: string): Promise<bo
 
 /** Repeats the question until the answer is valid or empty. */
 async function askFor(context: CommandContext, question: string, format: string, valid: RegExp): Promise<string> {
-  let isInterrupted = false;
-  const stopListening = context.onInterrupt(() => {
-    isInterrupted = true;
-  });
-  try {
-    // After the end of input, no answer can arrive.
-    while (context.stdin.readable) {
-      const answer = await ask(context, `${question} (${format}; Enter to skip):`);
-      if (isInterrupted) throw inputError("interrupted; nothing was written");
-      if (answer === "" || valid.test(answer)) return answer;
-    }
-    return "";
-  } finally {
-    stopListening();
+  // After the end of input, no answer can arrive.
+  while (context.stdin.readable) {
+    const answer = await askOrCancel(context, `${question} (${format}; Enter to skip):`);
+    if (answer === "" || valid.test(answer)) return answer;
   }
+  return "";
 }

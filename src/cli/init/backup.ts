@@ -10,7 +10,8 @@ import { inputError, isRecoveryError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import { plainMessages } from "../../core/mistake";
 import { readIdentities, refusePrivateKey } from "../../runs/backup/identity";
-import { ask, type CommandContext, hasTerminal } from "../context";
+import { askOrCancel } from "../ask-or-cancel";
+import { type CommandContext, hasTerminal } from "../context";
 
 export interface BackupOptions {
   /** If false, `init` does not ask. */
@@ -88,15 +89,16 @@ export async function offerBackup(
   { backup }: BackupOptions,
 ): Promise<BackupChoice> {
   while (backup !== false && hasTerminal(context)) {
-    const backupTo = await ask(
+    const backupTo = await askOrCancel(
       context,
       "store backups in (a directory or s3://BUCKET/PREFIX; press Enter for no backups):",
     );
     if (backupTo === "") break;
     const isS3 = backupTo.startsWith("s3://");
-    const backupEndpoint = (isS3 && (await ask(context, "URL of the S3 server (press Enter for AWS):"))) || undefined;
-    const backupRegion = (isS3 && (await ask(context, "region (press Enter for us-east-1):"))) || undefined;
-    const answer = await ask(
+    const backupEndpoint =
+      (isS3 && (await askOrCancel(context, "URL of the S3 server (press Enter for AWS):"))) || undefined;
+    const backupRegion = (isS3 && (await askOrCancel(context, "region (press Enter for us-east-1):"))) || undefined;
+    const answer = await askOrCancel(
       context,
       "encrypt them with (an age public key, or a key file to use or create, such as ~/backup.key):",
     );

@@ -7,8 +7,9 @@ import type { Command } from "commander";
 import { inputError } from "../../core/errors";
 import { readPackage } from "../../project/npm-files";
 import { writeProject } from "../../project/write-project";
+import { askOrCancel } from "../ask-or-cancel";
 import { type CaptureOptions, prepareCapture } from "../capture";
-import { ask, type CommandContext, hasTerminal, locate, runCommand } from "../context";
+import { type CommandContext, hasTerminal, locate, runCommand } from "../context";
 import { withFoundationOptions } from "../options/foundation";
 import { withNodes } from "../options/nodes";
 import { type BackupChoice, type BackupOptions, backupOfFlags, offerBackup, withBackupOptions } from "./backup";
@@ -94,7 +95,7 @@ async function askNodes(context: CommandContext): Promise<readonly string[]> {
   const nodes: string[] = [];
   for (;;) {
     const example = nodes.length === 0 ? "for example cp-0=root@10.0.0.10" : "press Enter to finish";
-    const answer = await ask(context, `node ${nodes.length + 1} (${example}):`);
+    const answer = await askOrCancel(context, `node ${nodes.length + 1} (${example}):`);
     if (answer === "") return nodes;
     nodes.push(answer);
   }

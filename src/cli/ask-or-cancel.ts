@@ -1,0 +1,19 @@
+// A question for commands in which an empty answer means "go on", so that ^C must not count as one.
+
+import { inputError } from "../core/errors";
+import { ask, type CommandContext } from "./context";
+
+/** Use it only before the command writes anything. @throws RecoveryError "input" after ^C. */
+export async function askOrCancel(context: CommandContext, question: string): Promise<string> {
+  let isInterrupted = false;
+  const stopListening = context.onInterrupt(() => {
+    isInterrupted = true;
+  });
+  try {
+    const answer = await ask(context, question);
+    if (isInterrupted) throw inputError("interrupted; nothing was written");
+    return answer;
+  } finally {
+    stopListening();
+  }
+}
