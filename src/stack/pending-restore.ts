@@ -1,15 +1,32 @@
-// Locates the record of a stack's unfinished restore. It exists from the restore's first change until the state has the new cluster.
+// The record of a stack's unfinished restore. It exists from the restore's first change until the state has the new cluster, or until `up`
+// has repaired the whole stack.
 
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { isJsonObject, parsedJson, textAt } from "../core/json";
+import { printable } from "../core/printable";
 import type { FoundStack } from "../engine/stack";
 
 export function pendingFileOf({ backend, project, name }: FoundStack): string {
   return join(backend.root, ".quorate", "restores", project.name, `${name}.json`);
 }
 
-/** Returns a line for the operator if the stack has an unfinished restore, and otherwise an empty string. */
+export function forgetPendingRestore(stack: FoundStack): void {
+  rmSync(pendingFileOf(stack), { force: true });
+}
+
+/** Returns lines for the operator if the stack has an unfinished restore, and otherwise an empty string. */
 export function pendingRestoreNote(stack: FoundStack): string {
-  const note = "note: a `quorate restore` of this stack has not finished; to resume it, run it again\n";
-  return existsSync(pendingFileOf(stack)) ? note : "";
+  const file = pendingFileOf(stack);
+  if (!existsSync(file)) return "";
+  const record = parsedJson(readFileSync(file, "utf8"));
+  // Version 0.2.0 did not record the source.
+  const source = isJsonObject(record) ? textAt(record, "source") : undefined;
+  const lines = [
+    "note: a `quorate restore` of this stack has not finished. To resume it, run it again with the same source and options.",
+    ...(source === undefined ? [] : [`  Its source is ${printable(source)}.`]),
+    "  It stops etcd and the API servers, so it may be the cause of the problems. Their next steps do not take it into account.",
+    "  `quorate up` does not resume it, and may start the old cluster again.",
+  ];
+  return `${lines.join("\n")}\n`;
 }

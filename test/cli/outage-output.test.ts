@@ -3,8 +3,10 @@
 import * as fs from "node:fs";
 import { dirname } from "node:path";
 import { expect } from "chai";
+import { withoutPreviewed } from "../../src/cli/engine/display/after-preview";
 import { findFaults } from "../../src/control-plane/plan/findings";
 import { findStack } from "../../src/engine/stack";
+import { runResult } from "../../src/reports/run-result";
 import { advance, injectFault, memoryWorld, openWorldFile, simulatedNodes } from "../../src/simulator";
 import { pendingFileOf } from "../../src/stack/pending-restore";
 import { etcdDeclaration, kubeadmWorld } from "../simulator/worlds";
@@ -25,7 +27,12 @@ describe("in an outage", function () {
     fs.mkdirSync(dirname(file), { recursive: true });
     fs.writeFileSync(file, "{}");
     expect(await site.run(0, "doctor")).to.contain("`quorate restore` of this stack has not finished");
-    fs.rmSync(file);
+    fs.writeFileSync(file, JSON.stringify({ source: "the data on cp-1" }));
+    expect(await site.run(0, "doctor")).to.contain("Its source is the data on cp-1.");
+    await site.run(0, "up --yes --skip-preview --node cp-0");
+    expect(fs.existsSync(file), "after an up of one node").to.equal(true);
+    expect(await site.run(0, "up --yes --skip-preview")).to.contain("`quorate up` does not resume it");
+    expect(await site.run(0, "doctor")).to.not.contain("has not finished");
   });
 
   it("a refused up gives its next step once, with or without a preview", async () => {
@@ -35,6 +42,15 @@ describe("in an outage", function () {
     }));
     for (const line of ["up --yes", "up --yes --skip-preview"])
       expect((await site.run(4, line)).match(/next: /g), line).to.have.length(1);
+  });
+
+  it("a refusal is not repeated because the revision rose, but is for another node", () => {
+    const refused = (where: string, revision: number) => {
+      const blocker = { reason: "etcd-forked", where, message: "forked", nextStep: `keep revision ${revision}` };
+      return runResult({ command: "up", about: "prod", verdict: "", exitCode: 3, blockers: [blocker] });
+    };
+    expect(withoutPreviewed(refused("cp-0", 12), refused("cp-0", 9)).blockers).to.deep.equal([]);
+    expect(withoutPreviewed(refused("cp-1", 9), refused("cp-0", 9)).blockers).to.have.length(1);
   });
 
   it("doctor does not call a declared etcd Pod undeclared when its manifest is gone", async () => {

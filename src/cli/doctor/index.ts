@@ -95,7 +95,9 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
   };
   writeOutputFiles(context, options, result, observations);
   const quorate = commandName(context.env);
+  const { restoreNote = "" } = examined;
   if (options.json === true) {
+    context.stderr.write(restoreNote);
     // `node` is an alias of `where`, kept for compatibility with the first release.
     const findings = result.findings.map((finding) => ({ ...finding, node: finding.where }));
     const restoreCommands = offers.map((offer) => restoreCommandOf(offer, quorate, nodes));
@@ -105,6 +107,7 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
   }
   const screen = screenOf(context);
   const namesPreview = result.findings.some(({ nextStep }) => nextStep?.includes("`quorate preview`"));
+  const offersRepair = examined.isOfStack && result.exitCode === exitCodes.findings && !namesPreview;
   const lines = [
     ...renderResultBody(result, screen),
     ...(result.details?.recoverability === "recoverable"
@@ -112,7 +115,8 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
       : []),
     ...howToRestore(offers, quorate, nodes).map(printable),
     ...(offers.length > 0 ? [] : howToDeclare(declarable, examined.isOfStack && hasHandWrittenProgram(location))),
-    ...(examined.isOfStack && result.exitCode === exitCodes.findings && !namesPreview ? [howToRepair] : []),
+    // The note overrides the advice above, so it comes last.
+    ...(restoreNote === "" ? (offersRepair ? [howToRepair] : []) : [restoreNote]),
     ...renderVerdict(result, screen),
   ];
   writeControls(context.stdout, `${lines.join("\n")}\n`);

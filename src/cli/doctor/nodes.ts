@@ -45,6 +45,8 @@ export interface NodesToExamine extends ClusterNodes {
   readonly compare?: CurrentDeclaration["compare"];
   /** The backup directories and policies that the stack declares. */
   readonly backups: readonly DeclaredBackups[];
+  /** Empty unless the stack has an unfinished restore. */
+  readonly restoreNote?: string;
   /** The BOSH deployment that the nodes belong to. */
   readonly deployment?: NamedDeployment | undefined;
 }
@@ -71,7 +73,7 @@ export async function nodesToExamine(
   const answers = foundationAnswers(options);
   if (stack !== undefined || (!hasNodeOptions(options) && hasStack(context, options))) {
     const state = await stackEngine(location).state();
-    context.stderr.write(pendingRestoreNote(state));
+    const restoreNote = pendingRestoreNote(state);
     const { readDeclaration } = require("../../runs/doctor/outdated") as typeof import("../../runs/doctor/outdated");
     const { controlPlanes, resources, compare } = await readDeclaration(
       location,
@@ -84,7 +86,7 @@ export async function nodesToExamine(
       if (deployment !== undefined)
         return { ...undeclared(noNodes()), isOfStack: true, compare, deployment: { ...deployment, answers } };
     }
-    return { ...nodesOfStack(state, service, controlPlanes), compare };
+    return { ...nodesOfStack(state, service, controlPlanes), compare, restoreNote };
   }
   const nodes = await nodesOf(options, { isMasterless: options.masters === undefined });
   if (options.deployment === undefined) return undeclared(nodes);

@@ -14,7 +14,7 @@ import { exitCodes } from "../../reports/text/verdict";
 import type { UpRun } from "../../reports/up-run";
 import type { RunRequest } from "../../runs/record/recorder";
 import { stackEngine } from "../../stack/choose-engine";
-import { pendingRestoreNote } from "../../stack/pending-restore";
+import { forgetPendingRestore, pendingRestoreNote } from "../../stack/pending-restore";
 import { runSaver, saveIntervalMs } from "../../stack/run-history";
 import type { RunOptions, RunSummary, StackEngine } from "../../stack/stack-engine";
 import {
@@ -284,6 +284,8 @@ export async function deploy(given: CommandContext, action: DeploymentKind, opti
       }
     }
     const shown = await runAndRecord(context, options, engine, kind, signal, before);
+    const isWholeUp = kind === "up" && [...(options.node ?? []), ...(options.target ?? [])].length === 0;
+    if (isWholeUp && shown.result.exitCode === exitCodes.asWanted) forgetPendingRestore(stack);
     if (options.report !== undefined && options.json !== true) context.stdout.write(`wrote ${options.report}\n`);
     return conclude(context, options, shown);
   } finally {

@@ -1,10 +1,6 @@
 // The second half of `quorate restore`: previews and applies the restore with the engine, as `up` does, and checks that it took place.
 
-import { constants, copyFileSync, existsSync, mkdirSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { storedSnapshotsDirectory } from "../../backup/snapshot/stored";
 import { countText } from "../../core/count";
-import { replaceFile } from "../../core/durable-file";
 import { blockedError } from "../../core/errors";
 import { nextStepLine } from "../../core/finding-text";
 import { quoteWord } from "../../core/quote";
@@ -14,6 +10,7 @@ import { type RunResult, runResult } from "../../reports/run-result";
 import { exitCodes } from "../../reports/text/verdict";
 import type { FileComparison } from "../../runs/restore/files";
 import type { NamedRestore } from "../../runs/restore/pending";
+import { keepReplacedData } from "../../runs/restore/replaced-data";
 import { stackEngine } from "../../stack/choose-engine";
 import { recordedControlPlane } from "../../stack/recorded-control-plane";
 import { commandName, confirm, listenForInterrupts, locate } from "../context";
@@ -147,26 +144,6 @@ const keptOwnData = "Nothing was restored: the cluster has a quorum with its own
 function declined({ context, stack }: CommandSession): RunResult {
   context.stderr.write("restore was not performed\n");
   return runResult({ command: "restore", about: stack.name, verdict: "Not confirmed.", exitCode: exitCodes.error });
-}
-
-/**
- * Copies the snapshot to a subdirectory, where the planner does not take it for a revision that the restored cluster must reach. A resumed
- * restore returns the copy of its first run.
- */
-function keepReplacedData(
-  { etcd, stack }: CommandSession,
-  { name }: EtcdRestore,
-  currentFile: string | undefined,
-): string | undefined {
-  const directory = storedSnapshotsDirectory(etcd);
-  const base = directory.startsWith("/") ? directory : join(stack.project.programDirectory, directory);
-  const file = join(base, `before-${name}`, "snapshot.db");
-  if (existsSync(file)) return file;
-  if (currentFile === undefined) return undefined;
-  mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-  const copy = (temporary: string) => copyFileSync(currentFile, temporary, constants.COPYFILE_FICLONE);
-  replaceFile(file, copy, { backup: false, temporary: `${file}.part` });
-  return file;
 }
 
 /** Checks whether the stack's state records the restored cluster, which it does once that cluster has a quorum. */

@@ -114,7 +114,7 @@ export async function restore(given: CommandContext, options: RestoreOptions): P
 /** @throws RecoveryError "blocked" if the restore is refused before anything is changed. */
 export async function restoreFrom(opened: CommandSession, source: RestoreData): Promise<RunResult> {
   const { options, site, nodes, print } = opened;
-  const named = nameRestore(opened, source.key);
+  const named = nameRestore(opened, source);
   const action =
     options.filesOnly === true ? "Restoring files" : named.isResumed ? "Resuming the restore" : "Restoring";
   if (options.filesOnly === true && (source.kind !== "snapshot" || source.backup === undefined))

@@ -2,14 +2,15 @@
 // an interrupted restore resumes only under the same name, and a new restore must never reuse one.
 
 import { randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { z } from "zod";
 import { replaceFile } from "../../core/durable-file";
 import { parsedJson } from "../../core/json";
 import { etcdRestoreSchema } from "../../etcd/declaration";
-import { pendingFileOf } from "../../stack/pending-restore";
+import { forgetPendingRestore, pendingFileOf } from "../../stack/pending-restore";
 import type { RestoreSession } from "./session";
+import type { RestoreData } from "./source";
 
 const pendingSchema = z.object({
   name: etcdRestoreSchema.shape.name,
@@ -25,9 +26,9 @@ export interface NamedRestore {
   forget(): void;
 }
 
-export function nameRestore({ stack, site }: RestoreSession, sourceKey: string): NamedRestore {
+export function nameRestore({ stack, site }: RestoreSession, source: Pick<RestoreData, "key" | "title">): NamedRestore {
   const file = pendingFileOf(stack);
-  const subject = [site.resource, sourceKey, site.history().lastClusterId ?? "unrecorded"].join(", ");
+  const subject = [site.resource, source.key, site.history().lastClusterId ?? "unrecorded"].join(", ");
   const pending = existsSync(file) ? pendingSchema.safeParse(parsedJson(readFileSync(file, "utf8"))).data : undefined;
   const resumed = pending?.subject === subject ? pending.name : undefined;
   const day = new Date().toISOString().slice(0, 10).replaceAll("-", "");
@@ -37,8 +38,8 @@ export function nameRestore({ stack, site }: RestoreSession, sourceKey: string):
     isResumed: resumed !== undefined,
     remember: () => {
       mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-      replaceFile(file, `${JSON.stringify({ name, subject })}\n`, { backup: false });
+      replaceFile(file, `${JSON.stringify({ name, subject, source: source.title })}\n`, { backup: false });
     },
-    forget: () => rmSync(file, { force: true }),
+    forget: () => forgetPendingRestore(stack),
   };
 }

@@ -178,6 +178,26 @@ for (const { name: etcdVersion } of chooseCases("quorate restore", versions, () 
       await expectState("old");
     });
 
+    it("saves the old cluster again if it has accepted writes before a rollback is resumed", async () => {
+      await put("old");
+      await backUp();
+      await put("new");
+      const cancelled = project.start(words("--yes", "--roll-back"));
+      cancelled.child.stdout?.on(
+        "data",
+        () => /^Updating/m.test(cancelled.output()) && cancelled.child.kill("SIGKILL"),
+      );
+      const saved = /is saved in (\S+)/.exec((await cancelled.ended).output)?.[1] ?? expect.fail(cancelled.output());
+      expect((await project.run("doctor", "-s", project.stack)).output).to.contain("Its source is backup ");
+      // The kill may have come after the first members were stopped.
+      await Promise.all(lab.hosts.map((member) => member.run("systemctl start etcd")));
+      await waitUntil("the old cluster accepts a write", () => put("newer"));
+      expect(expectExit(await restore("--roll-back"), 0)).to.contain("Resuming the restore");
+      await expectState("old");
+      expectExit(await restore("--roll-back", "--snapshot", saved), 0);
+      await expectState("newer");
+    });
+
     it("points to salvage if no member responds, and warns of a record or a store that it cannot read", async () => {
       await backUp();
       await Promise.all(lab.hosts.map((member) => member.run("systemctl stop etcd")));

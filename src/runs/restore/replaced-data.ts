@@ -1,0 +1,46 @@
+// Keeps a snapshot of the data that a restore replaces, so that the operator can return to it.
+
+import { constants, copyFileSync, existsSync, mkdirSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { storedSnapshotsDirectory } from "../../backup/snapshot/stored";
+import { replaceFile } from "../../core/durable-file";
+import type { EtcdRestore } from "../../etcd/declaration";
+import { openSnapshot } from "../../etcd-data/snapshot";
+import type { RestoreSession } from "./session";
+
+/**
+ * Copies the snapshot to a subdirectory, where the planner does not take it for a revision that the restored cluster must reach. A resumed
+ * restore returns the copy of its first run, unless the old cluster has accepted writes since then.
+ */
+export function keepReplacedData(
+  { etcd, stack }: RestoreSession,
+  { name }: EtcdRestore,
+  currentFile: string | undefined,
+): string | undefined {
+  const directory = storedSnapshotsDirectory(etcd);
+  const base = directory.startsWith("/") ? directory : join(stack.project.programDirectory, directory);
+  const file = join(base, `before-${name}`, "snapshot.db");
+  if (currentFile === undefined) return existsSync(file) ? file : undefined;
+  if (existsSync(file)) {
+    const kept = revisionOf(file);
+    if (kept >= revisionOf(currentFile)) return file;
+    copy(file, join(dirname(file), `snapshot-${kept}.db`));
+  }
+  mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+  copy(currentFile, file);
+  return file;
+}
+
+function copy(from: string, to: string): void {
+  const write = (temporary: string) => copyFileSync(from, temporary, constants.COPYFILE_FICLONE);
+  replaceFile(to, write, { backup: false, temporary: `${to}.part` });
+}
+
+function revisionOf(file: string): number {
+  const keys = openSnapshot(file);
+  try {
+    return keys.revision;
+  } finally {
+    keys.close();
+  }
+}
