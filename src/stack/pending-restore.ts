@@ -1,7 +1,7 @@
 // The record of a stack's unfinished restore. It exists from the restore's first change until the state has the new cluster, or until `up`
 // has repaired the whole stack.
 
-import { existsSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { isJsonObject, parsedJson, textAt } from "../core/json";
 import { printable } from "../core/printable";
@@ -27,6 +27,9 @@ export function pendingRestoreNote(stack: FoundStack): string {
     ...(source === undefined ? [] : [`  Its source is ${printable(source)}.`]),
     "  It stops etcd and the API servers, so it may be the cause of the problems. Their next steps do not take it into account.",
     "  `quorate up` does not resume it, and may start the old cluster again.",
+    // `pulumi up` and a repair by hand leave the record in place.
+    `  It last ran at ${statSync(file).mtime.toISOString()}. If the cluster has been repaired since then, do not resume it: that would discard newer writes.`,
+    `  In that case, delete ${printable(file)}`,
   ];
   return `${lines.join("\n")}\n`;
 }

@@ -29,6 +29,10 @@ describe("in an outage", function () {
     expect(await site.run(0, "doctor")).to.contain("`quorate restore` of this stack has not finished");
     fs.writeFileSync(file, JSON.stringify({ source: "the data on cp-1" }));
     expect(await site.run(0, "doctor")).to.contain("Its source is the data on cp-1.");
+    fs.utimesSync(file, 86_400, 86_400);
+    expect(await site.run(0, "doctor"))
+      .to.contain("last ran at 1970-01-02T00:00:00.000Z. If the cluster has been repaired since then, do not resume it")
+      .and.to.contain(`delete ${file}`);
     await site.run(0, "up --yes --skip-preview --node cp-0");
     expect(fs.existsSync(file), "after an up of one node").to.equal(true);
     expect(await site.run(0, "up --yes --skip-preview")).to.contain("`quorate up` does not resume it");
