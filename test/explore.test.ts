@@ -6,7 +6,7 @@ import * as path from "node:path";
 import { expect } from "chai";
 import * as fc from "fast-check";
 import { planBoshDeployment } from "../src/bosh/plan/deployment";
-import type { EtcdPlanner } from "../src/control-plane/plan/etcd";
+import type { EtcdPlanner } from "../src/control-plane/plan/propose/etcd";
 import { planEtcd } from "../src/etcd/plan/plan";
 import { checkers, keepsRule, type Planner } from "./bosh/plan/deployment-rules";
 import { runExplore } from "./explore/command";

@@ -17,6 +17,9 @@ const outer = ["runs", "provider", "project", "watch", "resources", "wire", "eng
 /** The directories of src/backup that do I/O. Together they are the "store" layer. */
 const backupStore = /^backup\/(create|journal|repository|restore|snapshot|stores|verify)\//;
 
+/** The pure decisions about a control plane that make no plan. They follow the rules of the "plan" layer. */
+const besidePlanner = /^control-plane\/(capture|discover|doctor|inputs)\//;
+
 /** The directories of src/runs that do the work of one command. Only the CLI imports them, and they may also use stacks and projects. */
 const commandWork = /^runs\/(doctor|restore|undelete|undo)\//;
 
@@ -172,6 +175,7 @@ describe("source files", () => {
   const layerOf = (file: string) => {
     if (madeOfSteps.includes(file)) return "steps";
     if (backupStore.test(file)) return "store";
+    if (besidePlanner.test(file)) return "plan";
     const [feature = "", folder = "", ...rest] = file.split("/");
     if (rest.length > 0 && folder in layers && !(feature in layers) && !outer.includes(feature)) return folder;
     return feature in layers || outer.includes(feature) ? feature : "model";
@@ -198,13 +202,13 @@ describe("source files", () => {
 
   it("plan a control plane through the one planner, so that a rehearsal proves the plan that up runs", () => {
     const policies = [
-      "agreed-plan",
+      "scope/agreed-plan",
       "boot/order",
       "changes/guard",
-      "control-plane",
-      "limit",
-      "partial-plans",
-      "unproven",
+      "propose/control-plane",
+      "scope/limit",
+      "scope/partial-plans",
+      "gate/unproven",
     ].map((name) => `control-plane/plan/${name}`);
     const inner = [...policies, "control-plane/converge/permanent-causes", "etcd/plan/plan"];
     const bypasses = imports.filter(({ from, to }) => inner.includes(to) && featureOf(from) !== "control-plane");
@@ -231,9 +235,9 @@ describe("source files", () => {
       .filter((declaration) => !isHoldRule(declaration))
       .filter(({ code }) => [filters, rebuilds, empties].some((pattern) => pattern.test(code)));
     expect(removing.map(({ file, name }) => `${file} ${name}`)).to.deep.equal([
-      // Sorts the steps and keeps all of them.
-      "src/control-plane/plan/etcd.ts joinEtcd",
       "src/control-plane/plan/holds/apply.ts without",
+      // Sorts the steps and keeps all of them.
+      "src/control-plane/plan/propose/etcd.ts joinEtcd",
       // Finds the steps that holdUnrelatedToUndo lets through.
       "src/control-plane/plan/undo/etcd.ts limitToRestarts",
     ]);

@@ -4,7 +4,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { type Document, isMap, isScalar } from "yaml";
-import type { Captured } from "../control-plane/plan/capture";
+import type { Captured } from "../control-plane/capture/pods";
 import { inputError } from "../core/errors";
 import { isJsonObject, type JsonObject, objectAt, textAt } from "../core/json";
 import { knownFields } from "../core/known-fields";

@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import { controlPlaneSchema } from "../control-plane/declaration";
-import { alignInputs } from "../control-plane/plan/live-inputs";
+import { alignInputs } from "../control-plane/inputs/live-inputs";
 import { type CheckedInputs, checkInputs } from "../core/check-inputs";
 import { type JsonObject, type JsonValue, objectAt, stringsAt } from "../core/json";
 import { knownFields } from "../core/known-fields";

@@ -1,9 +1,9 @@
 // Checks the recoverability of a cluster that has no declaration yet, with the declaration that `init` would write.
 
 import type { DiscoveredControlPlane } from "../control-plane/converge/discover";
-import { noHistory } from "../control-plane/plan/etcd";
-import { withLivePods } from "../control-plane/plan/findings";
+import { withLivePods } from "../control-plane/doctor/findings";
 import { checkRecoveryOnce } from "../control-plane/plan/planner";
+import { noHistory } from "../control-plane/plan/propose/etcd";
 import { type RecoveryCheck, recoveryNotChecked, recoveryStatus } from "../control-plane/plan/recoverability";
 import { countText } from "../core/count";
 import { findingLines } from "../core/finding-text";

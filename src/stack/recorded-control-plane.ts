@@ -2,7 +2,7 @@
 
 import { isAbsolute, join } from "node:path";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../control-plane/declaration";
-import { declaredOnly } from "../control-plane/plan/declared-inputs";
+import { declaredOnly } from "../control-plane/inputs/declared-inputs";
 import type { History } from "../control-plane/plan/history";
 import { type JsonObject, mapValues } from "../core/json";
 import type { Project } from "../engine/project";

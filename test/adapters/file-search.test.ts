@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { expect } from "chai";
 import { searchFiles } from "../../src/adapters/file-search";
-import { discoverFiles, skippedFiles } from "../../src/control-plane/plan/discover/files";
+import { discoverFiles, skippedFiles } from "../../src/control-plane/discover/files";
 import { filesSchema } from "../../src/nodes/files/declaration";
 import { sha256Of } from "../../src/nodes/files/record";
 import { seen, unknown, valueIn } from "../../src/nodes/observation";

@@ -1,7 +1,7 @@
 // Fixtures for the cause tests: a healthy node with diagnostics, and exited containers.
 
 import { findCauses } from "../../src/causes";
-import { findFaults } from "../../src/control-plane/plan/findings";
+import { findFaults } from "../../src/control-plane/doctor/findings";
 import type { JsonObject } from "../../src/core/json";
 import type { NodeDiagnostics } from "../../src/nodes/diagnostics";
 import type { ContainerObservation, ObservedNode } from "../../src/nodes/observation";

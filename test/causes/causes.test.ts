@@ -2,7 +2,7 @@
 
 import { expect } from "chai";
 import { causes, findCauses } from "../../src/causes";
-import { findFaults } from "../../src/control-plane/plan/findings";
+import { findFaults } from "../../src/control-plane/doctor/findings";
 import type { ObservedNode } from "../../src/nodes/observation";
 import { podName } from "../../src/nodes/pod";
 import { container, controlPlane, file, nowSeconds, observed, pod, seen, service } from "../builders";

@@ -3,8 +3,8 @@
 import { expect } from "chai";
 import { unreachableNode } from "../../src/adapters/script-run";
 import { findCauses } from "../../src/causes";
-import { discoverEtcd, guessEtcd } from "../../src/control-plane/plan/discover/etcd";
-import { findFaults } from "../../src/control-plane/plan/findings";
+import { discoverEtcd, guessEtcd } from "../../src/control-plane/discover/etcd";
+import { findFaults } from "../../src/control-plane/doctor/findings";
 import type { EtcdFault } from "../../src/etcd/simulated/etcd-fault";
 import { worldOfMembers } from "../../src/simulator/bare-nodes";
 import { observeNode } from "../../src/simulator/observe/node";

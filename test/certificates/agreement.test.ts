@@ -10,7 +10,7 @@ import { describeCertificates } from "../../src/certificates/probe/certificates"
 import { checkExpiry } from "../../src/certificates/rules";
 import { controlPlaneSchema } from "../../src/control-plane/declaration";
 import { planCertificates } from "../../src/control-plane/plan/certificates";
-import { planControlPlane } from "../../src/control-plane/plan/control-plane";
+import { planControlPlane } from "../../src/control-plane/plan/propose/control-plane";
 import { certificateFaults, expiringCertificates } from "../../src/etcd/plan/assess/certificates";
 import { parseCertificates } from "../../src/etcd/probe/certificates";
 import { resolveMember } from "../../src/etcd/settings";

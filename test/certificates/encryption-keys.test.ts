@@ -3,19 +3,15 @@
 import { expect } from "chai";
 import { identifyKeyFile } from "../../src/certificates/key-material";
 import { describeWithCredentials } from "../../src/certificates/probe/credentials";
+import { rotatedOnPeers } from "../../src/control-plane/capture/credentials";
+import { hasNewEncryption, objectToEncryption, withProvenEncryption } from "../../src/control-plane/capture/encryption";
+import { updateFiles } from "../../src/control-plane/capture/files";
+import { planCaCopy } from "../../src/control-plane/plan/certificates/copy-cas";
 import { recordFiles } from "../../src/control-plane/plan/changes/applied-files";
-import { planCaCopy } from "../../src/control-plane/plan/copy-cas";
+import { holdUndeclaredEncryption } from "../../src/control-plane/plan/gate/unverified";
 import { holdRestartWithoutKey, planKeyFiles } from "../../src/control-plane/plan/keys/files";
 import { holdRestoreWithoutKey } from "../../src/control-plane/plan/keys/in-memory";
 import { planOnce } from "../../src/control-plane/plan/planner";
-import { holdUndeclaredEncryption } from "../../src/control-plane/plan/unverified";
-import { rotatedOnPeers } from "../../src/control-plane/plan/update/credentials";
-import {
-  hasNewEncryption,
-  objectToEncryption,
-  withProvenEncryption,
-} from "../../src/control-plane/plan/update/encryption";
-import { updateFiles } from "../../src/control-plane/plan/update/files";
 import { seen } from "../../src/nodes/observation";
 import { parseCertificates } from "../../src/nodes/probe/diagnostics/certificates";
 import { observeNode } from "../../src/simulator";

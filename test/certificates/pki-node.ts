@@ -5,7 +5,7 @@ import { readFileSync, statSync } from "node:fs";
 import { expect } from "chai";
 import { describeWithCredentials } from "../../src/certificates/probe/credentials";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../src/control-plane/declaration";
-import { declareCredentials } from "../../src/control-plane/plan/discover/credentials";
+import { declareCredentials } from "../../src/control-plane/discover/credentials";
 import { probeSections } from "../../src/control-plane/probe/script";
 import type { DeclaredFiles } from "../../src/nodes/files/declaration";
 import { type ObservedNode, seen, valueIn } from "../../src/nodes/observation";

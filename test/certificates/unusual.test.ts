@@ -6,7 +6,7 @@ import { issuingCaOf } from "../../src/certificates/plan/ca-comparison";
 import { findFaultyCertificates } from "../../src/certificates/plan/renewals";
 import { type CertificateFiles, describeCertificates } from "../../src/certificates/probe/certificates";
 import { controlPlaneSchema } from "../../src/control-plane/declaration";
-import { planControlPlane } from "../../src/control-plane/plan/control-plane";
+import { planControlPlane } from "../../src/control-plane/plan/propose/control-plane";
 import { injectFault } from "../../src/simulator";
 import { observeNode } from "../../src/simulator/observe/node";
 import { TestCa } from "../causes/certificates";

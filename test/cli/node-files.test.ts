@@ -3,7 +3,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect } from "chai";
-import { updateFiles } from "../../src/control-plane/plan/update/files";
+import { updateFiles } from "../../src/control-plane/capture/files";
 import { mapValues } from "../../src/core/json";
 import type { DeclaredFiles } from "../../src/nodes/files/declaration";
 import { arrangeTree } from "../../src/nodes/files/tree/arrange";

@@ -4,7 +4,7 @@ import * as fs from "node:fs";
 import { dirname } from "node:path";
 import { expect } from "chai";
 import { withoutPreviewed } from "../../src/cli/engine/display/after-preview";
-import { findFaults } from "../../src/control-plane/plan/findings";
+import { findFaults } from "../../src/control-plane/doctor/findings";
 import { findStack } from "../../src/engine/stack";
 import { runResult } from "../../src/reports/run-result";
 import { advance, injectFault, memoryWorld, openWorldFile, simulatedNodes } from "../../src/simulator";

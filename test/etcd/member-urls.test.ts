@@ -1,7 +1,7 @@
 // Members with IPv6 addresses and several URLs: which URLs are declared, and that repairs keep all of them.
 
 import { expect } from "chai";
-import { checkRecoverability } from "../../src/control-plane/plan/outage-plans";
+import { checkRecoverability } from "../../src/control-plane/plan/recoverability/outage-plans";
 import type { EtcdDeclaration } from "../../src/etcd/declaration";
 import { pickMemberUrls } from "../../src/etcd/member-urls";
 import { planEtcd } from "../../src/etcd/plan/plan";

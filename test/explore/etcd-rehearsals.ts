@@ -1,7 +1,7 @@
 // Rehearses the plans for random etcd clusters and faults. A failing run is minimized and saved as a scenario.
 
 import { setImmediate } from "node:timers/promises";
-import type { EtcdPlanner } from "../../src/control-plane/plan/etcd";
+import type { EtcdPlanner } from "../../src/control-plane/plan/propose/etcd";
 import { createPrng } from "../../src/core/prng";
 import { explore } from "../../src/simulator/rehearsal/explore";
 import { rehearse } from "../../src/simulator/rehearsal/node-rehearsal";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import * as path from "node:path";
 import { expect } from "chai";
 import { parse } from "yaml";
-import type { Captured } from "../../src/control-plane/plan/capture";
+import type { Captured } from "../../src/control-plane/capture/pods";
 import { declaredMasters, writeCaptured } from "../../src/project/captured-files";
 import { pod } from "../builders";
 import { expectError } from "../wording";

@@ -2,7 +2,7 @@
 
 import { expect } from "chai";
 import * as fc from "fast-check";
-import { checkRecoverability } from "../../src/control-plane/plan/outage-plans";
+import { checkRecoverability } from "../../src/control-plane/plan/recoverability/outage-plans";
 import { recordOf } from "../../src/etcd/plan/assess/cluster-identity";
 import { planEtcd } from "../../src/etcd/plan/plan";
 import { etcdRunnerNames } from "../../src/etcd/runners";

@@ -4,7 +4,7 @@ import * as fc from "fast-check";
 import { isSettled } from "../../src/control-plane/control-plane-plan";
 import { type ConvergeResult, converge, type MakePlan, observeAll } from "../../src/control-plane/converge/round";
 import type { ControlPlaneDeclaration } from "../../src/control-plane/declaration";
-import { planControlPlane } from "../../src/control-plane/plan/control-plane";
+import { planControlPlane } from "../../src/control-plane/plan/propose/control-plane";
 import {
   advance,
   type Fault,

@@ -3,7 +3,7 @@
 import { expect } from "chai";
 import type { Plan } from "../../src/control-plane/control-plane-plan";
 import type { MakePlan } from "../../src/control-plane/converge/round";
-import { planControlPlane } from "../../src/control-plane/plan/control-plane";
+import { planControlPlane } from "../../src/control-plane/plan/propose/control-plane";
 import type { Step } from "../../src/control-plane/step";
 import { type Fault, memoryWorld } from "../../src/simulator";
 import { checkRun } from "../../src/simulator/checkers/repair";

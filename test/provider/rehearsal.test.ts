@@ -2,8 +2,8 @@
 
 import { expect } from "chai";
 import type { ControlPlaneDeclaration } from "../../src/control-plane/declaration";
-import { planControlPlane } from "../../src/control-plane/plan/control-plane";
-import { noHistory } from "../../src/control-plane/plan/etcd";
+import { planControlPlane } from "../../src/control-plane/plan/propose/control-plane";
+import { noHistory } from "../../src/control-plane/plan/propose/etcd";
 import { planEtcd } from "../../src/etcd/plan/plan";
 
 import { isEtcdStep } from "../../src/etcd/steps";

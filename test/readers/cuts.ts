@@ -2,7 +2,7 @@
 // and every node with a problem must still be reported.
 
 import { isSettled, type Plan } from "../../src/control-plane/control-plane-plan";
-import { planControlPlane } from "../../src/control-plane/plan/control-plane";
+import { planControlPlane } from "../../src/control-plane/plan/propose/control-plane";
 import { parseSections } from "../../src/control-plane/probe/probe";
 import { isWait, type Step, subjectOf } from "../../src/control-plane/step";
 import { type ProbeSections, splitSections } from "../../src/core/probe-output";

@@ -1,7 +1,7 @@
 // Readers for a node's probe output. Each replaces one recorded section, parses the result and runs the planner.
 
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../src/control-plane/declaration";
-import { planControlPlane } from "../../src/control-plane/plan/control-plane";
+import { planControlPlane } from "../../src/control-plane/plan/propose/control-plane";
 import { parseSections } from "../../src/control-plane/probe/probe";
 import { type ProbeSections, splitSections } from "../../src/core/probe-output";
 import { boundary, sample } from "../control-plane/probe/probe-properties";

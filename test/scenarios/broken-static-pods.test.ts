@@ -4,7 +4,7 @@
 import { expect } from "chai";
 import { isSettled, type Plan } from "../../src/control-plane/control-plane-plan";
 import { type ConvergeResult, converge, observeAll } from "../../src/control-plane/converge/round";
-import { planControlPlane } from "../../src/control-plane/plan/control-plane";
+import { planControlPlane } from "../../src/control-plane/plan/propose/control-plane";
 import type { PropertyChange } from "../../src/core/property-diff";
 import {
   advance,

@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { converge } from "../../src/control-plane/converge/round";
 import { controlPlaneSchema } from "../../src/control-plane/declaration";
-import { planControlPlane } from "../../src/control-plane/plan/control-plane";
+import { planControlPlane } from "../../src/control-plane/plan/propose/control-plane";
 import { advance, memoryWorld, observeNode, simulatedClock, simulatedNodes } from "../../src/simulator";
 import { kubeadmDeclaration, kubeadmWorld } from "../simulator/worlds";
 

@@ -1,7 +1,7 @@
 // The first member's old manifest starts a new cluster if it finds no data. A stuck kubelet keeps running that manifest after its removal.
 
 import { expect } from "chai";
-import { noHistory } from "../../src/control-plane/plan/etcd";
+import { noHistory } from "../../src/control-plane/plan/propose/etcd";
 import { advance, injectFault, observeNode } from "../../src/simulator";
 import { rehearseLive } from "../../src/simulator/rehearsal/live-subject";
 import { etcdDeclaration, kubeadmWorld } from "../simulator/worlds";

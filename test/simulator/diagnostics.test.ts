@@ -3,7 +3,7 @@
 import { X509Certificate } from "node:crypto";
 import { expect } from "chai";
 import { observeAll } from "../../src/control-plane/converge/round";
-import { diagnoseNodes } from "../../src/control-plane/plan/diagnose";
+import { diagnoseNodes } from "../../src/control-plane/doctor/diagnose";
 import { mapValues } from "../../src/core/json";
 import type { EtcdFault } from "../../src/etcd/simulated/etcd-fault";
 import { nodeObservationSchema } from "../../src/nodes/observation";

@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import { posix } from "node:path";
 import { type NodeIdentity, replaceWord } from "../../certificates/plan/missing";
-import { valuesOfPods } from "../../control-plane/plan/capture";
+import { valuesOfPods } from "../../control-plane/capture/pods";
 import { guardedSettingsOf } from "../../control-plane/plan/changes/last-applied";
 import { type JsonObject, mapStrings } from "../../core/json";
 import type { PropertyChange } from "../../core/property-diff";

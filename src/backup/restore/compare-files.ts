@@ -10,7 +10,7 @@ import { idOf } from "../../certificates/pem";
 import { isCaCertificate, keptCaKeys, type NodeFiles } from "../../control-plane/backup-files";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
-import { flaggedPath } from "../../control-plane/plan/declared-credentials";
+import { flaggedPath } from "../../control-plane/plan/certificates/declared-credentials";
 import { knownFields } from "../../core/known-fields";
 import type { RestoreFiles } from "../../etcd/restore-files";
 import { encryptionFlag } from "../../nodes/encryption";

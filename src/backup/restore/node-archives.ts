@@ -6,7 +6,7 @@ import { createGunzip } from "node:zlib";
 import { idOf } from "../../certificates/pem";
 import type { Lender } from "../../control-plane/backup-files";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
-import { identityOf } from "../../control-plane/plan/certificate-names";
+import { identityOf } from "../../control-plane/plan/certificates/names";
 import { replaceFile } from "../../core/durable-file";
 import { inputError } from "../../core/errors";
 import { mapStrings } from "../../core/json";

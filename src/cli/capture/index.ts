@@ -3,7 +3,7 @@
 import * as path from "node:path";
 import type { Command } from "commander";
 import type { DiscoveredControlPlane } from "../../control-plane/converge/discover";
-import { findMissingEtcdHosts } from "../../control-plane/plan/external-etcd";
+import { findMissingEtcdHosts } from "../../control-plane/discover/external-etcd";
 import { countText } from "../../core/count";
 import { inputError } from "../../core/errors";
 import { findingSentence, nextStepLine } from "../../core/finding-text";

@@ -5,7 +5,7 @@ import * as path from "node:path";
 import type { Command } from "commander";
 import type { InstancePlacement } from "../../bosh/deployment";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../control-plane/declaration";
-import type { ControlPlaneWithRoles } from "../../control-plane/plan/discover/roles";
+import type { ControlPlaneWithRoles } from "../../control-plane/discover/roles";
 import { renderIssue } from "../../core/check-inputs";
 import { inputError } from "../../core/errors";
 import { mapValues } from "../../core/json";

@@ -11,7 +11,7 @@ import { defaultPkiPaths, type PkiRestore, pathsToRestore, restorePkiStep } from
 import { isBackupId, type PolicyFile } from "../../backup/policy-record";
 import { authenticate, type BackupSecrets, backupAt, type NodeBackup } from "../../backup/repository/node-backups";
 import { type DataSources, findBackup } from "../../backup/repository/open-data";
-import { knownCas } from "../../control-plane/plan/declared-credentials";
+import { knownCas } from "../../control-plane/plan/certificates/declared-credentials";
 import { renderStep } from "../../control-plane/text/step-command";
 import { inputError } from "../../core/errors";
 import { withVerboseSetting } from "../../core/verbose";

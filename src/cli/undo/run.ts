@@ -2,7 +2,7 @@
 
 import type { Drift } from "../../control-plane/control-plane-plan";
 import type { ConvergeResult } from "../../control-plane/converge/round";
-import { plannedSteps } from "../../control-plane/plan/planned-steps";
+import { plannedSteps } from "../../control-plane/plan/report/planned-steps";
 import { findingsOf } from "../../control-plane/text/findings";
 import { renderDrift, renderStepLine, renderWaitLine } from "../../control-plane/text/plan-text";
 import type { Blocker } from "../../core/blocker";

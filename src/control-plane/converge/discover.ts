@@ -10,19 +10,13 @@ import { diagnosticNames, diagnosticSectionName } from "../../nodes/diagnostics"
 import { type NodeObservation, observedNode } from "../../nodes/observation";
 import { type NodeRoles, servicesOfRole } from "../../nodes/role";
 import type { ControlPlaneDeclaration } from "../declaration";
+import { type ClientSearch, nextClient } from "../discover/client";
+import { type DiscoveredEtcd, discoverEtcd, guessEtcd, type KnownCluster, withEtcdDefaults } from "../discover/etcd";
+import { reportEventsCluster } from "../discover/events-cluster";
+import { apiServerUnitOf, findInstallations } from "../discover/installations";
+import { type ControlPlaneWithRoles, discoverRoles } from "../discover/roles";
+import { discoverServices, servicesToProbe } from "../discover/services";
 import type { ObserveOptions } from "../node-access";
-import { type ClientSearch, nextClient } from "../plan/discover/client";
-import {
-  type DiscoveredEtcd,
-  discoverEtcd,
-  guessEtcd,
-  type KnownCluster,
-  withEtcdDefaults,
-} from "../plan/discover/etcd";
-import { apiServerUnitOf, findInstallations } from "../plan/discover/installations";
-import { type ControlPlaneWithRoles, discoverRoles } from "../plan/discover/roles";
-import { discoverServices, servicesToProbe } from "../plan/discover/services";
-import { reportEventsCluster } from "../plan/events-cluster";
 import { isLeaderless } from "./api-checks";
 
 /** A control plane as discovered from its nodes, without the manifests. */

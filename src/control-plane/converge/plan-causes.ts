@@ -6,9 +6,9 @@ import { adviceForProgram } from "../../core/program-advice";
 import { type NodeObservation, observedNode } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
+import { causesOutsidePlan, needsDiagnosis, needsDiagnosisOf } from "../doctor/diagnose";
 import type { NodeAccess } from "../node-access";
-import { causesOutsidePlan, needsDiagnosis, needsDiagnosisOf } from "../plan/diagnose";
-import { IgnoredParts } from "../plan/ignored-parts";
+import { IgnoredParts } from "../plan/scope/ignored-parts";
 import { withHashes } from "./freshness";
 import { type ConvergeResult, observeAll, observeSkippingHashes } from "./round";
 

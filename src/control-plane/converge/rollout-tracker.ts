@@ -9,7 +9,7 @@ import { podWait } from "../../nodes/steps/wait-for-pod";
 import type { WriteManifestStep } from "../../nodes/steps/write-manifest";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
-import { describeHeldPod } from "../plan/unproven";
+import { describeHeldPod } from "../plan/gate/unproven";
 import { type ChangeStep, podOfStep, type Step } from "../step";
 
 /** A pending pod: a pod that this run rewrote or restarted, and that has not yet run long enough to count as stable. */

@@ -11,7 +11,7 @@ import { withRetiredNodes } from "../change-members";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { type NodeAccess, type ObserveOptions, skippingHash } from "../node-access";
-import { withoutRetired } from "../plan/retirement";
+import { withoutRetired } from "../plan/propose/retirement";
 import { type ChangeStep, isWait, type Step } from "../step";
 import { planWithApiChecks, withApiChecks } from "./api-checks";
 import { Diagnostics } from "./diagnostics";

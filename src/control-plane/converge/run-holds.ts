@@ -6,7 +6,7 @@ import type { NodeObservation } from "../../nodes/observation";
 import type { Plan } from "../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../declaration";
 import { awaitsPause } from "../plan/boot/order";
-import { cannotCauseOutage, revivesKubelet } from "../plan/harmless-steps";
+import { cannotCauseOutage, revivesKubelet } from "../plan/propose/harmless-steps";
 import {
   type ChangeStep,
   isFileChange,

@@ -3,7 +3,7 @@
 import { keyDigestSalt } from "../../certificates/encryption-keys";
 import { kubeletServingPair, usualKeyPaths } from "../../certificates/key-paths";
 import type { ControlPlaneDeclaration } from "../declaration";
-import { filesOfKind } from "../plan/declared-credentials";
+import { filesOfKind } from "../plan/certificates/declared-credentials";
 
 const kubeadmKubeconfigs = ["admin", "controller-manager", "scheduler", "kubelet"].map(
   (name) => `/etc/kubernetes/${name}.conf`,

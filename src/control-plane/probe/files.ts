@@ -6,7 +6,7 @@ import type { ObservedNode } from "../../nodes/observation";
 import { fileSearchSection, fileSearchVariables } from "../../nodes/probe/file-search";
 import { type FilesRequest, filesRequest, filesVariables } from "../../nodes/probe/files-request";
 import type { ControlPlaneDeclaration } from "../declaration";
-import { declareCredentials } from "../plan/discover/credentials";
+import { declareCredentials } from "../discover/credentials";
 import type { SectionScript } from "./session-script";
 
 /** Returns undefined if the node has no `files`. */

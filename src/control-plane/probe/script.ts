@@ -18,7 +18,7 @@ import { containersIn, podIdentity } from "../../nodes/pod";
 import { apiReferences } from "../../nodes/pod-references";
 import { serviceQueries } from "../../nodes/probe/services";
 import { type ControlPlaneDeclaration, canBeSetUp, observesCertificates, probeTimeoutOf } from "../declaration";
-import { checkedMove } from "../plan/moved-machine";
+import { checkedMove } from "../plan/machines/moved-machine";
 import type { ExtraSections } from "../sections";
 import { credentialVariables } from "./credentials";
 import { declaredFilesSections } from "./files";

@@ -2,8 +2,8 @@
 
 import type { Finding } from "../../core/finding";
 import { type Drift, isRetried, type Plan } from "../control-plane-plan";
-import { driftFinding } from "../plan/drift-finding";
-import { isReplacement, replacementFindings } from "../plan/replaced-ca-findings";
+import { isReplacement, replacementFindings } from "../plan/certificates/replaced-ca-findings";
+import { driftFinding } from "../plan/report/drift-finding";
 
 /** Causes come first: a stopped service explains the pods that depend on it, and a manifest explains its pod. */
 const order: readonly Drift["kind"][] = [

@@ -2,7 +2,7 @@
 
 import { mentionsFile } from "../../core/finding-text";
 import type { Drift } from "../control-plane-plan";
-import { driftFinding } from "../plan/drift-finding";
+import { driftFinding } from "../plan/report/drift-finding";
 import { type Step, stepKind, type WaitStep } from "../step";
 
 /** Renders a drift with all of its changed properties, and its evidence on a line of its own. */

@@ -1,12 +1,12 @@
 // Decides which nodes are healthy enough to be captured.
 
 import { isIP } from "node:net";
+import { type Captured, captureNodes } from "../../control-plane/capture/pods";
 import type { DiscoveredControlPlane } from "../../control-plane/converge/discover";
-import { type Captured, captureNodes } from "../../control-plane/plan/capture";
-import { findLeftOutMembers } from "../../control-plane/plan/discover/left-out";
-import { captureAsFound } from "../../control-plane/plan/discover/manifests";
-import { noHistory } from "../../control-plane/plan/etcd";
-import { findFaults } from "../../control-plane/plan/findings";
+import { findLeftOutMembers } from "../../control-plane/discover/left-out";
+import { captureAsFound } from "../../control-plane/discover/manifests";
+import { findFaults } from "../../control-plane/doctor/findings";
+import { noHistory } from "../../control-plane/plan/propose/etcd";
 import { hostUnreachableError, inputError } from "../../core/errors";
 import type { Finding } from "../../core/finding";
 import { findingSentence } from "../../core/finding-text";

@@ -1,11 +1,11 @@
 // Adds the nodes' files and certificate renewal to a capture.
 
 import { certificatesDeclarationSchema } from "../../certificates/declaration";
+import { hasNewEncryption } from "../../control-plane/capture/encryption";
 import type { DiscoveredControlPlane } from "../../control-plane/converge/discover";
+import { withLivePods } from "../../control-plane/doctor/findings";
 import { skippingHash } from "../../control-plane/node-access";
 import { planCertificates } from "../../control-plane/plan/certificates";
-import { withLivePods } from "../../control-plane/plan/findings";
-import { hasNewEncryption } from "../../control-plane/plan/update/encryption";
 import { type JsonObject, objectAt } from "../../core/json";
 import { observedNode, valueIn } from "../../nodes/observation";
 import { nodeObserver } from "../../runs/open/observer";

@@ -1,7 +1,7 @@
 // Builds the stack config settings of a captured control plane.
 
 import type { DiscoveredControlPlane } from "../../control-plane/converge/discover";
-import { discoverIdentity } from "../../control-plane/plan/discover/etcd";
+import { discoverIdentity } from "../../control-plane/discover/etcd";
 import type { JsonValue } from "../../core/json";
 import { knownFields } from "../../core/known-fields";
 import type { EtcdDeclarationInput } from "../../etcd/declaration";

@@ -2,11 +2,11 @@
 
 import * as fs from "node:fs";
 import { join } from "node:path";
+import { withProvenEncryption } from "../../control-plane/capture/encryption";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
+import { skippedFiles } from "../../control-plane/discover/files";
 import { describeDamage } from "../../control-plane/plan/changes/file-changes";
 import { captureFiles } from "../../control-plane/plan/changes/file-versions";
-import { skippedFiles } from "../../control-plane/plan/discover/files";
-import { withProvenEncryption } from "../../control-plane/plan/update/encryption";
 import { countText } from "../../core/count";
 import { inputError } from "../../core/errors";
 import { type JsonObject, mapValues, textAt } from "../../core/json";

@@ -2,8 +2,8 @@
 
 import * as fs from "node:fs";
 import * as path from "node:path";
+import type { DeclarationUpdate } from "../../control-plane/capture/declaration";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
-import type { DeclarationUpdate } from "../../control-plane/plan/update/declaration";
 import { inputError } from "../../core/errors";
 import { isEqualJson, type JsonObject, objectAt, textAt } from "../../core/json";
 import type { FoundStack } from "../../engine/stack";

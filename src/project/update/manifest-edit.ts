@@ -2,7 +2,7 @@
 // The edit preserves comments, key order and placeholders.
 
 import { type Document, isMap, isNode, isScalar, isSeq, stringify, type YAMLMap, type YAMLSeq } from "yaml";
-import { templateText } from "../../control-plane/plan/capture";
+import { templateText } from "../../control-plane/capture/pods";
 import { inputError, isRecoveryError } from "../../core/errors";
 import {
   isEqualJson,

@@ -1,8 +1,8 @@
 // The part of `quorate capture --update` that concerns the nodes' files other than manifests.
 
+import { type FilesUpdate, listAdoptedFiles } from "../../control-plane/capture/files";
+import type { FileOrigin } from "../../control-plane/capture/node-files";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
-import { type FilesUpdate, listAdoptedFiles } from "../../control-plane/plan/update/files";
-import type { FileOrigin } from "../../control-plane/plan/update/node-files";
 import { note } from "../../core/finding";
 import { mapValues } from "../../core/json";
 import type { FoundStack, StackLocation } from "../../engine/stack";

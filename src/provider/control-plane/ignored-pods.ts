@@ -3,9 +3,9 @@
 
 import type { Plan } from "../../control-plane/control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
-import { IgnoredParts } from "../../control-plane/plan/ignored-parts";
-import { leftAlone } from "../../control-plane/plan/leave-alone";
-import type { DeclaredPodNames } from "../../control-plane/plan/live-inputs";
+import type { DeclaredPodNames } from "../../control-plane/inputs/live-inputs";
+import { IgnoredParts } from "../../control-plane/plan/scope/ignored-parts";
+import { leftAlone } from "../../control-plane/plan/scope/leave-alone";
 import { type JsonObject, mapValues } from "../../core/json";
 import { type NodeObservation, observedNode } from "../../nodes/observation";
 import { manifestOf } from "../../nodes/plan/drift";

@@ -2,8 +2,8 @@
 // are repaired depends on what is broken, and the previewed plan must be the plan that runs.
 
 import { controlPlaneSchema } from "../../control-plane/declaration";
-import { declaredOnly } from "../../control-plane/plan/declared-inputs";
-import { alignInputs } from "../../control-plane/plan/live-inputs";
+import { declaredOnly } from "../../control-plane/inputs/declared-inputs";
+import { alignInputs } from "../../control-plane/inputs/live-inputs";
 import { diffPods } from "../../nodes/plan/pod-diff";
 import type { OpenNodes } from "../../runs/open/nodes";
 import { controlPlanePodPath } from "../../runs/record/plan-secrets";

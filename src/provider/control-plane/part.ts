@@ -13,17 +13,17 @@ import {
   controlPlaneSchema,
   overrideProbeTimeout,
 } from "../../control-plane/declaration";
+import { declaredOnly } from "../../control-plane/inputs/declared-inputs";
+import { liveEtcd } from "../../control-plane/inputs/live-etcd";
+import { type DeclaredPodNames, liveInputs } from "../../control-plane/inputs/live-inputs";
 import { liveCertificates } from "../../control-plane/plan/certificates";
 import { withoutChangeRefusals } from "../../control-plane/plan/changes/outdated";
-import { declaredOnly } from "../../control-plane/plan/declared-inputs";
 import type { RecordedState } from "../../control-plane/plan/history";
-import { IgnoredParts } from "../../control-plane/plan/ignored-parts";
-import { liveEtcd } from "../../control-plane/plan/live-etcd";
-import { type DeclaredPodNames, liveInputs } from "../../control-plane/plan/live-inputs";
-import { plannedSteps } from "../../control-plane/plan/planned-steps";
 import type { PlannerInput } from "../../control-plane/plan/planner";
+import { withoutRetired } from "../../control-plane/plan/propose/retirement";
+import { plannedSteps } from "../../control-plane/plan/report/planned-steps";
 import { withRestore } from "../../control-plane/plan/restore/request";
-import { withoutRetired } from "../../control-plane/plan/retirement";
+import { IgnoredParts } from "../../control-plane/plan/scope/ignored-parts";
 import { findingsOf } from "../../control-plane/text/findings";
 import type { Finding } from "../../core/finding";
 import { findingSentence, renderBlocker } from "../../core/finding-text";

@@ -2,7 +2,7 @@
 
 import type { Plan } from "../../control-plane/control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
-import type { DeclaredPodNames } from "../../control-plane/plan/live-inputs";
+import type { DeclaredPodNames } from "../../control-plane/inputs/live-inputs";
 import type { Planner } from "../../control-plane/plan/planner";
 import { obstacleKind, withoutRepeatedNotes } from "../../control-plane/plan/recoverability";
 import type { Finding } from "../../core/finding";

@@ -1,7 +1,7 @@
 // Assigns each drift of a control plane to the static pod, service, file, etcd member or node whose row shows it.
 
 import type { Drift, Plan } from "../../control-plane/control-plane-plan";
-import { driftFinding } from "../../control-plane/plan/drift-finding";
+import { driftFinding } from "../../control-plane/plan/report/drift-finding";
 import { unreachable } from "../../core/errors";
 import { findingSentence } from "../../core/finding-text";
 import type { JsonObject } from "../../core/json";

@@ -2,18 +2,18 @@
 // discovered first.
 
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
+import type { DiscoveredEtcd } from "../../control-plane/discover/etcd";
+import { eventsUnit, reportEventsCluster } from "../../control-plane/discover/events-cluster";
+import { type ControlPlaneWithRoles, rolesOf } from "../../control-plane/discover/roles";
+import { discoverInstalledServices, servicesToProbe } from "../../control-plane/discover/services";
+import { diagnoseNodes } from "../../control-plane/doctor/diagnose";
+import { findFileFaults } from "../../control-plane/doctor/file-findings";
+import { isBare } from "../../control-plane/doctor/findings";
+import { withRepairAdvice } from "../../control-plane/doctor/repaired-causes";
 import type { ObserveOptions } from "../../control-plane/node-access";
-import { diagnoseNodes } from "../../control-plane/plan/diagnose";
-import type { DiscoveredEtcd } from "../../control-plane/plan/discover/etcd";
-import { type ControlPlaneWithRoles, rolesOf } from "../../control-plane/plan/discover/roles";
-import { discoverInstalledServices, servicesToProbe } from "../../control-plane/plan/discover/services";
-import { eventsUnit, reportEventsCluster } from "../../control-plane/plan/events-cluster";
-import { findFileFaults } from "../../control-plane/plan/files/findings";
-import { isBare } from "../../control-plane/plan/findings";
 import { checkRecoveryOnce, planOnce } from "../../control-plane/plan/planner";
+import { withoutRetired } from "../../control-plane/plan/propose/retirement";
 import { type RecoveryCheck, recoveryNotChecked } from "../../control-plane/plan/recoverability";
-import { withRepairAdvice } from "../../control-plane/plan/repaired-causes";
-import { withoutRetired } from "../../control-plane/plan/retirement";
 import { type Finding, fault, note, shellDeniedCode } from "../../core/finding";
 import { pendingCode } from "../../core/inconclusive-codes";
 import { mapValues } from "../../core/json";

@@ -3,8 +3,8 @@
 import { randomBytes } from "node:crypto";
 import { findRisks } from "../../causes/preflight";
 import type { ObserveOptions } from "../../control-plane/node-access";
+import { withoutResetEffects } from "../../control-plane/plan/machines/reset-node";
 import type { RecoveryCheck } from "../../control-plane/plan/recoverability";
-import { withoutResetEffects } from "../../control-plane/plan/reset-node";
 import type { Finding } from "../../core/finding";
 import type { ExaminedCluster } from "./clusters";
 

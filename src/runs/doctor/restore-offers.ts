@@ -1,9 +1,9 @@
 // Finds the sources from which a cluster without a project can be restored, if it has lost its quorum or its data.
 
 import type { DiscoveredControlPlane } from "../../control-plane/converge/discover";
-import { noHistory } from "../../control-plane/plan/etcd";
-import { withLivePods } from "../../control-plane/plan/findings";
+import { withLivePods } from "../../control-plane/doctor/findings";
 import { planOnce } from "../../control-plane/plan/planner";
+import { noHistory } from "../../control-plane/plan/propose/etcd";
 import { quoteWord } from "../../core/quote";
 import { observedViews } from "../../etcd/assessment";
 import { etcdRestoreSchema } from "../../etcd/declaration";

@@ -3,7 +3,7 @@
 import { earliestCertificateExpiry } from "../../causes/certificates/earliest-expiry";
 import { notCheckedCode } from "../../causes/preflight/risk";
 import { daysUntil } from "../../certificates/renewal";
-import { etcdHostsMissingKind } from "../../control-plane/plan/external-etcd";
+import { etcdHostsMissingKind } from "../../control-plane/discover/external-etcd";
 import { countText } from "../../core/count";
 import type { Finding } from "../../core/finding";
 import { isInconclusiveCode, isTimeoutCode, pendingCode } from "../../core/inconclusive-codes";

@@ -4,8 +4,8 @@ import { withRetiredNodes } from "../../control-plane/change-members";
 import { type DiscoveredControlPlane, discoverControlPlane } from "../../control-plane/converge/discover";
 import { observeAll } from "../../control-plane/converge/round";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
+import type { ControlPlaneWithRoles } from "../../control-plane/discover/roles";
 import type { ObserveOptions } from "../../control-plane/node-access";
-import type { ControlPlaneWithRoles } from "../../control-plane/plan/discover/roles";
 
 export interface WaitingSign {
   /** Shows `name` until `work` settles. */

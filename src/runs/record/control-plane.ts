@@ -6,7 +6,7 @@ import type { Drift, Plan } from "../../control-plane/control-plane-plan";
 import { lacksHashes } from "../../control-plane/converge/freshness";
 import type { ConvergeEvent } from "../../control-plane/converge/round";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
-import { driftFinding } from "../../control-plane/plan/drift-finding";
+import { driftFinding } from "../../control-plane/plan/report/drift-finding";
 import { guideStep, type Step, subjectOf, writtenFile } from "../../control-plane/step";
 import { hiddenCommands, renderRunbook } from "../../control-plane/text/runbook";
 import { renderStep } from "../../control-plane/text/step-command";

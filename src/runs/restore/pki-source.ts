@@ -16,7 +16,7 @@ import {
 import { identifyKeyFile, idsOf, keyIdsIn } from "../../certificates/key-material";
 import { sharesFingerprint } from "../../certificates/observation";
 import { isCaCertificatePath } from "../../certificates/rules";
-import { filesOfKind, knownCas } from "../../control-plane/plan/declared-credentials";
+import { filesOfKind, knownCas } from "../../control-plane/plan/certificates/declared-credentials";
 import { inputError, isRecoveryError } from "../../core/errors";
 import type { RecordedControlPlane } from "../../stack/recorded-control-plane";
 

@@ -2,8 +2,8 @@
 
 import type { Drift, Plan } from "../../control-plane/control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
+import type { DeclaredPodNames } from "../../control-plane/inputs/live-inputs";
 import type { RecordedState } from "../../control-plane/plan/history";
-import type { DeclaredPodNames } from "../../control-plane/plan/live-inputs";
 import { renderDrift } from "../../control-plane/text/plan-text";
 import { type Finding, fault } from "../../core/finding";
 import { blockerSentence } from "../../core/finding-text";

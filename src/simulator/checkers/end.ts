@@ -2,7 +2,7 @@
 
 import { type BlockerReason, isSettled, type Plan } from "../../control-plane/control-plane-plan";
 import type { ConvergeResult } from "../../control-plane/converge/round";
-import { IgnoredParts } from "../../control-plane/plan/ignored-parts";
+import { IgnoredParts } from "../../control-plane/plan/scope/ignored-parts";
 import { isRetired } from "../../etcd/retired";
 import { type EtcdWorld, memberData, worldNodes } from "../../etcd/world/etcd-world";
 import { containersIn } from "../../nodes/pod";

@@ -4,7 +4,7 @@
 
 import type { Plan } from "../../control-plane/control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
-import { checkedMove } from "../../control-plane/plan/moved-machine";
+import { checkedMove } from "../../control-plane/plan/machines/moved-machine";
 import { type JsonObject, mapValues } from "../../core/json";
 import { etcdRunnerKinds } from "../../etcd/runners";
 import type { EtcdWorld } from "../../etcd/world/etcd-world";

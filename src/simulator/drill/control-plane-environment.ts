@@ -3,7 +3,7 @@
 
 import type { Plan } from "../../control-plane/control-plane-plan";
 import type { ConvergeEvent } from "../../control-plane/converge/round";
-import { driftFinding } from "../../control-plane/plan/drift-finding";
+import { driftFinding } from "../../control-plane/plan/report/drift-finding";
 import { type ChangeStep, guideStep, isNodeInTitle, type Step } from "../../control-plane/step";
 import { unreachable } from "../../core/errors";
 import { oneLine } from "../../core/printable";

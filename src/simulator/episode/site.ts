@@ -2,10 +2,10 @@
 // The state, called a site, consists of the simulated machines, the declaration and the Pulumi stack's state.
 
 import { backupPolicySchema } from "../../control-plane/backup-policy";
+import { type DeclarationUpdate, updateDeclaration } from "../../control-plane/capture/declaration";
 import { addNodeLike, retireNode, withRetiredNodes } from "../../control-plane/change-members";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../control-plane/declaration";
 import type { RecordedState } from "../../control-plane/plan/history";
-import { type DeclarationUpdate, updateDeclaration } from "../../control-plane/plan/update/declaration";
 import { inputError, unreachable } from "../../core/errors";
 import { type JsonObject, mapStrings, mapValues } from "../../core/json";
 import type { EtcdFault } from "../../etcd/simulated/etcd-fault";

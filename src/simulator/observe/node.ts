@@ -7,7 +7,7 @@ import {
   observesCertificates,
   probeTimeoutOf,
 } from "../../control-plane/declaration";
-import { checkedMove } from "../../control-plane/plan/moved-machine";
+import { checkedMove } from "../../control-plane/plan/machines/moved-machine";
 import { etcdRunnerKinds, podNameOf } from "../../etcd/runners";
 import type { NodeDeclaration } from "../../nodes/declaration";
 import { managers } from "../../nodes/managers";

@@ -4,9 +4,9 @@
 import type { BackupFiles } from "../../control-plane/backup-files";
 import { withRetiredNodes } from "../../control-plane/change-members";
 import type { Plan } from "../../control-plane/control-plane-plan";
-import { etcdInputOf } from "../../control-plane/plan/etcd";
-import { IgnoredParts } from "../../control-plane/plan/ignored-parts";
 import { type PlannerInput, planOnce } from "../../control-plane/plan/planner";
+import { etcdInputOf } from "../../control-plane/plan/propose/etcd";
+import { IgnoredParts } from "../../control-plane/plan/scope/ignored-parts";
 import { type ChangeStep, isFileChange, isWait, type Step, subjectOf } from "../../control-plane/step";
 import { copyEtcdWorld } from "../../etcd/simulated/copy-world";
 import { type EtcdStep, isEtcdStep } from "../../etcd/steps";

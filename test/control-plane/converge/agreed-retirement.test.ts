@@ -3,9 +3,9 @@
 import { expect } from "chai";
 import { isSettled } from "../../../src/control-plane/control-plane-plan";
 import { converge } from "../../../src/control-plane/converge/round";
-import { AgreedPlan } from "../../../src/control-plane/plan/agreed-plan";
 import { applyScopeRules } from "../../../src/control-plane/plan/holds/apply";
-import { plannedSteps } from "../../../src/control-plane/plan/planned-steps";
+import { plannedSteps } from "../../../src/control-plane/plan/report/planned-steps";
+import { AgreedPlan } from "../../../src/control-plane/plan/scope/agreed-plan";
 import { stepKey } from "../../../src/core/planned-step";
 import { memoryWorld } from "../../../src/simulator";
 import { runUp } from "../../../src/simulator/rehearsal/subject";

@@ -2,9 +2,9 @@
 
 import { expect } from "chai";
 import { declareNodes } from "../../../src/cli/options/nodes";
+import { captureNodes } from "../../../src/control-plane/capture/pods";
 import { discoverControlPlane } from "../../../src/control-plane/converge/discover";
-import { captureNodes } from "../../../src/control-plane/plan/capture";
-import { findFaults } from "../../../src/control-plane/plan/findings";
+import { findFaults } from "../../../src/control-plane/doctor/findings";
 import { type JsonObject, mapValues } from "../../../src/core/json";
 import type { ServiceObservation } from "../../../src/nodes/observation";
 import { podName } from "../../../src/nodes/pod";

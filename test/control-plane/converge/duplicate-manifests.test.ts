@@ -2,7 +2,7 @@
 
 import { expect } from "chai";
 import { converge } from "../../../src/control-plane/converge/round";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
+import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import { advance, injectFault, memoryWorld, simulatedClock, simulatedNodes } from "../../../src/simulator";
 import { runsProgram } from "../../../src/simulator/container-start";
 import { etcdDeclaration, kubeadmWorld } from "../../simulator/worlds";

@@ -3,7 +3,7 @@
 import { expect } from "chai";
 import { retireNode } from "../../../src/control-plane/change-members";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
+import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import { withRestore } from "../../../src/control-plane/plan/restore/request";
 import { mapStrings } from "../../../src/core/json";
 import { observedFile } from "../../../src/nodes/files/readers";

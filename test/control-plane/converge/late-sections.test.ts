@@ -3,8 +3,8 @@
 import { expect } from "chai";
 import { converge } from "../../../src/control-plane/converge/round";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../../src/control-plane/declaration";
-import { cannotCauseOutage } from "../../../src/control-plane/plan/harmless-steps";
 import { planOnce } from "../../../src/control-plane/plan/planner";
+import { cannotCauseOutage } from "../../../src/control-plane/plan/propose/harmless-steps";
 import { type NodeObservation, type ObservedNode, seen, unknown, valueIn } from "../../../src/nodes/observation";
 import { advance, type Fault, injectFault, memoryWorld, observeNode, type World } from "../../../src/simulator";
 import { simulatedClock, simulatedNodes } from "../../../src/simulator/simulated-nodes";

@@ -2,7 +2,7 @@
 
 import { expect } from "chai";
 import { type ConvergeEvent, converge } from "../../../src/control-plane/converge/round";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
+import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import type { EtcdFault } from "../../../src/etcd/simulated/etcd-fault";
 import {
   advance,

@@ -3,7 +3,7 @@
 import { expect } from "chai";
 import { isSettled } from "../../../src/control-plane/control-plane-plan";
 import { converge } from "../../../src/control-plane/converge/round";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
+import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import { type Fault, injectFault, memoryWorld, simulatedClock, simulatedNodes } from "../../../src/simulator";
 import { advance } from "../../../src/simulator/advance";
 import type { World } from "../../../src/simulator/world";

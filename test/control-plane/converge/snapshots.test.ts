@@ -2,7 +2,7 @@
 
 import { expect } from "chai";
 import { converge } from "../../../src/control-plane/converge/round";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
+import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import { type NodeObservation, seen } from "../../../src/nodes/observation";
 import { controlPlane, nowSeconds, observed, pod } from "../../builders";
 import { declare, type Membership, membership, nodeNames, voterEtcd, wiped } from "../../etcd/plan/builders";

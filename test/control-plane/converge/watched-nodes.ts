@@ -3,7 +3,7 @@
 import { type ConvergeOptions, converge } from "../../../src/control-plane/converge/round";
 import type { ControlPlaneDeclaration } from "../../../src/control-plane/declaration";
 import type { NodeAccess } from "../../../src/control-plane/node-access";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
+import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import type { AppliedStep } from "../../../src/control-plane/step";
 import type { NodeObservation } from "../../../src/nodes/observation";
 

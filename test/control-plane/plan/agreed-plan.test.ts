@@ -1,9 +1,9 @@
 import { expect } from "chai";
 import type { Plan } from "../../../src/control-plane/control-plane-plan";
-import { AgreedPlan, type Agreement } from "../../../src/control-plane/plan/agreed-plan";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
 import { applyScopeRules } from "../../../src/control-plane/plan/holds/apply";
-import { plannedSteps } from "../../../src/control-plane/plan/planned-steps";
+import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
+import { plannedSteps } from "../../../src/control-plane/plan/report/planned-steps";
+import { AgreedPlan, type Agreement } from "../../../src/control-plane/plan/scope/agreed-plan";
 import { isWait } from "../../../src/control-plane/step";
 import { stepKey } from "../../../src/core/planned-step";
 import { controlPlane, observed, pod } from "../../builders";

@@ -3,9 +3,9 @@
 import { execSync } from "node:child_process";
 import { expect } from "chai";
 import { withGiveUpRefusal } from "../../../src/control-plane/converge/given-up";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
+import { holdUnproven } from "../../../src/control-plane/plan/gate/unproven";
 import { holdDefeated } from "../../../src/control-plane/plan/holds/cause-rules";
-import { holdUnproven } from "../../../src/control-plane/plan/unproven";
+import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import { findingsOf } from "../../../src/control-plane/text/findings";
 import { container, controlPlane, nowSeconds, observed } from "../../builders";
 import { down, exitedContainer, find, servers, steady, withContainers } from "../../causes/builders";

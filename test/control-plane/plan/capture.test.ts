@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { captureNodes } from "../../../src/control-plane/plan/capture";
+import { captureNodes } from "../../../src/control-plane/capture/pods";
 import { file, observed, pod, seen } from "../../builders";
 import { expectError } from "../../wording";
 

@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { isSettled, type Plan } from "../../../src/control-plane/control-plane-plan";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
+import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import type { JsonObject } from "../../../src/core/json";
 import { etcdCommand } from "../../../src/nodes/etcd/pod";
 import type { ManifestFile, NodeObservation } from "../../../src/nodes/observation";

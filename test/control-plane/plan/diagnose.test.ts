@@ -2,8 +2,8 @@
 
 import { expect } from "chai";
 import { diagnosePlan, observeCauses } from "../../../src/control-plane/converge/plan-causes";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
-import { diagnoseNodes } from "../../../src/control-plane/plan/diagnose";
+import { diagnoseNodes } from "../../../src/control-plane/doctor/diagnose";
+import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import { findingsOf } from "../../../src/control-plane/text/findings";
 import type { NodeObservation } from "../../../src/nodes/observation";
 import { container, controlPlane, observed, pod } from "../../builders";

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { discoverServices } from "../../../src/control-plane/plan/discover/services";
+import { discoverServices } from "../../../src/control-plane/discover/services";
 import { nowSeconds, observed, seen, service } from "../../builders";
 
 describe("the discovered services of a node on which containerd also runs", () => {

@@ -1,9 +1,9 @@
 // A declared service that would not start at boot is drift, and `up` enables it unless that could boot an etcd member without data.
 
 import { expect } from "chai";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
-import { diagnoseNodes } from "../../../src/control-plane/plan/diagnose";
-import { findFaults } from "../../../src/control-plane/plan/findings";
+import { diagnoseNodes } from "../../../src/control-plane/doctor/diagnose";
+import { findFaults } from "../../../src/control-plane/doctor/findings";
+import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import { advance, type Fault, injectFault, memoryWorld } from "../../../src/simulator";
 import { withDiagnostics } from "../../../src/simulator/diagnostics";
 import { observeNode } from "../../../src/simulator/observe/node";

@@ -1,7 +1,7 @@
 // Tests that a write of etcd's settings does not bring back the membership from the time of the capture.
 
 import { expect } from "chai";
-import { etcdFileContent } from "../../../src/control-plane/plan/etcd-file-content";
+import { etcdFileContent } from "../../../src/control-plane/plan/files/etcd-file-content";
 import { seen } from "../../../src/nodes/observation";
 import { declare } from "../../etcd/plan/builders";
 

@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import type { Plan } from "../../../src/control-plane/control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../../src/control-plane/declaration";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
+import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import type { EtcdObservation } from "../../../src/etcd/observation";
 import { etcdRunnerNames } from "../../../src/etcd/runners";
 import type { NodeObservation, ObservedNode } from "../../../src/nodes/observation";

@@ -1,9 +1,9 @@
 import { expect } from "chai";
 import { assessMembersForBackup, snapshotSources } from "../../../src/backup/plan/backup";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
+import { findMissingEtcdHosts } from "../../../src/control-plane/discover/external-etcd";
+import { discoverRoles } from "../../../src/control-plane/discover/roles";
 import { planCertificates } from "../../../src/control-plane/plan/certificates";
-import { discoverRoles } from "../../../src/control-plane/plan/discover/roles";
-import { findMissingEtcdHosts } from "../../../src/control-plane/plan/external-etcd";
 import { viewOf } from "../../../src/etcd/plan/assess/views";
 import { etcdData, etcdPod, nowSeconds, observed, pod, seen, service, unreachableNode } from "../../builders";
 import { declare, healthyViews, membership, nodeNames } from "../../etcd/plan/builders";

@@ -3,7 +3,7 @@
 import { expect } from "chai";
 import { isSettled } from "../../../src/control-plane/control-plane-plan";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
-import { findFileFaults } from "../../../src/control-plane/plan/files/findings";
+import { findFileFaults } from "../../../src/control-plane/doctor/file-findings";
 import { isForecast } from "../../../src/control-plane/step";
 import { observedFile } from "../../../src/nodes/files/readers";
 import { unknown } from "../../../src/nodes/observation";

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { findFaults } from "../../../src/control-plane/plan/findings";
+import { findFaults } from "../../../src/control-plane/doctor/findings";
 import { mapValues } from "../../../src/core/json";
 import {
   container,

@@ -3,11 +3,11 @@
 import { expect } from "chai";
 import { findRunHold } from "../../../src/control-plane/converge/run-holds";
 import { withEachWaitOnce } from "../../../src/control-plane/converge/wait-events";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
-import { causesOutsidePlan } from "../../../src/control-plane/plan/diagnose";
+import { causesOutsidePlan } from "../../../src/control-plane/doctor/diagnose";
+import { withRepairAdvice } from "../../../src/control-plane/doctor/repaired-causes";
+import { planKubeletReset } from "../../../src/control-plane/plan/causes/kubelet-repairs";
 import { holdDefeated } from "../../../src/control-plane/plan/holds/cause-rules";
-import { planKubeletReset } from "../../../src/control-plane/plan/kubelet-repairs";
-import { withRepairAdvice } from "../../../src/control-plane/plan/repaired-causes";
+import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import { renderStep } from "../../../src/control-plane/text/step-command";
 import { parseUnit } from "../../../src/nodes/managers/systemd";
 import { runResult } from "../../../src/reports/run-result";

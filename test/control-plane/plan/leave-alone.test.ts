@@ -3,8 +3,8 @@
 import { expect } from "chai";
 import { converge } from "../../../src/control-plane/converge/round";
 import { recordApplied } from "../../../src/control-plane/plan/changes/last-applied";
-import { noHistory } from "../../../src/control-plane/plan/etcd";
 import { planOnce } from "../../../src/control-plane/plan/planner";
+import { noHistory } from "../../../src/control-plane/plan/propose/etcd";
 import { advance, injectFault, memoryWorld, observeNode, simulatedClock, simulatedNodes } from "../../../src/simulator";
 import { rehearseLive } from "../../../src/simulator/rehearsal/live-subject";
 import { runUp } from "../../../src/simulator/rehearsal/subject";

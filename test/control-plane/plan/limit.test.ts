@@ -2,8 +2,8 @@
 
 import { expect } from "chai";
 import type { Plan } from "../../../src/control-plane/control-plane-plan";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
 import { applyScopeRules } from "../../../src/control-plane/plan/holds/apply";
+import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import { advance, type Fault, injectFault, observeNode } from "../../../src/simulator";
 import { rehearse } from "../../../src/simulator/rehearsal/node-rehearsal";
 import { setUpScenario } from "../../../src/simulator/rehearsal/scenario-subject";

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { alignInputs, liveInputs } from "../../../src/control-plane/plan/live-inputs";
+import { alignInputs, liveInputs } from "../../../src/control-plane/inputs/live-inputs";
 import type { JsonObject } from "../../../src/core/json";
 import { diffProperties } from "../../../src/core/property-diff";
 import type { NodeObservation } from "../../../src/nodes/observation";

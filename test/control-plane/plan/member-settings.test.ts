@@ -1,9 +1,9 @@
 // Plans edits of etcd's own settings, in the files of a systemd unit and in a static pod's manifest.
 
 import { expect } from "chai";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
-import { noHistory } from "../../../src/control-plane/plan/etcd";
 import { flagsInDoubt } from "../../../src/control-plane/plan/files/unknown-effect";
+import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
+import { noHistory } from "../../../src/control-plane/plan/propose/etcd";
 import { refuseOnNode } from "../../../src/control-plane/plan/undo/files";
 import { isForecast } from "../../../src/control-plane/step";
 import { mapValues } from "../../../src/core/json";

@@ -1,13 +1,13 @@
 // Plans for damage that would show only at the next restart of etcd or another reader.
 
 import { expect } from "chai";
+import { updateFiles } from "../../../src/control-plane/capture/files";
 import { isSettled } from "../../../src/control-plane/control-plane-plan";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
-import { findFaults } from "../../../src/control-plane/plan/findings";
-import { liveEtcd } from "../../../src/control-plane/plan/live-etcd";
-import { liveInputs } from "../../../src/control-plane/plan/live-inputs";
-import { updateFiles } from "../../../src/control-plane/plan/update/files";
+import { findFaults } from "../../../src/control-plane/doctor/findings";
+import { liveEtcd } from "../../../src/control-plane/inputs/live-etcd";
+import { liveInputs } from "../../../src/control-plane/inputs/live-inputs";
+import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import { definitionOf } from "../../../src/etcd/probe/runners/definition";
 import { observedMembershipFlags } from "../../../src/nodes/etcd/pod";

@@ -1,8 +1,8 @@
 // Tests the plan and the diagnosis after `kubeadm reset`.
 
 import { expect } from "chai";
-import { diagnoseNodes } from "../../../src/control-plane/plan/diagnose";
-import { findFileFaults } from "../../../src/control-plane/plan/files/findings";
+import { diagnoseNodes } from "../../../src/control-plane/doctor/diagnose";
+import { findFileFaults } from "../../../src/control-plane/doctor/file-findings";
 import { planOnce } from "../../../src/control-plane/plan/planner";
 import { type ObservedNode, seen, valueIn } from "../../../src/nodes/observation";
 import { advance, type Fault, injectFault, observeNode } from "../../../src/simulator";

@@ -2,8 +2,8 @@
 
 import { expect } from "chai";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
 import { applyScopeRules } from "../../../src/control-plane/plan/holds/apply";
+import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import { mapValues } from "../../../src/core/json";
 import { advance, type Fault, injectFault, observeNode } from "../../../src/simulator";
 import { kubeadmDeclaration, kubeadmWorld, misspeltScheduler } from "../../simulator/worlds";

@@ -1,8 +1,8 @@
 import { expect } from "chai";
+import { updateDeclaration } from "../../../src/control-plane/capture/declaration";
 import { observeAll } from "../../../src/control-plane/converge/round";
 import type { ControlPlaneDeclaration } from "../../../src/control-plane/declaration";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
-import { updateDeclaration } from "../../../src/control-plane/plan/update/declaration";
+import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import { advance, type Fault, injectFault, memoryWorld, simulatedNodes } from "../../../src/simulator";
 import { etcdDeclaration, kubeadmWorld, misspeltScheduler } from "../../simulator/worlds";
 

@@ -1,7 +1,7 @@
 // Checks the obstacles that are reported for a healthy cluster, and that the planner refuses the same in an outage.
 
 import { expect } from "chai";
-import { checkRecoverability } from "../../../src/control-plane/plan/outage-plans";
+import { checkRecoverability } from "../../../src/control-plane/plan/recoverability/outage-plans";
 import type { EtcdNodeView } from "../../../src/etcd/assessment";
 import type { EtcdTools } from "../../../src/etcd/observation";
 import { planEtcd } from "../../../src/etcd/plan/plan";

@@ -1,7 +1,7 @@
 // A crash-looping kubelet must produce the same plan at every point of its restart cycle.
 
 import { expect } from "chai";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
+import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import type { ObservedNode } from "../../../src/nodes/observation";
 import { container, controlPlane, file, nowSeconds, observed, pod, seen, service } from "../../builders";
 import { watchNodes } from "../../control-plane/converge/watched-nodes";

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { renderChange } from "../../../src/control-plane/plan/drift-finding";
+import { renderChange } from "../../../src/control-plane/plan/report/drift-finding";
 import type { JsonObject } from "../../../src/core/json";
 import { podChanges } from "../../../src/nodes/plan/drift";
 import { planSecrets } from "../../../src/runs/record/plan-secrets";

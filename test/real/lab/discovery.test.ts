@@ -3,7 +3,7 @@
 import { expect } from "chai";
 import { findCauses } from "../../../src/causes";
 import { controlPlaneOfNodes } from "../../../src/cli/options/nodes";
-import { findFaults } from "../../../src/control-plane/plan/findings";
+import { findFaults } from "../../../src/control-plane/doctor/findings";
 import { findDisagreements } from "../../../src/etcd/disagreements";
 import { isQueriedDirectly, resolveMember } from "../../../src/etcd/settings";
 import { observeUndeclaredNodes } from "../../../src/runs/open/observer";

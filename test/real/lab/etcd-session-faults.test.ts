@@ -13,7 +13,7 @@ import type { Plan } from "../../../src/control-plane/control-plane-plan";
 import { type ConvergeEvent, converge, observeAll } from "../../../src/control-plane/converge/round";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../../src/control-plane/declaration";
 import type { NodeAccess } from "../../../src/control-plane/node-access";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
+import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import { captureVerbose, expectNoSecrets } from "../../adapters/verbose-capture";
 import { chooseCases, fullRunOnly } from "../../matrix";
 import { type Fault, faults, faultyTransport } from "../host/session/faulty-transport";

@@ -3,8 +3,8 @@
 import { expect } from "chai";
 import { openSshNodes } from "../../../src/adapters/open-ssh-node";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
+import { discoverFiles } from "../../../src/control-plane/discover/files";
 import type { NodeAccess } from "../../../src/control-plane/node-access";
-import { discoverFiles } from "../../../src/control-plane/plan/discover/files";
 import type { DeclaredFiles } from "../../../src/nodes/files/declaration";
 import { valueIn } from "../../../src/nodes/observation";
 import { ReuseCheck } from "../reuse";

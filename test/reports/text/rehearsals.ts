@@ -2,7 +2,7 @@
 
 import * as fs from "node:fs";
 import * as path from "node:path";
-import type { EtcdPlanner } from "../../../src/control-plane/plan/etcd";
+import type { EtcdPlanner } from "../../../src/control-plane/plan/propose/etcd";
 import { guideStep } from "../../../src/control-plane/step";
 import { renderStep } from "../../../src/control-plane/text/step-command";
 import { planEtcd } from "../../../src/etcd/plan/plan";

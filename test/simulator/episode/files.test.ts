@@ -1,7 +1,7 @@
 // Episodes with declared files. Each passes with the real planner, and its checker catches a planner that is broken on purpose.
 
 import { expect } from "chai";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
+import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import { mapValues } from "../../../src/core/json";
 import type { FilesObservation } from "../../../src/nodes/files/observation";
 import { type ObservedNode, seen, valueIn } from "../../../src/nodes/observation";

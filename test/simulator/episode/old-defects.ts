@@ -2,7 +2,7 @@
 
 import type { BackupFiles } from "../../../src/control-plane/backup-files";
 import { converge } from "../../../src/control-plane/converge/round";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
+import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import type { NextAction } from "../../../src/core/next-action";
 import type { EtcdObservation } from "../../../src/etcd/observation";
 import { planEtcd } from "../../../src/etcd/plan/plan";

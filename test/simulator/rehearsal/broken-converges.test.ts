@@ -8,7 +8,7 @@ import { type InstanceRef, instanceName } from "../../../src/bosh/deployment";
 import { planBoshDeployment } from "../../../src/bosh/plan/deployment";
 import type { BoshStep } from "../../../src/bosh/step";
 import type { Plan } from "../../../src/control-plane/control-plane-plan";
-import { planControlPlane } from "../../../src/control-plane/plan/control-plane";
+import { planControlPlane } from "../../../src/control-plane/plan/propose/control-plane";
 import type { Step } from "../../../src/control-plane/step";
 import type { JsonObject } from "../../../src/core/json";
 import { findDrills } from "../../../src/simulator/drill";

@@ -2,7 +2,7 @@
 // checker.
 
 import { expect } from "chai";
-import type { EtcdPlanner } from "../../../src/control-plane/plan/etcd";
+import type { EtcdPlanner } from "../../../src/control-plane/plan/propose/etcd";
 import type { EtcdNodeView } from "../../../src/etcd/assessment";
 import type { EtcdPlan } from "../../../src/etcd/etcd-plan";
 import { planEtcd } from "../../../src/etcd/plan/plan";

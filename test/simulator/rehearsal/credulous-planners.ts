@@ -1,7 +1,7 @@
 // Planners with unsafe assumptions, such as: an address always reaches the right member, a timed-out probe is healthy, and there is
 // always enough disk space. Each passes altered observations to the real planner.
 
-import type { EtcdPlanner } from "../../../src/control-plane/plan/etcd";
+import type { EtcdPlanner } from "../../../src/control-plane/plan/propose/etcd";
 import type { EtcdNodeView } from "../../../src/etcd/assessment";
 import { reservedDiskBytes } from "../../../src/etcd/database-size";
 import { answered, type EtcdObservation, type EtcdSnapshots } from "../../../src/etcd/observation";

@@ -1,7 +1,7 @@
 // Rehearsal of live nodes that have declared files.
 
 import { expect } from "chai";
-import { noHistory } from "../../../src/control-plane/plan/etcd";
+import { noHistory } from "../../../src/control-plane/plan/propose/etcd";
 import { mapValues } from "../../../src/core/json";
 import { valueIn } from "../../../src/nodes/observation";
 import { advance, type Fault, injectFault, memoryWorld, observeNode } from "../../../src/simulator";

@@ -2,7 +2,7 @@
 
 import { expect } from "chai";
 import { controlPlaneSchema } from "../../../src/control-plane/declaration";
-import { noHistory } from "../../../src/control-plane/plan/etcd";
+import { noHistory } from "../../../src/control-plane/plan/propose/etcd";
 import { etcdRunnerNames } from "../../../src/etcd/runners";
 import { seen } from "../../../src/nodes/observation";
 import { observeNode } from "../../../src/simulator";

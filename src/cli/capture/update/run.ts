@@ -2,12 +2,12 @@
 // writes the change into the declaration. A change is adopted only if it works on its node.
 
 import * as path from "node:path";
+import { updateDeclaration } from "../../../control-plane/capture/declaration";
+import { hasNewEncryption } from "../../../control-plane/capture/encryption";
+import { listAdoptedFiles } from "../../../control-plane/capture/files";
+import { findVerifiedNodes } from "../../../control-plane/capture/verified";
 import { withApiChecks } from "../../../control-plane/converge/api-checks";
 import { observeAll } from "../../../control-plane/converge/round";
-import { findVerifiedNodes } from "../../../control-plane/plan/discover/verified";
-import { updateDeclaration } from "../../../control-plane/plan/update/declaration";
-import { hasNewEncryption } from "../../../control-plane/plan/update/encryption";
-import { listAdoptedFiles } from "../../../control-plane/plan/update/files";
 import { countText } from "../../../core/count";
 import { inputError } from "../../../core/errors";
 import { type Finding, fault, note } from "../../../core/finding";

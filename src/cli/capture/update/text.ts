@@ -1,8 +1,8 @@
 // Formats the output of `quorate capture --update`.
 
-import type { AdoptedPod, DeclarationUpdate } from "../../../control-plane/plan/update/declaration";
-import type { AdoptedFile } from "../../../control-plane/plan/update/files";
-import type { KeptFile } from "../../../control-plane/plan/update/node-files";
+import type { AdoptedPod, DeclarationUpdate } from "../../../control-plane/capture/declaration";
+import type { AdoptedFile } from "../../../control-plane/capture/files";
+import type { KeptFile } from "../../../control-plane/capture/node-files";
 import { type Finding, fault, note } from "../../../core/finding";
 import { findingLines } from "../../../core/finding-text";
 import type { JsonValue } from "../../../core/json";

@@ -12,7 +12,7 @@ import { consentByTime, type LastApplied } from "../../../nodes/live-change";
 import type { ObservedNode } from "../../../nodes/observation";
 import { diffFiles } from "../../../nodes/plan/file-drift";
 import type { ControlPlaneDeclaration } from "../../declaration";
-import { declareCredentials } from "../discover/credentials";
+import { declareCredentials } from "../../discover/credentials";
 import { apiServer, isNewer, isWrittenByKubeadm, liveVersions, unknownVersions, type Versions } from "./file-versions";
 import type { PodContainer } from "./live-pod";
 

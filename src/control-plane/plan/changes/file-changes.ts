@@ -21,8 +21,8 @@ import { allowsFileRollback, rollbackCommand } from "../../../nodes/live-change"
 import { type ObservedNode, observedNode, valueIn } from "../../../nodes/observation";
 import { diffFiles, isAlteredProgram } from "../../../nodes/plan/file-drift";
 import { podEvidence } from "../../../nodes/plan/pod-health";
-import { IgnoredParts } from "../ignored-parts";
 import { allKeyStates, consentOf, keyStatesOf } from "../keys/states";
+import { IgnoredParts } from "../scope/ignored-parts";
 import { appliedVersions, consentValue, entryPath, liveDigest } from "./applied-files";
 import { isNewer, liveVersions, unknownVersion, unknownVersions } from "./file-versions";
 import type { Comparison } from "./live-changes";

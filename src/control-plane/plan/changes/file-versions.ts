@@ -6,7 +6,7 @@ import { answered } from "../../../etcd/observation";
 import type { DeclaredFiles, FileDeclaration } from "../../../nodes/files/declaration";
 import { readersOf, withoutUnitSuffix } from "../../../nodes/files/readers";
 import { type ObservedNode, valueIn } from "../../../nodes/observation";
-import { discoverFiles } from "../discover/files";
+import { discoverFiles } from "../../discover/files";
 import type { Cluster } from "./flag-rules";
 import { listPodContainers, liveImage, mainContainer, type PodContainer } from "./live-pod";
 

@@ -7,7 +7,7 @@ import { digestOf, imageSetting, type LastApplied } from "../../../nodes/live-ch
 import { type NodeObservation, observedNode } from "../../../nodes/observation";
 import { containersIn } from "../../../nodes/pod";
 import type { ControlPlaneDeclaration } from "../../declaration";
-import { IgnoredParts } from "../ignored-parts";
+import { IgnoredParts } from "../scope/ignored-parts";
 import { markAhead, recordFiles } from "./applied-files";
 import { flagRulesFor, flagValues } from "./flag-rules";
 import { listPodContainers, mainContainer, type PodContainer } from "./live-pod";

@@ -7,8 +7,8 @@ import { hostAddresses, isAddress } from "../../../nodes/files/formats/hosts";
 import { loadBalancerUnits } from "../../../nodes/files/known-readers";
 import { readersOf } from "../../../nodes/files/readers";
 import { valueIn } from "../../../nodes/observation";
-import { valuesOf } from "../capture";
-import { moveOf } from "../certificate-names";
+import { valuesOf } from "../../capture/pods";
+import { moveOf } from "../certificates/names";
 import type { Cluster } from "./flag-rules";
 
 /** Checks whether the declared file would leave out a current node that the live text has, or would only bring back a former one. */

@@ -15,8 +15,7 @@ import { entryFor } from "../../../nodes/plan/file-drift";
 import type { NodeStep } from "../../../nodes/steps";
 import { asObserved } from "../../../nodes/steps/file-step";
 import type { FileSource } from "../../../nodes/steps/write-file";
-import { etcdFileContent } from "../etcd-file-content";
-import { IgnoredParts } from "../ignored-parts";
+import { IgnoredParts } from "../scope/ignored-parts";
 import {
   affectedBy,
   type FileNode,
@@ -27,6 +26,7 @@ import {
   runsPods,
   statusOf,
 } from "./components";
+import { etcdFileContent } from "./etcd-file-content";
 import { configurationDigest, hasRunDeclaredFiles, runsDeclaredFiles } from "./loaded";
 import { changingManifests } from "./manifests";
 import { exposedTo } from "./without-restart";

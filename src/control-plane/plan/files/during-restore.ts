@@ -5,7 +5,7 @@ import { clusterHeldBy } from "../../../etcd/observation";
 import type { LastApplied } from "../../../nodes/live-change";
 import { valueIn } from "../../../nodes/observation";
 import { manifestOf } from "../../../nodes/plan/drift";
-import { moveOf } from "../certificate-names";
+import { moveOf } from "../certificates/names";
 import { liveDigest } from "../changes/applied-files";
 import type { FileChange } from "./changes";
 import { type FileNode, isPod, isWorking, memberOf } from "./components";

@@ -3,7 +3,7 @@
 import type { EtcdBlocker } from "../../../etcd/etcd-plan";
 import { planEtcd } from "../../../etcd/plan/plan";
 import { blocker } from "../../../etcd/plan/plan-part";
-import type { EtcdPlanner } from "../etcd";
+import type { EtcdPlanner } from "../propose/etcd";
 import type { FilePlans } from "./rollout";
 
 /** Returns an etcd planner that makes members load their changed files, and does not blame a member for a file that is being repaired. */

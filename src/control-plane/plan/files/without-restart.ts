@@ -8,7 +8,7 @@ import { entryDigest } from "../../../nodes/files/tree/checksums";
 import type { LastApplied } from "../../../nodes/live-change";
 import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
 import type { Blocker } from "../../control-plane-plan";
-import { moveOf } from "../certificate-names";
+import { moveOf } from "../certificates/names";
 import { affectedBy, type FileNode, memberOf } from "./components";
 
 interface Facts {

@@ -5,15 +5,13 @@
 import { isEtcdStep } from "../../../etcd/steps";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import type { Step } from "../../step";
-import { holdUnapproved } from "../agreed-plan";
 import { holdUnpausedStarts } from "../boot/order";
+import { holdForReplacedCa } from "../certificates/replaced-cas";
 import { holdLaterStages } from "../changes/rollout";
+import { holdUnproven } from "../gate/unproven";
+import { holdUndeclaredEncryption, holdUnverified } from "../gate/unverified";
 import { holdRestartWithoutKey } from "../keys/files";
 import { holdRestoreWithoutKey } from "../keys/in-memory";
-import { holdIgnored } from "../leave-alone";
-import { holdOtherNodes } from "../limit";
-import { holdUndeclared } from "../partial-plans";
-import { holdForReplacedCa } from "../replaced-cas";
 import {
   holdDataChanges,
   holdForDamagedProgram,
@@ -24,9 +22,11 @@ import {
   type RestoreFacts,
 } from "../restore/rules";
 import { holdBesideUndeclaredQuorum } from "../restore/voters";
-import { holdUnproven } from "../unproven";
-import { holdUnrehearsed } from "../unrehearsed";
-import { holdUndeclaredEncryption, holdUnverified } from "../unverified";
+import { holdUnapproved } from "../scope/agreed-plan";
+import { holdIgnored } from "../scope/leave-alone";
+import { holdOtherNodes } from "../scope/limit";
+import { holdUndeclared } from "../scope/partial-plans";
+import { holdUnrehearsed } from "../scope/unrehearsed";
 import { holdDefeated } from "./cause-rules";
 import { holdChainForUnreadyNodes, holdChainWhileLocked, holdWaitsWithoutQuorum } from "./etcd-rules";
 import type { ScopeFacts } from "./facts";

@@ -4,7 +4,7 @@ import type { EtcdDeclaration } from "../../../etcd/declaration";
 import type { EtcdStep } from "../../../etcd/steps";
 import type { Blocker, Plan } from "../../control-plane-plan";
 import { isWaitForServer } from "../../step";
-import type { UnreadyNodes } from "../etcd";
+import type { UnreadyNodes } from "../propose/etcd";
 import { type Hold, noHold } from "./hold";
 
 /**

@@ -10,8 +10,8 @@ import { canBootEtcdMember } from "../../../nodes/plan/steps";
 import { type NodeStep, nodeStepKind } from "../../../nodes/steps";
 import type { Blocker } from "../../control-plane-plan";
 import { mayBootMember } from "../boot/condition";
-import type { EtcdGuard } from "../etcd";
-import { describeEtcdStop, isAboutToStop } from "../stopping-etcd";
+import { describeEtcdStop, isAboutToStop } from "../gate/stopping-etcd";
+import type { EtcdGuard } from "../propose/etcd";
 import type { FileRuleFacts } from "./file-rules";
 import { type Hold, noHold } from "./hold";
 

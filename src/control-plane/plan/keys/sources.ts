@@ -5,10 +5,10 @@ import { factsOf, readCertificates } from "../../../certificates/pem";
 import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
 import type { FileSource } from "../../../nodes/steps/write-file";
 import type { ControlPlaneDeclaration } from "../../declaration";
-import { restorePkiCommand } from "../certificate-blockers";
+import { restorePkiCommand } from "../certificates/blockers";
 import type { KeyHistory } from "../history";
-import { findSecretsInUse } from "../replaced-secrets";
 import { isDeclaredVersionProven, mayHaveLoadedOther } from "./loaded";
+import { findSecretsInUse } from "./replaced-secrets";
 import { allKeyStates, isEncryption, type KeyState, type KeyVersion, matches, partnersOf } from "./states";
 
 export interface KeyFacts {

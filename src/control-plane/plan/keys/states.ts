@@ -7,7 +7,7 @@ import { sha256Of } from "../../../nodes/files/record";
 import { consentByTime } from "../../../nodes/live-change";
 import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
 import type { ControlPlaneDeclaration } from "../../declaration";
-import { filesOfKind, flaggedPath, type KeyEntry } from "../declared-credentials";
+import { filesOfKind, flaggedPath, type KeyEntry } from "../certificates/declared-credentials";
 
 /** The fingerprint of an encryption configuration that no API server had proven when it was first captured. No copy matches it. */
 export const unverifiedFingerprint = "unverified";

@@ -18,7 +18,7 @@ import { type FinalCertificates, getsFile, type NodeFiles } from "../../backup-f
 import type { Blocker, BlockerReason } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import { planCertificates } from "../certificates";
-import { modelInBackup } from "../new-machine";
+import { modelInBackup } from "../machines/new-machine";
 import type { RestoreInput } from "./request";
 
 /** Returns a blocker for each certificate that would be rejected and that the restore would not renew. */

@@ -11,8 +11,8 @@ import { observedNode, valueIn } from "../../../nodes/observation";
 import { type BackupFiles, getsFile, type NodeFiles, replacesCa, replacesLoadedKey } from "../../backup-files";
 import type { Blocker, BlockerReason, Plan } from "../../control-plane-plan";
 import { isEtcdRenewal } from "../certificates";
-import { etcdInputOf } from "../etcd";
-import { ignoredRestoreBlockers } from "../leave-alone";
+import { etcdInputOf } from "../propose/etcd";
+import { ignoredRestoreBlockers } from "../scope/leave-alone";
 import type { RestoreInput } from "./request";
 
 const accessReasons: readonly BlockerReason[] = [

@@ -5,8 +5,8 @@ import { includesUrl } from "../../../core/url";
 import { describeVoter, findMembership, isRetiredVoter, undeclaredVoters } from "../../../etcd/plan/assess/voters";
 import { isEtcdStep } from "../../../etcd/steps";
 import type { Blocker, Plan } from "../../control-plane-plan";
-import { etcdInputOf } from "../etcd";
 import { noHold, type PlanHold } from "../holds/hold";
+import { etcdInputOf } from "../propose/etcd";
 import type { RestoreFacts } from "./rules";
 
 const consent = ["etcd", "restore", "otherCluster"];

@@ -13,7 +13,7 @@ import { readersOf, withoutUnitSuffix } from "../../../nodes/files/readers";
 import { entryFor } from "../../../nodes/plan/file-drift";
 import type { Blocker } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
-import { IgnoredParts } from "../ignored-parts";
+import { IgnoredParts } from "../scope/ignored-parts";
 
 export interface EarlierFile extends ChangedFile {
   readonly file: FileDeclaration;

@@ -1,10 +1,10 @@
 // Declared files across upgrades: what `up` reverts, and what `capture --update` adopts.
 
 import { expect } from "chai";
+import { updateDeclaration } from "../../../../src/control-plane/capture/declaration";
 import { findOutdatedFiles } from "../../../../src/control-plane/plan/changes/file-changes";
 import { compare } from "../../../../src/control-plane/plan/changes/guard";
 import { followsMembers } from "../../../../src/control-plane/plan/changes/member-references";
-import { updateDeclaration } from "../../../../src/control-plane/plan/update/declaration";
 import { mapStrings } from "../../../../src/core/json";
 import { fileAt } from "../../../../src/nodes/world/disk";
 import { type Fault, observeNode } from "../../../../src/simulator";

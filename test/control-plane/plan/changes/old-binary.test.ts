@@ -1,8 +1,8 @@
 // When systemd runs etcd, the installed binary determines the version.
 
 import { expect } from "chai";
-import { noHistory } from "../../../../src/control-plane/plan/etcd";
 import { planOnce } from "../../../../src/control-plane/plan/planner";
+import { noHistory } from "../../../../src/control-plane/plan/propose/etcd";
 import { controlPlane, observed, seen } from "../../../builders";
 import { declare, membership, nodeNames, stopped, voterEtcd, wiped } from "../../../etcd/plan/builders";
 

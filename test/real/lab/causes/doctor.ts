@@ -4,7 +4,7 @@ import { findCauses } from "../../../../src/causes";
 import { controlPlaneOfNodes } from "../../../../src/cli/options/nodes";
 import { discoverControlPlane } from "../../../../src/control-plane/converge/discover";
 import { observeAll } from "../../../../src/control-plane/converge/round";
-import { findFaults } from "../../../../src/control-plane/plan/findings";
+import { findFaults } from "../../../../src/control-plane/doctor/findings";
 import type { Finding } from "../../../../src/core/finding";
 import { openNodes, withNodes } from "../../../../src/runs/open/nodes";
 import type { EtcdLab } from "../lab";

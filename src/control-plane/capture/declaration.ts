@@ -1,0 +1,242 @@
+// Decides what `quorate capture --update` copies into the declaration ("adopts"). It adopts a declared pod's live manifest if that
+// manifest differs from the declaration and is proven to work.
+// A pod that is broken, or was not observed, keeps its declaration, so that a fault never becomes the intended state. There is one
+// exception: settings that `up` refuses to revert are adopted even from a broken pod, because otherwise `up` could not repair that pod.
+
+import { type JsonObject, mapValues } from "../../core/json";
+import { knownFields } from "../../core/known-fields";
+import { plainMessages } from "../../core/mistake";
+import type { PropertyChange } from "../../core/property-diff";
+import { dataDirectoryMismatch, dataDirectoryOf } from "../../etcd/declared-pod";
+import { walDirectoryOf } from "../../etcd/directories";
+import { answered } from "../../etcd/observation";
+import { adoptableRevision } from "../../etcd/plan/adopt";
+import { viewOf } from "../../etcd/plan/assess/views";
+import { podNameOf } from "../../etcd/runners";
+import { resolveMember } from "../../etcd/settings";
+import { lowerVersion } from "../../etcd/version";
+import { manifestFileName, podSchema } from "../../nodes/declaration";
+import { describeUnreadable } from "../../nodes/drift";
+import {
+  type ManifestFile,
+  type NodeObservation,
+  type ObservedNode,
+  observedNode,
+  valueIn,
+} from "../../nodes/observation";
+import { alignPod, canonicalPod } from "../../nodes/plan/canonical-pod";
+import { declaredPods, manifestOf, podChanges } from "../../nodes/plan/drift";
+import { assessPodHealth } from "../../nodes/plan/pod-health";
+import { isPodStable } from "../../nodes/plan/pod-stability";
+import { podName } from "../../nodes/pod";
+import type { ControlPlaneDeclaration } from "../declaration";
+import { adoptLiveChanges } from "../plan/changes/adopt";
+import { findLiveChanges } from "../plan/changes/outdated";
+import type { History } from "../plan/history";
+import { guardEtcd, noHistory } from "../plan/propose/etcd";
+import { type FilesUpdate, updateFiles } from "./files";
+import type { FileOrigin } from "./node-files";
+
+/** A manifest that replaces the declared one. */
+export interface AdoptedPod {
+  readonly node: string;
+  readonly pod: string;
+  /** The new declared Pod, without etcd's membership flags. */
+  readonly manifest: JsonObject;
+  /** `observed` is the new declared value, `desired` the old one. */
+  readonly changes: readonly PropertyChange[];
+}
+
+/** A pod or node whose declaration is kept although it differs, or may differ, from the live state. */
+export interface KeptDeclaration {
+  readonly node: string;
+  /** Absent if this applies to all pods of the node. */
+  readonly pod?: string;
+  /** `unobserved` and `unproven` may be transient. */
+  readonly kind: "unobserved" | "faulty" | "unproven";
+  readonly reason: string;
+}
+
+export interface DeclarationUpdate {
+  readonly declaration: ControlPlaneDeclaration;
+  readonly adopted: readonly AdoptedPod[];
+  readonly kept: readonly KeptDeclaration[];
+  readonly nodeFiles: FilesUpdate;
+  /** Set if `etcd.version` is declared and the members run a different version. */
+  readonly etcdVersion?: { readonly from: string; readonly to: string };
+}
+
+type Reason = Pick<KeptDeclaration, "kind" | "reason">;
+
+/** Returns the declaration with the live changes applied. Each node is checked separately, so a partial upgrade is preserved. */
+export function updateDeclaration(
+  declared: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+  history: History = noHistory,
+  origin?: FileOrigin,
+): DeclarationUpdate {
+  const adopted: AdoptedPod[] = [];
+  const kept: KeptDeclaration[] = [];
+  const etcdPod = declared.etcd && podNameOf(declared.etcd.runner);
+  for (const [node, declaration] of Object.entries(declared.nodes).sort(([a], [b]) => (a < b ? -1 : 1))) {
+    const observed = observedNode(observations, node);
+    if (observed === undefined || observed.manifests.kind === "unknown") {
+      kept.push({ node, kind: "unobserved", reason: whyUnobserved(observations, node) });
+      continue;
+    }
+    for (const [pod, wanted] of declaredPods(declaration)) {
+      const file = manifestOf(observed, pod);
+      if (file === undefined) {
+        kept.push({ node, pod, kind: "faulty", reason: "its manifest is missing" });
+        continue;
+      }
+      if (file.content.kind !== "pod") {
+        const kind = file.content.kind === "unread" ? "unobserved" : "faulty";
+        kept.push({ node, pod, kind, reason: describeUnreadable(file.content) });
+        continue;
+      }
+      const live = file.content.pod;
+      const changes = podChanges(live, wanted);
+      if (changes.length === 0) continue;
+      const objection =
+        podObjection(observed, pod, file, live, declared.containerStartTimeoutSeconds) ??
+        (pod === etcdPod ? memberObjection(declared, observations, history, node, live) : undefined);
+      if (objection === undefined) adopted.push({ node, pod, manifest: alignPod(live, wanted), changes });
+      else kept.push({ node, pod, ...objection });
+    }
+  }
+  adopted.push(...adoptLastingSettings(declared, observations, history, kept));
+  const nodeFiles = updateFiles(
+    declared,
+    observations,
+    history,
+    (node) => findProblem(declared, observations, history, node),
+    origin,
+  );
+  const nodes = mapValues(declared.nodes, (declaration, name) => {
+    const pods = adopted.filter(({ node }) => node === name).map(({ pod, manifest }) => [pod, manifest] as const);
+    return {
+      ...declaration,
+      staticPods: { ...declaration.staticPods, ...Object.fromEntries(pods) },
+      ...knownFields({ files: nodeFiles.files[name] }),
+    };
+  });
+  const etcdVersion = etcdVersionChange(declared, observations);
+  if (etcdVersion === undefined || declared.etcd === undefined)
+    return { declaration: { ...declared, nodes }, adopted, kept, nodeFiles };
+  const etcd = { ...declared.etcd, version: etcdVersion.to };
+  return { declaration: { ...declared, nodes, etcd }, adopted, kept, nodeFiles, etcdVersion };
+}
+
+/**
+ * Handles the pods whose live manifest is not adopted. From these pods, it adopts only the live version and the flags that `up` refuses
+ * to revert, such as encryption at rest.
+ */
+function adoptLastingSettings(
+  declared: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+  history: History,
+  kept: readonly KeptDeclaration[],
+): readonly AdoptedPod[] {
+  if (kept.length === 0) return [];
+  const lasting = findLiveChanges(declared, observations, history.lastApplied);
+  const { nodes } = adoptLiveChanges(declared, lasting, observations);
+  return kept.flatMap(({ node, pod }) => {
+    if (pod === undefined) return [];
+    const manifest = nodes[node]?.staticPods[pod] ?? {};
+    const changes = podChanges(manifest, declared.nodes[node]?.staticPods[pod] ?? {});
+    return changes.length === 0 ? [] : [{ node, pod, manifest: canonicalPod(manifest), changes }];
+  });
+}
+
+/** Returns why a node is not healthy, if it is not. */
+function findProblem(
+  declared: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+  history: History,
+  node: ObservedNode,
+): string | undefined {
+  const pods = Object.keys(declared.nodes[node.node]?.staticPods ?? {});
+  const idle = pods.find((pod) => !isPodStable(node, pod, manifestFileName(pod)));
+  return idle === undefined
+    ? memberObjection(declared, observations, history, node.node)?.reason
+    : `${idle} is not running steadily`;
+}
+
+function whyUnobserved(observations: readonly NodeObservation[], name: string): string {
+  const observation = observations.find(({ node }) => node === name);
+  if (observation === undefined) return "the node was not observed";
+  if (observation.kind === "unreachable") return `the node is unreachable: ${observation.message}`;
+  return `its manifests could not be read: ${observation.manifests.kind === "unknown" ? observation.manifests.reason : ""}`;
+}
+
+/** Returns why a live manifest is not proven to work, or undefined if it is. */
+function podObjection(
+  node: ObservedNode,
+  name: string,
+  file: ManifestFile,
+  live: JsonObject,
+  timeoutSeconds: number,
+): Reason | undefined {
+  if (podName(live) !== name) return { kind: "faulty", reason: `its manifest defines the Pod ${podName(live)}` };
+  const [issue] = podSchema.safeParse(live, plainMessages).error?.issues ?? [];
+  if (issue !== undefined)
+    return { kind: "faulty", reason: `its manifest is invalid: ${issue.path.join(".")}: ${issue.message}` };
+  const copy = valueIn(node.manifests)?.find(
+    ({ fileName, content }) => fileName !== file.fileName && content.kind === "pod" && podName(content.pod) === name,
+  );
+  if (copy !== undefined)
+    return { kind: "faulty", reason: `${copy.fileName} defines the same Pod, and the kubelet may run either file` };
+  const health = assessPodHealth(node, live, file, timeoutSeconds);
+  if (health.kind === "unknown")
+    return { kind: "unobserved", reason: `its containers could not be read: ${health.reason}` };
+  if (health.kind !== "running") {
+    const kind = health.kind === "pending" ? "unproven" : "faulty";
+    return { kind, reason: `the pod is not healthy with its live manifest: ${health.reason}` };
+  }
+  if (isPodStable(node, name, file.fileName)) return undefined;
+  return { kind: "unproven", reason: "its manifest has just changed" };
+}
+
+/**
+ * Returns why the etcd member is unhealthy, if it is. A ready etcd pod is not enough, because it may be running on an empty data
+ * directory or as a separate cluster.
+ */
+function memberObjection(
+  declared: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+  history: History,
+  node: string,
+  live?: JsonObject,
+): Reason | undefined {
+  const guard = guardEtcd(declared, observations, history, () => []);
+  const member = guard?.plan.assessment.members.find((candidate) => candidate.node === node);
+  if (guard === undefined || member === undefined) return undefined;
+  const settings = resolveMember(guard.etcd, node);
+  if (settings !== undefined && live !== undefined && dataDirectoryMismatch(live, settings) !== undefined) {
+    const isWal = (dataDirectoryOf(live) ?? settings.dataDirectory) === settings.dataDirectory;
+    const directory = isWal ? `WAL directory ${walDirectoryOf(settings)}` : `data directory ${settings.dataDirectory}`;
+    return { kind: "faulty", reason: `its live manifest does not use the declared ${directory}` };
+  }
+  // As in the first `up`, a single member without a recorded revision is accepted if its store is not empty.
+  const views = observations.map(viewOf);
+  if (member.state === "voting" || adoptableRevision(guard.plan.assessment, views) !== undefined) return undefined;
+  return { kind: "faulty", reason: `the etcd member is not a healthy voter (${member.state})` };
+}
+
+/**
+ * Returns the change to `etcd.version`, if any. The new value is the lowest version that a member runs, with as many parts as the
+ * declared value (3.5 or 3.5.21). Every member must report its version.
+ */
+function etcdVersionChange(
+  { etcd }: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+): DeclarationUpdate["etcdVersion"] {
+  if (etcd?.version === undefined) return undefined;
+  const versions = Object.keys(etcd.members).map(
+    (node) => answered(valueIn(observedNode(observations, node)?.etcd)?.status)?.version ?? "",
+  );
+  const parts = /^3\.\d+\.\d+/.exec(versions.reduce(lowerVersion))?.[0].split(".");
+  const to = parts?.slice(0, etcd.version.split(".").length).join(".");
+  return to === undefined || to === etcd.version ? undefined : { from: etcd.version, to };
+}

@@ -1,0 +1,95 @@
+// Finds the root causes of faults, for `quorate doctor` and previews.
+
+import { findCauses } from "../../causes";
+import { type Finding, shellDeniedCode } from "../../core/finding";
+import { withoutPreviewAdvice } from "../../core/finding-text";
+import { isInconclusiveCode } from "../../core/inconclusive-codes";
+import type { EtcdHistory } from "../../etcd/assessment";
+import { type NodeObservation, observedNode } from "../../nodes/observation";
+import type { Plan } from "../control-plane-plan";
+import type { ControlPlaneDeclaration } from "../declaration";
+import type { ControlPlaneWithRoles } from "../discover/roles";
+import { followsFromReplacedCa, groupUnderReplacedCas, isReplacement } from "../plan/certificates/replaced-ca-findings";
+import { withoutResetEffects } from "../plan/machines/reset-node";
+import { findFaults } from "./findings";
+import { isOutdated, isRepaired, isRewritten } from "./repaired-causes";
+
+interface DiagnosisOptions {
+  /** The next step for a broken etcd member. */
+  readonly etcdNextStep?: string | undefined;
+  readonly history?: EtcdHistory | undefined;
+  /** Selects the symptoms that count as a fault of their component. Default: all. */
+  readonly counts?: (symptom: Finding) => boolean;
+}
+
+interface Diagnosis {
+  /** All faults found on the nodes, before root-cause analysis. */
+  readonly symptoms: readonly Finding[];
+  /** The causes, each with the symptoms that it explains. They are followed by the symptoms that pass `counts` and have no known cause. */
+  readonly findings: readonly Finding[];
+}
+
+/** Finds the faults on the observed nodes and their causes. Causes are found only in observations that include diagnostics. */
+export function diagnoseNodes(
+  controlPlane: ControlPlaneWithRoles,
+  observations: readonly NodeObservation[],
+  { etcdNextStep, history, counts = () => true }: DiagnosisOptions = {},
+): Diagnosis {
+  const symptoms = findFaults(controlPlane, observations, etcdNextStep, history);
+  const findings = groupUnderReplacedCas(
+    findCauses(observations, symptoms.filter(counts), controlPlane.manifestDirectory, controlPlane.etcd),
+  );
+  return { symptoms, findings: withoutResetEffects(foldUnderReplacedCa(findings), observations) };
+}
+
+/** A replaced CA explains the node's rejected certificates, and those that a running pod lost with the old directory. */
+function foldUnderReplacedCa(findings: readonly Finding[]): readonly Finding[] {
+  const rootOf = ({ where, code, path = "" }: Finding) =>
+    code === "authority-other" || (code === "file-missing" && path.endsWith(".crt"))
+      ? findings.find((root) => root.kind === "certificates-ca-replaced" && root.where === where)
+      : undefined;
+  return findings
+    .filter((finding) => rootOf(finding) === undefined)
+    .map((root) => {
+      const folded = findings.filter((finding) => rootOf(finding) === root).flatMap(({ explains = [] }) => explains);
+      return folded.length === 0 ? root : { ...root, explains: [...(root.explains ?? []), ...folded] };
+    });
+}
+
+/** Checks whether a plan shows a problem that diagnostics could explain. */
+export function needsDiagnosis({ drifts, problems, blockers }: Plan): boolean {
+  // More diagnostics would not help here: the other nodes cannot show why a node is unreachable, and a slow node would time out again.
+  const isExplainable = (reason: string): boolean =>
+    !["node-unreachable", "etcd-access-denied", shellDeniedCode].includes(reason) && !isInconclusiveCode(reason);
+  return drifts.length + problems.length > 0 || blockers.some(({ reason }) => isExplainable(reason));
+}
+
+/** Checks whether a node is worth diagnosing. If only nodes that have lost their etcd data differ, and nothing is refused, no other is. */
+export function needsDiagnosisOf({ drifts, problems, blockers }: Plan, node: string): boolean {
+  const emptied = drifts.flatMap((drift) =>
+    drift.kind === "etcd-member" && drift.observed === "empty" ? drift.node : [],
+  );
+  const isOnlyLostData =
+    problems.length + blockers.length === 0 && drifts.every((drift) => emptied.includes(drift.node));
+  return !isOnlyLostData || emptied.includes(node);
+}
+
+/** Returns the causes that a plan does not repair, such as a full disk or a port in use. */
+export function causesOutsidePlan(
+  controlPlane: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+  plan: Plan,
+): readonly Finding[] {
+  if (!observations.some(({ node }) => observedNode(observations, node)?.clues !== undefined)) return [];
+  const counts = (symptom: Finding): boolean => !isRewritten(symptom, plan) && !isInconclusiveCode(symptom.code);
+  return diagnoseNodes(controlPlane, observations, { counts })
+    .findings.filter(({ code, severity }) => code !== undefined && severity === "fault")
+    .filter((cause) => !plan.drifts.some((drift) => isReplacement(drift) && followsFromReplacedCa(cause, drift.node)))
+    .filter((cause) => {
+      const node = observedNode(observations, cause.where);
+      return (
+        node === undefined || !(isRewritten(cause, plan) || isRepaired(cause, plan, node) || isOutdated(cause, node))
+      );
+    })
+    .map(withoutPreviewAdvice);
+}

@@ -1,0 +1,107 @@
+// Builds the blockers for certificates that cannot be renewed on their node.
+
+import type { FaultyCertificate } from "../../../certificates/plan/renewals";
+import { type CertificateRequest, isSignable, type Unsignable } from "../../../certificates/renewal";
+import { renderRequest } from "../../../certificates/request";
+import { stepWithSnippet } from "../../../core/blocker";
+import { unreachable } from "../../../core/errors";
+import { quoteWord } from "../../../core/quote";
+import type { Blocker } from "../../control-plane-plan";
+
+/** Returns one blocker per reason, because a single missing CA key affects many certificates. */
+export function certificateBlockers(node: string, faulty: readonly FaultyCertificate[]): readonly Blocker[] {
+  const refused = faulty.flatMap(({ path, remedy, request }) =>
+    isSignable(remedy) ? [] : [{ ...remedy, path, request }],
+  );
+  return [...new Set(refused.map(({ why }) => why))].map((why) => {
+    const affected = refused.filter((certificate) => certificate.why === why);
+    const requests = affected.map(({ request }) => request);
+    const needs = affected[0]?.needs ?? "signature";
+    return {
+      reason: "certificates-not-signable",
+      where: node,
+      message: `node ${node}: cannot renew ${affected.map(({ path }) => path).join(", ")}: ${why}`,
+      ...(needs === "signature" ? signingStep(node, requests) : { nextStep: nextStepOf(node, needs, affected) }),
+    };
+  });
+}
+
+export function restorePkiCommand(node: string, paths: readonly string[]): string {
+  return `quorate restore-pki -n ${node} --path ${[...new Set(paths)].map(quoteWord).join(" --path ")}`;
+}
+
+function signingStep(node: string, requests: readonly CertificateRequest[]): Pick<Blocker, "nextStep" | "snippet"> {
+  return stepWithSnippet({
+    instruction: `temporarily restore the CA key on ${node} and run \`quorate up\` again; or create a signing request for each certificate on ${node} and have the CA sign it`,
+    language: "sh",
+    lines: [...new Set(requests.map(renderRequest))].join("\n"),
+  });
+}
+
+function nextStepOf(
+  node: string,
+  needs: Exclude<Unsignable["needs"], "signature">,
+  affected: readonly (Unsignable & Pick<FaultyCertificate, "path" | "request">)[],
+): string {
+  switch (needs) {
+    case "openssl":
+      return `install openssl on ${node}, then run \`quorate preview\` again`;
+    case "copy": {
+      const paths = affected.flatMap(({ path, request }) => (path === request.path ? [path, request.keyPath] : [path]));
+      return `put the CA and its key on ${node}; or move what is left of these files aside, and restore them from a backup with \`${restorePkiCommand(node, paths)}\`; then run \`quorate up\` again`;
+    }
+    case "key":
+      return "restore the key from a backup: see `quorate restore-pki --help`";
+    case "authority":
+      return adviseCaRenewal(affected[0]?.renewableCa);
+    case "clock":
+      return `correct the clock on ${node}, then run \`quorate preview\` again`;
+    case "restart":
+      return `stop the process on ${node} so that the kubelet restarts it: \`pkill -x 'kube-controller|kube-scheduler'\``;
+    case "another-node":
+      return "restore the kubeconfig from a backup (`quorate restore-pki --help`), or generate it with `kubeadm init phase kubeconfig`";
+    default:
+      return unreachable(needs);
+  }
+}
+
+function adviseCaRenewal(ca: Unsignable["renewableCa"]): string {
+  const guide = "`quorate explain certificates-not-signable` links to";
+  if (ca === undefined) return `renew the CA with its existing key, on all nodes at once: ${guide} the commands`;
+  const [file, key, staged] = [ca.path, ca.keyPath, `${ca.path}.new`].map(quoteWord);
+  const command = [
+    // This fails for an intermediate CA, which only its issuer can renew.
+    `openssl verify -no_check_time -no-CApath -CAfile ${file} ${file}`,
+    `cp -p ${file} ${staged}`,
+    `openssl x509 -in ${file} -signkey ${key} -sha256 -days 3650 -out ${staged}`,
+    `mv --backup=numbered ${staged} ${file}`,
+  ].join(" && ");
+  return `if the node's clock is right, renew the CA with its existing key: run \`${command}\` on one control-plane node, copy that file to the others, and run \`quorate up\`; ${guide} the steps for etcd, workers and users`;
+}
+
+/** Returns the blocker for a CA that is lost on all nodes. A new CA would not help: no worker or kubeconfig would trust it. */
+export function lostCaBlocker(node: string): Blocker {
+  return {
+    reason: "certificates-lost",
+    where: node,
+    message: `node ${node} has no CA, and the cluster's CA was not found on any other control-plane node`,
+    nextStep: `bring another control-plane node back, or restore the CA from a backup: \`quorate restore\` for a backup policy, or \`quorate restore-pki -n ${node}=HOST --backup DIR\`; then run \`quorate up\` again`,
+  };
+}
+
+/** Returns the blocker for conflicting CAs. Only the operator or a backup can show which CA belongs to the cluster. */
+export function disputedCaBlockers(node: string, paths: readonly string[]): readonly Blocker[] {
+  if (paths.length === 0) return [];
+  return [
+    {
+      reason: "certificates-disputed",
+      where: node,
+      message: `node ${node}: no other control-plane node has the same ${paths.join(", ")}, and no two other nodes agree on a replacement`,
+      nextStep: `if ${node} is the reinstalled node, run \`quorate restore-pki -n ${node}=HOST --backup DIR --replace-authorities\`; then run \`quorate up\` again`,
+      nextActions: [
+        { kind: "fix-node", node, problem: "certificates" },
+        { kind: "restore-pki", node, replaceAuthorities: true },
+      ],
+    },
+  ];
+}

@@ -1,0 +1,193 @@
+// Merges the etcd plan into the control plane's plan. Builds the etcd planner's input, exposes the limits that etcd puts on file and
+// service repairs, and orders the etcd chain (the ordered steps that repair etcd) among the other steps:
+//
+//   1. Repair files.
+//   2. Pause etcd (keep it from starting) where needed.
+//   3. Start the container runtime, the kubelet and other units.
+//   4. Run the etcd chain.
+//   5. Start monit processes, and wait for processes and pods.
+//
+// Files are repaired even without quorum. Waiting for an API server requires quorum.
+
+import type { AssessedMember, EtcdHistory, EtcdNodeView } from "../../../etcd/assessment";
+import type { EtcdDeclaration } from "../../../etcd/declaration";
+import type { EtcdPlan } from "../../../etcd/etcd-plan";
+import { withDeclaredIdentity } from "../../../etcd/plan/assess/emptied";
+import { viewOf } from "../../../etcd/plan/assess/views";
+import { planEtcd } from "../../../etcd/plan/plan";
+import type { EtcdPlanInput } from "../../../etcd/planning";
+import { podNameOf } from "../../../etcd/runners";
+import { describeManifestDrift, isManifestDrift, type NodeDrift } from "../../../nodes/drift";
+import { stepObstacles } from "../../../nodes/host-obstacles";
+import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
+import { summarizeChanges } from "../../../nodes/plan/pod-diff";
+import type { Plan } from "../../control-plane-plan";
+import type { ControlPlaneDeclaration } from "../../declaration";
+import { isAboutServer, isWaitForServer, type Step } from "../../step";
+import { insertPauses } from "../boot/order";
+import { isRestartPending } from "../gate/stopping-etcd";
+import { restoresApiServer } from "./harmless-steps";
+import { retiredPods, retirementOf } from "./retirement";
+import { findSeparateWriters } from "./separate-writers";
+
+export const noHistory: EtcdHistory = { lastRevision: undefined, backups: [] };
+
+export type EtcdPlanner = (input: EtcdPlanInput) => EtcdPlan;
+
+/** The etcd sub-plan and the facts that the rest of the plan needs from it. */
+export interface EtcdGuard {
+  readonly etcd: EtcdDeclaration;
+  readonly plan: EtcdPlan;
+  readonly observations: readonly NodeObservation[];
+  /** Nodes whose member gets new certificates before anything else is done there. */
+  readonly renewed: readonly string[];
+  /** Checks whether this node's etcd member was observed. Only then can the etcd plan decide what may be started on the node. */
+  covers(node: string): boolean;
+}
+
+/** Makes the etcd plan, or returns undefined if etcd is not declared. `driftsOn` returns a node's other drifts. */
+export function guardEtcd(
+  controlPlane: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+  history: EtcdHistory,
+  driftsOn: (node: string) => readonly NodeDrift[],
+  makePlan: EtcdPlanner = planEtcd,
+): EtcdGuard | undefined {
+  const input = etcdInputOf(controlPlane, observations, history, driftsOn);
+  if (input === undefined) return undefined;
+  const covered = new Set(input.views.filter((view) => view.kind === "observed").map((view) => view.node));
+  return { etcd: input.etcd, plan: makePlan(input), observations, renewed: [], covers: (node) => covered.has(node) };
+}
+
+/** The nodes that are waiting for new certificates, or whose identity has not been verified against the declaration. */
+export interface UnreadyNodes {
+  readonly nodes: readonly string[];
+  /**
+   * The etcd members of these nodes. Set only if etcd has quorum and none of these members has joined yet. In that case, the etcd steps
+   * can run up to the first step that concerns one of these members.
+   */
+  readonly joining: readonly AssessedMember[] | undefined;
+}
+
+export function unreadyNodes({ plan }: EtcdGuard, nodes: readonly string[]): UnreadyNodes {
+  const { quorum, members } = plan.assessment;
+  const waiting = members.filter(({ node }) => nodes.includes(node));
+  const areJoining = quorum !== undefined && waiting.length > 0 && waiting.every(({ entry }) => entry === undefined);
+  return { nodes, joining: areJoining ? waiting : undefined };
+}
+
+/**
+ * Returns the guard with its chain reduced to `steps`. Also drops the blockers and notes that may no longer be true once the unready
+ * nodes have their new certificates and are verified.
+ */
+export function afterRenewal(guard: EtcdGuard, { nodes, joining }: UnreadyNodes, steps: EtcdPlan["steps"]): EtcdGuard {
+  if (nodes.length === 0) return guard;
+  const { plan } = guard;
+  const waiting = joining?.map(({ node }) => node) ?? nodes;
+  const notes = plan.notes.filter(({ where }) => !waiting.includes(where));
+  const blockers = plan.blockers.filter(({ reason, where }) =>
+    joining === undefined ? reason === "etcd-node-unreachable" : !waiting.includes(where),
+  );
+  const mustHoldWriters = joining !== undefined && plan.mustHoldWriters;
+  return { ...guard, renewed: nodes, plan: { ...plan, steps, blockers, notes, mustHoldWriters } };
+}
+
+/** Builds the input of the etcd planner, or returns undefined if etcd is not declared. */
+export function etcdInputOf(
+  controlPlane: ControlPlaneDeclaration,
+  observations: readonly NodeObservation[],
+  history: EtcdHistory,
+  driftsOn: (node: string) => readonly NodeDrift[],
+): EtcdPlanInput | undefined {
+  const { etcd } = controlPlane;
+  if (etcd === undefined) return undefined;
+  const nodes = Object.keys(etcd.members).sort();
+  const podName = podNameOf(etcd.runner);
+  /** Maps each node to a value for its etcd static pod, leaving out nodes without a value. */
+  const ofPod = <T>(find: (node: string, pod: string) => T | undefined) => {
+    const found = nodes.map((node) => [node, podName === undefined ? undefined : find(node, podName)] as const);
+    return Object.fromEntries(found.flatMap(([node, value]) => (value === undefined ? [] : [[node, value]])));
+  };
+  return {
+    etcd,
+    views: nodes.map((node): EtcdNodeView => {
+      const observation = observations.find((candidate) => candidate.node === node);
+      return observation === undefined
+        ? { kind: "unreachable", node, reason: "it was not observed" }
+        : viewOf(observation);
+    }),
+    retirement: retirementOf(controlPlane, observations),
+    separateWriters: findSeparateWriters(controlPlane.nodes, etcd, observations),
+    hostObstacles: Object.fromEntries(
+      observations
+        .filter((observation) => observation.kind === "observed")
+        .map(({ node, host }) => [node, stepObstacles(valueIn(host))]),
+    ),
+    history: withDeclaredIdentity(etcd, history),
+    repairSeveral: controlPlane.repairSeveral,
+    probeTimeoutSeconds: controlPlane.probeTimeoutSeconds,
+    renewBeforeDays: controlPlane.certificates?.renewBeforeDays,
+    manifestDirectory: controlPlane.manifestDirectory,
+    archiveDirectory: controlPlane.archiveDirectory,
+    pods: {
+      ...retiredPods(controlPlane, observations),
+      ...ofPod((node, pod) => controlPlane.nodes[node]?.staticPods[pod]),
+    },
+    definitionDrifts: ofPod((node, pod) => {
+      const drift = driftsOn(node)
+        .filter(isManifestDrift)
+        .find((candidate) => candidate.pod === pod);
+      return drift && describeManifestDrift(drift);
+    }),
+    pendingRestarts: nodes.filter((node) => {
+      const seen = observedNode(observations, node);
+      return seen !== undefined && isRestartPending(seen, etcd.runner, controlPlane.containerStartTimeoutSeconds);
+    }),
+    manifestChanges: ofPod((node, pod) => {
+      const drift = driftsOn(node).find((candidate) => candidate.kind === "manifest-differs" && candidate.pod === pod);
+      return drift?.kind === "manifest-differs" ? summarizeChanges(drift.changes) : undefined;
+    }),
+  };
+}
+
+/** Merges the etcd sub-plan into the plan: files and services first, then the etcd chain, then the waits for pods and processes. */
+export function joinEtcd(plan: Plan, guard: EtcdGuard, chain: EtcdPlan["steps"]): Plan {
+  const { assessment, blockers, drifts, notes } = guard.plan;
+  // A server that systemd or monit runs may be an API server, so such servers are started after the etcd chain.
+  const isLate = (step: Step) =>
+    step.kind === "enableService" ||
+    (step.kind === "settleFiles" && step.isForecast === true) ||
+    isWaitForServer(step) ||
+    isAboutServer(step) ||
+    (chain.length > 0 && needsVote(guard, plan, step));
+  const late = plan.steps.filter(isLate);
+  const boot = { runner: guard.etcd.runner, pauses: guard.plan.pauses };
+  return {
+    drifts: [
+      ...plan.drifts,
+      ...drifts.filter((drift) => drift.kind !== "etcd-member" || drift.observed !== "unreachable"),
+    ],
+    steps: insertPauses([...plan.steps.filter((step) => !isLate(step)), ...chain, ...late], boot),
+    blockers: [
+      ...plan.blockers,
+      // An unreachable node already has its own blocker.
+      ...blockers.filter(
+        ({ reason, where }) =>
+          reason !== "etcd-node-unreachable" || observedNode(guard.observations, where) !== undefined,
+      ),
+    ],
+    problems: plan.problems,
+    notes: [...plan.notes, ...notes],
+    etcd: { assessment, chain, boot },
+  };
+}
+
+/**
+ * Checks whether the step restores an API server whose local etcd member is not a voter yet. Until the member is a voter, the API server
+ * would crash on every start, and the kubelet's back-off would keep growing.
+ */
+function needsVote({ etcd, observations, plan: { assessment } }: EtcdGuard, plan: Plan, step: Step): boolean {
+  if (podNameOf(etcd.runner) === undefined || assessment.quorum === undefined) return false;
+  const member = assessment.members.find(({ node }) => node === step.node);
+  return member !== undefined && member.entry?.isLearner !== false && restoresApiServer(step, plan, observations);
+}
