@@ -3,6 +3,7 @@
 
 import { z } from "zod";
 import { certificatesDeclarationSchema } from "../certificates/declaration";
+import { acceptSchema } from "../core/consent/risk";
 import { defaultProbeTimeoutSeconds, probeTimeoutSchema } from "../core/probe-timeout";
 import { isValidPath } from "../core/property-path";
 import { etcdDeclarationSchema } from "../etcd/declaration";
@@ -43,6 +44,7 @@ export const controlPlaneSchema = z
       .boolean()
       .default(false)
       .describe("Allow etcd steps while more than one node is down, as long as etcd has quorum."),
+    accept: acceptSchema,
     allowRollback: allowRollbackSchema,
     ignoreChanges: z
       .array(z.string().refine(isValidPath, 'must be a property path, such as nodes["cp-2"].services'))

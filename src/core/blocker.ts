@@ -1,5 +1,6 @@
 // A blocker is a reason to refuse a change. All planners use this type.
 
+import type { NamedRisk } from "./consent/risk";
 import type { NextAction } from "./next-action";
 import { choicesAsYaml, type SettingsChoice } from "./settings-text";
 
@@ -17,6 +18,8 @@ export interface Blocker<Reason extends string = string> {
   readonly snippet?: Snippet | undefined;
   /** The next step as data, in order of preference. Later actions are fallbacks. */
   readonly nextActions?: readonly NextAction[] | undefined;
+  /** The risks that the operator must accept to lift the refusal. Absent if no consent lifts it. */
+  readonly risks?: readonly NamedRisk[] | undefined;
 }
 
 interface Snippet {

@@ -73,6 +73,9 @@ export const nextActionSchema = z.discriminatedUnion("kind", [
       replaceAuthorities: z.boolean().optional().describe("If true, pass `--replace-authorities`."),
     })
     .describe("Run `quorate restore-pki` for the node, then `quorate up`."),
+  z
+    .object({ kind: z.literal("accept"), ids: z.array(z.string()).readonly().describe("The IDs of the risks.") })
+    .describe("Run the same command with `--accept` for each ID, or add the IDs to `accept`."),
   z.object({ kind: z.literal("up") }).describe("Run `quorate up`."),
   z.object({ kind: z.literal("investigate") }).describe("An operator must decide; see `nextStep` for details."),
 ]);

@@ -100,6 +100,8 @@ function take(site: Site, action: NextAction): Site | undefined {
       const edited = action.edits.reduce<unknown>((next, { path, value }) => setAt(next, path, value), controlPlane);
       return declare(site, controlPlaneSchema.parse(edited));
     }
+    case "accept":
+      return declare(site, { ...controlPlane, accept: [...new Set([...(controlPlane.accept ?? []), ...action.ids])] });
     case "update-declaration":
       return updateDeclaration(site);
     case "choose-survivor":

@@ -1,0 +1,50 @@
+// Answers whether the operator has accepted a risk, and keeps the list of accepted risks for the plan.
+
+import type { Blocker } from "../blocker";
+import { type AcceptedRisk, nameRisk, type Risk, type RiskKind } from "./risk";
+import { type GivenConsents, riskTable } from "./table";
+
+/** The consents of one plan. */
+export class Consents {
+  private readonly used = new Map<string, AcceptedRisk>();
+
+  constructor(private readonly given: GivenConsents = {}) {}
+
+  get accepted(): readonly AcceptedRisk[] {
+    return [...this.used.values()];
+  }
+
+  /** Checks whether the risk is accepted, and lists it if so. */
+  accepts(risk: Risk): boolean {
+    const named = nameRisk(risk);
+    const by = this.given.accept?.includes(named.id) === true ? "accept" : aliasFor(risk, this.given);
+    if (by !== undefined) this.used.set(named.id, { ...named, by });
+    return by !== undefined;
+  }
+
+  /** Returns undefined if all risks are accepted. Otherwise returns the refusal, which then ends with the way to accept the others. */
+  ask<Refusal extends Blocker>(refusal: Refusal, ...risks: readonly Risk[]): Refusal | undefined {
+    const open = risks.filter((risk) => !this.accepts(risk)).map(nameRisk);
+    if (open.length === 0) return undefined;
+    const ids = open.map(({ id }) => id);
+    return {
+      ...refusal,
+      risks: open,
+      nextStep: `${refusal.nextStep}; to go ahead anyway, run \`quorate up --accept ${ids.join(" --accept ")}\``,
+      nextActions: [...(refusal.nextActions ?? []), { kind: "accept", ids }],
+    };
+  }
+}
+
+function aliasFor<Kind extends RiskKind>(risk: Risk<Kind>, given: GivenConsents): string | undefined {
+  return riskTable[risk.kind].aliases.find((alias) => alias.covers(risk, given))?.name;
+}
+
+/** Returns the plan with these accepted risks added to its own. */
+export function withAccepted<Plan extends { readonly accepted?: readonly AcceptedRisk[] }>(
+  plan: Plan,
+  { accepted }: Consents,
+): Plan {
+  const added = accepted.filter(({ id }) => !plan.accepted?.some((own) => own.id === id));
+  return added.length === 0 ? plan : { ...plan, accepted: [...(plan.accepted ?? []), ...added] };
+}

@@ -1,0 +1,53 @@
+// A risk is a harm that a step may do, and that the operator may accept. Its ID covers its facts, so a consent ends when they change.
+
+import { createHash } from "node:crypto";
+import { z } from "zod";
+
+/** Kind of risk -> its facts. They must stay the same while the step waits, differ in a later outage, and contain no secret. */
+interface RiskFacts {
+  /** `incarnation` identifies the process, VM or data as it is now, such as a container ID. */
+  "no-reason": { readonly subject: string; readonly incarnation: string };
+  "last-copy": { readonly subject: string; readonly incarnation: string };
+}
+
+export type RiskKind = keyof RiskFacts;
+
+export type Risk<Kind extends RiskKind = RiskKind> = {
+  [Own in Kind]: {
+    readonly kind: Own;
+    /** The affected node or instance. Empty for the whole cluster. */
+    readonly where: string;
+    readonly facts: RiskFacts[Own];
+    /** What the operator accepts, as an imperative: "restart the last working kube-apiserver, on cp-0". It is not part of the ID. */
+    readonly summary: string;
+  };
+}[Kind];
+
+export const namedRiskSchema = z.object({
+  id: z.string().describe("The value for `--accept` and `accept`. It changes with the facts of the risk."),
+  kind: z.string().describe("The stable name of the kind of risk, such as last-copy."),
+  where: z.string().describe("The affected node or instance. Empty for the whole cluster."),
+  summary: z.string().describe("What a consent allows."),
+});
+
+/** A risk as it is printed and recorded. */
+export type NamedRisk = Readonly<z.infer<typeof namedRiskSchema>>;
+
+export const acceptedRiskSchema = namedRiskSchema.extend({
+  by: z.string().describe("The flag or key that accepted the risk, such as accept or --node."),
+});
+
+export type AcceptedRisk = Readonly<z.infer<typeof acceptedRiskSchema>>;
+
+export const acceptSchema = z
+  .array(z.string())
+  .optional()
+  .describe("The IDs of the risks that `up` may take, as its refusals print them. Default: none.");
+
+export function nameRisk({ kind, where, facts, summary }: Risk): NamedRisk {
+  const sorted = Object.entries(facts)
+    .filter(([, value]) => value !== undefined)
+    .sort(([a], [b]) => (a < b ? -1 : 1));
+  const digest = createHash("sha256").update(JSON.stringify([kind, where, sorted]));
+  return { id: `${kind}-${digest.digest("hex").slice(0, 10)}`, kind, where, summary };
+}
