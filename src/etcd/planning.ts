@@ -1,6 +1,7 @@
 // The input that the etcd planner and its step builders share, and helpers for querying it.
 
 import type { Blocker } from "../core/blocker";
+import type { Consents } from "../core/consent";
 import { invariantError } from "../core/errors";
 import type { JsonObject } from "../core/json";
 import type { ChangeReason } from "../nodes/change-reasons";
@@ -24,6 +25,8 @@ export interface EtcdPlanInput {
   /** One view for every declared member. */
   readonly views: readonly EtcdNodeView[];
   readonly history: EtcdHistory;
+  /** Absent: no risk is accepted. */
+  readonly consents?: Consents;
   /** Opt-in from the declaration: if several members are down, repair them one at a time. */
   readonly repairSeveral: boolean;
   /** The probe timeout that was used, for the advice in timeout messages. Absent: the default. */

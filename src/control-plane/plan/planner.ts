@@ -1,6 +1,7 @@
 // The planner shared by preview, up, rehearse and drill. Every rule that adds, holds back or refuses a step is applied here,
 // so `quorate rehearse` simulates the same plan that `up` runs.
 
+import { type Consents, withAccepted } from "../../core/consent";
 import { knownFields } from "../../core/known-fields";
 import { adviceForProgram } from "../../core/program-advice";
 import { observedViews } from "../../etcd/assessment";
@@ -19,12 +20,12 @@ import { withWaitsInScope } from "./causes/known-causes";
 import { recordCas } from "./certificates/replaced-cas";
 import { guardChanges } from "./changes/guard";
 import { recordApplied } from "./changes/last-applied";
+import { consentsOf } from "./consents";
 import { recordLoaded } from "./files/loaded";
 import type { History, RecordedState, StoredSnapshots } from "./history";
 import { applyScopeRules } from "./holds/apply";
-import type { DeclaredPart } from "./holds/facts";
-import { mayHaveKeyInMemory } from "./keys/in-memory";
-import { mayRollBackEncryption } from "./keys/replaced-secrets";
+import type { DeclaredPart, PassFacts } from "./holds/facts";
+import { requestApiChecks } from "./keys/in-memory";
 import { planControlPlane } from "./propose/control-plane";
 import type { EtcdPlanner } from "./propose/etcd";
 import { withoutRetired } from "./propose/retirement";
@@ -75,6 +76,10 @@ export interface PlannerOptions
     | undefined;
 }
 
+type Pass = (plan: Plan, facts: PassFacts) => Plan;
+
+const emptyPlan: Plan = { drifts: [], steps: [], blockers: [], problems: [], notes: [] };
+
 /** Makes the plans of one run, and remembers the cluster that it first observed. */
 export class Planner {
   private known: RecordedState;
@@ -105,23 +110,53 @@ export class Planner {
 
   /** Plans from the observations of the declared nodes and of the retired nodes that have `access`. */
   plan(observed: readonly NodeObservation[]): Plan {
-    const { controlPlane, onlyNodes, declares } = this.options;
-    const observations = withoutRetired(controlPlane, observed);
+    const facts = this.factsFor(observed);
+    const { controlPlane, observations, declares } = facts;
     this.lastObservations = observations;
-    const timed = reportInconclusive(this.planAndAdopt(observed), controlPlane, observations);
-    const full = reportDeniedShells(reportSudoFailures(timed, observations), observations);
-    const mayRestore = (controlPlane.etcd?.restore ?? this.options.request) !== undefined;
-    const staged = mayRestore ? this.restore.apply(full, this.inputFor(observed)) : full;
-    const own = narrowReports(staged, declares, observations);
-    const readHistory = () => withRestoredKeys(this.inputFor(observations).history);
-    const facts = { controlPlane, observations, declares, onlyNodes, mayRestore, readHistory, agreed: this.agreed };
-    const stopsKeyHolder = own.steps.some(({ kind }) => kind === "etcdStopWriters") && mayHaveKeyInMemory(facts);
-    const checks = (stopsKeyHolder || mayRollBackEncryption(controlPlane, observations)) && {
-      needsApiChecks: true as const,
-    };
-    const allowed = { ...applyScopeRules(own, facts), ...checks };
-    const plan = withNextActions(reportIgnored(withWaitsInScope(allowed, this.options), controlPlane), controlPlane);
+    const passes: readonly Pass[] = [
+      // Propose steps.
+      () => this.proposeRepairs(observed),
+      (plan) => reportInconclusive(plan, controlPlane, observations),
+      (plan) => reportSudoFailures(plan, observations),
+      (plan) => reportDeniedShells(plan, observations),
+      (plan) => (facts.mayRestore ? this.restore.apply(plan, this.inputFor(observed)) : plan),
+      requestApiChecks,
+      // Keep the steps that this run may take.
+      (plan) => narrowReports(plan, declares, observations),
+      applyScopeRules,
+      withWaitsInScope,
+      (plan) => reportIgnored(plan, controlPlane),
+      // Word the result.
+      (plan) => withAccepted(plan, facts.consents),
+      (plan) => withNextActions(plan, controlPlane),
+      (plan) => this.wordAdvice(plan),
+    ];
+    const plan = passes.reduce((draft, pass) => pass(draft, facts), emptyPlan);
     this.hasTakenBack ||= plan.steps.some(isTakeBack);
+    return plan;
+  }
+
+  private factsFor(observed: readonly NodeObservation[]): PassFacts {
+    const { controlPlane, onlyNodes, declares, request } = this.options;
+    const observations = withoutRetired(controlPlane, observed);
+    return {
+      controlPlane,
+      observations,
+      declares,
+      onlyNodes,
+      mayRestore: (controlPlane.etcd?.restore ?? request) !== undefined,
+      readHistory: () => withRestoredKeys(this.inputFor(observations).history),
+      agreed: this.agreed,
+      consents: this.newConsents(),
+    };
+  }
+
+  private newConsents(): Consents {
+    const { controlPlane, onlyNodes } = this.options;
+    return consentsOf(controlPlane, { onlyNodes });
+  }
+
+  private wordAdvice(plan: Plan): Plan {
     if (this.options.isHandWritten !== true) return plan;
     return { ...plan, blockers: plan.blockers.map(adviceForProgram), notes: plan.notes.map(adviceForProgram) };
   }
@@ -183,7 +218,7 @@ export class Planner {
    * Makes a plan. If the stack has no recorded etcd revision yet, this run adopts an observed revision in its place. That is the revision
    * of the quorum or, without a quorum, the revision of a single member whose store is not empty.
    */
-  private planAndAdopt(observations: readonly NodeObservation[]): Plan {
+  private proposeRepairs(observations: readonly NodeObservation[]): Plan {
     const plan = this.planUnscoped(observations);
     this.followMarks(plan);
     if (this.known.lastRevision !== undefined || plan.etcd === undefined) return plan;
@@ -227,15 +262,17 @@ export class Planner {
 
   private make({ controlPlane, observations, history }: PlannerInput, onEtcd?: (input: EtcdPlanInput) => void): Plan {
     const { parts, isUndo, onlyNodes = [] } = this.options;
-    const scope = { onlyNodes, isUndo, retriesRejected: onlyNodes.length > 0 && !this.hasTakenBack };
+    const consents = this.newConsents();
+    const scope = { consents, onlyNodes, isUndo, retriesRejected: onlyNodes.length > 0 && !this.hasTakenBack };
     if (parts?.planner !== undefined) return parts.planner(controlPlane, observations, history);
-    return guardChanges(controlPlane, observations, history.lastApplied, (allowed, limits) => {
+    const plan = guardChanges(controlPlane, observations, history.lastApplied, (allowed, limits) => {
       const makeEtcdPlan: EtcdPlanner = (input) => {
         onEtcd?.({ ...input, ...limits });
-        return (parts?.planEtcd ?? planEtcd)({ ...input, ...limits });
+        return (parts?.planEtcd ?? planEtcd)({ ...input, ...limits, consents });
       };
       return planControlPlane(allowed, observations, history, makeEtcdPlan, { ...limits, ...scope });
     });
+    return withAccepted(plan, consents);
   }
 }
 

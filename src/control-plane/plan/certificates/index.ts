@@ -12,6 +12,7 @@ import { findMissingCertificates } from "../../../certificates/plan/missing";
 import { type FaultyCertificate, findExpiringCas, findFaultyCertificates } from "../../../certificates/plan/renewals";
 import { isSignable } from "../../../certificates/renewal";
 import { checkValidity, exceedsClockSkew } from "../../../certificates/rules";
+import type { Consents } from "../../../core/consent";
 import type { JsonObject } from "../../../core/json";
 import type { NodeDrift } from "../../../nodes/drift";
 import {
@@ -26,6 +27,7 @@ import { filesToCopy } from "../../../nodes/steps/copy-authorities";
 import type { Blocker, Drift } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import type { Step } from "../../step";
+import { consentsOf } from "../consents";
 import type { History, KeyHistory } from "../history";
 import { type KeyPlan, keyRollbackCommand, planKeyFiles, withRestoredCas } from "../keys/files";
 import { checkNewMachine, modelInBackup } from "../machines/new-machine";
@@ -55,6 +57,7 @@ export function planCertificates(
   name: string,
   observations: readonly NodeObservation[],
   history: KeyHistory & Pick<History, "backupFiles"> = {},
+  consents: Consents = consentsOf(controlPlane),
 ): CertificatePlan | undefined {
   const { certificates: declared } = controlPlane;
   const node = observedNode(observations, name);
@@ -72,7 +75,7 @@ export function planCertificates(
     // A declared CA comes back alone, without replacing the keys beside it.
     .filter(({ isMissing, path }) => !isMissing || files[path]?.kind !== "key" || isNew(name));
   const copies = planCaCopy(controlPlane, name, foreign, observations);
-  const keys = planKeyFiles({ controlPlane, observations, history }, name, copies.flatMap(filesToCopy));
+  const keys = planKeyFiles({ controlPlane, observations, history, consents }, name, copies.flatMap(filesToCopy));
   const projected = withRestoredCas(withCopiedCas(seen, foreign), keys);
   // The next plan checks a CA that this plan restores.
   const isRestored = (path?: string) => keys.writes.some((write) => write.path === path);

@@ -1,6 +1,7 @@
 // Decides which file changes are made now. A change that cannot break anything is made at once. The others go to one node at a time,
 // broken nodes first.
 
+import type { Consents } from "../../../core/consent";
 import type { Finding } from "../../../core/finding";
 import type { NodeDrift } from "../../../nodes/drift";
 import { isFileDrift } from "../../../nodes/files/drift";
@@ -34,6 +35,7 @@ import { isUnloaded } from "./verification";
 import { refuseMemberEntry } from "./without-restart";
 
 export interface FileLimits {
+  readonly consents: Consents;
   /** The files whose live content must not be reverted. */
   readonly heldFiles?: readonly { readonly node: string; readonly path: string }[] | undefined;
   /** The nodes selected with `--node`. They do not wait for the other nodes. */

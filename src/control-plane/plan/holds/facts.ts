@@ -1,12 +1,13 @@
 // Input types for the rules that hold back steps (see apply.ts). These types are shared by rules in several files.
 
+import type { Consents } from "../../../core/consent";
 import type { NodeObservation } from "../../../nodes/observation";
 import type { Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import type { Comparison } from "../changes/live-changes";
 import type { PodContainer } from "../changes/live-pod";
 import type { VersionChange } from "../changes/version-changes";
-import type { KeyHistory } from "../history";
+import type { History } from "../history";
 import type { PlanHold } from "./hold";
 
 export interface ChangeFacts {
@@ -30,7 +31,12 @@ export interface ScopeFacts {
   /** True if a restore is declared or requested. */
   readonly mayRestore?: boolean;
   /** Lists the stored snapshots, so a rule calls it only when needed. Default: no history. */
-  readonly readHistory?: () => KeyHistory;
+  readonly readHistory?: () => History;
   /** Compares a plan with the preview of this run. */
   readonly agreed?: { judge(plan: Plan): PlanHold } | undefined;
+}
+
+/** What every pass of the planner gets. */
+export interface PassFacts extends ScopeFacts {
+  readonly consents: Consents;
 }

@@ -9,6 +9,7 @@ import type { Blocker, Plan } from "../../control-plane-plan";
 import type { ScopeFacts } from "../holds/facts";
 import { type Hold, noHold } from "../holds/hold";
 import { isDeclaredVersionProven, isNewerThan, mayHaveLoadedOther } from "./loaded";
+import { mayRollBackEncryption } from "./replaced-secrets";
 import type { KeyFacts } from "./sources";
 import { allKeyStates, isEncryption, type KeyState } from "./states";
 
@@ -31,6 +32,13 @@ export function keyInMemoryBlockers(files: readonly KeyState[], facts: KeyFacts)
     .filter((file) => mayHaveLoadedOther(file, facts) && !isDeclaredVersionProven(file, facts))
     .filter(({ node }) => !isKnownToBeStopped(node, facts) && !runsWithoutEncryption(node, facts))
     .map((file) => blockerFor(file, facts));
+}
+
+/** Asks for the API checks if they decide whether an encryption key may be given up. */
+export function requestApiChecks(plan: Plan, facts: ScopeFacts): Plan {
+  const stopsKeyHolder = plan.steps.some(({ kind }) => kind === "etcdStopWriters") && mayHaveKeyInMemory(facts);
+  const isNeeded = stopsKeyHolder || mayRollBackEncryption(facts.controlPlane, facts.observations);
+  return isNeeded ? { ...plan, needsApiChecks: true } : plan;
 }
 
 /** Checks whether a restore depends on what the other API servers can read, which only the API checks show. */

@@ -2,6 +2,7 @@
 
 import { idsOf, keyIdsIn } from "../../../certificates/key-material";
 import { factsOf, readCertificates } from "../../../certificates/pem";
+import type { Consents } from "../../../core/consent";
 import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
 import type { FileSource } from "../../../nodes/steps/write-file";
 import type { ControlPlaneDeclaration } from "../../declaration";
@@ -12,6 +13,8 @@ import { findSecretsInUse } from "./replaced-secrets";
 import { allKeyStates, isEncryption, type KeyState, type KeyVersion, matches, partnersOf } from "./states";
 
 export interface KeyFacts {
+  /** Default: those of the declaration. */
+  readonly consents?: Consents;
   readonly controlPlane: ControlPlaneDeclaration;
   readonly observations: readonly NodeObservation[];
   readonly history: KeyHistory;

@@ -19,6 +19,7 @@ import { withBootCondition } from "../boot/condition";
 import { checkEtcdBoot } from "../boot/guard";
 import { type Admit, withKnownCauses } from "../causes/known-causes";
 import { type CertificatePlan, isEtcdRenewal, planCertificates } from "../certificates";
+import { consentsOf } from "../consents";
 import { withFileChanges } from "../files/etcd-side";
 import { withEarlierReaders } from "../files/loaded";
 import { type FileLimits, type NodeFilePlan, planFiles, withDeferredFiles } from "../files/rollout";
@@ -53,7 +54,7 @@ export function planControlPlane(
   observed: readonly NodeObservation[],
   history: History = noHistory,
   makeEtcdPlan?: EtcdPlanner,
-  fileLimits?: FileLimits,
+  fileLimits: FileLimits = { consents: consentsOf(controlPlane) },
 ): Plan {
   const observations = withoutRetired(controlPlane, observed);
   const byName = new Map(observations.map((observation) => [observation.node, observation]));
@@ -70,7 +71,7 @@ export function planControlPlane(
     return [...own, ...(units[name]?.drifts ?? [])];
   });
   const renewals = mapValues(controlPlane.nodes, (_declared, name) =>
-    planCertificates(controlPlane, name, observations, history),
+    planCertificates(controlPlane, name, observations, history, fileLimits.consents),
   );
   const machines = mapValues(controlPlane.nodes, (_declared, name) =>
     checkNewMachine(controlPlane, name, observations),

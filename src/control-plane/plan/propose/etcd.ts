@@ -25,6 +25,7 @@ import type { Plan } from "../../control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../declaration";
 import { isAboutServer, isWaitForServer, type Step } from "../../step";
 import { insertPauses } from "../boot/order";
+import { consentsOf } from "../consents";
 import { isRestartPending } from "../gate/stopping-etcd";
 import { restoresApiServer } from "./harmless-steps";
 import { retiredPods, retirementOf } from "./retirement";
@@ -124,6 +125,7 @@ export function etcdInputOf(
         .map(({ node, host }) => [node, stepObstacles(valueIn(host))]),
     ),
     history: withDeclaredIdentity(etcd, history),
+    consents: consentsOf(controlPlane),
     repairSeveral: controlPlane.repairSeveral,
     probeTimeoutSeconds: controlPlane.probeTimeoutSeconds,
     renewBeforeDays: controlPlane.certificates?.renewBeforeDays,
