@@ -1,9 +1,11 @@
 // Declared certificates and kubeconfigs on a single node, from the probe to the repair, with real openssl.
 
+import { X509Certificate } from "node:crypto";
 import { lstatSync } from "node:fs";
 import { expect } from "chai";
 import { planCertificates } from "../../src/control-plane/plan/certificates";
 import { renderStep } from "../../src/control-plane/text/step-command";
+import { renewCertificates } from "../../src/nodes/steps/renew-certificates";
 import { expectWording } from "../wording";
 import { encryptionPath, pki, usePkiNode } from "./pki-node";
 
@@ -54,6 +56,45 @@ describe("declared certificates and kubeconfigs", () => {
       expect(plan()).to.deep.include(inSync);
       expect(lstatSync(node.path("/var/lib/kubelet/pki/kubelet-client-current.pem")).isSymbolicLink()).to.equal(true);
     });
+
+  describe("keep their lifetime", () => {
+    const signFor = (days: number, extensions: string) => `
+      openssl x509 -in $P/ca.crt -signkey $P/ca.key -days 40000 -out extended.crt; mv extended.crt $P/ca.crt
+      printf %b ${extensions} > extensions
+      openssl req -new -key $P/apiserver.key -subj /CN=kube-apiserver |
+        openssl x509 -req -days ${days} -set_serial 2 -CA $P/ca.crt -CAkey $P/ca.key -extfile extensions -out $P/apiserver.crt`;
+
+    function expectLifetime(days: number, peers = []): void {
+      const declared = node.declare(undefined, {}, 1 + peers.length);
+      const [step] = planCertificates(declared, "cp-0", [node.observe(), ...peers]).steps;
+      expect(renewCertificates.describe(step)).to.contain(`apiserver.crt for ${days} days`);
+      node.run(renderStep(step));
+      const { validFrom, validTo } = new X509Certificate(node.read(`${pki}/apiserver.crt`));
+      expect(Math.round((Date.parse(validTo) - Date.parse(validFrom)) / 86_400_000)).to.equal(days);
+    }
+
+    it("of 100 years when a name is added", () => {
+      node.change(signFor(36_500, "subjectAltName=IP:10.96.0.1"));
+      expectLifetime(36_500);
+    });
+
+    it("as a peer's copy shows it, if the file is lost", () => {
+      node.change(signFor(3650, "$server"));
+      const peer = { ...node.observe(), node: "cp-1" };
+      node.change("rm $P/apiserver.crt");
+      expectLifetime(3650, [peer]);
+    });
+
+    it("as the CA's other certificates show it, if the file is lost on the only node", () => {
+      node.change("rm $P/apiserver.crt");
+      expectLifetime(300);
+    });
+
+    it("unless the new certificate would be due at once", () => {
+      node.change(signFor(2, "subjectAltName=IP:10.96.0.1"));
+      expectLifetime(300);
+    });
+  });
 
   it("are in sync after a renewal with new keys, an added name and a move to that name", () => {
     node.change(`leaf $P/apiserver $P/ca /CN=kube-apiserver $server,DNS:new.example

@@ -14,7 +14,7 @@ import {
   type ObservedCertificate,
   sharesFingerprint,
 } from "../observation";
-import { type CertificateRequest, daysUntil, type RenewedCertificate, type Unsignable } from "../renewal";
+import { type CertificateRequest, daysUntil, lifetimeDays, type RenewedCertificate, type Unsignable } from "../renewal";
 import { checkNames, hostOfAltName } from "../rules";
 import { expiredCa, type FaultyCertificate, missingNames, type WantedCertificates } from "./renewals";
 
@@ -27,6 +27,8 @@ export interface IssuedFacts {
   readonly ownServer: string | undefined;
   /** The URLs of all declared API servers. `kubeadm upgrade` may point a kubeconfig at one of them. */
   readonly servers: readonly string[];
+  /** The certificates of the nodes with the same role. Default: none. */
+  readonly ofPeers?: readonly ObservedCertificate[];
 }
 
 /** kubeadm's default lifetime. */
@@ -167,14 +169,42 @@ function requestOf(path: string, own: IssuedEntry, facts: IssuedFacts, wanted: W
   };
 }
 
+/**
+ * Returns the lifetime in days of the certificate that is replaced. If that is lost, the peers' copies show it, or else the other
+ * certificates of the same CA. A lifetime does not count if the new certificate would be due for renewal at once.
+ */
+function lifetimeToKeep(
+  { path, holder }: CertificateRequest,
+  caPath: string,
+  { seen, ofPeers = [] }: IssuedFacts,
+  renewBeforeDays: number,
+): number {
+  const isSameFile = (file: ObservedCertificate): boolean => file.path === path;
+  // The controller manager signs the kubelet's bundle, with a lifetime of its own.
+  const isSibling = (file: ObservedCertificate): boolean =>
+    file.authority === caPath && (file.holder === "bundle") === (holder === "bundle");
+  for (const isModel of [isSameFile, isSibling]) {
+    for (const files of [seen.certificates, ofPeers]) {
+      const lifetimes = files
+        .filter(isModel)
+        .map(lifetimeDays)
+        .filter((days) => days > renewBeforeDays);
+      const median = lifetimes.sort((a, b) => a - b)[Math.floor(lifetimes.length / 2)];
+      if (median !== undefined) return median;
+    }
+  }
+  return issuedDays;
+}
+
 function remedyOf(
   path: string,
   entry: IssuedEntry,
   request: CertificateRequest,
-  { seen, entries, ownServer }: IssuedFacts,
-  { moves = [] }: WantedCertificates,
+  facts: IssuedFacts,
+  { moves = [], renewBeforeDays }: WantedCertificates,
   nowSeconds: number,
 ): RenewedCertificate | Unsignable {
+  const { seen, entries, ownServer } = facts;
   if (entry.selfSigned === true)
     return { ...request, isSelfSigned: true, days: issuedDays, authority: { path, keyPath: request.keyPath } };
   if (!seen.canSign) return { why: "openssl is not installed on the node", needs: "openssl" };
@@ -187,7 +217,7 @@ function remedyOf(
   const { owner, mode, keyOwner, keyMode } = entries[request.path] ?? {};
   const signed = {
     ...request,
-    days: Math.min(issuedDays, daysLeft),
+    days: Math.min(lifetimeToKeep(request, ca.path, facts, renewBeforeDays), daysLeft),
     authority: { path: ca.path, keyPath: ca.keyPath },
   };
   if (entry.kubeconfig !== true) return { ...signed, isNew: knownFields({ owner, mode, keyOwner, keyMode }) };

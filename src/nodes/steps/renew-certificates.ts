@@ -1,6 +1,7 @@
 // The step that renews a node's certificates with the node's own CA, and restarts the processes that load them only at startup.
 
 import { type AddressChange, daySeconds, type RenewedCertificate } from "../../certificates/renewal";
+import { countText } from "../../core/count";
 import { replaceWordEdit } from "../../core/quote";
 import { noOutputExpected } from "../../core/step-kind";
 import type { NodeWorld } from "../simulated-node";
@@ -53,9 +54,10 @@ export const renewCertificates: NodeStepKind<
     const [first] = certificates;
     const what =
       certificates.length === 1 ? `${first?.isNew?.kubeconfig ?? first?.path}` : `${certificates.length} certificates`;
+    const renew = `renew ${what} for ${describeLifetimes(certificates)}`;
     return restarted === undefined
-      ? `renew ${what}`
-      : `renew ${what} and restart the components that use ${certificates.length === 1 ? "it" : "them"}`;
+      ? renew
+      : `${renew} and restart the components that use ${certificates.length === 1 ? "it" : "them"}`;
   },
   variables: ({ certificates, restarted, moved }) => ({
     stageDirectory,
@@ -123,6 +125,13 @@ export const renewCertificates: NodeStepKind<
     return effect === "startCertificateUsers" ? startService(world, node, restarted.service) : { world };
   },
 };
+
+function describeLifetimes(certificates: readonly RenewedCertificate[]): string {
+  const lifetimes = certificates.map(({ days }) => days);
+  const shortest = Math.min(...lifetimes);
+  const longest = Math.max(...lifetimes);
+  return `${shortest === longest ? "" : `${shortest} to `}${countText(longest, "day")}`;
+}
 
 function install<W extends NodeWorld>(world: W, { node, certificates }: RenewCertificatesStep): W {
   const seen = nodeOf(world, node).certificates;

@@ -115,7 +115,8 @@ export function planCertificates(
       isMemberRefused: false,
     };
   }
-  const issued = issuedFactsOf(controlPlane, name, projected);
+  const ofPeers = peers.flatMap((peer) => peer.certificates.certificates);
+  const issued = { ...issuedFactsOf(controlPlane, name, projected), ofPeers };
   if (declared === undefined && keys.states.length + Object.keys(issued.entries).length === 0) return undefined;
   const self = identityOf(controlPlane, name, observations);
   const moves = Object.keys(controlPlane.etcd?.members ?? {}).flatMap((node) => moveOf(controlPlane, node) ?? []);
