@@ -1,6 +1,7 @@
 // A `Cause` checks for one possible reason why a component is not running on a node. Each `Cause` has its own file, in a subdirectory
 // for its area, such as pods/ or certificates/.
 
+import type { Advice } from "../core/advice";
 import type { Explanation } from "../core/blocker";
 import type { Finding } from "../core/finding";
 import type { NodeFacts } from "./node-facts";
@@ -13,7 +14,7 @@ export type CauseFinding = Pick<Finding, "cause" | "path" | "variant" | "evidenc
   /** Other components that fail because of it, and do not depend on the first. */
   readonly alsoAbout?: readonly string[];
   /** The next safe step, with its command. */
-  readonly nextStep: string;
+  readonly nextStep: Advice;
 };
 
 /** How the planner knows that a cause keeps its component from starting. */

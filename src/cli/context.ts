@@ -174,7 +174,7 @@ export function withFittingHint(context: CommandContext, error: unknown): unknow
   if (location === undefined || !isRecoveryError(error) || error.hint === undefined) return error;
   // Loaded lazily: only an error needs it.
   const { hintFor } = require("../project/hand-written") as typeof import("../project/hand-written");
-  return Object.assign(error, { hint: hintFor(location, error.hint) });
+  return Object.assign(error, { hint: hintFor(location, String(error.hint)) });
 }
 
 /** Returns the exit code for an error. Unreachable hosts have their own code, so that scheduled jobs can detect network outages. */

@@ -8,6 +8,6 @@ export function resultOfError(
   { code, message, problems, hint }: RecoveryError,
   exitCode: number,
 ): RunResult {
-  const error = { code, message, problems, ...(hint === undefined ? {} : { hint }) };
+  const error = { code, message, problems, ...(hint === undefined ? {} : { hint: String(hint) }) };
   return runResult({ command, about: "", verdict: message, exitCode, error });
 }

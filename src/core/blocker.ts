@@ -1,5 +1,6 @@
 // A blocker is a reason to refuse a change. All planners use this type.
 
+import type { Advice } from "./advice";
 import type { NamedRisk } from "./consent/risk";
 import type { NextAction } from "./next-action";
 import { choicesAsYaml, type SettingsChoice } from "./settings-text";
@@ -13,7 +14,7 @@ export interface Blocker<Reason extends string = string> {
   /** One sentence: what is refused and why. */
   readonly message: string;
   /** The smallest safe action that the operator can take. */
-  readonly nextStep: string;
+  readonly nextStep: Advice;
   /** Set if `nextStep` ends with lines to paste. Contains the instruction and those lines separately. See `stepWithSnippet`. */
   readonly snippet?: Snippet | undefined;
   /** The next step as data, in order of preference. Later actions are fallbacks. */

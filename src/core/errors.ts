@@ -1,6 +1,8 @@
 // Defines the project's only error type and its fixed set of codes. Expected outcomes (drift, blockers, an unhealthy cluster) are
 // values, not errors.
 
+import type { Advice } from "./advice";
+
 /** How far an attempt to reach a host got before it failed. */
 export type UnreachableLevel = "dns" | "connect" | "host-key" | "auth" | "timeout" | "sudo";
 
@@ -24,7 +26,7 @@ interface ErrorOptions {
   /** The affected node. Undefined if the error is not specific to one node. */
   readonly nodeName?: string | undefined;
   /** The operator's next step. Undefined if the message is enough. */
-  readonly hint?: string | undefined;
+  readonly hint?: Advice | undefined;
   readonly cause?: unknown;
   /** The individual problems, one sentence each, if there are several. */
   readonly problems?: readonly string[];
@@ -52,7 +54,7 @@ export class RecoveryError extends Error {
   readonly code: ErrorCode;
   readonly nodeName: string | undefined;
   readonly retriable: boolean;
-  readonly hint: string | undefined;
+  readonly hint: Advice | undefined;
   readonly problems: readonly string[];
   readonly quotesFirstProblem: boolean;
   readonly level: UnreachableLevel | undefined;

@@ -1,6 +1,7 @@
 // Renders findings, blockers and errors. Defines their parts, order and labels, and the plain-text layouts. The terminal
 // (reports/text/result-text.ts) and HTML (reports/text/html/parts.ts) renderers lay out the same parts.
 
+import { type Advice, adviceText } from "./advice";
 import type { Blocker } from "./blocker";
 import type { RecoveryError } from "./errors";
 import type { Finding } from "./finding";
@@ -40,8 +41,12 @@ export function blockerParts({ reason, message, nextStep }: Omit<Blocker, "where
   return { summary: message, code: reason, details: [detail("next", [nextStep])] };
 }
 
-function detail(role: Detail["role"], items: readonly (string | undefined)[]): Detail {
-  return { role, label: labels[role], items: items.filter((item) => item !== undefined) };
+function detail(role: Detail["role"], items: readonly (Advice | undefined)[]): Detail {
+  return {
+    role,
+    label: labels[role],
+    items: items.filter((item) => item !== undefined).map((item) => adviceText(item)),
+  };
 }
 
 /** Returns the summary followed by the code. */
@@ -88,26 +93,25 @@ export function blockerSentence({ message, nextStep }: Pick<Blocker, "message" |
 }
 
 /** Returns a next step with its label. */
-export function nextStepLine(nextStep: string): string {
+export function nextStepLine(nextStep: Advice): string {
   return detailLine(detail("next", [nextStep]));
 }
 
 /** Removes the advice to run `quorate preview`, for output that already shows what a preview would. */
 export function withoutPreviewAdvice<Advised extends Pick<Finding, "nextStep">>(finding: Advised): Advised {
-  const nextStep = finding.nextStep?.replace(
-    /; run `quorate preview` to see how$| \(run `quorate preview` to see how\)/,
-    "",
-  );
+  const nextStep = finding.nextStep
+    ?.toString()
+    .replace(/; run `quorate preview` to see how$| \(run `quorate preview` to see how\)/, "");
   return nextStep === undefined ? finding : { ...finding, nextStep };
 }
 
 /** Appends the next step, if there is one. By default it goes on an indented line of its own. */
-export function withNextStep(text: string, nextStep: string | undefined, separator = "\n  "): string {
+export function withNextStep(text: string, nextStep: Advice | undefined, separator = "\n  "): string {
   return nextStep === undefined ? text : `${text}${separator}${nextStepLine(nextStep)}`;
 }
 
 type ErrorText = Pick<RecoveryError, "message" | "problems"> & {
-  readonly hint?: string | undefined;
+  readonly hint?: Advice | undefined;
   readonly quotesFirstProblem?: boolean;
 };
 

@@ -1,8 +1,12 @@
 // Defines a finding: a fault or a note, as data. Every command uses this type. Code must branch on its fields, never on its text.
 
 import { z } from "zod";
+import type { Advice } from "./advice";
 import { knownFields } from "./known-fields";
 import { nextActionSchema } from "./next-action";
+
+/** Advice is always text in JSON. Until it is written, it may be a value. */
+export const adviceSchema: z.ZodType<Advice> = z.string();
 
 export const findingSchema = z.object({
   kind: z
@@ -31,7 +35,7 @@ export const findingSchema = z.object({
     .optional()
     .describe("The symptoms that this finding causes, one sentence each."),
   evidence: z.string().optional().describe("The node's own output about the problem, in full."),
-  nextStep: z.string().optional().describe("The next safe action. Absent if the plan already covers it."),
+  nextStep: adviceSchema.optional().describe("The next safe action. Absent if the plan already covers it."),
   nextActions: z
     .array(nextActionSchema)
     .readonly()

@@ -84,10 +84,37 @@ export type NextAction = Readonly<z.infer<typeof nextActionSchema>>;
 export type RestoreAction = Extract<NextAction, { readonly kind: "restore" }>;
 export type RestorePkiAction = Extract<NextAction, { readonly kind: "restore-pki" }>;
 
+/** An action that one command takes. */
+export type CommandAction = Extract<
+  NextAction,
+  { readonly kind: "up" | "update-declaration" | "restore" | "restore-pki" }
+>;
+
+/** Returns the arguments of `quorate` that take the action. */
+export function commandWords(action: CommandAction): readonly string[] {
+  switch (action.kind) {
+    case "up":
+      return ["up"];
+    case "update-declaration":
+      return ["capture", "--update"];
+    case "restore":
+      return ["restore", ...restoreOptions(action)];
+    case "restore-pki": {
+      const { node, paths = [], replaceAuthorities } = action;
+      const replace = replaceAuthorities === true ? ["--replace-authorities"] : [];
+      return ["restore-pki", ...replace, "-n", node, ...paths.flatMap((path) => ["--path", path])];
+    }
+  }
+}
+
 /** Returns the command that takes the action, in backticks. */
 export function restoreCommand(action: RestoreAction): string {
+  return `\`quorate ${commandWords(action).map(quoteWord).join(" ")}\``;
+}
+
+function restoreOptions(action: RestoreAction): readonly string[] {
   const { source, rollBack, files, filesFrom, filesOnly, settings, otherCluster } = action;
-  const words = [
+  return [
     ...(source.kind === "snapshot" ? ["--snapshot", source.file] : []),
     ...(source.kind === "survivor" ? ["--survivor", source.node] : []),
     ...(source.kind === "data-directory" ? ["--data-dir", `${source.node}:${source.path}`] : []),
@@ -98,7 +125,6 @@ export function restoreCommand(action: RestoreAction): string {
     ...(settings === undefined ? [] : ["--settings", settings]),
     ...(otherCluster === true ? ["--other-cluster"] : []),
   ];
-  return `\`${["quorate", "restore", ...words.map(quoteWord)].join(" ")}\``;
 }
 
 export const restoreNewestBackup: RestoreAction = { kind: "restore", source: { kind: "newest-backup" } };

@@ -22,6 +22,7 @@ import { renderOpenCommand } from "../backup/text/guide";
 import { observeAll } from "../control-plane/converge/round";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../control-plane/declaration";
 import type { NodeAccess } from "../control-plane/node-access";
+import type { Advice } from "../core/advice";
 import type { Clock } from "../core/clock";
 import { blockedError, convergenceError, isRecoveryError } from "../core/errors";
 import type { Finding } from "../core/finding";
@@ -148,7 +149,7 @@ async function admissionOf({ directory }: BackupDeclaration, store: BackupStore)
 
 async function takeBackup(observed: Observed, nodes: NodeAccess, clock: Clock, context: ResourceContext) {
   const { declared, plan, observations } = observed;
-  const refuse = (message: string, nextStep?: string) => blockedError(message, [`${message}; ${nextStep}`]);
+  const refuse = (message: string, nextStep?: Advice) => blockedError(message, [`${message}; ${nextStep}`]);
   if (plan.kind === "blocked") throw refuse(plan.message, plan.nextStep);
   // Loaded lazily: most runs only list the backups.
   const { createStackBackup } =

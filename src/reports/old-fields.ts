@@ -2,6 +2,7 @@
 // The old `command` and `steps` fields cannot be kept, because today's shared format uses these names for other things.
 
 import { z } from "zod";
+import type { Advice } from "../core/advice";
 
 const copy = (of: string) => z.unknown().optional().describe(`Deprecated: the same as ${of}.`);
 const detail = (command: string, name: string) => copy(`\`details.${name}\` of ${command}`);
@@ -57,7 +58,7 @@ export type OldFields = z.infer<typeof oldFieldsSchema>;
 interface Source {
   readonly command: string;
   readonly exitCode: number;
-  readonly blockers: readonly { readonly reason: string; readonly message: string; readonly nextStep: string }[];
+  readonly blockers: readonly { readonly reason: string; readonly message: string; readonly nextStep: Advice }[];
   readonly error?: object | undefined;
   readonly details?: Readonly<Record<string, unknown>> | undefined;
 }

@@ -5,7 +5,7 @@
 
 import { z } from "zod";
 import { changedFileSchema } from "../core/changed-file";
-import { findingSchema, type StoredFinding } from "../core/finding";
+import { adviceSchema, findingSchema, type StoredFinding } from "../core/finding";
 import { parsedJson } from "../core/json";
 import { nextActionSchema } from "../core/next-action";
 import { plannedStepSchema } from "../core/planned-step";
@@ -17,7 +17,7 @@ export const blockerSchema = z.object({
   reason: z.string().describe("The stable code of the blocker."),
   where: z.string(),
   message: z.string(),
-  nextStep: z.string().describe("The next safe step."),
+  nextStep: adviceSchema.describe("The next safe step."),
   nextActions: z
     .array(nextActionSchema)
     .readonly()

@@ -2,6 +2,7 @@
 
 import type { CollectPkiStep } from "../../certificates/steps/collect-pki";
 import { defaultManifestDirectory } from "../../control-plane/declaration";
+import type { Advice } from "../../core/advice";
 import { countText } from "../../core/count";
 import { oneLine } from "../../core/printable";
 import type { AssessedMember, EtcdNodeView, EtcdQuorum } from "../../etcd/assessment";
@@ -127,7 +128,7 @@ export function assessMembersForBackup(etcd: EtcdDeclaration, views: readonly Et
 /** The members that a snapshot may be taken from, in order of preference, or the reason why there is none. */
 export type SnapshotSources =
   | { readonly kind: "ready"; readonly quorum: EtcdQuorum; readonly sources: readonly AssessedMember[] }
-  | { readonly kind: "blocked"; readonly message: string; readonly nextStep: string };
+  | { readonly kind: "blocked"; readonly message: string; readonly nextStep: Advice };
 
 /** Lists the healthy members of the quorum. Followers come first, to keep load off the leader. */
 export function snapshotSources(planning: Planning): SnapshotSources {

@@ -4,6 +4,7 @@ import * as path from "node:path";
 import type { Command } from "commander";
 import type { DiscoveredControlPlane } from "../../control-plane/converge/discover";
 import { findMissingEtcdHosts } from "../../control-plane/discover/external-etcd";
+import type { Advice } from "../../core/advice";
 import { countText } from "../../core/count";
 import { inputError } from "../../core/errors";
 import { findingSentence, nextStepLine } from "../../core/finding-text";
@@ -185,7 +186,7 @@ export async function prepareCapture(options: CaptureOptions): Promise<() => Cap
 }
 
 function refuseUnknownEtcd({ etcd, controlPlane, observations }: DiscoveredControlPlane, isNeeded: boolean): void {
-  const refusal = (reason: string, nextStep = "") =>
+  const refusal = (reason: string, nextStep: Advice = "") =>
     inputError(`cannot declare etcd: ${reason}`, {
       hint: isNeeded
         ? `${nextStep}; to declare etcd yourself, start with \`quorate init DIR --no-etcd\``

@@ -106,7 +106,7 @@ async function examine(context: CommandContext, options: DoctorOptions): Promise
     return result.exitCode;
   }
   const screen = screenOf(context);
-  const namesPreview = result.findings.some(({ nextStep }) => nextStep?.includes("`quorate preview`"));
+  const namesPreview = result.findings.some(({ nextStep }) => nextStep?.toString().includes("`quorate preview`"));
   const offersRepair = examined.isOfStack && result.exitCode === exitCodes.findings && !namesPreview;
   const lines = [
     ...renderResultBody(result, screen),

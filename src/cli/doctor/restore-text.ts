@@ -18,7 +18,8 @@ export function adviceWithoutProject(
   return findings.map((given) => {
     const finding = offers.length > 0 ? withoutPreviewAdvice(given) : given;
     const nextStep = finding.nextStep
-      ?.replace(/; or declare etcd\.restore by adding .*/s, "")
+      ?.toString()
+      .replace(/; or declare etcd\.restore by adding .*/s, "")
       .replaceAll(/`quorate restore( --roll-back)?`/g, "`quorate restore --store STORE$1`")
       .replaceAll(/`(quorate (?:restore|doctor)(?: [^`]*)?)`/g, (_all, command: string) => `\`${command} ${nodes}\``);
     return nextStep === undefined ? finding : { ...finding, nextStep };

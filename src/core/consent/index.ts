@@ -1,5 +1,6 @@
 // Answers whether the operator has accepted a risk, and keeps the list of accepted risks for the plan.
 
+import { acceptRisks, actionsOf, advice } from "../advice";
 import type { Blocker } from "../blocker";
 import { type AcceptedRisk, nameRisk, type Risk, type RiskKind } from "./risk";
 import { type GivenConsents, riskTable } from "./table";
@@ -26,13 +27,8 @@ export class Consents {
   ask<Refusal extends Blocker>(refusal: Refusal, ...risks: readonly Risk[]): Refusal | undefined {
     const open = risks.filter((risk) => !this.accepts(risk)).map(nameRisk);
     if (open.length === 0) return undefined;
-    const ids = open.map(({ id }) => id);
-    return {
-      ...refusal,
-      risks: open,
-      nextStep: `${refusal.nextStep}; to go ahead anyway, run \`quorate up --accept ${ids.join(" --accept ")}\``,
-      nextActions: [...(refusal.nextActions ?? []), { kind: "accept", ids }],
-    };
+    const nextStep = advice`${refusal.nextStep}; to go ahead anyway, ${acceptRisks(open.map(({ id }) => id))}`;
+    return { ...refusal, risks: open, nextStep, nextActions: actionsOf({ ...refusal, nextStep }) };
   }
 }
 

@@ -1,5 +1,6 @@
 // Defines the sub-plan that each function of the etcd planner returns, and helpers to build one.
 
+import type { Advice } from "../../core/advice";
 import type { EtcdBlocker, EtcdBlockerReason } from "../etcd-plan";
 import type { Planning } from "../planning";
 import type { EtcdStep } from "../steps";
@@ -24,7 +25,7 @@ export function refuse(...blockers: readonly EtcdBlocker[]): PlanPart {
 }
 
 /** Creates a blocker for the node `where`. */
-export function blocker(reason: EtcdBlockerReason, where: string, message: string, nextStep: string): EtcdBlocker {
+export function blocker(reason: EtcdBlockerReason, where: string, message: string, nextStep: Advice): EtcdBlocker {
   return { reason, where, message, nextStep };
 }
 

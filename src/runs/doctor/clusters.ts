@@ -14,6 +14,7 @@ import type { ObserveOptions } from "../../control-plane/node-access";
 import { checkRecoveryOnce, planOnce } from "../../control-plane/plan/planner";
 import { withoutRetired } from "../../control-plane/plan/propose/retirement";
 import { type RecoveryCheck, recoveryNotChecked } from "../../control-plane/plan/recoverability";
+import { maskAdvice } from "../../core/advice";
 import { type Finding, fault, note, shellDeniedCode } from "../../core/finding";
 import { pendingCode } from "../../core/inconclusive-codes";
 import { mapValues } from "../../core/json";
@@ -91,7 +92,10 @@ async function examineDeclared(
   const isRetired = ({ where }: Finding) => Object.hasOwn(etcd?.retired ?? {}, where);
   const masked = (finding: Finding): Finding => {
     const { cause, evidence, nextStep } = finding;
-    const texts = knownFields({ evidence: evidence && mask(evidence), nextStep: nextStep && mask(nextStep) });
+    const texts = knownFields({
+      evidence: evidence && mask(evidence),
+      nextStep: nextStep && maskAdvice(nextStep, mask),
+    });
     return { ...finding, cause: mask(cause), ...texts };
   };
   return {

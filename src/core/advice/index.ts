@@ -1,0 +1,136 @@
+// Builds advice: the next step of a blocker, a finding or an error. Quorate's commands and config keys stay data in it until the
+// reader is known.
+
+import { isDeepStrictEqual } from "node:util";
+import { type CommandAction, commandWords, type NextAction } from "../next-action";
+import type { SettingsChoice } from "../settings-text";
+import type { Audience, Part, Snippet } from "./parts";
+import { render } from "./render";
+
+export type { Audience } from "./parts";
+
+/** Converts to its wording for a stack, so the parts never reach a record or other JSON. */
+class AdviceParts {
+  constructor(readonly parts: readonly Part[]) {}
+
+  toString(): string {
+    return render(this.parts, {}).text;
+  }
+
+  toJSON(): string {
+    return this.toString();
+  }
+}
+
+/** A string is advice that names no command or key of Quorate, or that is already worded. */
+export type Advice = string | AdviceParts;
+
+/** Anything that has a next step. `nextActions` lists only the actions that the advice does not contain. */
+interface Advised {
+  readonly nextStep?: Advice | undefined;
+  readonly nextActions?: readonly NextAction[] | undefined;
+  readonly snippet?: Snippet | undefined;
+}
+
+export type Worded<Item> = {
+  [Key in keyof Item]: Key extends "nextStep" ? Exclude<Item[Key], AdviceParts> : Item[Key];
+};
+
+function of(...parts: readonly Part[]): Advice {
+  return parts.every((part) => typeof part === "string") ? parts.join("") : new AdviceParts(parts);
+}
+
+function partsOf(given: Advice | number): readonly Part[] {
+  return typeof given === "object" ? given.parts : [String(given)];
+}
+
+/** The template tag that combines text and other advice. An untagged template would fix the wording to that of a stack. */
+export function advice(texts: TemplateStringsArray, ...values: readonly (Advice | number)[]): Advice {
+  return of(...texts.flatMap((text, index) => [text, ...partsOf(values[index] ?? "")]));
+}
+
+export function joinAdvice(all: readonly Advice[], separator: string): Advice {
+  return of(...all.flatMap((item, index) => [index === 0 ? "" : separator, ...partsOf(item)]));
+}
+
+/** A command, in backticks. Pass each argument unquoted. */
+export function quorate(...words: readonly string[]): Advice {
+  return of({ kind: "command", words });
+}
+
+/** The command that takes an action. The action is listed in `nextActions`. */
+export function commandFor(action: CommandAction): Advice {
+  return doing(action, quorate(...commandWords(action)));
+}
+
+/** Marks a text as the instruction for an action, which is then listed in `nextActions`. */
+export function doing(action: NextAction, text: Advice): Advice {
+  return of({ kind: "action", action }, ...partsOf(text));
+}
+
+/** A config key or the input of the same name, in backticks: `key("certificates", "{}")`. */
+export function configKey(path: string, value?: string): Advice {
+  return of({ kind: "key", path, value });
+}
+
+/** Like `configKey`, but a stack's key has no backticks. */
+export function bareKey(path: string): Advice {
+  return of({ kind: "key", path, isBare: true });
+}
+
+/** A whole instruction: to run `quorate config set`, or to set the input. The edit is listed in `nextActions`. */
+export function setKey(path: string, value: unknown): Advice {
+  const edits = [{ path: path.split("."), value }];
+  return doing({ kind: "edit-declaration", edits }, of({ kind: "set", path, value }));
+}
+
+/** "the stack config file" or "your program". */
+export const declarationFile: Advice = of({ kind: "declaration-file" });
+
+/** A whole instruction: to run the refused command with a consent to these risks. */
+export function acceptRisks(ids: readonly string[]): Advice {
+  return doing({ kind: "accept", ids }, of({ kind: "accept", ids }));
+}
+
+/** Advice that a run without a project leaves out, or replaces. */
+export function inProject(given: Advice, otherwise: Advice = ""): Advice {
+  return of({ kind: "in-project", parts: partsOf(given), otherwise: partsOf(otherwise) });
+}
+
+/** Settings to paste, printed below the text as YAML or TypeScript. */
+export function settingsBelow(choices: readonly SettingsChoice[]): Advice {
+  return of({ kind: "settings", choices });
+}
+
+/** Shell commands to paste, printed below the text. */
+export function scriptBelow(lines: string): Advice {
+  return of({ kind: "script", lines });
+}
+
+export function adviceText(given: Advice, audience: Audience = {}): string {
+  return typeof given === "string" ? given : render(given.parts, audience).text;
+}
+
+/** Hides secrets. A secret may span parts, so advice that contains one becomes text. */
+export function maskAdvice(given: Advice, mask: (text: string) => string): Advice {
+  const masked = mask(adviceText(given));
+  return masked === adviceText(given) ? given : masked;
+}
+
+/** Returns the item's own actions, followed by those of its advice. */
+export function actionsOf(
+  { nextStep = "", nextActions = [] }: Advised,
+  audience: Audience = {},
+): readonly NextAction[] {
+  const all = [...nextActions, ...render(partsOf(nextStep), audience).actions];
+  return all.filter((action, index) => all.findIndex((other) => isDeepStrictEqual(other, action)) === index);
+}
+
+/** Returns a blocker or finding as it is printed and recorded: with `nextStep` as text, and with all of its `nextActions`. */
+export function worded<Item extends Advised>(item: Item, audience: Audience = {}): Worded<Item> {
+  if (typeof item.nextStep !== "object") return item as Worded<Item>;
+  const { text, snippet } = render(item.nextStep.parts, audience);
+  const nextActions = actionsOf(item, audience);
+  const derived = { ...(snippet && { snippet }), ...(nextActions.length > 0 && { nextActions }) };
+  return { ...item, nextStep: text, ...derived } as Worded<Item>;
+}
