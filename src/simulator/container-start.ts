@@ -179,6 +179,11 @@ function lostAddress({ formerAddresses = [] }: SimulatedNode, container: JsonObj
   return `{"level":"fatal","msg":"discovery failed","error":"listen tcp ${place}: bind: cannot assign requested address"}`;
 }
 
+/** Returns the host directory in which an etcd container stores its data. Undefined if no volume contains it. */
+export function hostDataDirectory(pod: JsonObject, container: JsonObject): string | undefined {
+  return hostPathFor(pod, container, flagOf(container, "--data-dir") ?? "");
+}
+
 /** Maps a container path to its host path. Returns undefined if no volume contains it. */
 function hostPathFor(pod: JsonObject, container: JsonObject, path: string): string | undefined {
   const mount = mountsOf(pod, container)

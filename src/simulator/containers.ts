@@ -1,7 +1,16 @@
 // Simulates a node's containers: how the kubelet starts and stops them, and how they exit on their own or when a dependency is down.
 
 import { containersIn, podIdentity } from "../nodes/pod";
-import { commandOf, containerStartOutcome, hostPathsOf, mountVolumes, programOf, runsProgram } from "./container-start";
+import {
+  commandOf,
+  containerStartOutcome,
+  hostDataDirectory,
+  hostPathsOf,
+  mountVolumes,
+  programOf,
+  runsProgram,
+} from "./container-start";
+import { useDirectory } from "./data-directories";
 import { failure, hasQuorum, startEtcd } from "./etcd-on-nodes";
 import { checkEncryption } from "./owner-changes";
 import {
@@ -53,7 +62,7 @@ export function startContainer(world: World, name: string, uid: string, containe
   }
   const booted =
     fate.kind === "runs" && programOf(declared) === "etcd"
-      ? startEtcd(mounted, name, declared)
+      ? startEtcd(useDirectory(mounted, name, hostDataDirectory(worker.pod, declared)), name, declared)
       : { world: checkEncryption(mounted, name, declared) };
   const node = nodeOf(booted.world, name);
   const older = latestContainer(node, uid, containerName);

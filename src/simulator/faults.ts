@@ -7,6 +7,8 @@ import type { UnreachableNode } from "../nodes/observation";
 import { removeManifestFile, setManifestAttributes, writeManifest } from "../nodes/world/manifest-files";
 import { pauseService, setServiceEnabled, stopService, withService } from "../nodes/world/services";
 import { replaceCredentials } from "./api-checks";
+import { programOf } from "./container-start";
+import { terminateProgram } from "./containers";
 import { memberOn, syncMembersWithNodes, withEtcd } from "./etcd-on-nodes";
 import { applyFileFault, type FileFault, isFileFault } from "./file-faults";
 import { applyOwnerChange, type OwnerChange } from "./owner-changes";
@@ -60,6 +62,8 @@ export type Fault =
   /** Copies a manifest to another name in the same directory, like an editor's or an operator's backup file. */
   | (OnFile & { readonly kind: "manifest-copied"; readonly to: string })
   | (OnService & { readonly kind: "service-stopped" | "service-paused" })
+  /** All containers are stopped, as with `crictl stop`. A running kubelet starts them again. */
+  | (OnNode & { readonly kind: "containers-stopped" })
   /** The unit keeps running, but does not start at the next boot. */
   | (OnService & { readonly kind: "service-disabled" })
   /** The service exits and cannot start until `service-mended`. */
@@ -141,6 +145,8 @@ function applyFault(world: World, fault: Fault): World {
     }
     case "service-stopped":
       return stopService(world, node, fault.service);
+    case "containers-stopped":
+      return nodeOf(world, node).containers.reduce((next, own) => terminateProgram(next, node, programOf(own)), world);
     case "service-paused":
       return pauseService(world, node, fault.service);
     case "service-disabled":
@@ -208,6 +214,7 @@ function applyFault(world: World, fault: Fault): World {
       return expireCertificates(world, node);
     case "owner-upgraded":
     case "owner-enabled-encryption":
+    case "owner-moved-data":
     case "images-pulled":
       return applyOwnerChange(world, fault);
     case "member-fault":

@@ -8,14 +8,18 @@ import { type EtcdDataObservation, type NodeObservation, valueIn } from "../node
 import { containersIn, controlPlaneComponents } from "../nodes/pod";
 import { writeManifest } from "../nodes/world/manifest-files";
 import { commandOf, flagOf, programOf } from "./container-start";
+import { copyDataTo, directoryOf, removeDirectory, useDirectory } from "./data-directories";
 import { encryptionDirectory, encryptionFile, loadEncryptionKeys } from "./encryption-keys";
-import { hasPath } from "./paths";
+import { memberOn, syncMembersWithNodes } from "./etcd-on-nodes";
+import { hasPath, withoutPath } from "./paths";
 import { nodeNames, nodeOf, recordIncident, type World, withNode } from "./world";
 
 export type OwnerChange = { readonly node: string } & (
   | /** An upgrade, as `kubeadm upgrade` performs it. The values are image tags, such as v1.34.3 and 3.6.5-0. */
   { readonly kind: "owner-upgraded"; readonly kubernetes?: string; readonly etcd?: string }
   | { readonly kind: "owner-enabled-encryption" }
+  /** Stops etcd, copies its data to the directory `to`, and changes the hostPath in its manifest. The old copy stays by default. */
+  | { readonly kind: "owner-moved-data"; readonly to: string; readonly removesOld?: boolean }
   /** Pulls other versions of the node's images, for a declared upgrade. */
   | { readonly kind: "images-pulled"; readonly images: readonly string[] }
 );
@@ -33,6 +37,7 @@ export function applyOwnerChange(world: World, change: OwnerChange): World {
   const { node } = change;
   if (change.kind === "images-pulled") return pullImages(world, node, change.images);
   if (change.kind === "owner-enabled-encryption") return enableEncryption(world, node);
+  if (change.kind === "owner-moved-data") return moveData(world, node, change.to, change.removesOld === true);
   const withEtcd = upgradePod(world, node, "etcd", change.etcd);
   return controlPlaneComponents.reduce((next, pod) => upgradePod(next, node, pod, change.kubernetes), withEtcd);
 }
@@ -114,6 +119,25 @@ function enableEncryption(world: World, node: string): World {
   const copied = nodeNames(world).reduce(withFile, world);
   const files = { ...nodeOf(copied, node).files, [inUseMark]: file };
   return writePod(withNode(copied, node, { files }), node, "kube-apiserver", withEncryptionFlag(pod));
+}
+
+function moveData(world: World, node: string, to: string, removesOld: boolean): World {
+  const pod = podOn(world, node, "etcd");
+  const member = memberOn(world, node);
+  if (pod === undefined || member === undefined) return world;
+  const from = directoryOf(member);
+  const volumes = objectsAt(pod, "spec", "volumes").map((volume) => {
+    const hostPath = objectAt(volume, "hostPath");
+    return hostPath?.path === from ? { ...volume, hostPath: { ...hostPath, path: to } } : volume;
+  });
+  const { containers, files } = nodeOf(world, node);
+  const stopped = withNode(world, node, {
+    containers: containers.filter((container) => programOf(container) !== "etcd"),
+    files: removesOld ? withoutPath(files, from) : files,
+  });
+  const copied = useDirectory(copyDataTo(syncMembersWithNodes(stopped), node, to), node, to);
+  const moved = removesOld ? removeDirectory(copied, node, from) : copied;
+  return writePod(moved, node, "etcd", { ...pod, spec: { ...objectAt(pod, "spec"), volumes } });
 }
 
 function podOn(world: World, node: string, name: string): JsonObject | undefined {

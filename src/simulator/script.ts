@@ -13,6 +13,7 @@ import { diskOf, nodeSeconds } from "../nodes/world/disk";
 import type { EffectResult } from "../nodes/world/node-world";
 import { followDelivery, followRestoredData } from "./backup-files";
 import { followCredentials } from "./credential-files";
+import { useDirectory } from "./data-directories";
 import { etcdNow, memberOn } from "./etcd-on-nodes";
 import { applyMemberEffect, followMemberFiles } from "./member-effects";
 import { powerOff, unreachableReason } from "./power";
@@ -65,7 +66,9 @@ export function runStep(world: World, step: ChangeStep, operator: Operator, scri
   if (away !== undefined) return { world, outcome: { kind: "interrupted", message: away.message } };
   const locked = findLock(world, step.node);
   if (locked !== undefined) return { world, outcome: locked };
-  const etcd = memberOn(world, step.node) && etcdNow(world, step.node);
+  const wanted = "condition" in step ? step.condition?.data : undefined;
+  const checked = useDirectory(world, step.node, wanted?.kind === "paused" ? undefined : wanted?.directory);
+  const etcd = memberOn(world, step.node) && etcdNow(checked, step.node);
   const ownChange = isEtcdStep(step) ? undefined : nodeStepKind(step).findChange?.(world, step);
   const change = (etcd && findUnmetEtcdPrecondition(etcd, step)) ?? ownChange;
   if (change !== undefined) return { world, outcome: { kind: "changed", message: change } };
@@ -107,7 +110,9 @@ function applyAt(world: World, step: ChangeStep, index: number, { applyEtcd }: S
   if (isEtcdStep(step)) {
     const effect = etcdStepKind(step).effects[index];
     if (effect === undefined) return { world };
-    const done = applyMemberEffect(world, step, effect, applyEtcd);
+    const isStopped = memberOn(world, step.node)?.isRunning === false;
+    const placed = isStopped ? useDirectory(world, step.node, step.at.dataDirectory) : world;
+    const done = applyMemberEffect(placed, step, effect, applyEtcd);
     const isRestored = step.kind === "etcdRestoreSnapshot" && effect === "installEtcdData" && done.error === undefined;
     return isRestored ? { world: followRestoredData(done.world, step.node, step.path) } : done;
   }

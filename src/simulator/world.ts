@@ -3,7 +3,7 @@
 
 import { z } from "zod";
 import type { PolicyRecord } from "../backup/policy-record";
-import type { EtcdWorld } from "../etcd/world/etcd-world";
+import type { DiskData, EtcdWorld } from "../etcd/world/etcd-world";
 import { eventSchema, type Frozen, nodeWorldSchema } from "../nodes/simulated-node";
 import { record } from "../nodes/world/node-world";
 import { storedBackupSchema } from "./stored-backup";
@@ -20,10 +20,20 @@ const interruptionSchema = z.object({
   skip: z.number().int().min(0).describe("Number of steps on this node that run uninterrupted first."),
 });
 
+/** A data directory that etcd does not use. */
+interface IdleDirectory {
+  readonly data: DiskData;
+  readonly writtenAtSeconds: number;
+}
+
+/** By node and path. */
+type IdleData = Readonly<Record<string, Readonly<Record<string, IdleDirectory>>>>;
+
 export const worldSchema = nodeWorldSchema.extend({
   version: z.literal(worldVersion),
   seed: z.string(),
   etcd: z.custom<EtcdWorld>((v) => typeof v === "object" && v !== null).optional(),
+  idleData: z.custom<IdleData>((v) => typeof v === "object" && v !== null).optional(),
   encryption: z
     .object({
       storedKeys: z.array(z.string()).describe("The keys with which data in etcd is encrypted."),
@@ -43,7 +53,9 @@ export type StoredBackup = Frozen<Omit<z.infer<typeof storedBackupSchema>, "reco
 };
 export type NodeArchive = StoredBackup["archives"][string];
 
-export type World = Frozen<Omit<z.infer<typeof worldSchema>, "etcd" | "backups">> & {
+export type World = Frozen<Omit<z.infer<typeof worldSchema>, "etcd" | "backups" | "idleData">> & {
+  /** See data-directories.ts. */
+  readonly idleData?: IdleData | undefined;
   readonly backups?: readonly StoredBackup[] | undefined;
   /** The etcd cluster. Undefined if no node has a member. */
   readonly etcd?: EtcdWorld | undefined;

@@ -197,7 +197,7 @@ function toolsOf(world: EtcdWorld, node: EtcdWorldNode): EtcdObservation["tools"
   return { etcdctl: version, ...(Number(version.split(".")[1]) >= 5 ? { etcdutl: version } : {}), server: version };
 }
 
-function observeData(world: EtcdWorld, node: EtcdWorldNode): EtcdObservation["data"] {
+export function observeData(world: EtcdWorld, node: EtcdWorldNode): EtcdObservation["data"] {
   const { data } = node;
   const obstacle = obstacleOf(node, "data-stays", "the data directory is a separate mount");
   const directory = node.dataDirectory ?? "/var/lib/etcd";

@@ -20,6 +20,13 @@ const nodeFaultSchema = z.discriminatedUnion("kind", [
     etcd: z.string().min(1).exactOptional().describe("An image tag, such as 3.6.5-0."),
   }),
   z.strictObject({ kind: z.literal("owner-enabled-encryption"), node }),
+  z.strictObject({
+    kind: z.literal("owner-moved-data"),
+    node,
+    to: z.string().startsWith("/").describe("The directory to which etcd's data is copied. It becomes the hostPath."),
+    removesOld: z.boolean().exactOptional().describe("Default: the old copy stays."),
+  }),
+  z.strictObject({ kind: z.literal("containers-stopped"), node }),
   z.strictObject({ kind: z.literal("images-pulled"), node, images: z.array(z.string().min(1)).min(1) }),
   z.strictObject({ kind: z.literal("clock-skewed"), node, seconds: z.number().int() }),
   z.strictObject({

@@ -16,6 +16,7 @@ import { etcdNow, etcdPodsIn, memberOn, pausedEtcdPod } from "../etcd-on-nodes";
 import { encryptionOn } from "../owner-changes";
 import { isDirectory } from "../paths";
 import { nodeOf, type World } from "../world";
+import { withDirectories } from "./directories";
 
 /** Returns the state of the member's data directory. */
 export function observeEtcdData(world: World, name: string): Section<EtcdDataObservation> {
@@ -37,23 +38,25 @@ export function observeEtcdData(world: World, name: string): Section<EtcdDataObs
 // Each member's responses depend on all other members. So the responses of all nodes are computed together, and cached.
 const viewsOf = memoized(observeEtcdWorld);
 
-/** Returns the member as the etcd probe on its node reports it. */
-export function observeMember(world: World, name: string, timeoutSeconds: number): Section<EtcdObservation> {
+/** Returns the member as the etcd probe on its node reports it. `directory` is its declared data directory. */
+export function observeMember(
+  world: World,
+  name: string,
+  timeoutSeconds: number,
+  directory: string | undefined,
+): Section<EtcdObservation> {
   const etcd = etcdNow(world, name);
   const view =
     etcd === undefined ? undefined : viewsOf(withProbeTimeout(etcd, timeoutSeconds)).find(({ node }) => node === name);
   if (view?.kind !== "observed") return unknown(view?.reason ?? "no etcd on this node");
-  const isHosted = memberOn(world, name)?.isHosted === true;
-  return seen(
-    isHosted
-      ? {
-          ...view.etcd,
-          data: hostedData(world, name, view.etcd),
-          service: hostedService(world, name, view.etcd),
-          definition: hostedDefinition(world, name, view.etcd),
-        }
-      : view.etcd,
-  );
+  if (memberOn(world, name)?.isHosted !== true) return seen(view.etcd);
+  const own = withDirectories(world, name, view.etcd, directory);
+  return seen({
+    ...own,
+    data: hostedData(world, name, own),
+    service: hostedService(world, name, own),
+    definition: hostedDefinition(world, name, own),
+  });
 }
 
 function hostedData(world: World, name: string, { data }: EtcdObservation): EtcdObservation["data"] {

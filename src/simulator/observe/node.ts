@@ -29,6 +29,7 @@ import { describeService, isKubeletRunning } from "../../nodes/world/services";
 import { hasRuntime } from "../advance";
 import { podFile } from "../bare-nodes";
 import { runsProgram } from "../container-start";
+import { useDirectory } from "../data-directories";
 import { observeEncryption } from "../encryption-keys";
 import { hasQuorum, memberOn } from "../etcd-on-nodes";
 import { kubeletVersionOf, observeKubelet } from "../kubelet-version";
@@ -36,6 +37,7 @@ import { emptyDirectoriesIn } from "../paths";
 import { unreachableReason } from "../power";
 import { nodeNames, nodeOf, nodeTimeMs, type SectionName, type SimulatedNode, type World } from "../world";
 import { observeContainers, seconds } from "./containers";
+import { declaredDirectory } from "./directories";
 import { observeFiles } from "./files";
 import { observeEtcdData, observeMember } from "./member";
 
@@ -62,6 +64,7 @@ export function observeNode(
   };
   const bare = observeBareMember(world, name, controlPlane);
   const files = controlPlane?.nodes[name]?.files ?? {};
+  const directory = controlPlane && declaredDirectory(controlPlane, name);
   const isMember = controlPlane?.etcd?.members[name] !== undefined;
   return {
     ...header,
@@ -79,8 +82,8 @@ export function observeNode(
     services: section("services", () => seen(observeServices(node, controlPlane?.nodes[name]?.services))),
     ...(memberOn(world, name) === undefined
       ? {}
-      : { etcdData: section("etcdData", () => observeEtcdData(world, name)) }),
-    ...(isMember ? { etcd: observeMember(world, name, timeoutSeconds) } : {}),
+      : { etcdData: section("etcdData", () => observeEtcdData(useDirectory(world, name, directory), name)) }),
+    ...(isMember ? { etcd: observeMember(world, name, timeoutSeconds, directory) } : {}),
     ...(Object.keys(files).length > 0 && { files: section("files", () => seen(observeFiles(world, name, files))) }),
     residue: section("residue", () => seen(observeResidue(node))),
     ...(controlPlane === undefined || !observesCertificates(controlPlane, name) || node.certificates === undefined
