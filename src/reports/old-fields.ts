@@ -2,7 +2,7 @@
 // The old `command` and `steps` fields cannot be kept, because today's shared format uses these names for other things.
 
 import { z } from "zod";
-import type { Advice } from "../core/advice";
+import { type Advice, adviceText } from "../core/advice";
 
 const copy = (of: string) => z.unknown().optional().describe(`Deprecated: the same as ${of}.`);
 const detail = (command: string, name: string) => copy(`\`details.${name}\` of ${command}`);
@@ -77,7 +77,7 @@ export function oldFieldsOf({ command, exitCode, blockers, error, details = {} }
       const violations = blockers.map(({ reason, message, nextStep }) => ({
         code: reason,
         message,
-        smallestChange: nextStep,
+        smallestChange: adviceText(nextStep),
       }));
       return { kind: "refused", violations };
     }

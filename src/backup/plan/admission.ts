@@ -1,6 +1,7 @@
 // The one rule for whether a cluster may be backed up to a store, for both formats: the store is not another cluster's, and the cluster
 // has not lost data since its last backup.
 
+import type { Advice } from "../../core/advice";
 import type { EtcdNodeView } from "../../etcd/assessment";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import { isFromFuture } from "./backup";
@@ -20,7 +21,7 @@ export interface Admission extends Pick<ClusterPast, "recorded" | "acceptAdvice"
 
 interface Problem {
   readonly message: string;
-  readonly nextStep: string;
+  readonly nextStep: Advice;
 }
 
 /** Returns what the cluster must have reached before a snapshot is taken. */
