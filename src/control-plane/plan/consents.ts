@@ -8,6 +8,7 @@ import type { ControlPlaneDeclaration } from "../declaration";
 export function consentsOf(controlPlane: ControlPlaneDeclaration, ofRun: GivenConsents = {}): Consents {
   return new Consents({
     accept: controlPlane.accept,
+    allowRollback: controlPlane.allowRollback,
     ...ofRun,
   });
 }

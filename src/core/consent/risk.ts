@@ -3,11 +3,32 @@
 import { createHash } from "node:crypto";
 import { z } from "zod";
 
+/** A file as it is on the node. `from` is the value of an `allowRollback` entry. */
+interface FileFacts {
+  readonly path: string;
+  readonly from: string;
+  readonly changedAt: number | undefined;
+}
+
 /** Kind of risk -> its facts. They must stay the same while the step waits, differ in a later outage, and contain no secret. */
 interface RiskFacts {
   /** `incarnation` identifies the process, VM or data as it is now, such as a container ID. */
   "no-reason": { readonly subject: string; readonly incarnation: string };
   "last-copy": { readonly subject: string; readonly incarnation: string };
+  "data-switch": { readonly from: string; readonly to: string; readonly changedAt: number | undefined };
+  "unproven-manifest": { readonly pod: string; readonly incarnation: string; readonly triedOn: string };
+  unverified: { readonly subject: string; readonly incarnation: string };
+  "rejected-file": { readonly path: string; readonly triedAt: number; readonly lastApiServer: string | undefined };
+  "restart-without-peers": { readonly path: string; readonly peer: string; readonly incarnation: string };
+  "untested-edit": FileFacts & { readonly edit: string };
+  "revert-setting": {
+    readonly pod: string;
+    readonly from: string;
+    readonly to: string;
+    readonly changedAt: number | undefined;
+  };
+  "revert-file": FileFacts;
+  "overwrite-key": FileFacts;
 }
 
 export type RiskKind = keyof RiskFacts;

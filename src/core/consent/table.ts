@@ -1,5 +1,6 @@
 // The one table of risks, and of the flags and keys that accept them. No rule reads those flags and keys.
 
+import { isSameVersion } from "../version";
 import type { Risk, RiskKind } from "./risk";
 
 /** The consents of one run, from the command line and the declaration. */
@@ -7,6 +8,9 @@ export interface GivenConsents {
   readonly accept?: readonly string[] | undefined;
   /** The nodes selected with `--node`. */
   readonly onlyNodes?: readonly string[] | undefined;
+  /** True once this run has taken a file back. */
+  readonly hasTakenBack?: boolean;
+  readonly allowRollback?: readonly { pod?: string | undefined; file?: string | undefined; from: string }[] | undefined;
 }
 
 /** A flag or key that accepts risks without naming their IDs. */
@@ -26,10 +30,18 @@ interface Row<Kind extends RiskKind> {
   readonly aliases: readonly Alias<Kind>[];
 }
 
-const selectedNode = {
+/** Rules report no risk for the nodes that a run leaves out. */
+const selectedNodes = {
   name: "--node",
   scope: "on the selected nodes",
-  covers: ({ where }: Risk, { onlyNodes }: GivenConsents): boolean => onlyNodes?.includes(where) === true,
+  covers: (_risk: Risk, { onlyNodes = [] }: GivenConsents): boolean => onlyNodes.length > 0,
+};
+
+const fileRollback: Alias<"untested-edit" | "revert-file" | "overwrite-key"> = {
+  name: "allowRollback",
+  scope: "with this `file` and `from`",
+  covers: ({ facts }, { allowRollback = [] }) =>
+    allowRollback.some(({ file, from }) => file === facts.path && from === facts.from),
 };
 
 export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
@@ -41,6 +53,74 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
   "last-copy": {
     meaning: "A step stops the last working copy of a service that normally has several.",
     facts: "the running process or VM",
-    aliases: [selectedNode],
+    aliases: [
+      {
+        name: "--node",
+        scope: "on the selected nodes, except for the API server",
+        covers: (risk, given) => selectedNodes.covers(risk, given) && risk.facts.subject !== "kube-apiserver",
+      },
+    ],
+  },
+  "data-switch": {
+    meaning: "etcd starts on another directory than the one that it last used, which may have newer data.",
+    facts: "both directories, and when the manifest was changed",
+    aliases: [],
+  },
+  "unproven-manifest": {
+    meaning: "A running pod gets a manifest that has failed on another node, or may have.",
+    facts: "the running container, and the other node",
+    aliases: [selectedNodes],
+  },
+  unverified: {
+    meaning: "A manifest or encryption configuration that was found in a broken cluster replaces one that works.",
+    facts: "the running container",
+    aliases: [],
+  },
+  "rejected-file": {
+    meaning: "A file is written again, although its reader failed with it and it was taken back.",
+    facts: "the failed attempt",
+    aliases: [
+      {
+        name: "--node",
+        scope: "once in a run, and not under the last working API server of several",
+        covers: (risk, given) =>
+          selectedNodes.covers(risk, given) && !given.hasTakenBack && risk.facts.lastApiServer === undefined,
+      },
+    ],
+  },
+  "restart-without-peers": {
+    meaning: "A working program restarts to load a file, while another node could not take over.",
+    facts: "the file, the unhealthy node, and the running processes",
+    aliases: [selectedNodes],
+  },
+  "untested-edit": {
+    meaning:
+      "An edit of the kubelet or the runtime goes to a further node. It can break pods, which `up` does not test.",
+    facts: "the live file and the edit",
+    aliases: [fileRollback, selectedNodes],
+  },
+  "revert-setting": {
+    meaning: "A pod goes back to an older version, or loses a flag that stored data or issued tokens depend on.",
+    facts: "both values, and when the manifest was changed",
+    aliases: [
+      {
+        name: "allowRollback",
+        scope: "with this `pod` and `from`",
+        covers: ({ facts }, { allowRollback = [] }) =>
+          allowRollback.some(
+            ({ pod, from }) => pod === facts.pod && (from === facts.from || isSameVersion(from, facts.from)),
+          ),
+      },
+    ],
+  },
+  "revert-file": {
+    meaning: "A file is reverted that an upgrade or a change of members has rewritten.",
+    facts: "the live file",
+    aliases: [fileRollback],
+  },
+  "overwrite-key": {
+    meaning: "A valid key, CA or encryption configuration is replaced by the declared one.",
+    facts: "the live file",
+    aliases: [fileRollback],
   },
 };
