@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import * as path from "node:path";
 import { expect } from "chai";
 import type { Context, RootHookObject, Runnable, Suite } from "mocha";
+import type { Advice } from "../src/core/advice";
 
 const repository = path.resolve(__dirname, "..");
 const heading = "=== ";
@@ -16,9 +17,9 @@ let current: { readonly test: Runnable; readonly texts: string[] } | undefined;
  * Compares text with the golden file of the running test; a list is compared as lines. Temporary directories, the repository's path
  * and loopback ports are masked. Mask anything else that varies before the call.
  */
-export function expectWording(text: string | undefined | readonly (string | undefined)[]): void {
+export function expectWording(text: Advice | undefined | readonly (Advice | undefined)[]): void {
   if (current === undefined) throw new Error("expectWording works only inside a test");
-  const lines = typeof text === "object" ? text : [text];
+  const lines = Array.isArray(text) ? text : [text];
   expect(lines, "the wording").to.not.be.empty.and.to.not.include(undefined);
   const { test, texts } = current;
   const actual = mask(lines.join("\n"));

@@ -1,9 +1,9 @@
 // The planner shared by preview, up, rehearse and drill. Every rule that adds, holds back or refuses a step is applied here,
 // so `quorate rehearse` simulates the same plan that `up` runs.
 
+import { type Audience, allWorded } from "../../core/advice";
 import { type Consents, withAccepted } from "../../core/consent";
 import { knownFields } from "../../core/known-fields";
-import { adviceForProgram } from "../../core/program-advice";
 import { observedViews } from "../../etcd/assessment";
 import { unrecordedRevisionKind } from "../../etcd/etcd-plan";
 import { adoptableRevision } from "../../etcd/plan/adopt";
@@ -49,6 +49,8 @@ export interface PlannerInput extends RestoreInput {
   readonly declares?: DeclaredPart | undefined;
   /** True if the declaration is the state from before an earlier run. Default: false. */
   readonly isUndo?: boolean | undefined;
+  /** The reader of the next steps. With "unknown" they stay values, for the caller to word. Default: `up` on a stack. */
+  readonly audience?: Audience | "unknown" | undefined;
 }
 
 /** Replacements for parts of the planner, used to test that the simulator's safety checks catch a faulty planner. */
@@ -60,12 +62,10 @@ export interface PlannerParts {
 }
 
 export interface PlannerOptions
-  extends Pick<PlannerInput, "controlPlane" | "onlyNodes" | "declares" | "isUndo" | "request"> {
+  extends Pick<PlannerInput, "controlPlane" | "onlyNodes" | "declares" | "isUndo" | "request" | "audience"> {
   readonly recorded: RecordedState;
   /** Called for every plan, because a step may have just stored a snapshot. */
   readonly listSnapshots: () => StoredSnapshots & Pick<History, "backupKeys" | "backupFiles">;
-  /** True if next steps must refer to a program instead of a stack config file. Default: false. */
-  readonly isHandWritten?: boolean | undefined;
   readonly agreement?: Agreement | undefined;
   /** Receives the steps that the preview did not show. */
   readonly onUnshownSteps?: (steps: readonly string[]) => void;
@@ -157,8 +157,10 @@ export class Planner {
   }
 
   private wordAdvice(plan: Plan): Plan {
-    if (this.options.isHandWritten !== true) return plan;
-    return { ...plan, blockers: plan.blockers.map(adviceForProgram), notes: plan.notes.map(adviceForProgram) };
+    const { audience, onlyNodes } = this.options;
+    if (audience === "unknown") return plan;
+    const reader = { onlyNodes, ...audience };
+    return { ...plan, blockers: allWorded(plan.blockers, reader), notes: allWorded(plan.notes, reader) };
   }
 
   /** Plans the outages of the cluster, with the same input and limits as the last plan. */

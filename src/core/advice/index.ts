@@ -2,7 +2,7 @@
 // reader is known.
 
 import { isDeepStrictEqual } from "node:util";
-import { type CommandAction, commandWords, type NextAction } from "../next-action";
+import type { CommandAction, NextAction } from "../next-action";
 import type { SettingsChoice } from "../settings-text";
 import type { Audience, Part, Snippet } from "./parts";
 import { render } from "./render";
@@ -60,7 +60,17 @@ export function quorate(...words: readonly string[]): Advice {
 
 /** The command that takes an action. The action is listed in `nextActions`. */
 export function commandFor(action: CommandAction): Advice {
-  return doing(action, quorate(...commandWords(action)));
+  return of({ kind: "command-for", action });
+}
+
+/** Changes the actions that were given to `commandFor`, and with them the printed commands. */
+export function mapCommands(given: Advice, change: (action: CommandAction) => CommandAction): Advice {
+  const map = (part: Part): Part => {
+    if (typeof part === "string") return part;
+    if (part.kind === "in-project") return { ...part, parts: part.parts.map(map), otherwise: part.otherwise.map(map) };
+    return part.kind === "command-for" ? { ...part, action: change(part.action) } : part;
+  };
+  return of(...partsOf(given).map(map));
 }
 
 /** Marks a text as the instruction for an action, which is then listed in `nextActions`. */
@@ -133,4 +143,8 @@ export function worded<Item extends Advised>(item: Item, audience: Audience = {}
   const nextActions = actionsOf(item, audience);
   const derived = { ...(snippet && { snippet }), ...(nextActions.length > 0 && { nextActions }) };
   return { ...item, nextStep: text, ...derived } as Worded<Item>;
+}
+
+export function allWorded<Item extends Advised>(all: readonly Item[], audience?: Audience): readonly Worded<Item>[] {
+  return all.map((item) => worded(item, audience));
 }

@@ -1,6 +1,6 @@
 // The parts that advice consists of, and the readers for whom it is worded.
 
-import type { NextAction } from "../next-action";
+import type { CommandAction, NextAction } from "../next-action";
 import type { SettingsChoice } from "../settings-text";
 
 export type Part =
@@ -12,6 +12,7 @@ export type Part =
   | { readonly kind: "set"; readonly path: string; readonly value: unknown }
   | { readonly kind: "declaration-file" }
   | { readonly kind: "accept"; readonly ids: readonly string[] }
+  | { readonly kind: "command-for"; readonly action: CommandAction }
   /** Prints nothing, and adds to `nextActions`. */
   | { readonly kind: "action"; readonly action: NextAction }
   | { readonly kind: "in-project"; readonly parts: readonly Part[]; readonly otherwise: readonly Part[] }

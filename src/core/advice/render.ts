@@ -1,11 +1,11 @@
 // Words advice for a stack, a hand-written program or a run without a project. No other code spells out a command or key in advice.
 
-import type { NextAction } from "../next-action";
+import { commandWords, type NextAction } from "../next-action";
 import { quoteWord } from "../quote";
 import { choicesAsTypeScript, choicesAsYaml } from "../settings-text";
 import type { Audience, Part, Snippet } from "./parts";
 
-type Leaf = Exclude<Part, { kind: "in-project" }>;
+type Leaf = Exclude<Part, { kind: "in-project" | "command-for" }>;
 
 interface Rendered {
   /** Includes the lines of the snippet. */
@@ -27,8 +27,14 @@ export function render(parts: readonly Part[], audience: Audience): Rendered {
 }
 
 function leavesOf(parts: readonly Part[], audience: Audience): readonly Leaf[] {
-  return parts.flatMap((part) => {
-    if (typeof part === "string" || part.kind !== "in-project") return part;
+  return parts.flatMap((part): Leaf | readonly Leaf[] => {
+    if (typeof part === "string") return part;
+    if (part.kind === "command-for")
+      return [
+        { ...part, kind: "action" },
+        { kind: "command", words: commandWords(part.action) },
+      ];
+    if (part.kind !== "in-project") return part;
     return leavesOf(audience.nodeOptions === undefined ? part.parts : part.otherwise, audience);
   });
 }

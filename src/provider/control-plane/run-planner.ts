@@ -21,7 +21,7 @@ export function plannerFor(
     controlPlane,
     recorded,
     listSnapshots: () => ({ ...storedSnapshotsOf(controlPlane, recorded), ...keys.found, ...files.found }),
-    isHandWritten: context.isHandWritten,
+    audience: { isHandWritten: context.isHandWritten },
     request: context.restoreFiles === undefined ? context.restore && "data" : "files",
     ...more,
   });

@@ -12,6 +12,7 @@ export function maskEntry(value: JsonValue, mask: (text: string) => string): Jso
   if (!isJsonObject(value)) return typeof value === "string" ? mask(value) : value;
   return mapValues(value, (inner, key) => {
     if (isKept(value, key)) return inner;
+    if (key === "nextStep" && inner !== undefined) return mask(String(inner));
     // An edit of the declaration can have fields of any name.
     return key === "value" ? (mapStrings(inner, mask) as JsonValue) : maskEntry(inner, mask);
   });

@@ -127,7 +127,7 @@ export function planUndo(
   files: readonly EarlierFile[] = [],
 ): Plan {
   const controlPlane = ignoringOtherFiles(withOtherPodsAsLive(earlier, observations, manifests), observations, files);
-  const plan = planOnce({ controlPlane, observations, history, isUndo: true });
+  const plan = planOnce({ controlPlane, observations, history, isUndo: true, audience: { command: "undo" } });
   const pending = manifests.filter(({ node, pod }) =>
     plan.drifts.some((drift) => "pod" in drift && isManifestDrift(drift) && drift.node === node && drift.pod === pod),
   );
