@@ -2,6 +2,7 @@
 
 import { z } from "zod";
 import { foundationRules, foundationSchema } from "../src/bosh/foundation";
+import { acceptSchema } from "../src/core/consent/risk";
 import { BoshDeployment, Foundation } from "../src/resources";
 import {
   checksConfig,
@@ -80,6 +81,7 @@ export const cloudFoundryConfig = z.strictObject({
   // MySQL is a Galera cluster.
   quorumGroups: quorumGroupsConfig.default(["mysql"]),
   ...deploymentConfig,
+  accept: acceptSchema,
   checks: standardChecks.default({}),
   ...checksConfig,
 });
@@ -88,7 +90,7 @@ export const cloudFoundryConfig = z.strictObject({
 export function declareCloudFoundry(): void {
   const config = parseStackConfig(cloudFoundryConfig);
   const { deployment, foundation, resurrection, quorumGroups, mustRun, massRecovery } = config;
-  const { monitorIntervalSeconds } = config;
+  const { accept, monitorIntervalSeconds } = config;
   const checks = [...cloudFoundryChecks(config.checks, deployment), ...config.acceptance];
   const twice = checks.map(({ name }) => name).find((name, index, names) => names.indexOf(name) !== index);
   if (twice !== undefined) throw configError([`quorate:acceptance: duplicate check name ${twice}`]);
@@ -112,7 +114,7 @@ export function declareCloudFoundry(): void {
       ...access,
       deployment,
       quorumGroups: quorumGroupsOf(quorumGroups),
-      ...withoutUndefined({ mustRun, massRecovery, monitorIntervalSeconds }),
+      ...withoutUndefined({ accept, mustRun, massRecovery, monitorIntervalSeconds }),
     },
     { dependsOn: [...before, ...rules] },
   );

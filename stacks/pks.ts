@@ -92,6 +92,7 @@ export function declarePks(): void {
               backups,
               backupPolicy,
               probeTimeoutSeconds,
+              accept: config.accept,
               repairSeveral,
               rehearse,
             }),
@@ -123,7 +124,7 @@ function nodeArgs({ access, instance }: PksConfig["nodes"][string], config: PksC
 
 function declareDeployment(config: PksConfig, deployment: string): BoshDeployment {
   const { mustRun, massRecovery, repairSeveral, snapshotDirectory, masters, resurrection } = config;
-  const { monitorIntervalSeconds } = config;
+  const { accept, monitorIntervalSeconds } = config;
   const resurrector = declareResurrector(directorOf(config), resurrection, deployment);
   return new BoshDeployment(
     "cluster",
@@ -131,7 +132,7 @@ function declareDeployment(config: PksConfig, deployment: string): BoshDeploymen
       ...directorOf(config),
       deployment,
       quorumGroups: { ...quorumGroupsOf(config.quorumGroups), [masters]: quorumOfMasters(config) },
-      ...withoutUndefined({ mustRun, massRecovery, repairSeveral, snapshotDirectory, monitorIntervalSeconds }),
+      ...withoutUndefined({ accept, mustRun, massRecovery, repairSeveral, snapshotDirectory, monitorIntervalSeconds }),
     },
     { dependsOn: resurrector === undefined ? [] : [resurrector] },
   );

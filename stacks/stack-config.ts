@@ -2,6 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { z } from "zod";
+import { acceptSchema } from "../src/core/consent/risk";
 import type { JsonObject, JsonValue } from "../src/core/json";
 import { plainMessages } from "../src/core/mistake";
 import { probeTimeoutSchema } from "../src/core/probe-timeout";
@@ -97,6 +98,7 @@ export const controlPlaneConfig = {
     .describe("Where `quorate backup` stores backups, who can read them, and how long they are kept. Default: none.")
     .optional(),
   probeTimeoutSeconds: probeTimeoutSchema.optional(),
+  accept: acceptSchema,
   repairSeveral: z
     .boolean()
     .optional()

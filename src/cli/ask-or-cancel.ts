@@ -3,15 +3,19 @@
 import { inputError } from "../core/errors";
 import { ask, type CommandContext } from "./context";
 
-/** Use it only before the command writes anything. @throws RecoveryError "input" after ^C. */
-export async function askOrCancel(context: CommandContext, question: string): Promise<string> {
+/** @throws RecoveryError "input" with `message` after ^C. */
+export async function askOrCancel(
+  context: CommandContext,
+  question: string,
+  message = "interrupted; nothing was written",
+): Promise<string> {
   let isInterrupted = false;
   const stopListening = context.onInterrupt(() => {
     isInterrupted = true;
   });
   try {
     const answer = await ask(context, question);
-    if (isInterrupted) throw inputError("interrupted; nothing was written");
+    if (isInterrupted) throw inputError(message);
     return answer;
   } finally {
     stopListening();

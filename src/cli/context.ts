@@ -197,6 +197,8 @@ export function hasTerminal({ stdin, stdout }: Pick<CommandContext, "stdin" | "s
 /** Asks a question on the terminal. Returns an empty string at end of input or after ^C. */
 export async function ask(context: CommandContext, question: string): Promise<string> {
   await dropPending(context.stdin);
+  // An earlier question was answered with ^D.
+  if (!context.stdin.readable) return "";
   const reader = createInterface({ input: context.stdin });
   const ignore = context.onInterrupt(() => reader.close());
   try {

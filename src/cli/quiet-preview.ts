@@ -1,8 +1,9 @@
 // Runs a preview without printing or saving anything, for commands that present the result themselves.
 
 import { convergenceError } from "../core/errors";
+import { findingSentence } from "../core/finding-text";
 import { findStack } from "../engine/stack";
-import type { RunEntry } from "../reports/run-record";
+import { lastPass, unusedInRun } from "../reports/text/up/consents";
 import type { UpRun } from "../reports/up-run";
 import type { RunRequest } from "../runs/record/recorder";
 import { stackEngine } from "../stack/choose-engine";
@@ -43,10 +44,7 @@ export async function previewRecords(
   const { deployment, run } = await previewQuietly(context, options, order);
   const errors = run.messages.filter(({ severity }) => severity === "error").map(({ text }) => text);
   if (!deployment.succeeded) throw convergenceError("could not create the plan", errors);
+  if (order.accept !== undefined)
+    for (const note of unusedInRun(run)) context.stderr.write(`warning: ${findingSentence(note)}\n`);
   return { hasChanges: deployment.hasChanges, records: run.records.map(lastPass) };
-}
-
-/** Drops the entries before the last "began" entry. A resource that is first read and then planned records everything twice. */
-function lastPass(record: readonly RunEntry[]): readonly RunEntry[] {
-  return record.slice(record.findLastIndex(({ kind }) => kind === "began"));
 }

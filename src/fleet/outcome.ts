@@ -2,7 +2,7 @@
 
 import { countText } from "../core/count";
 import { stepKey } from "../core/planned-step";
-import { isUnreachableBlocker, type RunResult, runResult } from "../reports/run-result";
+import { isChange, isUnreachableBlocker, type RunResult, runResult } from "../reports/run-result";
 
 export interface ClusterOutcome {
   readonly name: string;
@@ -15,10 +15,6 @@ export function isCleanResult({ command, exitCode, findings, plan, resources, no
   // Also check for changed resources, because a backup that is due has neither findings nor steps.
   const isDue = command === "preview" && resources.some(({ operation, isTold }) => !isTold && isChange(operation));
   return exitCode === 0 && !isDue && plan.length === 0 && findings.every(({ severity }) => severity === "note");
-}
-
-function isChange(operation: string): boolean {
-  return !["same", "refresh", "read"].includes(operation);
 }
 
 /**
@@ -78,6 +74,7 @@ export function fleetResult(
     outcomes.flatMap(({ name, result }) =>
       partsOf(result).map((part) => ({ ...part, where: `${name}/${part.where}` })),
     );
+  const accepted = ofAll((result) => result.accepted ?? []);
   return runResult({
     command,
     about,
@@ -90,6 +87,7 @@ export function fleetResult(
     })),
     findings: ofAll(({ findings }) => findings),
     blockers: ofAll(({ blockers }) => blockers),
+    ...(accepted.length > 0 && { accepted }),
     plan: ofAll(({ plan }) => plan),
     steps: ofAll(({ steps }) => steps),
     details: { stacks: Object.fromEntries(outcomes.map(({ name, result }) => [name, result])) },

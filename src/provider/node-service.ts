@@ -3,6 +3,7 @@
 import { z } from "zod";
 import { controlPlaneSchema } from "../control-plane/declaration";
 import { objectAt, stringsAt } from "../core/json";
+import { knownFields } from "../core/known-fields";
 import { isCoveredBy } from "../core/property-path";
 import { accessSchema, isKubelet, serviceSchema } from "../nodes/declaration";
 import { objectName, serviceName } from "../nodes/names";
@@ -19,6 +20,7 @@ export const nodeServiceSchema = z
       "The name of the unit or process. The kubelet and etcd are not allowed here; declare them in a ControlPlane.",
     ),
     ...serviceSchema.shape,
+    accept: controlPlaneSchema.shape.accept,
     ignoreChanges: controlPlaneSchema.shape.ignoreChanges,
   })
   .superRefine((inputs, context) => {
@@ -36,10 +38,10 @@ export function nodeServiceResource(openNodes: OpenNodes): ResourceType {
       name: "NodeService",
       schema: nodeServiceSchema,
       declaredInputs: (inputs) => ({ ...inputs, state: "running" }),
-      toControlPlane({ node, access, service, ignoreChanges, ...rest }) {
+      toControlPlane({ node, access, service, accept, ignoreChanges, ...rest }) {
         const nodes = { [String(node)]: { access: access ?? null, services: { [String(service)]: rest } } };
         const isIgnored = isCoveredBy(stringsAt(ignoreChanges) ?? [], ["state"]);
-        return isIgnored ? { nodes, ignoreChanges: ["nodes.*.services"] } : { nodes };
+        return { nodes, ...knownFields({ accept }), ...(isIgnored && { ignoreChanges: ["nodes.*.services"] }) };
       },
       fromControlPlane: (inputs, controlPlane) => ({
         ...inputs,

@@ -1,6 +1,7 @@
 // Builds the context of each call for a resource: its log, its secrets and its run record.
 
 import { maskInVerboseLog } from "../adapters/verbose-log";
+import { stringsAt } from "../core/json";
 import { isHandWritten } from "../runs/hand-written";
 import { openRecorder, type RequestedRun } from "../runs/record/recorder";
 import { hasSecretAt, maskSecrets, type PlainProperties } from "../runs/state/property-value";
@@ -38,7 +39,14 @@ export class ResourceContexts {
     maskInVerboseLog(known.flatMap(({ secretTexts }) => secretTexts));
     const mask = maskOf(call);
     const type = tokenOf(urn).replace("quorate:index:", "");
-    const resource = { urn: this.firstUrnOf(call), type, name: nameOf(urn), phase };
+    const accept = [...(stringsAt(call.inputs.value, "accept") ?? []), ...(run?.order.accept ?? [])];
+    const resource = {
+      urn: this.firstUrnOf(call),
+      type,
+      name: nameOf(urn),
+      phase,
+      ...(accept.length > 0 && { accept }),
+    };
     const requested = run?.order.restore?.controlPlane === nameOf(urn) ? run.order.restore : undefined;
     return {
       recorded: recorded?.value ?? {},
@@ -51,6 +59,8 @@ export class ResourceContexts {
       isHandWritten: configKeys !== undefined && isHandWritten((key) => configKeys.includes(key), ".", nameOf(urn)),
       ignoreChanges,
       probeTimeoutSeconds: run?.order.probeTimeoutSeconds,
+      // A refresh must not act on a consent, for example by recording a new cluster. Its refusal is what brings the update about.
+      accept: phase === "read" ? undefined : run?.order.accept,
       restore: requested?.restore,
       restoreFiles: requested?.files,
       openRecord: (clock) => run && openRecorder(run, resource, clock, mask),

@@ -34,6 +34,8 @@ export interface ResourceContext {
   readonly showParts?: ((parts: readonly DriftedPart[]) => Promise<void>) | undefined;
   /** The value of `--probe-timeout`, which overrides the probe timeout in the declaration. */
   readonly probeTimeoutSeconds?: number | undefined;
+  /** The IDs from `--accept` and from the prompts. They apply in addition to the input `accept`. */
+  readonly accept?: readonly string[] | undefined;
   /** The restore that `quorate restore` requests for this resource. */
   readonly restore?: EtcdRestore | undefined;
   /** The files that `quorate restore --files-only` requests for this resource. */

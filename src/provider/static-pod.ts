@@ -23,6 +23,7 @@ export const staticPodSchema = z
     pod: podSchema.describe(
       "The Pod. Its name is used as the manifest's file name. A Pod that runs etcd is not allowed.",
     ),
+    accept: controlPlaneSchema.shape.accept,
     allowRollback: controlPlaneSchema.shape.allowRollback,
     ignoreChanges: controlPlaneSchema.shape.ignoreChanges,
     manifestOwner: nodeSchema.shape.manifestOwner,

@@ -5,6 +5,7 @@
 
 import { z } from "zod";
 import { changedFileSchema } from "../core/changed-file";
+import { acceptedRiskSchema, namedRiskSchema } from "../core/consent/risk";
 import { adviceSchema, findingSchema, type StoredFinding } from "../core/finding";
 import { parsedJson } from "../core/json";
 import { nextActionSchema } from "../core/next-action";
@@ -23,7 +24,20 @@ export const blockerSchema = z.object({
     .readonly()
     .optional()
     .describe("`nextStep` as data, best option first. Use a later action only if the earlier ones are not possible."),
+  risks: z
+    .array(namedRiskSchema)
+    .readonly()
+    .optional()
+    .describe("The risks to accept in order to lift the refusal. Absent if no consent lifts it."),
 });
+
+export const acceptedSchema = z.array(acceptedRiskSchema).readonly().optional();
+
+export const deferredRisksSchema = z
+  .array(namedRiskSchema)
+  .readonly()
+  .optional()
+  .describe("The risks that deferred BOSH repairs need a consent for. Absent if there is none.");
 
 const at = { atMs: z.number().describe("Time on the target's clock: the wall clock, or a simulated world's clock.") };
 
@@ -71,6 +85,7 @@ export const runEntrySchema = z.discriminatedUnion("kind", [
     wallMs: z.number(),
     type: z.string(),
     name: z.string(),
+    accept: z.array(z.string()).readonly().optional().describe("The risk IDs of the declaration and of the command."),
     phase: z
       .enum(["read", "preview", "deferred", "converge"])
       .describe("`deferred` is a preview that compared nothing, because an input was unknown. No entries follow it."),
@@ -80,6 +95,7 @@ export const runEntrySchema = z.discriminatedUnion("kind", [
     ...at,
     of: z.enum(["nodes", "instances"]).default("nodes").describe("Whether the places are nodes or instance groups."),
     places: z.array(placeSchema).readonly(),
+    accepted: acceptedSchema.describe("The risks that the plan for this observation has accepted."),
     isSimulated: z.boolean().optional().describe("True if the nodes belong to a simulated world."),
     instances: z.record(z.string(), z.string()).optional().describe("Node name -> the node's BOSH instance."),
     certificateEnds: z
@@ -167,6 +183,7 @@ export const runEntrySchema = z.discriminatedUnion("kind", [
         "`reasons` as data, without the blockers. `where` is empty if the `cause` text already says where the problem is.",
       ),
     findings: z.array(findingSchema).readonly().default([]),
+    deferredRisks: deferredRisksSchema,
     outdated: outdatedSchema,
     /** The steps that would run next. */
     plan: z.array(plannedStepSchema).readonly().default([]),

@@ -7,7 +7,7 @@ import { plannedStepSchema } from "../core/planned-step";
 import { oldFieldsOf, oldFieldsSchema } from "./old-fields";
 import { outdatedSchema } from "./outdated";
 import { healthSchema } from "./report";
-import { blockerSchema, newestBackupSchema, skippedSchema } from "./run-record";
+import { acceptedSchema, blockerSchema, deferredRisksSchema, newestBackupSchema, skippedSchema } from "./run-record";
 
 const partSchema = z.object({
   name: z.string(),
@@ -69,6 +69,8 @@ export const runResultSchema = z.object({
     .readonly()
     .describe("The problems found. Causes are listed before their symptoms."),
   blockers: z.array(blockerSchema).readonly().describe("What was refused, and why."),
+  deferredRisks: deferredRisksSchema,
+  accepted: acceptedSchema.describe("Every risk that was accepted during the run. Absent if there is none."),
   outdated: outdatedSchema,
   plan: z.array(plannedStepSchema).readonly().describe("The steps that would run next, in order."),
   steps: z
@@ -141,4 +143,9 @@ export function isShellDeniedBlocker({ reason }: RunResult["blockers"][number]):
 /** Checks whether a blocker means that its node could not be fully observed, so that the node may be healthy. */
 export function hidesNode(blocker: RunResult["blockers"][number]): boolean {
   return isUnreachableBlocker(blocker) || isInconclusiveCode(blocker.reason) || blocker.reason === "etcd-access-denied";
+}
+
+/** Checks whether an operation on a resource changes it. */
+export function isChange(operation: string): boolean {
+  return !["same", "refresh", "read"].includes(operation);
 }

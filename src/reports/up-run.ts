@@ -1,7 +1,7 @@
 // The stored form of one run: the Pulumi engine's events for each resource, and the run records (the logs that the resources write).
 
 import { z } from "zod";
-import { runEntrySchema } from "./run-record";
+import { acceptedSchema, runEntrySchema } from "./run-record";
 
 const upResourceSchema = z.object({
   type: z.string(),
@@ -31,6 +31,9 @@ export const upRunSchema = z.object({
     )
     .readonly()
     .describe("Warnings and errors."),
+  accepted: acceptedSchema.describe(
+    "The risks that the command accepted before its plan. The records list the others.",
+  ),
   records: z
     .array(z.array(runEntrySchema).readonly())
     .readonly()

@@ -14,6 +14,7 @@ export class ControlPlane extends resourceClass<ControlPlaneArgs, ControlPlaneOu
   "containerStartTimeoutSeconds",
   "probeTimeoutSeconds",
   "repairSeveral",
+  "accept",
   "allowRollback",
   "ignoreChanges",
   "rehearse",
@@ -50,6 +51,8 @@ export interface ControlPlaneArgs {
   readonly probeTimeoutSeconds?: pulumi.Input<number>;
   /** Allow etcd steps while more than one node is down, as long as etcd has quorum. Default: false. */
   readonly repairSeveral?: pulumi.Input<boolean>;
+  /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
+  readonly accept?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none. */
   readonly allowRollback?: pulumi.Input<readonly pulumi.Input<RollbackArgs>[]>;
   /** A copy of the resource option `ignoreChanges`, which Pulumi does not pass to a refresh or to the first `up`. The TypeScript class sets it. In other languages, give it the same paths as the option. Default: none. */
@@ -80,6 +83,8 @@ export interface ControlPlaneOutputs {
   readonly probeTimeoutSeconds: pulumi.Output<number | undefined>;
   /** Allow etcd steps while more than one node is down, as long as etcd has quorum. Default: false. */
   readonly repairSeveral: pulumi.Output<boolean>;
+  /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
+  readonly accept: pulumi.Output<readonly string[] | undefined>;
   /** Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none. */
   readonly allowRollback: pulumi.Output<readonly pulumi.Unwrap<RollbackArgs>[] | undefined>;
   /** A copy of the resource option `ignoreChanges`, which Pulumi does not pass to a refresh or to the first `up`. The TypeScript class sets it. In other languages, give it the same paths as the option. Default: none. */
@@ -127,6 +132,7 @@ export class StaticPod extends resourceClass<StaticPodArgs, StaticPodOutputs>("S
   "node",
   "access",
   "pod",
+  "accept",
   "allowRollback",
   "ignoreChanges",
   "manifestOwner",
@@ -145,6 +151,8 @@ export interface StaticPodArgs {
   readonly access: UnionInput<AccessArgs>;
   /** The Pod. Its name is used as the manifest's file name. A Pod that runs etcd is not allowed. */
   readonly pod: pulumi.Input<Pod>;
+  /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
+  readonly accept?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none. */
   readonly allowRollback?: pulumi.Input<readonly pulumi.Input<RollbackArgs>[]>;
   /** A copy of the resource option `ignoreChanges`, which Pulumi does not pass to a refresh or to the first `up`. The TypeScript class sets it. In other languages, give it the same paths as the option. Default: none. */
@@ -167,6 +175,8 @@ export interface StaticPodOutputs {
   readonly access: pulumi.Output<pulumi.Unwrap<AccessArgs>>;
   /** The Pod. Its name is used as the manifest's file name. A Pod that runs etcd is not allowed. */
   readonly pod: pulumi.Output<pulumi.Unwrap<Pod>>;
+  /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
+  readonly accept: pulumi.Output<readonly string[] | undefined>;
   /** Live settings that `up` may revert even though it is unsafe, such as a newer version or encryption at rest. Default: none. */
   readonly allowRollback: pulumi.Output<readonly pulumi.Unwrap<RollbackArgs>[] | undefined>;
   /** A copy of the resource option `ignoreChanges`, which Pulumi does not pass to a refresh or to the first `up`. The TypeScript class sets it. In other languages, give it the same paths as the option. Default: none. */
@@ -191,6 +201,7 @@ export class NodeService extends resourceClass<NodeServiceArgs, NodeServiceOutpu
   "access",
   "service",
   "manager",
+  "accept",
   "ignoreChanges",
   "status",
 ]) {}
@@ -205,6 +216,8 @@ export interface NodeServiceArgs {
   readonly service: pulumi.Input<string>;
   /** The service manager that starts and monitors the service. Default: "systemd". */
   readonly manager?: pulumi.Input<"systemd" | "monit">;
+  /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
+  readonly accept?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** A copy of the resource option `ignoreChanges`, which Pulumi does not pass to a refresh or to the first `up`. The TypeScript class sets it. In other languages, give it the same paths as the option. Default: none. */
   readonly ignoreChanges?: pulumi.Input<readonly pulumi.Input<string>[]>;
 }
@@ -219,6 +232,8 @@ export interface NodeServiceOutputs {
   readonly service: pulumi.Output<string>;
   /** The service manager that starts and monitors the service. Default: "systemd". */
   readonly manager: pulumi.Output<"systemd" | "monit">;
+  /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
+  readonly accept: pulumi.Output<readonly string[] | undefined>;
   /** A copy of the resource option `ignoreChanges`, which Pulumi does not pass to a refresh or to the first `up`. The TypeScript class sets it. In other languages, give it the same paths as the option. Default: none. */
   readonly ignoreChanges: pulumi.Output<readonly string[] | undefined>;
   /** The current state of each node, by name. */
@@ -444,6 +459,7 @@ export class BoshDeployment extends resourceClass<BoshDeploymentArgs, BoshDeploy
   "deployment",
   "quorumGroups",
   "mustRun",
+  "accept",
   "repairSeveral",
   "massRecovery",
   "monitorIntervalSeconds",
@@ -464,6 +480,8 @@ export interface BoshDeploymentArgs {
   readonly quorumGroups?: pulumi.Input<Readonly<Record<string, pulumi.Input<QuorumGroupArgs>>>>;
   /** Instances, as group/uuid, that must run even if an operator stopped them. */
   readonly mustRun?: pulumi.Input<readonly pulumi.Input<string>[]>;
+  /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
+  readonly accept?: pulumi.Input<readonly pulumi.Input<string>[]>;
   /** Repair even if more than one member of a quorum group is down. Members are still repaired one at a time. Default: false. */
   readonly repairSeveral?: pulumi.Input<boolean>;
   /** Requests a recovery after many VMs have failed at once. Choose any name for the outage. Instead of querying each agent, one scan finds the unresponsive agents and all problems are resolved together. Runs once per name. */
@@ -484,6 +502,8 @@ export interface BoshDeploymentOutputs {
   readonly quorumGroups: pulumi.Output<Readonly<Record<string, pulumi.Unwrap<QuorumGroupArgs>>>>;
   /** Instances, as group/uuid, that must run even if an operator stopped them. */
   readonly mustRun: pulumi.Output<readonly string[]>;
+  /** The IDs of the risks that `up` may take, as its refusals print them. Default: none. */
+  readonly accept: pulumi.Output<readonly string[] | undefined>;
   /** Repair even if more than one member of a quorum group is down. Members are still repaired one at a time. Default: false. */
   readonly repairSeveral: pulumi.Output<boolean>;
   /** Requests a recovery after many VMs have failed at once. Choose any name for the outage. Instead of querying each agent, one scan finds the unresponsive agents and all problems are resolved together. Runs once per name. */

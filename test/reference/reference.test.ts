@@ -6,6 +6,7 @@ import { expect } from "chai";
 import * as quorate from "../../src/resources";
 import { codesPage } from "./codes";
 import { commandsPage } from "./commands";
+import { consentsPage } from "./consents";
 import { readPackageSchema, resourcesPage } from "./resources";
 import { stackPage } from "./stack-keys";
 
@@ -17,6 +18,7 @@ const pages: Readonly<Record<string, () => string>> = {
   stack: () => stackPage(JSON.parse(fs.readFileSync(path.join(root, "schemas/stack.schema.json"), "utf8"))),
   resources: resourcesPage,
   codes: codesPage,
+  consents: consentsPage,
   commands: commandsPage,
 };
 

@@ -1,4 +1,4 @@
-// Runs preview, up, refresh and destroy: shows the plan, asks for confirmation, applies it and records the run in the history.
+// Runs a preview or a deployment with the stack's engine, prints its progress and its result, and records it in the history.
 
 import { resolve } from "node:path";
 import { inputError } from "../../core/errors";
@@ -6,37 +6,26 @@ import { knownFields } from "../../core/known-fields";
 import { stepKey } from "../../core/planned-step";
 import { printable } from "../../core/printable";
 import type { DeploymentKind } from "../../engine/events";
-import { findStack, missingStackError, withPassphrase } from "../../engine/stack";
+import { findStack } from "../../engine/stack";
 import type { RunResult } from "../../reports/run-result";
 import { resultOfRun } from "../../reports/text/result-of-run";
 import { renderResultBody, renderVerdict } from "../../reports/text/result-text";
-import { exitCodes } from "../../reports/text/verdict";
 import type { UpRun } from "../../reports/up-run";
 import type { RunRequest } from "../../runs/record/recorder";
-import { stackEngine } from "../../stack/choose-engine";
-import { forgetPendingRestore, pendingRestoreNote } from "../../stack/pending-restore";
 import { runSaver, saveIntervalMs } from "../../stack/run-history";
 import type { RunOptions, RunSummary, StackEngine } from "../../stack/stack-engine";
-import {
-  type CommandContext,
-  commandName,
-  confirm,
-  type LocationOptions,
-  listenForInterrupts,
-  locate,
-  renderResult,
-  requireConsent,
-  screenOf,
-} from "../context";
+import { type CommandContext, commandName, type LocationOptions, locate, screenOf } from "../context";
+import type { AcceptOptions } from "../options/accept";
 import type { ProbeTimeoutOptions } from "../options/probe-timeout";
-import { writeControls, writeData } from "../screen";
+import { planWithConsent } from "../risk-prompt";
+import { writeControls } from "../screen";
 import { withoutPreviewed } from "./display/after-preview";
 import { Details } from "./display/details";
 import { Progress } from "./display/progress";
 import { PulumiFields } from "./pulumi-fields";
-import { checkWritable, RunLog, writeRunReport } from "./run-log";
+import { RunLog, writeRunReport } from "./run-log";
 
-export interface DeployOptions extends LocationOptions, ProbeTimeoutOptions {
+export interface DeployOptions extends LocationOptions, ProbeTimeoutOptions, AcceptOptions {
   readonly json?: boolean;
   readonly diff?: boolean;
   readonly yes?: boolean;
@@ -51,15 +40,11 @@ export interface DeployOptions extends LocationOptions, ProbeTimeoutOptions {
   readonly target?: readonly string[];
   /** Set by `quorate restore`. */
   readonly restore?: RunRequest["restore"];
+  /** The risks that the command has accepted before the plan. The result and the history list them too. */
+  readonly accepted?: RunResult["accepted"];
   /** Rewords a preview's result for a command other than `up`. */
   readonly adjustPreview?: (result: RunResult) => RunResult;
 }
-
-const questions: Readonly<Record<Exclude<DeploymentKind, "preview">, string>> = {
-  up: "Do you want to perform this update?",
-  refresh: "Do you want to perform this refresh?",
-  destroy: "This removes all resources from the stack's state; the nodes are not changed. Do you want to continue?",
-};
 
 const headings: Readonly<Record<Exclude<DeploymentKind, "preview">, { preview: string; apply: string }>> = {
   up: { preview: "Previewing update", apply: "Updating" },
@@ -73,7 +58,9 @@ function parseRefresh(value: boolean | string | undefined): boolean | undefined 
   throw inputError(`invalid --refresh value ${JSON.stringify(value)}: must be true or false`);
 }
 
-interface DeploymentOutcome {
+export interface DeploymentOutcome {
+  /** The risk IDs of the run, from --accept and from the prompts. */
+  readonly accept: AcceptOptions["accept"];
   readonly deployment: RunSummary;
   readonly result: RunResult;
   /** Returns what `--json` prints in addition to the result. */
@@ -142,7 +129,12 @@ async function runAndPrint(
     ];
     writeControls(context.stdout, `${lines.join("\n")}\n`);
   }
-  return { deployment, result, pulumiFields: () => fields?.read(findStack(location), deployment) };
+  return {
+    accept: options.accept,
+    deployment,
+    result,
+    pulumiFields: () => fields?.read(findStack(location), deployment),
+  };
 }
 
 /** Rejects unknown --node names. Otherwise the run would repair nothing and not say why. @throws RecoveryError "input" */
@@ -155,7 +147,10 @@ function rejectUnknownNodes(requested: readonly string[], { nodes }: RunResult):
   });
 }
 
-/** Shows what a deployment would do. Previews are not recorded in the history. Set `keepsPlugin` if the deployment follows at once. */
+/**
+ * Shows what a deployment would do. Previews are not recorded in the history. Set `keepsPlugin` if the deployment follows at once.
+ * On a terminal, the preview of such an update asks about each risk, and then shows the plan that results.
+ */
 export async function preview(
   context: CommandContext,
   options: DeployOptions,
@@ -165,19 +160,27 @@ export async function preview(
   keepsPlugin = false,
 ): Promise<DeploymentOutcome> {
   const { project, name } = findStack(locate(context, options));
-  const log = new RunLog(`${name} of ${project.name}`, true, {
+  const order = {
     nodes: options.node ?? [],
     probeTimeoutSeconds: options.probeTimeout,
     isPreviewOnly: !keepsPlugin,
     restore: options.restore,
-  });
+  };
   // The project's files may be edited while a prompt waits.
-  const kept = { keepsPlugin, keepsProgram: keepsPlugin && options.yes === true };
-  try {
-    return await runAndPrint(context, options, engine, { kind: "preview", previewOf, signal, ...kept }, log);
-  } finally {
-    log.close();
-  }
+  const run = {
+    kind: "preview",
+    previewOf,
+    signal,
+    keepsPlugin,
+    keepsProgram: keepsPlugin && options.yes === true,
+  } as const;
+  const showPlan = (accept: AcceptOptions["accept"]): Promise<DeploymentOutcome> => {
+    const log = new RunLog(`${name} of ${project.name}`, true, { ...order, accept }, options.accepted);
+    return runAndPrint(context, { ...options, accept }, engine, run, log).finally(() => log.close());
+  };
+  if (!keepsPlugin || previewOf !== "up") return showPlan(options.accept);
+  const risksOf = ({ result }: DeploymentOutcome) => (signal.aborted ? { blockers: [] } : result);
+  return (await planWithConsent(context, options, showPlan, risksOf)).planned;
 }
 
 /** Returns the limits of a run: the selected nodes, the probe timeout, and the steps that the preview (`before`) showed. */
@@ -203,8 +206,12 @@ export async function runAndRecord(
 ): Promise<DeploymentOutcome> {
   const location = locate(context, options);
   const found = findStack(location);
-  const order = { ...orderOf(options, before?.result), restore: options.restore };
-  const log = new RunLog(`${found.name} of ${found.project.name}`, false, order);
+  const order = {
+    ...orderOf(options, before?.result),
+    accept: before?.accept ?? options.accept,
+    restore: options.restore,
+  };
+  const log = new RunLog(`${found.name} of ${found.project.name}`, false, order, options.accepted);
   const command =
     options.restore === undefined ? kind : options.restore.files === undefined ? "restore" : "restore-files";
   try {
@@ -234,62 +241,4 @@ export async function runAndRecord(
 /** Checks whether the run replaced a manifest that `undo` could restore. */
 function hasReplaced({ records }: UpRun): boolean {
   return records.flat().some((entry) => entry.kind === "step-ended" && entry.replaced !== undefined);
-}
-
-/** Prints the JSON result, if requested, and returns the exit code. */
-function conclude(
-  context: CommandContext,
-  options: DeployOptions,
-  { result, pulumiFields }: DeploymentOutcome,
-): number {
-  if (options.json === true) writeData(context.stdout, renderResult({ ...result, ...pulumiFields() }));
-  if (result.exitCode === exitCodes.unexpectedChanges) {
-    const verb = result.command === "preview" ? "proposed" : "made";
-    context.stderr.write(`error: no changes were expected for ${result.command} but changes were ${verb}\n`);
-  }
-  return result.exitCode;
-}
-
-/** Previews the action, asks for confirmation and applies it. Returns the exit code. */
-export async function deploy(given: CommandContext, action: DeploymentKind, options: DeployOptions): Promise<number> {
-  const isPreviewOnly = action === "preview" || options.previewOnly === true;
-  if (!isPreviewOnly) requireConsent(given, options, action);
-  if (isPreviewOnly && options.report !== undefined)
-    throw inputError("--report cannot be used with a preview: a report lists the changes that were made", {
-      hint: "remove either --preview-only or --report",
-    });
-  if (options.report !== undefined) checkWritable(resolve(given.cwd, options.report));
-  // Report a wrong directory or stack before prompting.
-  const location = locate(given, options);
-  const stack = findStack(location);
-  const engine = stackEngine(location, stack);
-  if (!(await engine.exists())) throw missingStackError(stack);
-  // Ask for the passphrase only once. Do it now, because the progress line would overwrite a later prompt.
-  const context = { ...given, env: await withPassphrase(location, stack) };
-  context.stderr.write(pendingRestoreNote(stack));
-  const { signal, stop } = listenForInterrupts(context);
-  try {
-    const kind = action === "preview" ? "up" : action;
-    if (isPreviewOnly) return conclude(context, options, await preview(context, options, engine, kind, signal));
-    let before: DeploymentOutcome | undefined;
-    // --json prints a single document, the result of the update, so it skips the preview.
-    if (options.skipPreview !== true && options.json !== true) {
-      before = await preview(context, options, engine, kind, signal, true);
-      if (!before.deployment.succeeded) return conclude(context, options, before);
-      // Without changes there is nothing to confirm.
-      if (options.yes !== true && !before.deployment.hasChanges) return conclude(context, options, before);
-      if (options.yes !== true && !(await confirm(context, questions[kind]))) {
-        context.stderr.write(`${action} was not performed\n`);
-        return exitCodes.error;
-      }
-    }
-    const shown = await runAndRecord(context, options, engine, kind, signal, before);
-    const isWholeUp = kind === "up" && [...(options.node ?? []), ...(options.target ?? [])].length === 0;
-    if (isWholeUp && shown.result.exitCode === exitCodes.asWanted) forgetPendingRestore(stack);
-    if (options.report !== undefined && options.json !== true) context.stdout.write(`wrote ${options.report}\n`);
-    return conclude(context, options, shown);
-  } finally {
-    await engine.close();
-    stop();
-  }
 }

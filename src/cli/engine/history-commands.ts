@@ -2,12 +2,14 @@
 
 import { resolve } from "node:path";
 import type { Command } from "commander";
+import { acceptedField } from "../../core/consent/ids";
 import { durationText } from "../../core/duration";
 import { nextStepLine } from "../../core/finding-text";
 import { tableLines } from "../../core/table";
 import { findStack, missingStackError } from "../../engine/stack";
 import { wholeDirector } from "../../reports/run-record";
 import { summarizeStoredRun } from "../../reports/text/result-of-run";
+import { acceptedInRun } from "../../reports/text/up/consents";
 import { reportOfUp } from "../../reports/text/up/report";
 import { stackEngine } from "../../stack/choose-engine";
 import { findRun, listRuns } from "../../stack/run-history";
@@ -61,6 +63,7 @@ async function history(context: CommandContext, options: HistoryOptions): Promis
         seconds,
         hasSucceeded,
         isCancelled,
+        ...acceptedField(acceptedInRun(run)),
       };
     });
     writeData(context.stdout, renderResult(rows));
@@ -70,7 +73,11 @@ async function history(context: CommandContext, options: HistoryOptions): Promis
     context.stdout.write("no runs recorded\n");
     return;
   }
-  const rows = runs.map((kept) => [kept.id, kept.command, `${kept.user}@${kept.host}`, summarizeStoredRun(kept)]);
+  const rows = runs.map((kept) => {
+    const ids = acceptedInRun(kept.run).map(({ id }) => id);
+    const accepted = ids.length === 0 ? "" : ` Accepted: ${ids.join(", ")}.`;
+    return [kept.id, kept.command, `${kept.user}@${kept.host}`, `${summarizeStoredRun(kept)}${accepted}`];
+  });
   const stackFlag = options.stack === undefined ? "" : ` --stack ${options.stack}`;
   const lines = tableLines([["RUN", "COMMAND", "USER", "RESULT"], ...rows]);
   writeData(
@@ -89,7 +96,7 @@ function show(context: CommandContext, id: string, options: HistoryOptions): voi
     return;
   }
   if (options.json === true) {
-    writeData(context.stdout, renderResult(kept));
+    writeData(context.stdout, renderResult({ ...kept, ...acceptedField(acceptedInRun(kept.run)) }));
     return;
   }
   const { title, summary, steps, actions, notes } = reportOfUp(kept.run, kept);

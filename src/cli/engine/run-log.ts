@@ -4,6 +4,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { systemClock } from "../../adapters/system-clock";
+import { acceptedField } from "../../core/consent/ids";
 import { inputError } from "../../core/errors";
 import type { DeploymentResult } from "../../engine/deployment-options";
 import type { EngineEvent, Step } from "../../engine/events";
@@ -31,6 +32,7 @@ export class RunLog {
     private readonly stack: string,
     private readonly isPreview = false,
     order: Partial<RunRequest> = {},
+    private readonly accepted: UpRun["accepted"] = [],
   ) {
     this.folder = new RunDirectory(order);
   }
@@ -79,6 +81,7 @@ export class RunLog {
       messages: this.messages
         .filter(({ isRepeated, resource }) => !isRepeated || !recorded.has(resource))
         .map(({ isRepeated: _, ...message }) => message),
+      ...acceptedField(this.accepted),
       records,
     };
   }

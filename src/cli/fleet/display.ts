@@ -17,10 +17,7 @@ export function renderFleet(
 ): string {
   const sections = outcomes
     .filter(({ result, up }) => up !== undefined || !isCleanResult(result) || result.findings.length > 0)
-    .flatMap(({ name, result }) => [
-      `== ${name}`,
-      ...(result.error ? errorLines(result.error) : renderResultBody(result, screen)),
-    ]);
+    .flatMap((outcome) => renderCluster(outcome, screen));
   const rows = outcomes.map(({ name, result }) => {
     const { nodes, verdict } = result;
     const upCount = nodes.filter(({ health }) => health === "up").length;
@@ -33,6 +30,10 @@ export function renderFleet(
   });
   const table = tableLines([["", "CLUSTER", "NODES", "STATUS"], ...rows]);
   return `${[...sections, ...table, "", ...renderVerdict(summary, screen)].join("\n")}\n`;
+}
+
+export function renderCluster({ name, result }: ClusterOutcome, screen: Screen): readonly string[] {
+  return [`== ${name}`, ...(result.error ? errorLines(result.error) : renderResultBody(result, screen))];
 }
 
 function errorLines(error: NonNullable<RunResult["error"]>): readonly string[] {

@@ -22,7 +22,7 @@ export interface FleetEngine {
   /** `sibling` is an existing stack of the fleet. The new stack must use the same passphrase. */
   createStack(name: string, sibling: string | undefined): Promise<void>;
   readStack(name: string): Promise<RecordedStack>;
-  preview(cluster: Cluster): Promise<Previewed>;
+  preview(cluster: Cluster, accept?: readonly string[]): Promise<Previewed>;
 }
 
 interface EngineOptions {
@@ -58,10 +58,10 @@ export async function fleetEngine(
       return created;
     },
     readStack: (name) => engineOf(name).state(),
-    preview: async (cluster) => {
+    preview: async (cluster, accept) => {
       const env = { ...location.env, [clusterVariable]: JSON.stringify(cluster) };
       const chosen = engineOf(cluster.name, env);
-      const options = { ...settings, stack: cluster.name, parallel: 8, continueOnError: true };
+      const options = { ...settings, accept, stack: cluster.name, parallel: 8, continueOnError: true };
       const shown = await preview(
         { ...given, env: withSmallHeap(env, 1) },
         { ...options, json: true },

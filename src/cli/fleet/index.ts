@@ -2,6 +2,7 @@
 
 import { type Command, Option } from "commander";
 import { type CommandContext, runCommand } from "../context";
+import { acceptOption } from "../options/accept";
 import { parseCount } from "../options/count";
 import type { FleetAction, FleetOptions } from "./run";
 
@@ -36,9 +37,12 @@ export function register(program: Command, context: CommandContext): void {
     "preview",
     "show each cluster's repair plan without changing anything",
     "quorate fleet preview --expect-no-changes",
-  ).option("--expect-no-changes", "exit with code 7 if any change is planned");
+  )
+    .option("--expect-no-changes", "exit with code 7 if any change is planned")
+    .addOption(acceptOption());
   add("up", "repair clusters one at a time; stop at the first failure", "quorate fleet up --yes")
     .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
+    .addOption(acceptOption())
     .option("--at-once <count>", "maximum number of clusters to repair in parallel", parseCount, 1)
     .option("--continue-on-error", "continue with the next cluster after a failure");
 }

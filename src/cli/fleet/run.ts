@@ -5,6 +5,7 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import pLimit from "p-limit";
 import { softConcurrencyLimit } from "../../adapters/soft-limit";
+import { openRisks } from "../../core/consent/ids";
 import { countText } from "../../core/count";
 import { blockedError, inputError, invariantError, isRecoveryError } from "../../core/errors";
 import { objectAt } from "../../core/json";
@@ -27,16 +28,18 @@ import { diagnose } from "../doctor";
 import { controlPlanesOf, nodesOfStack } from "../doctor/nodes";
 import { resultOfError } from "../error-result";
 import { toFileInputError } from "../file-errors";
+import type { AcceptOptions } from "../options/accept";
+import { asksForRisks, planWithConsent } from "../risk-prompt";
 import { writeControls, writeData } from "../screen";
 import { WaitingIndicator } from "../waiting-indicator";
-import { prefixed, renderFleet } from "./display";
+import { prefixed, renderCluster, renderFleet } from "./display";
 import type { FleetEngine, Previewed } from "./engine";
 import { fleetEngine } from "./engine";
 import { lockFleet, requireStacksUnlocked } from "./locks";
 
 export type FleetAction = "init" | "doctor" | "preview" | "up";
 
-export interface FleetOptions {
+export interface FleetOptions extends AcceptOptions {
   readonly cwd?: string;
   readonly engine?: "embedded" | "pulumi";
   readonly parallel: number;
@@ -66,6 +69,10 @@ export async function runFleet(
   const project = readProject(context.cwd);
   const all = readClusters(project, names);
   const clusters = all.filter(({ name }) => names.length === 0 || names.includes(name));
+  // Clusters may share node names and files, and so the ID of a risk.
+  // guard: fleet-accept-one-cluster
+  if (options.accept !== undefined && clusters.length > 1)
+    throw inputError("--accept applies to one cluster", { hint: "name that cluster as the only argument" });
   if (action === "up") requireConsent(context, options, "fleet up");
   const lock = action === "up" ? lockFleet(context, project) : undefined;
   const { signal, stop } = listenForInterrupts(context);
@@ -76,7 +83,7 @@ export async function runFleet(
     const engine = await fleetEngine(context, clusters, { ...settings, engine: options.engine });
     const run = new FleetRun(context, action, project, options, signal);
     const checked = await run.check(engine, clusters, all);
-    return action === "up" ? await run.repair(checked) : run.report(checked);
+    return action === "up" ? await run.repair(await run.askForRisks(engine, clusters, checked)) : run.report(checked);
   } finally {
     stop();
     lock?.release();
@@ -116,9 +123,7 @@ class FleetRun {
           hint: "set PULUMI_BACKEND_URL to the backend that stores its state, or run `quorate fleet init` if the cluster is new",
         });
       if (action === "doctor") return { result: await examine(engine, cluster) };
-      const shown = await engine.preview(cluster);
-      if (shown.result.exitCode === exitCodes.error) return { result: shown.result };
-      return action === "up" && options.yes !== true ? withRecheck(shown, () => engine.preview(cluster)) : shown;
+      return this.preview(engine, cluster, options.accept);
     };
     const most = options.parallel;
     const limit = softConcurrencyLimit({ ...previewsAtOnce, most, ...(action === "doctor" && { usual: most }) });
@@ -131,6 +136,33 @@ class FleetRun {
       };
     };
     return Promise.all(clusters.map((cluster, index) => limit(() => checkWithProgress(cluster, index))));
+  }
+
+  private async preview(engine: FleetEngine, cluster: Cluster, accept?: readonly string[]): Promise<Previewed> {
+    const preview = () => engine.preview(cluster, accept);
+    const shown = await preview();
+    if (shown.result.exitCode === exitCodes.error) return { result: shown.result };
+    return this.action === "up" && this.options.yes !== true ? withRecheck(shown, preview) : shown;
+  }
+
+  /** Asks about the risks of one cluster after another, and returns the plans that result. */
+  async askForRisks(engine: FleetEngine, clusters: readonly Cluster[], checked: readonly CheckedCluster[]) {
+    const { context, options } = this;
+    if (!asksForRisks(context, options)) return checked;
+    const plans = [...checked];
+    for (const [index, cluster] of clusters.entries()) {
+      let first = checked[index];
+      if (first === undefined || this.signal.aborted) break;
+      const showPlan = async (accept: readonly string[]): Promise<CheckedCluster> => {
+        const plan = first ?? { name: cluster.name, ...(await this.preview(engine, cluster, accept)) };
+        first = undefined;
+        if (openRisks(plan.result).length > 0)
+          writeControls(context.stdout, renderCluster(plan, screenOf(context)).join("\n"));
+        return plan;
+      };
+      plans[index] = (await planWithConsent(context, options, showPlan, ({ result }) => result)).planned;
+    }
+    return plans;
   }
 
   async repair(checked: readonly CheckedCluster[]): Promise<number> {

@@ -5,6 +5,7 @@ import { type Command, InvalidArgumentError } from "commander";
 import { inputError } from "../../core/errors";
 import { type CommandContext, runCommand } from "../context";
 import { checkWritable } from "../file-errors";
+import { acceptOption } from "../options/accept";
 import type { RehearseOptions } from "./options";
 
 /** Adds `rehearse` to the program. Exit codes: 0 if all scenarios pass, 2 if a safety rule is violated, 1 on error. */
@@ -15,6 +16,7 @@ export function register(program: Command, context: CommandContext): void {
     .argument("[scenario]", "a drill name, or a YAML file with a drill, an etcd cluster scenario or an episode")
     .option("-s, --stack <name>", "observe the live nodes of this stack and rehearse its plan on a simulated copy")
     .option("-C, --cwd <dir>", "run as if started in this directory")
+    .addOption(acceptOption())
     .option("--runs <number>", "test this many random clusters and faults", parseRuns)
     .option(
       "--episodes <number>",
@@ -39,6 +41,10 @@ export function register(program: Command, context: CommandContext): void {
       if (options.cases !== undefined && file === undefined)
         throw inputError("--cases requires a drill or a scenario file", {
           hint: "remove --cases: --runs generates random scenarios, and --stack always tests every failure scenario of the stack's plan",
+        });
+      if (options.accept !== undefined && options.stack === undefined)
+        throw inputError("--accept requires --stack", {
+          hint: "remove --accept: an ID names a risk of a stack's plan",
         });
       checkWritable(options.report);
       // Load the simulator only when needed, because loading it would double the startup time of every other command.

@@ -1,8 +1,9 @@
 // The options of `quorate rehearse`.
 
 import type { LocationOptions } from "../context";
+import type { AcceptOptions } from "../options/accept";
 
-export interface RehearseOptions extends LocationOptions {
+export interface RehearseOptions extends LocationOptions, AcceptOptions {
   readonly runs?: number;
   readonly episodes?: number;
   readonly cases?: number;

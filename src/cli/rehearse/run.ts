@@ -73,7 +73,7 @@ const showSteps: ShowSteps = {
 export async function rehearseStack(context: CommandContext, options: RehearseOptions): Promise<number> {
   const showsProgress = process.stderr.isTTY && options.json !== true;
   if (showsProgress) writeControls(process.stderr, "\robserving the nodes and simulating the plan on a copy");
-  const { records } = await previewRecords(context, options, { rehearse: true }).finally(() => {
+  const { records } = await previewRecords(context, options, { rehearse: true, accept: options.accept }).finally(() => {
     if (showsProgress) writeControls(process.stderr, "\r\u001b[K");
   });
   const summaries = records

@@ -4,17 +4,20 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Command } from "commander";
 import { renderDirectorRunbook } from "../../bosh/text/runbook";
+import { acceptedField } from "../../core/consent/ids";
 import { countText } from "../../core/count";
 import { inputError } from "../../core/errors";
-import type { RunEntry } from "../../reports/run-record";
 import { type RunResult, runResult } from "../../reports/run-result";
 import { mergePlans } from "../../reports/text/result-of-run";
+import { acceptedInRun, unusedInRun } from "../../reports/text/up/consents";
 import { exitCodes } from "../../reports/text/verdict";
+import type { UpRun } from "../../reports/up-run";
 import { type CommandContext, type LocationOptions, renderResult, runCommand, withLocation } from "../context";
+import { type AcceptOptions, acceptOption } from "../options/accept";
 import { previewRecords } from "../quiet-preview";
 import { writeData } from "../screen";
 
-interface RunbookOptions extends LocationOptions {
+interface RunbookOptions extends LocationOptions, AcceptOptions {
   readonly output?: string;
   readonly showSecrets?: boolean;
   readonly json?: boolean;
@@ -28,27 +31,29 @@ export function register(program: Command, context: CommandContext): void {
     .option("-o, --output <file>", "write the runbook to this file (mode 0600) instead of stdout")
     .option("-j, --json", "print the result as JSON, with both the text and the plan's steps")
     .option("--show-secrets", "also print commands that contain secret values")
+    .addOption(acceptOption())
     .addHelpText("after", "\nExample:\n  quorate runbook --stack prod > tonight.md")
     .action((options: RunbookOptions) => runCommand(context, () => printRunbook(context, options)));
 }
 
 async function printRunbook(context: CommandContext, options: RunbookOptions): Promise<void> {
-  const { hasChanges, records } = await previewRecords(context, options, { showSecrets: options.showSecrets === true });
+  const order = { showSecrets: options.showSecrets === true, accept: options.accept };
+  const { hasChanges, records } = await previewRecords(context, options, order);
   const written = records
     .flat()
     .filter((entry) => entry.kind === "runbook")
     .map((entry) => entry.text);
   // Each control-plane resource renders its own runbook. The BOSH director's steps run first, and are short enough to print as a list.
   const atDirector = records.filter(([began]) => began?.kind === "began" && began.type.startsWith("Bosh"));
-  const texts = [...directorRunbook(atDirector.flat()), ...written];
-  const entries = records.flat();
+  const texts = [...directorRunbook(atDirector), ...written];
   const text = texts.length === 0 ? withoutSteps(hasChanges) : texts.join("\n\n");
-  if (options.json === true) context.stdout.write(renderResult(resultOf(entries, text)));
+  if (options.json === true) context.stdout.write(renderResult(resultOf(records, text)));
   else if (options.output === undefined) writeData(context.stdout, text);
   else writePrivately(path.resolve(context.cwd, options.output), text);
 }
 
-function resultOf(entries: readonly RunEntry[], text: string): RunResult {
+function resultOf(records: UpRun["records"], text: string): RunResult {
+  const entries = records.flat();
   const ends = entries.filter((entry) => entry.kind === "ended");
   const plan = mergePlans(ends.flatMap((end) => end.plan));
   const verdict =
@@ -61,17 +66,18 @@ function resultOf(entries: readonly RunEntry[], text: string): RunResult {
     exitCode: exitCodes.asWanted,
     plan,
     blockers: ends.flatMap((end) => end.blockers),
-    findings: ends.flatMap((end) => end.findings),
+    findings: [...ends.flatMap((end) => end.findings), ...unusedInRun({ records })],
+    ...acceptedField(acceptedInRun({ records })),
     details: { text },
   });
 }
 
 /** Returns the runbook of the BOSH resources, or nothing if they have no steps and no blockers. */
-function directorRunbook(entries: readonly RunEntry[]): readonly string[] {
-  const ends = entries.filter((entry) => entry.kind === "ended");
+function directorRunbook(records: UpRun["records"]): readonly string[] {
+  const ends = records.flat().filter((entry) => entry.kind === "ended");
   const plan = mergePlans(ends.flatMap((end) => end.plan));
   const blockers = ends.flatMap((end) => end.blockers);
-  return plan.length + blockers.length === 0 ? [] : [renderDirectorRunbook(plan, blockers)];
+  return plan.length + blockers.length === 0 ? [] : [renderDirectorRunbook(plan, blockers, acceptedInRun({ records }))];
 }
 
 // Some changes, such as a backup that is due, have no runbook.

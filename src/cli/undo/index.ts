@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import { type CommandContext, collect, requireConsent, runCommand, withLocation } from "../context";
+import { acceptOption } from "../options/accept";
 import type { UndoOptions } from "./options";
 
 export function register(program: Command, context: CommandContext): void {
@@ -13,6 +14,7 @@ export function register(program: Command, context: CommandContext): void {
   )
     .option("-n, --node <name>", "restore files only on this node (repeatable)", collect)
     .option("--file <name>", "restore only this file, by name or path (repeatable)", collect)
+    .addOption(acceptOption())
     .option("--preview-only", "show what would be restored and exit")
     .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
     .option("-j, --json", "print the result as JSON; requires --yes or --preview-only")

@@ -6,12 +6,14 @@ import { plannedSteps } from "../../control-plane/plan/report/planned-steps";
 import { findingsOf } from "../../control-plane/text/findings";
 import { renderDrift, renderStepLine, renderWaitLine } from "../../control-plane/text/plan-text";
 import type { Blocker } from "../../core/blocker";
+import { acceptedField, unusedIdNotes } from "../../core/consent/ids";
 import { countText } from "../../core/count";
 import { nextStepLine, renderBlocker } from "../../core/finding-text";
 import { quoteWord } from "../../core/quote";
 import { isManifestDrift } from "../../nodes/drift";
 import { isFileDrift } from "../../nodes/files/drift";
-import { runResult } from "../../reports/run-result";
+import { type RunResult, runResult } from "../../reports/run-result";
+import { renderAccepted, renderFindings } from "../../reports/text/result-text";
 import { exitCodes } from "../../reports/text/verdict";
 import { eventEntry } from "../../runs/record/control-plane";
 import { repairOutcome } from "../../runs/record/outcome";
@@ -24,11 +26,13 @@ import { findRun } from "../../stack/run-history";
 import type { RecordedStack } from "../../stack/stack-engine";
 import { type CommandContext, commandName, confirm, listenForInterrupts, locate, renderResult } from "../context";
 import { type RecordedRun, withRecordedRun } from "../engine/recorded-run";
+import { planWithConsent } from "../risk-prompt";
 import type { UndoOptions } from "./options";
 
 /** The result of an undo. `id` identifies the undo run in the history. */
 interface UndoOutcome {
   readonly id: string;
+  readonly accepted?: RunResult["accepted"];
   readonly failures: readonly string[];
   /** Set if nothing was restored because the nodes changed after the preview. */
   readonly blockers: readonly Blocker[];
@@ -46,13 +50,22 @@ export async function undo(context: CommandContext, id: string, options: UndoOpt
   const print = (...lines: readonly string[]) => isText && context.stdout.write(`${lines.join("\n")}\n`);
   const notify = (note: string) => void context.stderr.write(`${note}\n`);
   const resources = [...new Set(replaced.map(({ resource }) => resource))];
-  const rollbacks = await Promise.all(
-    resources.map((resource) => {
-      const own = replaced.filter((change) => change.resource === resource);
-      return planRollback(stack, resource, own, notify);
-    }),
-  );
-  const blockers = rollbacks.flatMap(({ plan }) => plan.blockers);
+  const printRefusals = (reasons: readonly Blocker[]): void => {
+    for (const blocker of reasons) print(renderBlocker(blocker, "refused"));
+  };
+  const planAll = async (accept: readonly string[]) => {
+    const changesOf = (resource: string) => replaced.filter((change) => change.resource === resource);
+    const rollbacks = await Promise.all(
+      resources.map((resource) => planRollback(stack, resource, changesOf(resource), notify, accept)),
+    );
+    const blockers = rollbacks.flatMap(({ plan }) => plan.blockers);
+    printRefusals(blockers);
+    return { rollbacks, blockers, accepted: rollbacks.flatMap(({ plan }) => plan.accepted ?? []) };
+  };
+  const { planned } = await planWithConsent(context, options, planAll, (all) => all);
+  const { rollbacks, blockers, accepted } = planned;
+  const findings = unusedIdNotes(options.accept ?? [], planned);
+  if (findings.length > 0) print(...renderFindings(findings));
   const isNeeded = rollbacks.some(({ plan }) =>
     plan.drifts.some((drift) => isFileDrift(drift) || ("pod" in drift && isManifestDrift(drift))),
   );
@@ -60,13 +73,14 @@ export async function undo(context: CommandContext, id: string, options: UndoOpt
   const changes = rollbacks.flatMap(({ plan, secrets }) => secrets.mask(plan).drifts);
   const finish = (exitCode: number, verdict: string, outcome?: UndoOutcome): number => {
     const plan = rollbacks.flatMap((rollback) => plannedSteps(rollback.plan));
-    const summary = { command: "undo", about: `${id} of ${stack.name}`, verdict, exitCode, blockers, plan };
+    const summary = { command: "undo", about: `${id} of ${stack.name}`, verdict, exitCode, blockers, plan, findings };
+    const taken = acceptedField([...accepted, ...(outcome?.accepted ?? [])]);
     const details = { run: id, manifests, ...(files.length > 0 && { files }), changes, ...outcome };
-    if (!isText) context.stdout.write(renderResult(runResult({ ...summary, details })));
+    if (!isText) context.stdout.write(renderResult(runResult({ ...summary, ...taken, details })));
     return exitCode;
   };
   const refuse = (reasons: readonly Blocker[], outcome?: UndoOutcome): number => {
-    print(...reasons.map((blocker) => renderBlocker(blocker, "refused")), "nothing was changed");
+    print("nothing was changed");
     const isUnreachable = reasons.every(({ reason }) => reason === "node-unreachable");
     const exitCode = isUnreachable ? exitCodes.unreachable : exitCodes.blocked;
     return finish(exitCode, "The undo was refused; nothing was changed.", outcome);
@@ -79,6 +93,7 @@ export async function undo(context: CommandContext, id: string, options: UndoOpt
   print(`${noun === "file" ? "Files" : "Manifests"} to restore from before run ${id} (current => archived):`);
   print(...changes.map((drift) => `  ${describeChange(drift)}`));
   print(...rollbacks.flatMap(({ plan }) => plan.steps.map((step, index) => `  ${index + 1}. ${renderStepLine(step)}`)));
+  if (accepted.length > 0) print(...renderAccepted(accepted));
   print(
     `Undo does not change the declaration. If a restored ${noun} differs from the declaration, \`preview\` will report drift and \`up\` will write the declared ${noun} again.`,
   );
@@ -88,6 +103,7 @@ export async function undo(context: CommandContext, id: string, options: UndoOpt
     return exitCodes.error;
   }
   const outcome = await restoreAll(context, stack, rollbacks, notify, print);
+  printRefusals(outcome.blockers);
   if (outcome.blockers.length > 0) return refuse(outcome.blockers, outcome);
   const flags = `--stack ${stack.name}${options.cwd === undefined ? "" : ` --cwd ${quoteWord(options.cwd)}`}`;
   if (outcome.failures.length > 0) {
@@ -132,7 +148,7 @@ async function restoreAll(
       refused.push(...plan.blockers);
       hasChanged ||= applied.length > 0;
     }
-    return { id: recorded.id, failures, blockers: hasChanged ? [] : refused };
+    return { id: recorded.id, failures, blockers: hasChanged ? [] : refused, ...acceptedField(recorded.accepted()) };
   };
   const hasSucceeded = ({ failures }: UndoOutcome): boolean => failures.length === 0;
   return withRecordedRun(context, stack, { command: "undo", signal, run, hasSucceeded }).finally(stop);

@@ -2,6 +2,7 @@
 // how to verify them, and when to stop.
 
 import type { Blocker } from "../../core/blocker";
+import { acceptedText } from "../../core/consent/ids";
 import { findingSentence, renderBlocker } from "../../core/finding-text";
 import { quoteMarkdown } from "../../core/markdown";
 import { oneLine } from "../../core/printable";
@@ -24,6 +25,7 @@ export function renderRunbook(name: string, plan: Plan, isHidden: (step: Step) =
     isSettled: isSettled(plan),
     drifts: plan.drifts.map((drift) => prose(renderDrift(drift))),
     blockers: plan.blockers.map(blockerItem),
+    accepted: (plan.accepted ?? []).map((risk) => prose(acceptedText(risk))),
     problems: plan.problems.map((problem) => prose(problem.cause)),
     notes: plan.notes.map((note) => prose(findingSentence(note))),
     etcdLogin: etcdLoginCommands(plan),

@@ -9,6 +9,7 @@ import { thisHolder } from "../../bosh/director/pause-holder";
 import { planBoshDeployment } from "../../bosh/plan/deployment";
 import { forecastEscalations } from "../../bosh/plan/escalation";
 import { renderBoshPlan, renderBoshStepLine, renderDeferred, renderOutlook } from "../../bosh/text/plan-text";
+import { type RiskOutcome, withAcceptedIds } from "../../core/consent/ids";
 import { renderBlocker } from "../../core/finding-text";
 import type { JsonObject } from "../../core/json";
 import { diffProperties } from "../../core/property-diff";
@@ -19,7 +20,8 @@ import type { RunRecorder } from "../../runs/record/recorder";
 import { boshDeploymentSchema, parseBosh } from "../../runs/state/bosh-declaration";
 import { boshReasons, instanceParts, statusOf, troublesOf, withTroubledNames } from "../../runs/state/bosh-troubles";
 import { unknownSentinel } from "../../wire/signatures";
-import { failureReasons, isNew, type ResourceType, resourceType } from "../resource";
+import { ConsentLog } from "../consent-log";
+import { failureReasons, isNew, type ResourceContext, type ResourceType, resourceType } from "../resource";
 import { boshProgress } from "./progress";
 
 interface Observed {
@@ -41,7 +43,7 @@ export function boshDeploymentResource(openBosh: OpenBosh): ResourceType {
 
     async observe(inputs, context) {
       const { recorded } = context;
-      const { declaration, access } = parseBosh(inputs, recoveredOutage(recorded));
+      const { declaration, access } = declaredFor(inputs, context);
       const opened = await openBosh(access);
       const record = context.openRecord(opened.clock);
       const observation = await observeBosh(declaration, opened.reach);
@@ -51,7 +53,9 @@ export function boshDeploymentResource(openBosh: OpenBosh): ResourceType {
       return { declaration, observation, plan, leftUsers: opened.leftUsers(), record, recorded };
     },
 
-    async logNotes({ leftUsers, plan, record }, context) {
+    async logNotes({ declaration, leftUsers, plan, record }, context) {
+      // Without drift, no plan follows.
+      if (plan.drifts.length === 0) await new ConsentLog(context, record).logUnused(declaration.accept, risksOf(plan));
       await context.log("warning", ...leftUsers);
       if (record === undefined) await context.log("info", ...plan.notes.map(({ cause }) => cause));
     },
@@ -67,6 +71,7 @@ export function boshDeploymentResource(openBosh: OpenBosh): ResourceType {
       }
       const text = renderBoshPlan(shown, prospects);
       if (text !== "") await context.log("info", text);
+      await new ConsentLog(context, record).logLastPlan(declaration.accept, risksOf(plan));
       await context.log("error", ...plan.blockers.map((blocker) => renderBlocker(blocker)));
       await context.log("warning", ...plan.putOff.map((blocker) => renderDeferred(blocker)));
     },
@@ -82,11 +87,12 @@ export function boshDeploymentResource(openBosh: OpenBosh): ResourceType {
 
     async converge(inputs, context) {
       const { recorded } = context;
-      const { declaration, access, outage } = parseBosh(inputs, recoveredOutage(recorded));
+      const { declaration, access, outage } = declaredFor(inputs, context);
       const opened = await openBosh(access);
       await context.log("info", ...(await opened.removeLeftUsers()));
       const record = context.openRecord(opened.clock);
       const { onEvent, ...progress } = boshProgress(context);
+      const consentLog = new ConsentLog(context, record);
       let hasStarted = false;
       try {
         const result = await convergeBosh({
@@ -100,10 +106,12 @@ export function boshDeploymentResource(openBosh: OpenBosh): ResourceType {
           onEvent: (event) => {
             hasStarted ||= event.kind === "step-started";
             record?.add(boshEventEntry(event));
+            if (event.kind === "planned") void consentLog.logAccepted(event.plan);
             onEvent(event);
           },
         });
         const { observation, plan } = result;
+        await consentLog.logLastPlan(declaration.accept, risksOf(plan));
         if (isNew(context)) await context.log("info", ...plan.notes.map(({ cause }) => cause));
         const entry = boshPlanEntry(declaration.deployment, plan);
         const outcome = repairOutcome(result, entry);
@@ -124,6 +132,15 @@ export function boshDeploymentResource(openBosh: OpenBosh): ResourceType {
       }
     },
   });
+}
+
+function declaredFor(inputs: JsonObject, { recorded, accept }: ResourceContext): ReturnType<typeof parseBosh> {
+  const declared = parseBosh(inputs, recoveredOutage(recorded));
+  return { ...declared, declaration: withAcceptedIds(declared.declaration, accept) };
+}
+
+function risksOf({ blockers, putOff, accepted }: BoshPlan): RiskOutcome {
+  return { blockers: [...blockers, ...putOff], accepted };
 }
 
 function withTroubles(

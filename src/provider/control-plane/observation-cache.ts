@@ -55,7 +55,7 @@ export class ObservationCache {
   }
 }
 
-/** Returns a string that is equal for equal declarations. */
-export function declarationKey(controlPlane: ControlPlaneDeclaration): string {
+/** Returns a string that is equal for equal declarations. Consents do not affect an observation. */
+export function declarationKey({ accept: _accept, ...controlPlane }: ControlPlaneDeclaration): string {
   return JSON.stringify(sortKeys(controlPlane as unknown as JsonValue));
 }

@@ -2,7 +2,7 @@
 // declaration. This file then observes the nodes, plans the repair and applies it.
 
 import { withRetiredNodes } from "../../control-plane/change-members";
-import type { Plan } from "../../control-plane/control-plane-plan";
+import { isSettled, type Plan } from "../../control-plane/control-plane-plan";
 import { planWithApiChecks, withApiChecks } from "../../control-plane/converge/api-checks";
 import { withDiagnostics } from "../../control-plane/converge/diagnostics";
 import { diagnoseFailure, diagnosePlan, observeCauses } from "../../control-plane/converge/plan-causes";
@@ -25,6 +25,7 @@ import { plannedSteps } from "../../control-plane/plan/report/planned-steps";
 import { withRestore } from "../../control-plane/plan/restore/request";
 import { IgnoredParts } from "../../control-plane/plan/scope/ignored-parts";
 import { findingsOf } from "../../control-plane/text/findings";
+import { withAcceptedIds } from "../../core/consent/ids";
 import type { Finding } from "../../core/finding";
 import { findingSentence, renderBlocker } from "../../core/finding-text";
 import { isJsonObject, type JsonObject, stringsAt } from "../../core/json";
@@ -33,13 +34,12 @@ import { isEtcdStep } from "../../etcd/steps";
 import { renderEndpoints } from "../../etcd/text/etcd-text";
 import { manifestFileName } from "../../nodes/declaration";
 import type { NodeObservation } from "../../nodes/observation";
-import { outdatedField } from "../../reports/outdated";
 import { renderFindings, renderPlanned } from "../../reports/text/result-text";
 import { type OpenNodes, withNodes } from "../../runs/open/nodes";
-import { eventEntry, runbookEntry, seenEntry } from "../../runs/record/control-plane";
+import { eventEntry, planEntry, runbookEntry, seenEntry } from "../../runs/record/control-plane";
 import { repairOutcome } from "../../runs/record/outcome";
-import { type PlanSecrets, planSecrets, shownSecrets } from "../../runs/record/plan-secrets";
-import { endEntry, type RunRecorder, type RunRequest } from "../../runs/record/recorder";
+import { planSecrets, shownSecrets } from "../../runs/record/plan-secrets";
+import type { RunRecorder } from "../../runs/record/recorder";
 import {
   controlPlaneOutputs,
   podNamesOf,
@@ -49,6 +49,7 @@ import {
 } from "../../runs/state/control-plane-outputs";
 import { retireSnapshotsAfterRestore } from "../../runs/state/etcd-history";
 import { startObservingBackups } from "../../runs/state/newest-backup";
+import { ConsentLog } from "../consent-log";
 import { isNew, type ResourceContext, type ResourceKind, type ResourceType, resourceType } from "../resource";
 import { withFileDrift } from "./file-drift";
 import { noteUndeclaredFiles } from "./files-note";
@@ -86,11 +87,12 @@ interface Observed {
 
 export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): ResourceType {
   const isWhole = part.declares === undefined;
-  const declarationOf = (inputs: JsonObject, { restore, probeTimeoutSeconds, ignoreChanges = [] }: ResourceContext) => {
+  const declarationOf = (inputs: JsonObject, context: ResourceContext) => {
+    const { accept, restore, probeTimeoutSeconds, ignoreChanges = [] } = context;
     const paths = [...new Set([...(stringsAt(inputs, "ignoreChanges") ?? []), ...ignoreChanges])];
     const controlPlane = part.toControlPlane(paths.length === 0 ? inputs : { ...inputs, ignoreChanges: paths });
     const declared = new IgnoredParts(controlPlaneSchema.parse(declaredOnly(controlPlane))).withoutFileAttributes();
-    return overrideProbeTimeout(withRestore(declared, restore), probeTimeoutSeconds);
+    return overrideProbeTimeout(withRestore(withAcceptedIds(declared, accept), restore), probeTimeoutSeconds);
   };
   const loggedObstacles = new LoggedObstacles();
   const cache = new ObservationCache();
@@ -161,6 +163,8 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
       );
       loggedObstacles.add(notes);
       await logNotes(notes, context);
+      // Without drift, no plan follows.
+      if (isSettled(plan)) await new ConsentLog(context, record).logUnused(input.controlPlane.accept, plan);
     },
 
     driftedParts: ({ plan }, { isSecret }) =>
@@ -182,6 +186,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
       const findings = findingsOf(secrets.mask({ ...plan, notes }), causes);
       const lines = [...renderFindings(findings), ...renderPlanned(plannedSteps(plan))];
       if (lines.length > 0) await context.log("info", lines.join("\n"));
+      await new ConsentLog(context, record).logLastPlan(controlPlane.accept, plan);
       for (const blocker of plan.blockers) {
         // An unreachable node is only a warning, because the rest of the plan can still run.
         await context.log(blocker.reason === "node-unreachable" ? "warning" : "error", renderBlocker(blocker));
@@ -211,6 +216,7 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
         const record = context.openRecord(clock);
         const secrets = planSecrets(part.podPath, context.isSecret);
         const rehearsal = new Rehearsal();
+        const consentLog = new ConsentLog(context, record);
         // The Pulumi refresh before this repair has already logged the first plan's notes. Log only the notes that are new afterwards.
         let firstNotes: readonly string[] | undefined;
         const { planner, readBackups, files } = plannerFor(controlPlane, context, {
@@ -243,10 +249,12 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
             if (event.kind === "planned" && firstNotes === undefined) {
               firstNotes = event.plan.notes.map(findingSentence);
             }
+            if (event.kind === "planned") void consentLog.logAccepted(event.plan);
             logProgress(event, context);
           }),
         });
         const { plan, observations } = result;
+        await consentLog.logLastPlan(controlPlane.accept, plan);
         const newNotes = plan.notes.filter((note) => firstNotes?.includes(findingSentence(note)) !== true);
         if (record === undefined) await logNotes(newNotes, context);
         if (plan.etcd !== undefined && result.applied.some(isEtcdStep))
@@ -265,21 +273,4 @@ export function controlPlanePart(part: ControlPlanePart, openNodes: OpenNodes): 
       });
     },
   });
-}
-
-function planEntry(
-  plan: Plan,
-  secrets: PlanSecrets,
-  { digestKey }: Pick<RunRequest, "digestKey">,
-  causes: readonly Finding[] = [],
-) {
-  const findings = findingsOf(secrets.mask(plan), causes);
-  const entry = endEntry({
-    blockers: plan.blockers,
-    reasons: reasonsOf(plan),
-    unresolved: unresolvedOf(plan),
-    findings,
-    plan: plannedSteps(plan, digestKey),
-  });
-  return { ...entry, ...outdatedField([...(plan.outdated ?? []), ...(plan.outdatedFiles ?? [])]) };
 }

@@ -1,11 +1,13 @@
 // Builds the result of a `preview` or `up` from the Pulumi engine's events and the run records (the logs that the resources write).
 
+import { acceptedField } from "../../core/consent/ids";
 import { knownFields } from "../../core/known-fields";
 import { outdatedField } from "../outdated";
 import { isStepFailure, oldestBackup, wholeDirector } from "../run-record";
 import { type ResultPart, type RunResult, runResult } from "../run-result";
 import type { UpRun } from "../up-run";
 import { type Machines, machinesOf } from "./machines";
+import { acceptedInRun, unusedInRun } from "./up/consents";
 import { isRecorded, type ResourceRun, recordedObservations, resourceRunsOf, stepsOf } from "./up/resources";
 import { type RunOutcome, verdictOf, verdictOfStateRemoval } from "./verdict";
 
@@ -83,6 +85,9 @@ export function resultOfRun({
   };
   const forgetting = { command, about: run.stack, seconds: run.seconds, messages, steps, resources };
   if (forgets) return runResult({ ...forgetting, ...verdictOfStateRemoval(outcome) });
+  const deferredRisks = ends.flatMap((end) => end.deferredRisks ?? []);
+  const isPlanned =
+    command !== "refresh" && !run.isCancelled && run.messages.every(({ severity }) => severity !== "error");
   return runResult({
     command,
     about: run.stack,
@@ -94,8 +99,10 @@ export function resultOfRun({
     ...knownFields({
       backup: oldestBackup(runs.flatMap((resourceRun) => recordedObservations(resourceRun).at(-1) ?? [])),
     }),
-    findings,
+    findings: [...findings, ...(isPlanned ? unusedInRun(run) : [])],
     blockers,
+    ...(deferredRisks.length > 0 && { deferredRisks }),
+    ...acceptedField(acceptedInRun(run)),
     ...outdated,
     plan: outcome.plan,
     steps: outcome.steps,

@@ -1,6 +1,7 @@
 // Renders a result for the terminal: one row per node, then the findings, the blockers, the plan and the verdict (a one-sentence summary).
 
 import { styleText } from "node:util";
+import { acceptedText } from "../../core/consent/ids";
 import { countText } from "../../core/count";
 import type { StoredFinding } from "../../core/finding";
 import { blockerParts, findingParts, headline, labelledText, type TextParts } from "../../core/finding-text";
@@ -72,6 +73,7 @@ export function renderResultBody(result: RunResult, screen: Screen = {}): readon
     renderDirectorChanges(result.steps, screen),
     renderResources(result, screen),
     renderMessages(result, screen),
+    renderAccepted(result.accepted, screen),
     renderPlanned(plan, screen),
     renderFindings(causes, screen, "cause"),
   );
@@ -126,6 +128,13 @@ export function renderPlanned(plan: readonly PlannedStep[], screen: Screen = {})
       : wrapped(" ".repeat(width + 6), step.command, { ...screen, width: undefined }, "dim")),
   ]);
   return titled(`Plan, ${countText(plan.length, "step")}`, lines);
+}
+
+export function renderAccepted(accepted: RunResult["accepted"] = [], screen: Screen = {}): readonly string[] {
+  return titled(
+    "Accepted risks",
+    accepted.flatMap((risk) => wrapped("  ", acceptedText(risk), screen, "yellow")),
+  );
 }
 
 function renderBlockers(title: string, blockers: RunResult["blockers"], screen: Screen): readonly string[] {

@@ -12,6 +12,7 @@ import { findOutages, type Outage } from "../../bosh/plan/outage";
 import { type BoshStep, changedInstances, kindOf } from "../../bosh/step";
 import { renderBoshStepLine } from "../../bosh/text/plan-text";
 import { boshCommandLines, renderBoshStep } from "../../bosh/text/step-command";
+import { acceptedField, openRisks } from "../../core/consent/ids";
 import { unreachable } from "../../core/errors";
 import type { Finding } from "../../core/finding";
 import { fault, note } from "../../core/finding";
@@ -51,7 +52,8 @@ export function boshPlanEntry(deployment: string, plan: BoshPlan) {
   const putOff = plan.putOff.map(({ where, message, nextStep }): Finding => {
     return note("repair-postponed", where, `deferred: ${message}`, { nextStep });
   });
-  return endEntry({
+  const deferredRisks = openRisks({ blockers: plan.putOff });
+  const entry = endEntry({
     blockers: plan.blockers,
     reasons: boshReasons(plan),
     unresolved: boshUnresolved(plan),
@@ -76,6 +78,7 @@ export function boshPlanEntry(deployment: string, plan: BoshPlan) {
       return command === "" ? planned : { ...planned, command };
     }),
   });
+  return { ...entry, ...(deferredRisks.length > 0 && { deferredRisks }) };
 }
 
 function outageFinding(deployment: string, { zone, silent }: Outage): Finding {
@@ -116,7 +119,8 @@ function fullDiskFinding(
 export function boshSeenEntry({
   diagnoses,
   drifts,
-}: Pick<BoshPlan, "diagnoses" | "drifts">): NewEntry & { readonly kind: "seen" } {
+  accepted,
+}: Pick<BoshPlan, "diagnoses" | "drifts" | "accepted">): NewEntry & { readonly kind: "seen" } {
   const drifted = new Set(drifts);
   const healthOf = (diagnosed: DiagnosedInstance): ReportHealth => {
     const health = conditionHealth[diagnosed.condition.kind];
@@ -155,6 +159,7 @@ export function boshSeenEntry({
     failingComponents: Object.fromEntries(failingComponents),
     unobserved: namesOf(({ kind }) => kind === "not-observed"),
     skipped,
+    ...acceptedField(accepted),
   };
 }
 

@@ -7,10 +7,14 @@ import { lacksHashes } from "../../control-plane/converge/freshness";
 import type { ConvergeEvent } from "../../control-plane/converge/round";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import { driftFinding } from "../../control-plane/plan/report/drift-finding";
+import { plannedSteps } from "../../control-plane/plan/report/planned-steps";
 import { guideStep, type Step, subjectOf, writtenFile } from "../../control-plane/step";
+import { findingsOf } from "../../control-plane/text/findings";
 import { hiddenCommands, renderRunbook } from "../../control-plane/text/runbook";
 import { renderStep } from "../../control-plane/text/step-command";
+import { acceptedField } from "../../core/consent/ids";
 import { unreachable } from "../../core/errors";
+import type { Finding } from "../../core/finding";
 import { pendingCode } from "../../core/inconclusive-codes";
 import { knownFields } from "../../core/known-fields";
 import type { EtcdClusterState } from "../../etcd/assessment";
@@ -27,13 +31,14 @@ import {
   valueIn,
 } from "../../nodes/observation";
 import { manifestPath } from "../../nodes/steps/step-kind";
+import { outdatedField } from "../../reports/outdated";
 import { memberHealth, type ReportHealth } from "../../reports/report";
 import { connectionItem, type RunPlace } from "../../reports/run-record";
-import { manifestEvidence, podStatus, serviceStatus } from "../state/control-plane-outputs";
+import { manifestEvidence, podStatus, reasonsOf, serviceStatus, unresolvedOf } from "../state/control-plane-outputs";
 import { changedFileOf } from "./changed-file";
 import { hasSecretDigest, withoutFileDigests } from "./file-digests";
 import { type PlanSecrets, shownSecrets } from "./plan-secrets";
-import { type NewEntry, stepTitle } from "./recorder";
+import { endEntry, type NewEntry, type RunRequest, stepTitle } from "./recorder";
 
 const clusterHealth: Readonly<Record<EtcdClusterState["kind"], ReportHealth>> = {
   healthy: "up",
@@ -73,7 +78,7 @@ export function seenEntry(
   const named = { instances: Object.fromEntries(instances), certificateEnds, certificateDays };
   const isSimulated = Object.values(controlPlane.nodes).some(({ access }) => access.kind === "simulated");
   const optional = { ...(unobserved.length > 0 && { unobserved }), ...(isSimulated && { isSimulated }) };
-  return { kind: "seen", of: "nodes", places, ...named, ...whole, ...optional };
+  return { kind: "seen", of: "nodes", places, ...named, ...whole, ...optional, ...acceptedField(plan.accepted) };
 }
 
 function hashState({ etcd }: Plan, observations: readonly NodeObservation[]) {
@@ -256,4 +261,22 @@ function describePodDrift(drift: Drift): string {
 
 function item(name: string, health: ReportHealth, detail: string): RunPlace["items"][number] {
   return { name, health, detail };
+}
+
+/** Returns the entry with the findings, blockers and planned steps. */
+export function planEntry(
+  plan: Plan,
+  secrets: PlanSecrets,
+  { digestKey }: Pick<RunRequest, "digestKey">,
+  causes: readonly Finding[] = [],
+) {
+  const findings = findingsOf(secrets.mask(plan), causes);
+  const entry = endEntry({
+    blockers: plan.blockers,
+    reasons: reasonsOf(plan),
+    unresolved: unresolvedOf(plan),
+    findings,
+    plan: plannedSteps(plan, digestKey),
+  });
+  return { ...entry, ...outdatedField([...(plan.outdated ?? []), ...(plan.outdatedFiles ?? [])]) };
 }

@@ -30,6 +30,11 @@ const runOrderSchema = z.object({
   rehearse: z.boolean().default(false).describe("Rehearse every plan, even if the declaration does not request it."),
   showSecrets: z.boolean().default(false).describe("Include secret values in the record."),
   nodes: z.array(z.string()).readonly().default([]).describe("Change only these nodes. Empty means all nodes."),
+  accept: z
+    .array(z.string())
+    .readonly()
+    .optional()
+    .describe("The risk IDs of this run. They are not stored in the stack's state."),
   probeTimeoutSeconds: probeTimeoutSchema.optional(),
   skipsHashes: z
     .boolean()

@@ -21,5 +21,6 @@ export function maskEntry(value: JsonValue, mask: (text: string) => string): Jso
 function isKept(holder: JsonObject, key: string): boolean {
   const isBlockerCode = key === "reason" && "nextStep" in holder;
   const isResource = holder.kind === "began";
-  return keptFields.has(key) || isBlockerCode || isResource;
+  const isRiskId = key === "id" || key === "ids";
+  return keptFields.has(key) || isRiskId || isBlockerCode || isResource;
 }

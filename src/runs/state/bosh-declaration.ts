@@ -4,6 +4,7 @@ import { z } from "zod";
 import type { BoshDeploymentDeclaration } from "../../bosh/bosh-plan";
 import { parseInstanceName } from "../../bosh/deployment";
 import { directorField } from "../../bosh/director-declaration";
+import { acceptSchema } from "../../core/consent/risk";
 import type { JsonObject } from "../../core/json";
 import { etcdDeclarationSchema } from "../../etcd/declaration";
 import type { BoshAccessInput } from "../open/bosh";
@@ -48,6 +49,7 @@ const base = z.strictObject({
     .array(instance)
     .default([])
     .describe("Instances, as group/uuid, that must run even if an operator stopped them."),
+  accept: acceptSchema,
   repairSeveral: z
     .boolean()
     .default(false)

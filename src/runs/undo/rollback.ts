@@ -6,6 +6,7 @@ import { type ConvergeEvent, type ConvergeResult, converge, observeAll } from ".
 import { declareEarlier, type EarlierManifest, planUndo } from "../../control-plane/plan/undo";
 import type { EarlierFile } from "../../control-plane/plan/undo/file-checks";
 import { withEarlierFiles } from "../../control-plane/plan/undo/files";
+import { withAcceptedIds } from "../../core/consent/ids";
 import { inputError } from "../../core/errors";
 import { type RecordedControlPlane, recordedControlPlane } from "../../stack/recorded-control-plane";
 import type { RecordedStack } from "../../stack/stack-engine";
@@ -31,6 +32,7 @@ export async function planRollback(
   resource: string,
   replaced: readonly RecordedChange[],
   notify: Notify,
+  accept: readonly string[] = [],
 ): Promise<Rollback> {
   const recorded = recordedControlPlane(stack, resource);
   const gone = replaced.find(({ node }) => recorded?.controlPlane.nodes[node] === undefined);
@@ -38,7 +40,7 @@ export async function planRollback(
     throw inputError(`stack ${stack.name} no longer declares ${recorded === undefined ? resource : gone?.node}`, {
       hint: "look for the replaced files in the archive directory on each node; their names include a timestamp",
     });
-  const { controlPlane: declared } = recorded;
+  const declared = withAcceptedIds(recorded.controlPlane, accept);
   // The probe reports an archived stray file as missing only if it is asked for that path.
   const strays = replaced
     .filter((change) => !("pod" in change) && declared.nodes[change.node]?.files?.[change.path] === undefined)
@@ -62,7 +64,7 @@ export async function planRollback(
         blockers.length > 0
           ? refused
           : planUndo(earlier, await observeAll(earlier, nodes), manifests, recorded.history(), files);
-      return { ...recorded, resource, manifests, files, plan };
+      return { ...recorded, controlPlane: declared, resource, manifests, files, plan };
     });
   } finally {
     folder.remove();

@@ -1,6 +1,7 @@
 // Builds the report of an `up` from the run records (the logs that the resources write). For a resource without a record, it uses the
 // Pulumi engine's events.
 
+import { acceptedText } from "../../../core/consent/ids";
 import type { StoredFinding } from "../../../core/finding";
 import type { Report, ReportAuthor, ReportEvent, ReportStep, ReportTopology } from "../../report";
 import { isStepFailure } from "../../run-record";
@@ -9,6 +10,7 @@ import { notesOf } from "../html/parts";
 import { localTimeOf } from "../local-time";
 import { summarizeStoredRun } from "../result-of-run";
 import { listedItems, unresolvedFindings, upActions } from "./actions";
+import { acceptedInRun } from "./consents";
 import { isRecorded, lanesOf, type ResourceRun, recordedObservations, resourceRunsOf, stepsOf } from "./resources";
 
 /** Who started the run, with which command, and whether it has finished. */
@@ -57,6 +59,7 @@ export function reportOfUp(run: UpRun, author?: UpAuthor): Report {
     topologies: topologiesOf(runs),
     tables: [],
     notes: [
+      ...notesOf("Accepted risks", acceptedInRun(run).map(acceptedText)),
       ...notesOf(
         "Interrupted",
         cutOff.map(({ name }) => `${name} did not finish. This report shows what it did before it was interrupted.`),
