@@ -7,9 +7,20 @@ import { type GivenConsents, riskTable } from "./table";
 
 /** The consents of one plan. */
 export class Consents {
-  private readonly used = new Map<string, AcceptedRisk>();
+  constructor(
+    private readonly given: GivenConsents = {},
+    private readonly used = new Map<string, AcceptedRisk>(),
+  ) {}
 
-  constructor(private readonly given: GivenConsents = {}) {}
+  /** Adds a restore's flags and keys. Both objects share one list of accepted risks. */
+  withRestore(more: GivenConsents["restore"]): Consents {
+    return new Consents({ ...this.given, restore: { ...this.given.restore, ...more } }, this.used);
+  }
+
+  /** Checks whether the risk's own ID is given, and does not list it. */
+  names(risk: Risk): boolean {
+    return this.given.accept?.includes(nameRisk(risk).id) === true;
+  }
 
   get accepted(): readonly AcceptedRisk[] {
     return [...this.used.values()];

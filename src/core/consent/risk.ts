@@ -2,6 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { z } from "zod";
+import type { DiscardDetails, RestoreRiskFacts } from "./restore-facts";
 
 /** A file as it is on the node. `from` is the value of an `allowRollback` entry. */
 interface FileFacts {
@@ -11,7 +12,7 @@ interface FileFacts {
 }
 
 /** Kind of risk -> its facts. They must stay the same while the step waits, differ in a later outage, and contain no secret. */
-interface RiskFacts {
+interface RiskFacts extends RestoreRiskFacts {
   /** `incarnation` identifies the process, VM or data as it is now, such as a container ID. */
   "no-reason": { readonly subject: string; readonly incarnation: string };
   "last-copy": { readonly subject: string; readonly incarnation: string };
@@ -39,6 +40,7 @@ export type Risk<Kind extends RiskKind = RiskKind> = {
     /** The affected node or instance. Empty for the whole cluster. */
     readonly where: string;
     readonly facts: RiskFacts[Own];
+    readonly details?: Own extends "discard-data" ? DiscardDetails : never;
     /** What the operator accepts, as an imperative: "restart the last working kube-apiserver, on cp-0". It is not part of the ID. */
     readonly summary: string;
   };

@@ -1,10 +1,13 @@
 // The one table of risks, and of the flags and keys that accept them. No rule reads those flags and keys.
 
 import { isSameVersion } from "../version";
+import type { RestoreConsents } from "./restore-facts";
+import { restoreRows } from "./restore-risks";
 import type { Risk, RiskKind } from "./risk";
 
 /** The consents of one run, from the command line and the declaration. */
 export interface GivenConsents {
+  readonly restore?: RestoreConsents | undefined;
   readonly accept?: readonly string[] | undefined;
   /** The nodes selected with `--node`. */
   readonly onlyNodes?: readonly string[] | undefined;
@@ -45,6 +48,7 @@ const fileRollback: Alias<"untested-edit" | "revert-file" | "overwrite-key"> = {
 };
 
 export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
+  ...restoreRows,
   "no-reason": {
     meaning: "A step disturbs something that works, although no fault, edit or drift calls for it.",
     facts: "the process, VM or data as it is now",

@@ -1,0 +1,44 @@
+// The facts of a restore's risks, and the flags and keys that can accept them.
+
+/** `source` identifies the data or the backup that is restored. */
+export interface RestoreRiskFacts {
+  "discard-data": {
+    readonly cluster: string;
+    readonly source: string;
+    readonly hasQuorum: boolean;
+    /** True if the restore was declared for an earlier outage. */
+    readonly isLeftOver: boolean;
+  };
+  "member-gone": { readonly peerUrl: string; readonly recordedCluster: string | undefined };
+  "other-members": { readonly source: string; readonly declared: readonly string[] };
+  "foreign-source": { readonly source: string; readonly recorded: string };
+  "unsealed-backup": { readonly source: string };
+  "drop-settings": { readonly source: string; readonly settings: readonly string[] };
+  "replace-files": { readonly source: string };
+  "unchecked-files": { readonly source: string };
+  "disable-etcd-auth": { readonly source: string };
+}
+
+/** What the aliases need to know about discarded data. It can change during a restore, so the ID does not cover it. */
+export interface DiscardDetails {
+  /** The source's revision, if the data is a later state of the source's cluster that a revision can give up. */
+  readonly behindAt: number | undefined;
+  /** True if the data is only what clients wrote to an emptied member. */
+  readonly isRefilled: boolean;
+}
+
+export interface RestoreConsents {
+  /** Set if the restore comes from a command. Otherwise it is declared. */
+  readonly isCommand?: boolean | undefined;
+  readonly replacesClusters?: readonly string[] | undefined;
+  /** The cluster that `etcd.acceptCluster` names. */
+  readonly keptCluster?: string | undefined;
+  /** Absent once an earlier run has used it. */
+  readonly acceptRevision?: number | undefined;
+  readonly otherCluster?: boolean | undefined;
+  readonly unsealed?: boolean | undefined;
+  readonly replaceAuthorities?: boolean | undefined;
+  readonly disableEtcdAuth?: boolean | undefined;
+  readonly files?: string | undefined;
+  readonly settings?: string | undefined;
+}

@@ -1,0 +1,104 @@
+// The rows of the table of consents for the risks of a restore.
+
+import type { RestoreConsents, RestoreRiskFacts } from "./restore-facts";
+import type { Risk } from "./risk";
+
+type Given = { readonly restore?: RestoreConsents | undefined };
+
+type Rows = {
+  readonly [Kind in keyof RestoreRiskFacts]: {
+    readonly meaning: string;
+    readonly facts: string;
+    readonly aliases: readonly { name: string; scope: string; covers(risk: Risk<Kind>, given: Given): boolean }[];
+  };
+};
+
+function alias(name: string, scope: string, isSet: (restore: RestoreConsents) => boolean | undefined) {
+  return { name, scope, covers: (_risk: unknown, { restore = {} }: Given): boolean => isSet(restore) === true };
+}
+
+const otherCluster = alias("--other-cluster", "all", (given) => given.isCommand && given.otherCluster);
+
+export const restoreRows: Rows = {
+  "discard-data": {
+    meaning:
+      "A restore replaces data that is newer than its source, is from another cluster, or cannot be compared with the source.",
+    facts: "the source, the cluster whose data is replaced, and whether that cluster has a quorum",
+    aliases: [
+      {
+        name: "--roll-back",
+        scope: "all data that is on the nodes when the command starts",
+        covers: ({ facts }, { restore }) =>
+          restore?.isCommand === true && restore.replacesClusters?.includes(facts.cluster) === true,
+      },
+      {
+        name: "etcd.restore.source.replacesClusters",
+        scope: "the listed clusters, if no other one has data on the nodes",
+        covers: ({ facts }, { restore }) => restore?.replacesClusters?.includes(facts.cluster) === true,
+      },
+      {
+        name: "etcd.acceptCluster",
+        scope: "the data of every other cluster",
+        covers: ({ facts }, { restore }) => (restore?.keptCluster ?? facts.cluster) !== facts.cluster,
+      },
+      {
+        name: "etcd.acceptRevision",
+        scope: "newer data of the same cluster, if the source has at least this revision",
+        covers: ({ details }, { restore }) => (restore?.acceptRevision ?? Infinity) <= (details?.behindAt ?? -1),
+      },
+      {
+        name: "etcd.restore",
+        scope: "what clients have written to a member since it was emptied",
+        covers: ({ details }, { restore }) => restore?.isCommand !== true && details?.isRefilled === true,
+      },
+    ],
+  },
+  "member-gone": {
+    meaning: "A restore leaves out a member that is on no declared node. If it still runs, there will be two clusters.",
+    facts: "the member's peer URL, and the recorded cluster ID",
+    aliases: [otherCluster, alias("etcd.restore.otherCluster", "all", (given) => given.otherCluster)],
+  },
+  "other-members": {
+    meaning: "The source lists other members than the declaration or the inventory, so it may be from another cluster.",
+    facts: "the source and the declared members",
+    aliases: [otherCluster, alias("otherCluster", "in a RecoveryInventory", (given) => given.otherCluster)],
+  },
+  "foreign-source": {
+    meaning: "A data directory, or a backup for `--files-only`, has another kube-system namespace than the stack.",
+    facts: "the source and the recorded UID",
+    aliases: [otherCluster],
+  },
+  "unsealed-backup": {
+    meaning: "An encrypted backup has no seal, so any user who can write to its directory could have replaced it.",
+    facts: "the backup's record",
+    aliases: [alias("--unsealed", "all", (given) => given.unsealed)],
+  },
+  "drop-settings": {
+    meaning: "A restore writes the declared manifests and configuration files, although the backup has others.",
+    facts: "the source and the settings that differ",
+    aliases: [
+      alias("--settings declared", "all", (given) => given.isCommand && given.settings === "declared"),
+      alias("etcd.restore.source.files.settings", "all", (given) => given.settings === "declared"),
+    ],
+  },
+  "replace-files": {
+    meaning: "A backup's CAs, keys or settings replace those on a node. Only these flags and keys request that.",
+    facts: "the backup",
+    aliases: [
+      alias("--replace-authorities", "the CAs of one node", (given) => given.replaceAuthorities),
+      alias("--files replace", "all", (given) => given.isCommand && given.files === "replace"),
+      alias("etcd.restore.source.files.mode", "all", (given) => given.files === "replace"),
+    ],
+  },
+  "unchecked-files": {
+    meaning:
+      "A restore does not check that the nodes have the CA and the keys of its data. Only the flag requests that.",
+    facts: "the source",
+    aliases: [alias("--files none", "all", (given) => given.files === "none")],
+  },
+  "disable-etcd-auth": {
+    meaning: "A restore turns off etcd's authentication. Only the flag requests that.",
+    facts: "the source",
+    aliases: [alias("--disable-etcd-auth", "all", (given) => given.disableEtcdAuth)],
+  },
+};
