@@ -1,6 +1,8 @@
 // Input and output types of the planner for BOSH deployments.
 
 import type { Blocker } from "../core/blocker";
+import type { Risk } from "../core/consent/risk";
+import type { GateReason } from "../core/gate";
 import type { Plan } from "../core/plan";
 import type { Version } from "../core/version";
 import type { BoshAttempt } from "./attempt";
@@ -29,6 +31,8 @@ export interface BoshDeploymentDeclaration {
   readonly mustRun: readonly InstanceRef[];
   /** Repair even if more than one member of a quorum group is down. Members are still repaired one at a time. */
   readonly repairSeveral: boolean;
+  /** The IDs of the accepted risks. */
+  readonly accept?: readonly string[] | undefined;
   /** How often the health monitor reads resurrection configs. Default: 60. */
   readonly monitorIntervalSeconds?: number;
   /** One or more zones are down. Instead of querying each agent, one cloud check finds and resolves all problems. */
@@ -76,10 +80,22 @@ export interface BoshObservation {
   readonly attempts: readonly BoshAttempt[];
   /** The escalation paths that the operator approved; undefined in a preview. */
   readonly agreed?: readonly EscalationPath[] | undefined;
+  /** The `lasting` risks of this run's previous plan. */
+  readonly lasting?: readonly Risk[] | undefined;
+  /**
+   * The last task that may have repaired an instance. It tells one outage from the next, because a reboot changes no other ID. Only read
+   * if a quorum group can have several members down and keep its quorum.
+   */
+  readonly lastRepairId?: number | undefined;
+}
+
+export interface DeploymentCase {
+  readonly declaration: BoshDeploymentDeclaration;
+  readonly observation: BoshObservation;
 }
 
 /** Stable blocker codes. */
-export type BoshBlockerReason = keyof typeof boshReasons | "several-nodes-down";
+export type BoshBlockerReason = keyof typeof boshReasons | "several-nodes-down" | GateReason;
 
 export type BoshBlocker = Blocker<BoshBlockerReason>;
 
@@ -92,4 +108,6 @@ export interface BoshPlan extends Plan<DiagnosedInstance, BoshStep, BoshBlockerR
    * `blockers`, because they must not block that etcd repair.
    */
   readonly putOff: readonly BoshBlocker[];
+  /** The accepted risks whose consent lasts to the end of the run. Default: none. */
+  readonly lasting?: readonly Risk[];
 }

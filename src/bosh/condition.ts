@@ -45,7 +45,7 @@ export interface DiagnosedInstance {
   readonly fullDisks: readonly FullDisk[];
 }
 
-const etcdProcess = "etcd";
+export const etcdProcess = "etcd";
 
 /**
  * Checks whether etcd is failing on a responsive VM. BOSH must not repair this: both a monit restart and a new VM with the same disk

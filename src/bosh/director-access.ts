@@ -66,6 +66,8 @@ export interface DirectorAccess {
   observeTasks(states: readonly TaskState[]): Promise<readonly DirectorTask[]>;
   /** Lists a deployment's latest deploys, errands and single-instance actions, newest first. */
   observeHistory(deployment: string): Promise<readonly DirectorTask[]>;
+  /** Lists all of a deployment's tasks that the director has kept, newest first. There can be thousands. */
+  observeAllTasks(deployment: string): Promise<readonly DirectorTask[]>;
   observeMaxInFlight(deployment: string): Promise<MaxInFlight>;
   /** Summarizes the manifest of the last successful deploy. Returns "unknown" after any failure. */
   observeManifest(deployment: string): Promise<Section<ManifestSummary>>;
@@ -136,6 +138,8 @@ export type GroupQuorum =
       /** All voters. `instance` is undefined for a voter that matches no instance. */
       readonly voters: readonly { readonly instance: InstanceRef | undefined; readonly isHealthy: boolean }[];
       readonly leader: InstanceRef | undefined;
+      /** The clock of a member, in Unix seconds. */
+      readonly timeSeconds?: number | undefined;
       /** A snapshot was taken and verified in this run, and is stored outside the cluster. */
       readonly hasVerifiedSnapshot: boolean;
     };

@@ -209,6 +209,6 @@ export const etcdReasons = {
     meaning: "More than one member is down, and the remaining members still have quorum. No destructive step runs.",
     cause:
       "The failures often have a common cause, such as the network, the storage or an upgrade. That cause could take down another member during the repair.",
-    act: "Find the cause. Then set `quorate:repairSeveral: true`. The members are repaired one at a time.",
+    act: "Find the cause. Then accept the printed risk. The members are repaired one at a time.",
   },
 } as const satisfies Readonly<Record<string, Explanation>>;

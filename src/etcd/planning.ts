@@ -27,8 +27,6 @@ export interface EtcdPlanInput {
   readonly history: EtcdHistory;
   /** Absent: no risk is accepted. */
   readonly consents?: Consents;
-  /** Opt-in from the declaration: if several members are down, repair them one at a time. */
-  readonly repairSeveral: boolean;
   /** The probe timeout that was used, for the advice in timeout messages. Absent: the default. */
   readonly probeTimeoutSeconds?: number | undefined;
   /** How many days before its expiry a certificate is reported. Absent: the default. */

@@ -90,6 +90,7 @@ export function directorClient(
       return tasks.filter(({ state }) => states.includes(state));
     },
     observeHistory: (deployment) => session.listTasks({ verbose: "1", deployment, limit: "500" }),
+    observeAllTasks: (deployment) => session.listTasks({ verbose: "2", deployment }),
     observeMaxInFlight: async (deployment) =>
       valueIn(await readManifest(deployment, (manifest) => seen(parseMaxInFlight(manifest)))) ?? {},
     observeManifest: (deployment) => readManifest(deployment, summarizeManifest),

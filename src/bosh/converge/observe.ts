@@ -25,7 +25,7 @@ const readOnlyTaskPattern = /^(retrieve vm-stats|fetch logs|ssh: )/;
 export async function observeBosh(
   declaration: BoshDeploymentDeclaration,
   reach: BoshClients,
-  run: Pick<BoshObservation, "attempts" | "agreed"> = { attempts: [] },
+  run: Pick<BoshObservation, "attempts" | "agreed" | "lasting"> = { attempts: [] },
 ): Promise<BoshObservation> {
   const { deployment } = declaration;
   const { director } = reach;
@@ -58,6 +58,9 @@ export async function observeBosh(
     if (isBusy || !hasEtcd || reach.quorum === undefined || !unhealthyGroups.has(group)) continue;
     quorums.set(group, await reach.quorum.observeQuorum(deployment, group));
   }
+  const outage = [...quorums.values()].some(mayHaveSeveralDown) && {
+    lastRepairId: (await director.observeAllTasks(deployment)).find(isRepairTask)?.id,
+  };
   const areSeveral =
     declaration.isMassRecovery || diagnoses.filter(({ condition }) => instanceNeedsRepair(condition)).length > 1;
   const maxInFlight =
@@ -68,7 +71,27 @@ export async function observeBosh(
     ...(resurrection.unread ?? []),
   ];
   const isPauseOurs = holdsPause(run.attempts);
-  return { ...observed, version, unread, maxInFlight, notListed, quorums, tasks, resurrection, isPauseOurs, ...run };
+  return {
+    ...observed,
+    ...outage,
+    version,
+    unread,
+    maxInFlight,
+    notListed,
+    quorums,
+    tasks,
+    resurrection,
+    isPauseOurs,
+    ...run,
+  };
+}
+
+function mayHaveSeveralDown(quorum: GroupQuorum): boolean {
+  return quorum.kind === "known" && quorum.voters.length >= 5 && quorum.voters.some(({ isHealthy }) => !isHealthy);
+}
+
+function isRepairTask({ description }: DirectorTask): boolean {
+  return /^(apply resolutions|create deployment|(recreate|restart|start) instance)$/.test(description);
 }
 
 function describeUnread(what: string, section: Section<unknown>): readonly string[] {

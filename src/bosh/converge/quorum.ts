@@ -2,7 +2,7 @@
 // because the director's view of a master VM does not show whether its etcd is a healthy voter.
 
 import { invariantError, isRecoveryError } from "../../core/errors";
-import type { EtcdAssessment } from "../../etcd/assessment";
+import { observedViews } from "../../etcd/assessment";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import { isSameId } from "../../etcd/member-id";
 import { planningOver, viewOf } from "../../etcd/plan/assess/views";
@@ -51,8 +51,8 @@ export function openQuorum({ etcds, open }: QuorumOptions): QuorumAccess {
   return {
     observeQuorum: async (deployment, group) => {
       try {
-        return await withMembers(deployment, group, async ({ assessment }) =>
-          quorumOfGroup(group, assessment, groupsWithSnapshot.has(group)),
+        return await withMembers(deployment, group, async (planning) =>
+          quorumOfGroup(group, planning, groupsWithSnapshot.has(group)),
         );
       } catch (error) {
         if (!isRecoveryError(error) || error.code === "invariant") throw error;
@@ -83,7 +83,7 @@ async function takeSnapshot(
   return members.storeSnapshot(saveSnapshot(planning, source.node, snapshotFileName(quorum), reason));
 }
 
-function quorumOfGroup(group: string, assessment: EtcdAssessment, hasVerifiedSnapshot: boolean): GroupQuorum {
+function quorumOfGroup(group: string, { input, assessment }: Planning, hasVerifiedSnapshot: boolean): GroupQuorum {
   const { quorum, clusterState, members } = assessment;
   const instanceOf = (node: string | undefined): InstanceRef | undefined =>
     node === undefined ? undefined : { group, id: node };
@@ -100,5 +100,6 @@ function quorumOfGroup(group: string, assessment: EtcdAssessment, hasVerifiedSna
       return { instance: instanceOf(member?.node), isHealthy: member?.state === "voting" };
     });
   const leader = instanceOf(members.find(({ isLeader }) => isLeader)?.node);
-  return { kind: "known", voters, leader, hasVerifiedSnapshot };
+  const timeSeconds = observedViews(input.views).find(({ node }) => quorum.nodes.includes(node))?.timeSeconds;
+  return { kind: "known", voters, leader, timeSeconds, hasVerifiedSnapshot };
 }

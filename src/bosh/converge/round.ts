@@ -43,13 +43,15 @@ export async function convergeBosh(options: BoshConvergeOptions) {
   let lockWaits: readonly LockWait[] = [];
   // The repairs that the operator approved in the preview. The preview ran in another process, so they are recomputed in round one.
   let agreed: readonly EscalationPath[] | undefined;
+  let lasting: BoshPlan["lasting"];
   let isCancelled = false;
   let rounds = 0;
   try {
     const { seen: observation, plan } = await repair({
-      observe: () => observeBosh(declaration, options, { attempts: [...attempts], agreed }),
+      observe: () => observeBosh(declaration, options, { attempts: [...attempts], agreed, lasting }),
       plan: (seen: BoshObservation) => {
         const nextPlan = options.planner(declaration, seen);
+        lasting = nextPlan.lasting ?? lasting;
         agreed ??= forecastEscalations(declaration, seen, nextPlan);
         options.onEvent?.({ kind: "planned", plan: nextPlan });
         return nextPlan;

@@ -1,11 +1,13 @@
-// Plans the repair of one BOSH deployment. The plan first removes a leftover resurrector pause and waits for running tasks. Then it
-// applies remedies (repairs of one instance), the least harmful first. In an instance group that forms a quorum, it disrupts only one
-// member at a time. The safeguards around disruptive steps are in disruptive-steps.ts.
+// Plans the repair of one BOSH deployment: diagnose the instances, propose a remedy for each, schedule the remedies, and pass the steps
+// through the gate. The plan first removes a leftover resurrector pause and waits for running tasks. The least harmful remedy comes
+// first, and only one member of a quorum group is disrupted at a time.
 
+import { advice, quorate } from "../../core/advice";
+import { type Consents, withAccepted } from "../../core/consent";
 import { isoTimeText } from "../../core/duration";
 import { type Finding, note } from "../../core/finding";
 import { knownFields } from "../../core/known-fields";
-import type { BoshBlocker, BoshDeploymentDeclaration, BoshObservation, BoshPlan } from "../bosh-plan";
+import type { BoshBlocker, BoshDeploymentDeclaration, BoshObservation, BoshPlan, DeploymentCase } from "../bosh-plan";
 import { type DiagnosedInstance, instanceNeedsRepair } from "../condition";
 import { compareInstances, type InstanceRef, instanceName, isSameInstance } from "../deployment";
 import type { PauseHolder } from "../director-access";
@@ -17,44 +19,79 @@ import { isDisruptiveHarm } from "../steps/step-kind";
 import { diagnoseInstances, mustRun, strayProblems } from "./diagnosis";
 import { disruptiveSteps, type InstanceRemedy } from "./disruptive-steps";
 import { notApprovedBlocker } from "./escalation";
-import { quorumBlocker, quorumGroupOf } from "./quorum";
+import { consentsOf, gateBoshSteps } from "./gate";
+import { quorumGroupOf } from "./quorum";
 import { chooseRemedy } from "./remedy";
-import { type DeploymentCase, remedyOf } from "./remedy-parts";
+import { remedyOf } from "./remedy-parts";
 
-export function planBoshDeployment(declaration: BoshDeploymentDeclaration, observation: BoshObservation): BoshPlan {
+/** Plans the repair. Tests replace `choose` to show that the gate stops a faulty remedy. */
+export function planBoshDeployment(
+  declaration: BoshDeploymentDeclaration,
+  observation: BoshObservation,
+  choose: typeof chooseRemedy = chooseRemedy,
+): BoshPlan {
   const given = { declaration, observation };
   const diagnoses = diagnoseInstances(observation);
   const drifts = diagnoses.filter((diagnosed) => isDrift(declaration, diagnosed));
-  const { tasks } = observation;
   const unread = (observation.unread ?? []).map((text) => note("director-partly-read", declaration.deployment, text));
   const holder = observation.isPauseOurs ? undefined : pauseHolder(observation.resurrection, declaration.deployment);
   if (holder !== undefined)
     return { diagnoses, drifts, steps: [], blockers: [repairUnderWay(declaration, holder)], putOff: [], notes: unread };
   // Another task may be causing the observed problems, or fixing them. Choose remedies only after it has finished.
-  if (tasks.length > 0 && observation.instances !== undefined)
-    return { diagnoses, drifts, steps: leftoverSteps(given), blockers: [], putOff: [], notes: unread };
-  const strays = strayProblems(declaration, observation);
-  const blockers: BoshBlocker[] = [...strays.blockers];
-  const putOff: BoshBlocker[] = [];
-  const notes: Finding[] = [...unread, ...strays.notes];
+  const isBusy = observation.tasks.length > 0 && observation.instances !== undefined;
+  const proposed = isBusy ? { treatments: [], blockers: [], notes: [] } : propose(given, diagnoses, choose);
+  const consents = consentsOf(given);
+  const gated = scheduleThroughGate(given, diagnoses, consents, (isFree) =>
+    isBusy
+      ? { steps: leftoverSteps(given), later: [], blockers: [], notes: [] }
+      : schedule(
+          given,
+          diagnoses.filter(isFree),
+          proposed.treatments.filter(({ diagnosed }) => isFree(diagnosed)),
+        ),
+  );
+  const deferred = gated.blockers.filter((blocker) => waitsForEtcd(declaration, diagnoses, blocker));
+  const blockers = [...proposed.blockers, ...gated.blockers.filter((blocker) => !deferred.includes(blocker))];
+  // If the agents were not queried, their state is unknown. Add a blocker, so that an empty plan is not reported as healthy.
+  if (gated.steps.length === 0 && observation.instances === undefined) blockers.push(notObserved(given));
+  const notes = [...unread, ...proposed.notes, ...gated.notes];
+  const plan = { diagnoses, drifts, steps: gated.steps, blockers, putOff: deferred.map(afterEtcdRepair), notes };
+  return withAccepted<BoshPlan>({ ...plan, lasting: consents.lasting }, consents);
+}
+
+/** Chooses a remedy for each instance, or reports why it has none. */
+function propose(given: DeploymentCase, diagnoses: readonly DiagnosedInstance[], choose: typeof chooseRemedy) {
+  const strays = strayProblems(given.declaration, given.observation);
+  const blockers = [...strays.blockers];
+  const notes = [...strays.notes];
   const treatments: InstanceRemedy[] = [];
   for (const diagnosed of diagnoses) {
     // Computed lazily: there can be thousands of instances, and most need no remedy.
     const others = () => diagnoses.filter((other) => other !== diagnosed);
-    const remedy = chooseRemedy(given, diagnosed, others);
+    const remedy = choose(given, diagnosed, others);
     if (remedy.kind === "note") notes.push(remedy.finding);
     if (remedy.kind === "blocked") blockers.push(remedy.blocker);
-    if (remedy.kind !== "steps") continue;
-    // A process restart cannot affect quorum, because etcd itself is never restarted here.
-    const blocker =
-      (isDisruptiveHarm(remedy.harm) ? quorumBlocker(given, diagnosed.instance) : undefined) ??
-      notApprovedBlocker(observation, diagnosed, remedy);
-    if (blocker === undefined) treatments.push({ diagnosed, remedy });
-    else if (isQuorumBlocker(blocker) && waitsForEtcd(declaration, diagnosed, others()))
-      putOff.push({ ...blocker, nextStep: `${etcdFirst}; if that repair is blocked: ${blocker.nextStep}` });
-    else blockers.push(blocker);
+    if (remedy.kind === "steps") treatments.push({ diagnosed, remedy });
   }
-  const chosen = oneOfEachGroup(declaration, inOrder(observation, treatments), notes);
+  return { treatments, blockers, notes };
+}
+
+interface Schedule extends Pick<BoshPlan, "steps" | "blockers" | "notes"> {
+  /** The steps of the remedies that wait for their turn or for approval. The gate's refusals of them are reported at once. */
+  readonly later: readonly BoshStep[];
+}
+
+/** Orders the approved remedies, and adds their safeguards. */
+function schedule(
+  given: DeploymentCase,
+  diagnoses: readonly DiagnosedInstance[],
+  treatments: readonly InstanceRemedy[],
+): Schedule {
+  const { declaration, observation } = given;
+  const refusals = treatments.map(({ diagnosed, remedy }) => notApprovedBlocker(observation, diagnosed, remedy));
+  const approved = treatments.filter((_, index) => refusals[index] === undefined);
+  const notes: Finding[] = [];
+  const chosen = oneOfEachGroup(declaration, inOrder(observation, approved), notes);
   const steps = [
     ...leftoverSteps(given),
     ...chosen.filter(({ remedy }) => !isDisruptiveHarm(remedy.harm)).flatMap(({ remedy }) => remedy.steps),
@@ -63,9 +100,30 @@ export function planBoshDeployment(declaration: BoshDeploymentDeclaration, obser
       ...sweep(given, diagnoses),
     ]),
   ];
-  // If the agents were not queried, their state is unknown. Add a blocker, so that an empty plan is not reported as healthy.
-  if (steps.length === 0 && observation.instances === undefined) blockers.push(notObserved(given));
-  return { diagnoses, drifts, steps, blockers, putOff, notes };
+  const later = treatments.filter((treatment) => !chosen.includes(treatment)).flatMap(({ remedy }) => remedy.steps);
+  return { steps, later, blockers: refusals.filter((refusal) => refusal !== undefined), notes };
+}
+
+/**
+ * Returns a schedule that the gate has passed as a whole. If the gate holds an instance, the schedule is made again without it, so that
+ * no snapshot, pause or wait is left of its remedy.
+ */
+function scheduleThroughGate(
+  given: DeploymentCase,
+  diagnoses: readonly DiagnosedInstance[],
+  consents: Consents,
+  make: (isFree: (diagnosed: DiagnosedInstance) => boolean) => Schedule,
+): Omit<Schedule, "later"> {
+  const held = new Map<string, readonly BoshBlocker[]>();
+  for (;;) {
+    const { steps, later, blockers, notes } = make(({ instance }) => !held.has(instanceName(instance)));
+    const verdict = gateBoshSteps(given, diagnoses, [...steps, ...later], consents);
+    const added = [...verdict].filter(([where]) => !held.has(where));
+    for (const [where, refusals] of added) held.set(where, refusals);
+    if (added.length > 0) continue;
+    // A step that is held again does not belong to its instance's remedy, so the whole schedule is in doubt.
+    return { steps: verdict.size === 0 ? steps : [], blockers: [...[...held.values()].flat(), ...blockers], notes };
+  }
 }
 
 /** Checks whether an instance needs repair or is still starting. */
@@ -74,23 +132,24 @@ function isDrift(declaration: BoshDeploymentDeclaration, { instance, condition }
   return instanceNeedsRepair(condition) || condition.kind === "starting" || isStoppedWrongly;
 }
 
-const etcdFirst = "let the ControlPlane resource repair etcd on the other members, then run `quorate up` again";
-
-function isQuorumBlocker({ reason }: BoshBlocker): boolean {
-  return reason === "several-nodes-down" || reason === "quorum-would-be-lost";
+function afterEtcdRepair(blocker: BoshBlocker): BoshBlocker {
+  const nextStep = advice`let the ControlPlane resource repair etcd on the other members, then run ${quorate("up")} again; if that repair is blocked: ${blocker.nextStep}`;
+  return { ...blocker, nextStep };
 }
 
 /**
- * Checks whether the agents of all other members of the instance's etcd group respond. If they do, only the state of etcd on those
- * members can block the repair of this instance.
+ * Checks whether the quorum blocks a repair although the agents of all other members of the etcd group respond. Only the state of etcd
+ * on those members is then in the way.
  */
 function waitsForEtcd(
   declaration: BoshDeploymentDeclaration,
-  { instance }: DiagnosedInstance,
-  others: readonly DiagnosedInstance[],
+  diagnoses: readonly DiagnosedInstance[],
+  { reason, where }: BoshBlocker,
 ): boolean {
-  const group = quorumGroupOf(declaration, instance);
-  const members = others.filter((other) => other.instance.group === group?.group);
+  if (reason !== "several-nodes-down" && reason !== "quorum-would-be-lost") return false;
+  const blocked = diagnoses.find(({ instance }) => instanceName(instance) === where);
+  const group = blocked && quorumGroupOf(declaration, blocked.instance);
+  const members = diagnoses.filter((other) => other !== blocked && other.instance.group === group?.group);
   const isResponsive = ({ condition: { kind } }: DiagnosedInstance) =>
     kind === "running" || kind === "starting" || kind === "process-failing";
   return group?.hasEtcd === true && members.length > 0 && members.every(isResponsive);
@@ -177,10 +236,7 @@ function sweep(given: DeploymentCase, diagnoses: readonly DiagnosedInstance[]): 
   if (!declaration.isMassRecovery || observation.instances !== undefined) return [];
   const swept = new Set(observation.attempts.flatMap(({ step }) => changedInstances(step)).map(instanceName));
   const unseen = diagnoses.filter(
-    ({ instance, condition }) =>
-      condition.kind === "not-observed" &&
-      !swept.has(instanceName(instance)) &&
-      quorumBlocker(given, instance) === undefined,
+    ({ instance, condition }) => condition.kind === "not-observed" && !swept.has(instanceName(instance)),
   );
   const [first] = unseen;
   if (first === undefined) return [];

@@ -1,6 +1,7 @@
 // Adds safeguards around disruptive remedies (repairs such as a reboot or a recreate). The order is: take a snapshot if data could be
 // lost, pause the resurrector, apply the remedies, resume the resurrector. Remedies that use a cloud check (`bosh cck`) share one check.
 
+import type { DeploymentCase } from "../bosh-plan";
 import type { DiagnosedInstance } from "../condition";
 import { compareInstances, instanceName } from "../deployment";
 import type { ProblemTarget } from "../resolution";
@@ -9,7 +10,7 @@ import type { BoshStep } from "../step";
 import type { ResolveProblemsStep } from "../steps/cloud-check";
 import { isDestructive } from "../steps/step-kind";
 import { quorumGroupOf } from "./quorum";
-import type { DeploymentCase, RemedySteps } from "./remedy-parts";
+import type { RemedySteps } from "./remedy-parts";
 import { isResurrectionActive } from "./resurrection";
 
 // The health monitor reads the resurrection configs once a minute. Source: cloudfoundry/bosh jobs/health_monitor/spec, intervals.

@@ -2,13 +2,21 @@
 // prediction before approving the run. A step that is more disruptive than predicted must wait for the next `up`.
 
 import type { BoshAttempt } from "../attempt";
-import type { BoshBlocker, BoshDeploymentDeclaration, BoshObservation, BoshPlan, EscalationPath } from "../bosh-plan";
+import type {
+  BoshBlocker,
+  BoshDeploymentDeclaration,
+  BoshObservation,
+  BoshPlan,
+  DeploymentCase,
+  EscalationPath,
+} from "../bosh-plan";
 import type { DiagnosedInstance } from "../condition";
 import { instanceName, isSameInstance } from "../deployment";
 import { changedInstances, remedyNoun } from "../step";
 import { harm } from "../steps/step-kind";
+import { consentsOf, gateBoshSteps } from "./gate";
 import { chooseRemedy } from "./remedy";
-import type { DeploymentCase, RemedySteps } from "./remedy-parts";
+import type { RemedySteps } from "./remedy-parts";
 
 /** Returns the escalation path of every instance that the plan may repair, now or later. Blocked instances have none. */
 export function forecastEscalations(
@@ -38,9 +46,10 @@ function forecastInstance(
   let attempts = observation.attempts;
   for (;;) {
     // Ignore the other instances. They may block this remedy now, but it may become possible once they are repaired.
-    const remedy = chooseRemedy({ declaration, observation: { ...observation, attempts } }, supposed, () => []);
+    const given = { declaration, observation: { ...observation, attempts } };
+    const remedy = chooseRemedy(given, supposed, () => []);
     const last = remedies.at(-1);
-    if (remedy.kind !== "steps" || remedy.harm <= (last?.harm ?? harm.none)) {
+    if (remedy.kind !== "steps" || remedy.harm <= (last?.harm ?? harm.none) || !passesGate(given, supposed, remedy)) {
       if (last === undefined) return undefined;
       const suspected = isSwept ? { isSuspected: true } : {};
       return { instance, remedies: remedies.map(({ steps }) => steps), harmMax: last.harm, ...suspected };
@@ -48,6 +57,12 @@ function forecastInstance(
     remedies.push(remedy);
     attempts = [...attempts, ...failedAttempts(remedy)];
   }
+}
+
+/** Leaves the votes out, because they change as other instances are repaired. The gate counts them when the remedy is planned. */
+function passesGate(given: DeploymentCase, diagnosed: DiagnosedInstance, { steps }: RemedySteps): boolean {
+  const withoutVotes = { ...given, declaration: { ...given.declaration, quorumGroups: [] } };
+  return gateBoshSteps(withoutVotes, [diagnosed], steps, consentsOf(given)).size === 0;
 }
 
 /** Returns made-up attempts in which the remedy did not help. Each has the result that makes the planner choose a further remedy. */

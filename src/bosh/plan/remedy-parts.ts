@@ -4,16 +4,11 @@
 import type { Finding } from "../../core/finding";
 import { knownFields } from "../../core/known-fields";
 import { type BoshAttempt, findUntouched } from "../attempt";
-import type { BoshBlocker, BoshBlockerReason, BoshDeploymentDeclaration, BoshObservation } from "../bosh-plan";
+import type { BoshBlocker, BoshBlockerReason, DeploymentCase } from "../bosh-plan";
 import type { DiagnosedInstance } from "../condition";
 import { type BoshInstance, isSameInstance } from "../deployment";
 import type { ResolutionPreference } from "../resolution";
 import { type BoshStep, harmOf, remedyNoun } from "../step";
-
-export interface DeploymentCase {
-  readonly declaration: BoshDeploymentDeclaration;
-  readonly observation: BoshObservation;
-}
 
 /** The inputs for choosing one instance's remedy. */
 export interface InstanceCase extends DiagnosedInstance, DeploymentCase {

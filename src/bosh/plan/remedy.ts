@@ -5,13 +5,13 @@
 import { unreachable } from "../../core/errors";
 import { note } from "../../core/finding";
 import { attemptsOn } from "../attempt";
+import type { DeploymentCase } from "../bosh-plan";
 import { type DiagnosedInstance, type FailingProcess, instanceNeedsRepair, isEtcdFailing } from "../condition";
 import { instanceName } from "../deployment";
 import { canChangeOneInstance, oneInstanceSince } from "../director-version";
 import type { BoshStep } from "../step";
 import {
   blocked,
-  type DeploymentCase,
   exhausted,
   type InstanceCase,
   listingOf,
@@ -57,7 +57,7 @@ export function chooseRemedy(
     case "stopped-on-purpose":
       return startOrNote(given);
     case "left-stopped":
-      return finishAction(given, condition.action);
+      return finishAction(given);
     case "process-failing":
       return isEtcdFailing(condition)
         ? {

@@ -2,7 +2,6 @@
 
 import { note } from "../../core/finding";
 import { canChangeOneInstance, oneInstanceSince } from "../director-version";
-import type { UnfinishedAction } from "../unfinished-action";
 import { describeCondition, mustRun } from "./diagnosis";
 import {
   blocked,
@@ -29,20 +28,9 @@ export function startOrNote(given: InstanceCase): Remedy {
   };
 }
 
-/**
- * Starts an instance that a recreate or restart left stopped. If a deploy or a similar task ran later, someone may want the instance to
- * stay stopped. In that case, the instance is started only if it is listed in `mustRun`.
- */
-export function finishAction(given: InstanceCase, { laterDeployId }: UnfinishedAction): Remedy {
-  const { name, declaration, condition } = given;
-  const reason = `${name} was ${describeCondition(condition)}`;
-  if (laterDeployId === undefined || mustRun(given.declaration, given.instance)) return start(given, reason);
-  return blocked(
-    given,
-    "stop-unexplained",
-    `${reason}; task ${laterDeployId} ran later and may have been meant to keep it stopped`,
-    `to start it, list it in \`mustRun\`; to keep it stopped, run \`bosh -d ${declaration.deployment} stop --no-converge ${name}\``,
-  );
+/** Starts an instance that a recreate or restart left stopped. */
+export function finishAction(given: InstanceCase): Remedy {
+  return start(given, `${given.name} was ${describeCondition(given.condition)}`);
 }
 
 /** Starts jobs that the director stopped for an update and never restarted, because the update was interrupted or pre-start failed. */

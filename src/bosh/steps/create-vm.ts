@@ -5,11 +5,12 @@
 import { instanceName } from "../deployment";
 import { recreateMs } from "../estimate";
 import { startOneInstance } from "./start-instance";
-import { type BoshStepKind, harm, type InstanceStep } from "./step-kind";
+import { type BoshStepKind, harm, type InstanceStep, startsJobs, voteOf } from "./step-kind";
 
 export const createVm: BoshStepKind<InstanceStep<"createVm">> = {
   kind: "createVm",
   effects: ["createVm", "startJobs"],
+  disturbs: ({ instance }) => [startsJobs(instance), voteOf(instance)],
   remedy: {
     instances: ({ instance }) => [instance],
     harm: () => harm.create,

@@ -2,7 +2,7 @@
 
 import { fromTask } from "../carry-out";
 import { instanceName, isSameInstance } from "../deployment";
-import { type BoshStepKind, harm, type InstanceStep } from "./step-kind";
+import { type BoshStepKind, harm, type InstanceStep, stopsVm } from "./step-kind";
 
 export interface DeleteVmStep extends InstanceStep<"deleteVm"> {
   /** The VM id at planning time. It is read again just before the deletion, and the step fails if it has changed. */
@@ -15,6 +15,7 @@ const deleteVmMs = 30_000;
 export const deleteVm: BoshStepKind<DeleteVmStep> = {
   kind: "deleteVm",
   effects: ["deleteVm"],
+  disturbs: ({ instance }) => stopsVm(instance),
   remedy: {
     instances: ({ instance }) => [instance],
     harm: () => harm.deleteVm,

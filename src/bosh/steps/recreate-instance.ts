@@ -3,11 +3,12 @@
 import { fromTask } from "../carry-out";
 import { instanceName } from "../deployment";
 import { recreateMs } from "../estimate";
-import { type BoshStepKind, harm, type InstanceStep } from "./step-kind";
+import { type BoshStepKind, harm, type InstanceStep, stopsVm } from "./step-kind";
 
 export const recreateInstance: BoshStepKind<InstanceStep<"recreateInstance">> = {
   kind: "recreateInstance",
   effects: ["stopJobs", "detachDisks", "deleteVm", "createVm", "startJobs"],
+  disturbs: ({ instance }) => stopsVm(instance),
   remedy: {
     instances: ({ instance }) => [instance],
     harm: () => harm.recreate,

@@ -7,7 +7,7 @@ import { estimateRecoveryMs, rebootMs } from "../estimate";
 import type { ProblemTarget } from "../resolution";
 import type { ResolveProblemsStep } from "./cloud-check";
 import { resolutionsStage, runCloudCheckStep } from "./cloud-check";
-import { type BoshStepKind, harm } from "./step-kind";
+import { type BoshStepKind, harm, stopsVm } from "./step-kind";
 
 /** The description and harm level of each resolution, keyed by the director's name for it. */
 const knownResolutions: Readonly<Record<string, { readonly order: string; readonly harm: number }>> = {
@@ -20,6 +20,7 @@ const knownResolutions: Readonly<Record<string, { readonly order: string; readon
 export const resolveProblems: BoshStepKind<ResolveProblemsStep> = {
   kind: "resolveProblems",
   effects: ["scanProblems", "applyResolutions"],
+  disturbs: ({ targets }) => targets.flatMap(({ instance }) => stopsVm(instance)),
   remedy: {
     instances: ({ targets }) => targets.map(({ instance }) => instance),
     harm: ({ targets }) =>

@@ -1,12 +1,17 @@
 // Restarts one process on an instance with monit.
 
 import { done } from "../carry-out";
+import { etcdProcess } from "../condition";
 import { instanceName } from "../deployment";
-import { type BoshStepKind, harm, type InstanceStep } from "./step-kind";
+import { type BoshStepKind, harm, type InstanceStep, voteOf } from "./step-kind";
 
 export const restartProcess: BoshStepKind<InstanceStep<"restartProcess"> & { readonly process: string }> = {
   kind: "restartProcess",
   effects: ["restartProcess"],
+  disturbs: ({ instance, process }) => [
+    { kind: "process", where: instanceName(instance), subject: process },
+    ...(process === etcdProcess ? [voteOf(instance)] : []),
+  ],
   remedy: {
     instances: ({ instance }) => [instance],
     harm: () => harm.restartProcess,

@@ -1,5 +1,6 @@
 // Pauses and resumes the resurrector for one deployment during a repair, using a dedicated resurrection config.
 
+import type { Disturbance } from "../../core/disturbance";
 import { done, type StepAccess } from "../carry-out";
 import { pauseRules, renderPause, renderRules } from "../resurrection";
 import type { BoshStepKind, DeploymentStep } from "./step-kind";
@@ -12,9 +13,14 @@ export const pauseRepeatsMax = 2;
 
 type PauseStep<Kind extends string> = DeploymentStep<Kind> & { readonly configName: string };
 
+function disturbsResurrector({ deployment }: DeploymentStep): readonly Disturbance[] {
+  return [{ kind: "settings", where: deployment, subject: "the resurrector" }];
+}
+
 export const pauseResurrection: BoshStepKind<PauseStep<"pauseResurrection">> = {
   kind: "pauseResurrection",
   effects: ["writeResurrectionConfig"],
+  disturbs: disturbsResurrector,
   repeatsMax: pauseRepeatsMax,
   describe: ({ deployment }) => `pause the resurrector for ${deployment}`,
   variables: ({ deployment }) => ({ content: renderRules(pauseRules(deployment)) }),
@@ -27,6 +33,7 @@ export const pauseResurrection: BoshStepKind<PauseStep<"pauseResurrection">> = {
 
 const removePause = {
   effects: ["removeResurrectionConfig"],
+  disturbs: disturbsResurrector,
   carryOut: async ({ configName }: { readonly configName: string }, { director }: StepAccess) => {
     await director.removeConfig(configName);
     return done;

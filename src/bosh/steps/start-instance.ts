@@ -3,11 +3,12 @@
 import { fromTask, type StepAccess, type StepEnd } from "../carry-out";
 import { instanceName } from "../deployment";
 import { recreateMs } from "../estimate";
-import { type BoshStepKind, harm, type InstanceStep } from "./step-kind";
+import { type BoshStepKind, harm, type InstanceStep, startsJobs } from "./step-kind";
 
 export const startInstance: BoshStepKind<InstanceStep<"startInstance">> = {
   kind: "startInstance",
   effects: ["createVm", "startJobs"],
+  disturbs: ({ instance }) => [startsJobs(instance)],
   remedy: {
     instances: ({ instance }) => [instance],
     harm: () => harm.start,

@@ -1,9 +1,10 @@
 // The interface for a kind of BOSH repair step. Each kind has a module in this directory and is listed in index.ts. Its template
 // shows the equivalent `bosh` commands; quorate itself calls the director's API.
 
+import type { Disturbance } from "../../core/disturbance";
 import type { StepKind } from "../../core/step-kind";
 import type { StepAccess, StepEnd } from "../carry-out";
-import type { InstanceRef } from "../deployment";
+import { type InstanceRef, instanceName } from "../deployment";
 
 export interface DeploymentStep<Kind extends string = string> {
   readonly kind: Kind;
@@ -38,6 +39,21 @@ export function isDestructive(harmDone: number): boolean {
   return harmDone >= harm.recreate;
 }
 
+/** The instance's vote. It counts only if the instance's group forms a quorum. */
+export function voteOf(instance: InstanceRef): Disturbance {
+  return { kind: "vote", where: instanceName(instance), subject: instance.group };
+}
+
+/** For a step that reboots or deletes a VM, or detaches its disk. */
+export function stopsVm(instance: InstanceRef): readonly Disturbance[] {
+  return [{ kind: "vm", where: instanceName(instance), subject: "every job" }, voteOf(instance)];
+}
+
+/** For a step that starts an instance's jobs on the data of its persistent disk. */
+export function startsJobs(instance: InstanceRef): Disturbance {
+  return { kind: "data", where: instanceName(instance), subject: "every job" };
+}
+
 export interface RemedyKind<Step> {
   /** Returns the instances that the step changes, in the step's order. */
   instances(step: Step): readonly InstanceRef[];
@@ -52,6 +68,7 @@ export interface RemedyKind<Step> {
 }
 
 export interface BoshStepKind<Step extends DeploymentStep> extends Omit<StepKind<Step>, "guide" | "variables"> {
+  disturbs(step: Step): readonly Disturbance[];
   /** Returns extra template variables. The template also gets the step's fields, with `instance` as "group/uuid". */
   variables?(step: Step): object;
   /** Omitted for a step that changes no instance. */

@@ -1,11 +1,13 @@
 // Takes and verifies a snapshot of a group's etcd, and stores it outside the instance that is about to be repaired.
 
+import { disturbsNothing } from "../../core/disturbance";
 import { done } from "../carry-out";
 import type { BoshStepKind, InstanceStep } from "./step-kind";
 
 export const takeEtcdSnapshot: BoshStepKind<InstanceStep<"takeEtcdSnapshot">> = {
   kind: "takeEtcdSnapshot",
   effects: ["saveSnapshot", "verifySnapshot"],
+  disturbs: disturbsNothing,
   describe: ({ instance }) => `save and verify an etcd snapshot of instance group ${instance.group}`,
   variables: ({ instance: { group } }) => ({
     group,

@@ -1,5 +1,6 @@
 // Waits for an instance that is starting. Changes nothing.
 
+import { disturbsNothing } from "../../core/disturbance";
 import { done } from "../carry-out";
 import { instanceName, isSameInstance } from "../deployment";
 import type { BoshStepKind, InstanceStep } from "./step-kind";
@@ -10,6 +11,7 @@ const pollMs = 15_000;
 export const waitForInstance: BoshStepKind<InstanceStep<"waitForInstance"> & { readonly timeoutMs: number }> = {
   kind: "waitForInstance",
   effects: [],
+  disturbs: disturbsNothing,
   ifRepeated: ({ reason }) => `${reason} and has not come up`,
   describe: ({ instance, timeoutMs }) =>
     `wait up to ${inSeconds(timeoutMs)} for ${instanceName(instance)} to be running`,

@@ -1,5 +1,6 @@
 // Waits until the health monitor has read the resurrection configs again. Changes nothing.
 
+import { disturbsNothing } from "../../core/disturbance";
 import { done } from "../carry-out";
 import { pauseRepeatsMax } from "./resurrection-pause";
 import type { BoshStepKind, DeploymentStep } from "./step-kind";
@@ -7,6 +8,7 @@ import type { BoshStepKind, DeploymentStep } from "./step-kind";
 export const waitForMonitor: BoshStepKind<DeploymentStep<"waitForMonitor"> & { readonly waitMs: number }> = {
   kind: "waitForMonitor",
   effects: [],
+  disturbs: disturbsNothing,
   repeatsMax: pauseRepeatsMax,
   estimateMs: ({ waitMs }) => waitMs,
   describe: ({ waitMs }) => `wait ${Math.ceil(waitMs / 1000)} s for the health monitor`,

@@ -1,11 +1,13 @@
 // Waits for a task started by another user, or by an interrupted quorate run, to finish. Changes nothing.
 
+import { disturbsNothing } from "../../core/disturbance";
 import { done } from "../carry-out";
 import type { BoshStepKind, DeploymentStep } from "./step-kind";
 
 export const waitForTask: BoshStepKind<DeploymentStep<"waitForTask"> & { readonly taskId: number }> = {
   kind: "waitForTask",
   effects: [],
+  disturbs: disturbsNothing,
   ifRepeated: () => undefined,
   describe: ({ taskId }) => `wait for task ${taskId}`,
   carryOut: async ({ taskId }, { director, onProgress }) => {

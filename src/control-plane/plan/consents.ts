@@ -9,6 +9,7 @@ export function consentsOf(controlPlane: ControlPlaneDeclaration, ofRun: GivenCo
   return new Consents({
     accept: controlPlane.accept,
     allowRollback: controlPlane.allowRollback,
+    repairSeveral: controlPlane.repairSeveral,
     ...ofRun,
   });
 }

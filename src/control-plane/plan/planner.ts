@@ -86,6 +86,7 @@ export class Planner {
   private lastObservations: readonly NodeObservation[] = [];
   private lastEtcdInput: EtcdPlanInput | undefined;
   private hasTakenBack = false;
+  private lasting: Consents["lasting"] = [];
   private readonly agreed: AgreedPlan;
   private readonly restore = new RestoreStage((controlPlane, observations) =>
     this.make({ ...this.inputFor(observations), controlPlane }),
@@ -153,7 +154,7 @@ export class Planner {
 
   private newConsents(): Consents {
     const { controlPlane, onlyNodes } = this.options;
-    return consentsOf(controlPlane, { onlyNodes });
+    return consentsOf(controlPlane, { lasting: this.lasting, onlyNodes });
   }
 
   private wordAdvice(plan: Plan): Plan {
@@ -259,7 +260,10 @@ export class Planner {
       this.make(this.inputFor(observations), (input) => {
         this.lastEtcdInput = input;
       });
-    return cache === undefined ? make() : cache(this.known, observations, make);
+    // With a consent by ID, a plan also depends on the run's earlier plans.
+    return cache === undefined || this.options.controlPlane.accept?.length
+      ? make()
+      : cache(this.known, observations, make);
   }
 
   private make({ controlPlane, observations, history }: PlannerInput, onEtcd?: (input: EtcdPlanInput) => void): Plan {
@@ -274,6 +278,7 @@ export class Planner {
       };
       return planControlPlane(allowed, observations, history, makeEtcdPlan, { ...limits, ...scope });
     });
+    this.lasting = consents.lasting;
     return withAccepted(plan, consents);
   }
 }

@@ -7,6 +7,8 @@ import { type GivenConsents, riskTable } from "./table";
 
 /** The consents of one plan. */
 export class Consents {
+  private readonly kept = new Map<string, Risk>();
+
   constructor(
     private readonly given: GivenConsents = {},
     private readonly used = new Map<string, AcceptedRisk>(),
@@ -26,11 +28,18 @@ export class Consents {
     return [...this.used.values()];
   }
 
+  /** The risks that were accepted by ID, and whose facts the steps will change. The run's later plans must be given them. */
+  get lasting(): readonly Risk[] {
+    return [...new Set([...(this.given.lasting ?? []), ...this.kept.values()])];
+  }
+
   /** Checks whether the risk is accepted, and lists it if so. */
-  accepts(risk: Risk): boolean {
+  accepts(current: Risk): boolean {
+    const risk = this.given.lasting?.find((accepted) => remainsOf(current, accepted)) ?? current;
     const named = nameRisk(risk);
     const by = this.given.accept?.includes(named.id) === true ? "accept" : aliasFor(risk, this.given);
     if (by !== undefined) this.used.set(named.id, { ...named, by });
+    if (by === "accept" && riskTable[risk.kind].remainsOf !== undefined) this.kept.set(named.id, risk);
     return by !== undefined;
   }
 
@@ -41,6 +50,10 @@ export class Consents {
     const nextStep = advice`${refusal.nextStep}; to go ahead anyway, ${acceptRisks(open.map(({ id }) => id))}`;
     return { ...refusal, risks: open, nextStep, nextActions: actionsOf({ ...refusal, nextStep }) };
   }
+}
+
+function remainsOf<Kind extends RiskKind>(risk: Risk<Kind>, accepted: Risk): boolean {
+  return riskTable[risk.kind].remainsOf?.(risk, accepted) === true;
 }
 
 function aliasFor<Kind extends RiskKind>(risk: Risk<Kind>, given: GivenConsents): string | undefined {

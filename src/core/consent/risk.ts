@@ -15,6 +15,19 @@ interface FileFacts {
 interface RiskFacts extends RestoreRiskFacts {
   /** `incarnation` identifies the process, VM or data as it is now, such as a container ID. */
   "no-reason": { readonly subject: string; readonly incarnation: string };
+  "several-down": {
+    readonly cluster: string;
+    readonly members: readonly string[];
+    /** The nodes that have yet to join. Each is down for a moment while it does. */
+    readonly joining?: readonly string[];
+    /** Tells this outage from a later one of the same members. */
+    readonly outage: string;
+    /** Set if the members are down because the declaration has restored or adopted this cluster. */
+    readonly follows?: "restore" | "adoption" | undefined;
+  };
+  "unexplained-stop": { readonly taskIds: readonly number[] };
+  /** `known` lists the cluster IDs and revisions that etcd had reached. The live revision would change with every write. */
+  "backup-of-older-data": { readonly clusterId: string; readonly known: readonly string[] };
   "last-copy": { readonly subject: string; readonly incarnation: string };
   "data-switch": { readonly from: string; readonly to: string; readonly changedAt: number | undefined };
   "unproven-manifest": { readonly pod: string; readonly incarnation: string; readonly triedOn: string };
@@ -73,4 +86,15 @@ export function nameRisk({ kind, where, facts, summary }: Risk): NamedRisk {
     .sort(([a], [b]) => (a < b ? -1 : 1));
   const digest = createHash("sha256").update(JSON.stringify([kind, where, sorted]));
   return { id: `${kind}-${digest.digest("hex").slice(0, 10)}`, kind, where, summary };
+}
+
+export function severalDownRisk(facts: RiskFacts["several-down"]): Risk {
+  const summary = `repair one member at a time, although several have failed: ${facts.members.join(", ")}`;
+  return { kind: "several-down", where: "", facts, summary };
+}
+
+/** Returns the UTC month of a Unix time. As a fact, it ends a consent that no run has used. */
+export function monthOf(timeSeconds: number): string {
+  const time = new Date(timeSeconds * 1000);
+  return `${time.getUTCFullYear()}-${time.getUTCMonth() + 1}`;
 }

@@ -9,6 +9,11 @@ import type { Risk, RiskKind } from "./risk";
 export interface GivenConsents {
   readonly restore?: RestoreConsents | undefined;
   readonly accept?: readonly string[] | undefined;
+  /** The `lasting` risks of the run's earlier plans. */
+  readonly lasting?: readonly Risk[] | undefined;
+  readonly repairSeveral?: boolean | undefined;
+  readonly mustRun?: readonly string[] | undefined;
+  readonly acceptOlder?: boolean | undefined;
   /** The nodes selected with `--node`. */
   readonly onlyNodes?: readonly string[] | undefined;
   /** True once this run has taken a file back. */
@@ -31,6 +36,8 @@ interface Row<Kind extends RiskKind> {
   /** The facts that the ID covers. */
   readonly facts: string;
   readonly aliases: readonly Alias<Kind>[];
+  /** Only for a risk whose facts the accepted steps change. Checks whether `risk` is what remains of `accepted`, in the same run. */
+  remainsOf?(risk: Risk<Kind>, accepted: Risk): boolean;
 }
 
 /** Rules report no risk for the nodes that a run leaves out. */
@@ -53,6 +60,53 @@ export const riskTable: { readonly [Kind in RiskKind]: Row<Kind> } = {
     meaning: "A step disturbs something that works, although no fault, edit or drift calls for it.",
     facts: "the process, VM or data as it is now",
     aliases: [],
+  },
+  "several-down": {
+    meaning:
+      "Members of etcd are repaired one at a time while several are down. Their common cause could take down another one, and the quorum with it. The consent lasts to the end of the run, unless another member fails.",
+    facts: "the failed members, their IDs and data (on BOSH: the last task that repaired an instance), and the month",
+    aliases: [
+      { name: "repairSeveral", scope: "in every outage", covers: (_, { repairSeveral }) => repairSeveral === true },
+      {
+        name: "etcd.restore",
+        scope: "in the cluster that it restored",
+        covers: ({ facts }) => facts.follows === "restore",
+      },
+      {
+        name: "etcd.acceptCluster",
+        scope: "until the other nodes have rejoined",
+        covers: ({ facts }) => facts.follows === "adoption",
+      },
+    ],
+    remainsOf: ({ facts }, { kind, facts: first }) =>
+      kind === "several-down" &&
+      facts.cluster === first.cluster &&
+      facts.members.length <= first.members.length + (first.joining?.length ?? 0) &&
+      facts.members.every((member) => first.members.includes(member) || first.joining?.includes(member)),
+  },
+  "unexplained-stop": {
+    meaning:
+      "A BOSH instance that an unfinished task left stopped is started, although a later task may have been meant to keep it stopped.",
+    facts: "the instance and both tasks",
+    aliases: [
+      {
+        name: "mustRun",
+        scope: "for the listed instances",
+        covers: ({ where }, { mustRun }) => mustRun?.includes(where) === true,
+      },
+    ],
+  },
+  "backup-of-older-data": {
+    meaning:
+      "etcd is backed up although it has less data than before. That backup becomes the newest, and retention can later remove those with the lost data.",
+    facts: "the cluster, the newest backup and the recorded revision",
+    aliases: [
+      {
+        name: "--accept-older",
+        scope: "in that `backup create`",
+        covers: (_, { acceptOlder }) => acceptOlder === true,
+      },
+    ],
   },
   "last-copy": {
     meaning: "A step stops the last working copy of a service that normally has several.",

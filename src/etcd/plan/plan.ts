@@ -8,7 +8,6 @@ import { type EtcdPlanInput, etcdOf, type Planning, planningOf, settingsOf } fro
 import type { EtcdStep } from "../steps";
 import { requireAccess } from "./access";
 import { assessEtcd } from "./assess";
-import { isRejoinAccepted } from "./assess/cluster-identity";
 import { discardMisroutedAnswers } from "./assess/misrouting";
 import { withRetiredVoters } from "./assess/retired-voters";
 import { unsafeStartBlocker } from "./assess/unsafe-start";
@@ -28,11 +27,10 @@ import { planWithQuorum } from "./with-quorum";
 import { type MembersPlan, planWithoutQuorum } from "./without-quorum";
 
 function assess(given: EtcdPlanInput): Planning {
-  const repairSeveral = given.repairSeveral || isRejoinAccepted(given);
   const merged = withRetiredVoters(given);
   // Ties between nodes are broken by name, whatever order the probes finished in.
   const views = [...merged.views].sort((a, b) => (a.node < b.node ? -1 : 1));
-  const input = { ...merged, repairSeveral, views: discardMisroutedAnswers(merged.etcd, views) };
+  const input = { ...merged, views: discardMisroutedAnswers(merged.etcd, views) };
   const assessment = assessEtcd(input.etcd, input.views, input.history, input.definitionDrifts);
   return planningOf(input, assessment);
 }

@@ -22,11 +22,10 @@ import { waitForMember } from "../steps/wait-for-member";
 import { voteCountOf } from "../vote-count";
 import { isDown } from "./assess/completeness";
 import { missingHashes } from "./assess/hash-need";
-import { isTimedOut } from "./assess/timeouts";
 import { type Chain, extendChain } from "./chain";
 import { diskFullBlocker } from "./disk-space";
-import { hasYetToJoin, installationBlocker } from "./members/add-blockers";
-import { isRefused, memberBlockers, timeoutBlocker } from "./members/blockers";
+import { installationBlocker } from "./members/add-blockers";
+import { isRefused, memberBlockers } from "./members/blockers";
 import {
   clearUnlisted,
   finishLearner,
@@ -37,6 +36,7 @@ import {
   transferLeadership,
 } from "./members/replace";
 import { retireInactive, retireServing, unknownRetiredBlockers } from "./members/retire";
+import { severalDown } from "./members/several-down";
 import { correctPeerUrls, reportUndeclaredMembers } from "./members/tidy-membership";
 import { act, blocker, firstNode, nothing, type PlanPart, refuse } from "./plan-part";
 import { expiredCertificateBlocker, startBlocker } from "./preflight";
@@ -212,31 +212,6 @@ function resumePaused(planning: Planning): readonly EtcdStep[] {
     const reason = `etcd on ${member.node} is running but would not be restarted if it exited (${etcd.service.detail || "paused"})`;
     return [resumeService(planning, member.node, reason)];
   });
-}
-
-// guard: replace-while-several-down
-function severalDown(planning: QuorumPlanning): EtcdBlocker | undefined {
-  const down = keptMembers(planning).filter((member) => member.state !== "voting" && !hasYetToJoin(planning, member));
-  const [first] = down;
-  // One stopped member may be started even if other members were only partly observed, because a start can only add a vote.
-  const known = down.filter((member) => isDown(member, etcdOf(planning, member.node)));
-  if (known.length < 2 && known.every(({ state }) => ["stopped", "starting"].includes(state))) return undefined;
-  // A declared restore implies `repairSeveral`.
-  if (first === undefined || down.length < 2 || planning.input.repairSeveral || planning.quorum.isRestored)
-    return undefined;
-  // A slow member delays the repair of another member, but does not count as a second failure.
-  const slow = down.filter(isTimedOut);
-  if (slow[0] !== undefined && down.length - slow.length < 2) return timeoutBlocker(planning, slow[0]);
-  const nodes = down.map((member) => `${member.node} (${member.state})`).join(", ");
-  const unreachable = down.filter((member) => member.state === "unreachable");
-  return blocker(
-    "several-nodes-down",
-    first.node,
-    `${down.length} members are down at once: ${nodes}; the same cause could take down another member during the repair`,
-    unreachable.length > 0
-      ? `bring ${unreachable.map((member) => member.node).join(", ")} back, or find the cause and set repairSeveral: true`
-      : "find the common cause, then set repairSeveral: true to repair the members one at a time",
-  );
 }
 
 // guard: repair-corrupt-without-majority

@@ -46,7 +46,10 @@ export async function rehearseLive(given: PlannerInput, options: NodeOptions = {
 
 /** Returns the simulated copies of the nodes to try, the most complete copy first. */
 function copiesOf(given: PlannerInput, real: Plan): readonly RehearsalSetup[] {
-  const { controlPlane, observations, history, request, ...scope } = given;
+  const { controlPlane: declared, observations, history, request, ...scope } = given;
+  // A copy has other file times, so the risk would have another ID there.
+  const isSeveralAccepted = real.accepted?.some(({ kind, by }) => kind === "several-down" && by === "accept");
+  const controlPlane = isSeveralAccepted ? { ...declared, repairSeveral: true } : declared;
   const { backups: _backups, directory: _directory, ...recorded } = history;
   // A run that follows a crash must not stop at "a restore is not needed".
   const known = { ...recorded, ...scope, ...(request === "files" && { request }) };
@@ -74,7 +77,7 @@ function copiesOf(given: PlannerInput, real: Plan): readonly RehearsalSetup[] {
   const members = {
     ...known,
     ...(history.backupFiles && { backupFiles: ofMembers(history.backupFiles, Object.keys(input.etcd.members)) }),
-    controlPlane: { ...controlPlaneOfMembers(input.etcd, input, input.pods), ignoreChanges },
+    controlPlane: { ...controlPlaneOfMembers(input.etcd, controlPlane, input.pods), ignoreChanges },
   };
   return [...whole, { subject: members, world: worldOfMembers(settle(etcd), "live") }];
 }

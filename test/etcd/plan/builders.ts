@@ -246,7 +246,6 @@ export function planInput(
     etcd,
     views,
     history: noHistory,
-    repairSeveral: false,
     manifestDirectory: "/m",
     archiveDirectory: "/a",
     pods: {},

@@ -1,6 +1,7 @@
 // Tests plans for a node that was rebuilt with its own CA. Its certificates match each other, but not those of its peers.
 
 import { expect } from "chai";
+import { Consents } from "../../../src/core/consent";
 import type { EtcdCertificate, EtcdMember } from "../../../src/etcd/observation";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import { parseCertificates } from "../../../src/etcd/probe/certificates";
@@ -40,7 +41,7 @@ const signedBy = ({ authority, member }: typeof ours, also = ""): Change =>
 const plan = (first: readonly Change[], others: readonly Change[] = [signedBy(ours)]) => {
   const healthy = healthyViews(membership(nodeNames(3)), nodeNames(3));
   const views = nodeNames(3).reduce((all, node) => change(all, node, ...(node === "cp-0" ? first : others)), healthy);
-  return planEtcd(planInput(declare(3), views, { repairSeveral: true }));
+  return planEtcd(planInput(declare(3), views, { consents: new Consents({ repairSeveral: true }) }));
 };
 
 describe("planEtcd for a member that needs to rejoin", () => {

@@ -1,6 +1,7 @@
 // Tests plans when a member was added but has not started. If its node is not declared, it may be about to start.
 
 import { expect } from "chai";
+import { Consents } from "../../../src/core/consent";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import { expectWording } from "../../wording";
 import {
@@ -55,7 +56,7 @@ describe("planEtcd with a member that was added but has not started", () => {
       data({ offline: { revision: 1002, totalKeys: 300 } }),
     );
     const { assessment, steps } = planEtcd(
-      planInput(declare(3), change(unasked, "cp-2", wiped), { repairSeveral: true }),
+      planInput(declare(3), change(unasked, "cp-2", wiped), { consents: new Consents({ repairSeveral: true }) }),
     );
     expect(assessment.clusterState.kind).to.equal("tool-failure");
     expect(steps.map(({ kind, node }) => [kind, node])[0]).to.deep.equal(["etcdWaitForMember", "cp-1"]);

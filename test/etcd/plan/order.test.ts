@@ -1,6 +1,7 @@
 // Tests the order of steps in etcd plans, and the blockers that protect that order.
 
 import { expect } from "chai";
+import { Consents } from "../../../src/core/consent";
 import type { EtcdNodeView } from "../../../src/etcd/assessment";
 import type { EtcdDeclaration } from "../../../src/etcd/declaration";
 import { planEtcd } from "../../../src/etcd/plan/plan";
@@ -35,7 +36,7 @@ function plan(etcd: EtcdDeclaration, views: readonly EtcdNodeView[], more: objec
     etcd,
     views,
     history: { ...noHistory, lastRevision: 900 },
-    repairSeveral: true,
+    consents: new Consents({ repairSeveral: true }),
     manifestDirectory: "/etc/kubernetes/manifests",
     archiveDirectory: "/var/lib/quorate/archive",
     pods: {},

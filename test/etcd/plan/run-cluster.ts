@@ -1,5 +1,6 @@
 // Runs the real planner against the simulated cluster until no steps remain, optionally with a crash after one effect.
 
+import { Consents } from "../../../src/core/consent";
 import type { EtcdHistory } from "../../../src/etcd/assessment";
 import type { EtcdPlan } from "../../../src/etcd/etcd-plan";
 import { planEtcd } from "../../../src/etcd/plan/plan";
@@ -70,7 +71,7 @@ export function inputOf(world: EtcdWorld, options: RunOptions = {}): EtcdPlanInp
       backups: [...(options.history?.backups ?? []), ...world.backups],
       variants: world.variants,
     },
-    repairSeveral: options.repairSeveral ?? false,
+    consents: new Consents({ repairSeveral: options.repairSeveral ?? false }),
     manifestDirectory: "/etc/kubernetes/manifests",
     archiveDirectory: "/var/lib/quorate/archive",
     pods: Object.fromEntries(names.map((name) => [name, pod])),

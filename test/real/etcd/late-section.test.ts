@@ -1,6 +1,7 @@
 // A voter with a timed-out probe section does not count as a vote, so no other member is removed in the meantime.
 
 import { expect } from "chai";
+import { Consents } from "../../../src/core/consent";
 import type { EtcdObservation } from "../../../src/etcd/observation";
 import { planEtcd } from "../../../src/etcd/plan/plan";
 import { lateMember } from "../../etcd/probe/late-member";
@@ -34,7 +35,7 @@ describe("a real etcd voter with a timed-out probe section", function () {
       const views = input.views.map((view) =>
         view.kind === "observed" && view.node === partial ? { ...view, etcd: lose(view.etcd) } : view,
       );
-      const { steps, blockers } = planEtcd({ ...input, views, repairSeveral: true });
+      const { steps, blockers } = planEtcd({ ...input, views, consents: new Consents({ repairSeveral: true }) });
       expect(steps, part).to.deep.equal([]);
       expect(blockers.find(({ where }) => where === partial)?.reason, part).to.equal("etcd-timeout");
     }

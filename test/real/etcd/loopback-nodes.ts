@@ -148,7 +148,6 @@ export class LoopbackNodes {
       etcd: this.declaration(change),
       views: await this.views(),
       history: { lastRevision: undefined, backups: this.backups, variants: this.variants },
-      repairSeveral: false,
       manifestDirectory: "/nonexistent/manifests",
       archiveDirectory: join(this.cluster.folder, "archive"),
       pods: {},

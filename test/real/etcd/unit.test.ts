@@ -103,7 +103,7 @@ describe("a member under systemd that joins, on real etcd 3.5", function () {
 
   function start(definition: EtcdDefinition) {
     const views = change(healthyViews(membership(names), names), joining, fields({ definition }));
-    const input = { etcd: declared(), views, history: noHistory, repairSeveral: false, manifestDirectory: "/m" };
+    const input = { etcd: declared(), views, history: noHistory, manifestDirectory: "/m" };
     const whole = { ...input, archiveDirectory: "/a", pods: {}, definitionDrifts: {} };
     const planning = planningOf(whole, assessEtcd(whole.etcd, views, noHistory));
     const members = names.map((name) => ({ name, peerUrl: cluster.member(name).peerUrl }));

@@ -3,6 +3,7 @@
 
 import { expect } from "chai";
 import type { EtcdPlanner } from "../../../src/control-plane/plan/propose/etcd";
+import { Consents } from "../../../src/core/consent";
 import type { EtcdNodeView } from "../../../src/etcd/assessment";
 import type { EtcdPlan } from "../../../src/etcd/etcd-plan";
 import { planEtcd } from "../../../src/etcd/plan/plan";
@@ -338,7 +339,7 @@ const broken: readonly BrokenPlanner[] = [
       topology: { ...etcd, members: 5 },
       faults: ["cp-3", "cp-4"].flatMap((node) => [fault("disk-lost", node), fault("etcd-stopped", node)]),
     },
-    planner: (input) => planEtcd({ ...input, repairSeveral: true }),
+    planner: (input) => planEtcd({ ...input, consents: new Consents({ repairSeveral: true }) }),
   },
   {
     rule: "bound locks",

@@ -126,7 +126,6 @@ export function etcdInputOf(
     ),
     history: withDeclaredIdentity(etcd, history),
     consents: consentsOf(controlPlane),
-    repairSeveral: controlPlane.repairSeveral,
     probeTimeoutSeconds: controlPlane.probeTimeoutSeconds,
     renewBeforeDays: controlPlane.certificates?.renewBeforeDays,
     manifestDirectory: controlPlane.manifestDirectory,

@@ -54,7 +54,6 @@ const advice: Readonly<Partial<Record<BlockerReason, Advice>>> = {
   "etcd-node-unready": fix("settings", "storage"),
   "etcd-access-denied": () => [{ kind: "update-declaration" }],
   "etcd-pod-undeclared": () => [{ kind: "update-declaration" }],
-  "several-nodes-down": () => [{ kind: "edit-declaration", edits: [{ path: ["repairSeveral"], value: true }] }],
 };
 
 /** Returns the plan with `nextActions` on every blocker. */

@@ -36,6 +36,6 @@ export function planningOver(etcd: EtcdDeclaration, seen: readonly EtcdNodeView[
   );
   const history: EtcdHistory = { lastRevision, backups: [] };
   const assessment = assessEtcd(etcd, views, history);
-  const rest = { repairSeveral: false, manifestDirectory: "", archiveDirectory: "", pods: {}, definitionDrifts: {} };
+  const rest = { manifestDirectory: "", archiveDirectory: "", pods: {}, definitionDrifts: {} };
   return planningOf({ etcd, views, history, ...rest }, assessment);
 }
