@@ -3,8 +3,8 @@
 
 import { type RecordedCas, sharesFingerprint } from "../../certificates/observation";
 import { keyIdOf, readCertificates } from "../../certificates/pem";
+import { advice, quorate } from "../../core/advice";
 import type { Finding } from "../../core/finding";
-import { quoteWord } from "../../core/quote";
 import { isCaRole } from "../../etcd/declared-fields";
 import { type NodeObservation, valueIn } from "../../nodes/observation";
 import type { VerifiedBackup } from "./backup";
@@ -74,8 +74,16 @@ export function findBackupCaMismatches(
       })
       .map(({ path }) => path);
     if (paths.length === 0) return [];
-    const passphrase = record.isEncrypted ? " --passphrase-file FILE" : "";
-    const restore = `quorate restore-pki -n ${node}=HOST --backup ${quoteWord(folder)}${passphrase} --replace-authorities`;
+    const passphrase = record.isEncrypted ? ["--passphrase-file", "FILE"] : [];
+    const restore = quorate(
+      "restore-pki",
+      "-n",
+      `${node}=HOST`,
+      "--backup",
+      folder,
+      ...passphrase,
+      "--replace-authorities",
+    );
     return [
       {
         kind: "backup-ca-differs",
@@ -84,7 +92,7 @@ export function findBackupCaMismatches(
         cause: `CA differs from the newest backup: ${paths.join(", ")}`,
         nextStep: nodesAgree
           ? "check that the backup directory belongs to this cluster, then take a new backup"
-          : `if the CA was replaced on purpose, take a new backup; otherwise, if you trust this backup and it belongs to this cluster, run \`${restore}\``,
+          : advice`if the CA was replaced on purpose, take a new backup; otherwise, if you trust this backup and it belongs to this cluster, run ${restore}`,
       },
     ];
   });

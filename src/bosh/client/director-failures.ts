@@ -1,4 +1,5 @@
 // Builds the errors for failed director requests. Each says what failed, where, and what to do next.
+import { advice, quorate } from "../../core/advice";
 import { hostUnreachableError, inputError, isRecoveryError, RecoveryError, unsupportedError } from "../../core/errors";
 import { isJsonObject, parsedJson } from "../../core/json";
 import type { HttpResponse, TransportFailure } from "./http";
@@ -95,7 +96,7 @@ export function lostStartError({ address, purpose }: RequestPurpose, cause: unkn
     {
       nodeName: address,
       cause,
-      hint: "wait a minute, then run `quorate preview`: it finds the task if it did start",
+      hint: advice`wait a minute, then run ${quorate("preview")}: it finds the task if it did start`,
     },
   );
 }
@@ -105,7 +106,7 @@ export function ambiguousStartError({ address, purpose }: RequestPurpose, taskId
   return hostUnreachableError(
     "timeout",
     `the response from the director ${address} to "${purpose}" was lost, and several tasks match (${taskIds.join(", ")}); the request was not retried`,
-    { nodeName: address, hint: "run `quorate up` again: it waits for these tasks" },
+    { nodeName: address, hint: advice`run ${quorate("up")} again: it waits for these tasks` },
   );
 }
 

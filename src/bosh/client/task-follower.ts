@@ -1,6 +1,7 @@
 // Follows a task until it finishes. Each poll reads the task's state first and its event output second, so the last events of a
 // finished task are never missed. The output is read from the previous offset, so no event is shown twice.
 
+import { advice, quorate } from "../../core/advice";
 import type { Clock } from "../../core/clock";
 import { RecoveryError } from "../../core/errors";
 import type { TaskProgress } from "../director-access";
@@ -53,7 +54,7 @@ export function taskFollower(session: DirectorSession, clock: Clock, pollMs: num
           message: `timed out waiting for task ${taskId} (${task.description}) on the director ${session.address}`,
           nodeName: session.address,
           retriable: true,
-          hint: `the task is still running: follow it with \`bosh task ${taskId}\`; the next \`quorate up\` waits for it`,
+          hint: advice`the task is still running: follow it with \`bosh task ${taskId}\`; the next ${quorate("up")} waits for it`,
         });
       }
       await clock.sleep(Math.max(pollMs, Math.min(pauseMsMax, Math.floor(silentMs / 4))));

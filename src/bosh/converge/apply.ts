@@ -2,6 +2,7 @@
 // lock, or (once) for an orphaned lock to expire. The step is then dropped and the caller plans again: the lock holder may have
 // fixed the problem, and other instances may have failed in the meantime.
 
+import { quorate } from "../../core/advice";
 import { isRecoveryError } from "../../core/errors";
 import { valueIn } from "../../nodes/observation";
 import type { BoshStepOutcome, Locked, LockWait, StepAccess } from "../carry-out";
@@ -76,5 +77,5 @@ function describeLock(
     lock === undefined
       ? "the director does not list the lock"
       : `it expires at ${new Date(lock.expiresAtSecs * 1000).toISOString()} unless it is renewed`;
-  return `'${deployment}' is locked, so nothing was changed: ${holder}; ${until}; check \`bosh locks\` and run \`quorate up\` again once the lock is released`;
+  return `'${deployment}' is locked, so nothing was changed: ${holder}; ${until}; check \`bosh locks\` and run ${quorate("up")} again once the lock is released`;
 }

@@ -1,6 +1,7 @@
 // Makes the resurrector's settings match the declaration: removes leftover pauses, sets the global switch and writes configs.
 // A pause is a config that a repair writes to disable the resurrector for one deployment. The pause is kept while that repair runs.
 // Other undeclared configs are left alone.
+import { advice, quorate } from "../../core/advice";
 import { inputError, lockedError } from "../../core/errors";
 import type { DirectorAccess, IsHolderAlive } from "../director-access";
 import { diffResurrection, type ResurrectionDeclaration, type ResurrectionDrift } from "../plan/resurrection";
@@ -60,6 +61,6 @@ async function write(director: DirectorAccess, name: string, content: string, ex
   const isUnreadable = expectedId === "0" && stored !== undefined;
   if (isUnreadable && (await director.writeConfig(name, content, stored.id))) return;
   throw lockedError(`another client just changed the resurrection config '${name}'`, {
-    hint: "check `bosh configs --type=resurrection`, then run `quorate up` again",
+    hint: advice`check \`bosh configs --type=resurrection\`, then run ${quorate("up")} again`,
   });
 }

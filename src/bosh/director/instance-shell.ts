@@ -1,10 +1,12 @@
 // Opens a shell on an instance as `bosh ssh` does: it creates a temporary user and key, pins the host key that the agent reports,
 // and uses the gateway as a jump host. The regular OpenSSH adapter runs the commands.
+
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { privateDirectory } from "../../adapters/private-directory";
 import { thisProcess } from "../../adapters/process-identity";
 import { openSshRelay, type SshRelay } from "../../adapters/proxy/ssh-relay";
+import { quorate } from "../../core/advice";
 import { hostUnreachableError, isRecoveryError, type RecoveryError } from "../../core/errors";
 import { plainMessages } from "../../core/mistake";
 import { accessSchema } from "../../nodes/declaration";
@@ -139,7 +141,7 @@ export function leftoverShellUsers(options: Pick<ShellOptions, "directorUuid" | 
     .filter(({ directorUuid }) => directorUuid === options.directorUuid)
     .map(
       (record) =>
-        `an interrupted run left the user ${record.user} on ${instanceName(record)}; the next \`quorate up\` removes it`,
+        `an interrupted run left the user ${record.user} on ${instanceName(record)}; the next ${quorate("up")} removes it`,
     );
 }
 

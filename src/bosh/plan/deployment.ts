@@ -170,7 +170,7 @@ function notObserved({ declaration: { deployment }, observation: { notListed } }
     reason: "not-observed",
     where: deployment,
     message: `the agents of '${deployment}' were not queried, because ${notListed ?? "the instances were not listed"}`,
-    nextStep: "check `bosh tasks`, wait until the director is less busy, then run `quorate preview` again",
+    nextStep: advice`check \`bosh tasks\`, wait until the director is less busy, then run ${quorate("preview")} again`,
   };
 }
 

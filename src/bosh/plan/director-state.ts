@@ -1,5 +1,6 @@
 // Reports director state that affects a deployment but is not an instance fault: running tasks, locks and disabled resurrection.
 
+import { advice, quorate } from "../../core/advice";
 import { isoTimeText } from "../../core/duration";
 import { type Finding, note } from "../../core/finding";
 import { type Section, valueIn } from "../../nodes/observation";
@@ -43,7 +44,7 @@ function notResurrected(
   placements: BoshObservation["placements"],
   { isOn, configs }: BoshObservation["resurrection"],
 ): readonly Finding[] {
-  const nextStep = "recreate lost VMs with `bosh cck` or `quorate up`, or turn the resurrector on";
+  const nextStep = advice`recreate lost VMs with \`bosh cck\` or ${quorate("up")}, or turn the resurrector on`;
   if (isOn === false)
     return [
       note(

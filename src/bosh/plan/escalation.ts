@@ -1,6 +1,7 @@
 // Predicts how far `up` may escalate on each instance, by planning as if every remedy (repair) had failed. The operator sees this
 // prediction before approving the run. A step that is more disruptive than predicted must wait for the next `up`.
 
+import { advice, quorate } from "../../core/advice";
 import type { BoshAttempt } from "../attempt";
 import type {
   BoshBlocker,
@@ -92,6 +93,6 @@ export function notApprovedBlocker(
     reason: "not-agreed",
     where: instanceName(instance),
     message: `${instanceName(instance)} now needs ${remedyNoun(step)}, which was not in the approved plan: ${step.reason}`,
-    nextStep: "run `quorate up` again to review and approve this step",
+    nextStep: advice`run ${quorate("up")} again to review and approve this step`,
   };
 }

@@ -1,5 +1,6 @@
 // Decides whether an instance can be taken down temporarily if its group forms a quorum. Counts the healthy voters that would remain.
 
+import { type Advice, advice, quorate } from "../../core/advice";
 import { monthOf, severalDownRisk } from "../../core/consent/risk";
 import type { Hazard } from "../../core/gate";
 import { majorityOf } from "../../core/majority";
@@ -28,7 +29,7 @@ export function voteHazard(
   // Quorate cannot query a Galera cluster's quorum. The only safeguard for such groups is to repair one instance at a time.
   if (!group.hasEtcd && quorum === undefined) return undefined;
   const where = instanceName(target);
-  const blocked = (reason: BoshBlockerReason, why: string, nextStep: string): Hazard<BoshBlocker> => {
+  const blocked = (reason: BoshBlockerReason, why: string, nextStep: Advice): Hazard<BoshBlocker> => {
     return { refusal: { reason, where, message: `cannot repair ${where}: ${why}`, nextStep } };
   };
   if (quorum?.kind !== "known") {
@@ -36,7 +37,7 @@ export function voteHazard(
     return blocked(
       "quorum-unknown",
       `the quorum status of '${group.group}' is unknown (${why})`,
-      "give quorate access to the group's etcd, then run `quorate preview` again",
+      advice`give quorate access to the group's etcd, then run ${quorate("preview")} again`,
     );
   }
   const { voters } = quorum;

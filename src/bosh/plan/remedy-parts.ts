@@ -1,6 +1,7 @@
 // Building blocks for remedies: their inputs, their result types, and shared steps and blockers. A remedy is one way to repair an
 // instance, in one or more steps.
 
+import { type Advice, advice, quorate } from "../../core/advice";
 import type { Finding } from "../../core/finding";
 import { knownFields } from "../../core/known-fields";
 import { type BoshAttempt, findUntouched } from "../attempt";
@@ -81,25 +82,25 @@ export function notCarriedOut(given: InstanceCase): Remedy | undefined {
   const last = refusals.at(-1);
   if (last === undefined || refusals.length < refusalsMax) return undefined;
   const { step, why } = last;
-  const refuse = (message: string, nextStep: string) => blocked(given, "not-carried-out", message, nextStep);
+  const refuse = (message: string, nextStep: Advice) => blocked(given, "not-carried-out", message, nextStep);
   if (given.condition.kind === "agent-unresponsive")
     return refuse(
       `no repair was run on ${name}, whose agent does not report its state: ${why}`,
-      "restart the agent on the VM (`sv restart agent`) or reboot the VM in the IaaS, then run `quorate up` again",
+      advice`restart the agent on the VM (\`sv restart agent\`) or reboot the VM in the IaaS, then run ${quorate("up")} again`,
     );
   if (step.kind === "restartProcess")
     return refuse(
       `could not restart ${step.process} on ${name}, so the repair will not escalate: ${why}`,
-      `find out why \`bosh -d ${declaration.deployment} ssh ${name}\` fails, or restart the process manually (\`sudo /var/vcap/bosh/bin/monit restart ${step.process}\`), then run \`quorate up\` again`,
+      advice`find out why \`bosh -d ${declaration.deployment} ssh ${name}\` fails, or restart the process manually (\`sudo /var/vcap/bosh/bin/monit restart ${step.process}\`), then run ${quorate("up")} again`,
     );
   if (step.kind === "deleteVm")
     return refuse(
       `could not delete the VM of ${name}: ${why}`,
-      `if the client lacks the bosh.admin scope, ask an admin to run \`bosh -d ${declaration.deployment} delete-vm ${step.vmCid}\`, then run \`quorate up\``,
+      advice`if the client lacks the bosh.admin scope, ask an admin to run \`bosh -d ${declaration.deployment} delete-vm ${step.vmCid}\`, then run ${quorate("up")}`,
     );
   return refuse(
     `no repair was run on ${name}: ${why}`,
-    "fix the problem that the director reports, then run `quorate up` again",
+    advice`fix the problem that the director reports, then run ${quorate("up")} again`,
   );
 }
 
@@ -112,7 +113,7 @@ export function exhausted(given: InstanceCase, tried: readonly BoshAttempt[]): R
     given,
     "remedies-exhausted",
     `${given.name} is still unhealthy after ${done}, and there is nothing left to try${detail}`,
-    "check the logs (`bosh logs`) and the IaaS; the next `quorate up` starts over from the current state",
+    advice`check the logs (\`bosh logs\`) and the IaaS; the next ${quorate("up")} starts over from the current state`,
   );
 }
 
@@ -120,7 +121,7 @@ export function blocked(
   { name }: Pick<InstanceCase, "name">,
   reason: BoshBlockerReason,
   message: string,
-  nextStep: string,
+  nextStep: Advice,
 ): Remedy {
   return { kind: "blocked", blocker: { reason, where: name, message, nextStep } };
 }

@@ -2,6 +2,7 @@
 // with a cloud check; recreate the instance; delete the VM. The VM is deleted only if its jobs cannot be stopped, or if the director is
 // too old to recreate a single instance.
 
+import { advice, quorate } from "../../core/advice";
 import { unreachable } from "../../core/errors";
 import { note } from "../../core/finding";
 import { attemptsOn } from "../attempt";
@@ -100,7 +101,7 @@ function noProcessFailing(given: InstanceCase): Remedy {
     given,
     "no-process-failing",
     `cannot repair ${name}: its agent ${agentState}, and ${processState}`,
-    `check \`bosh -d ${deployment} instances --ps\`; on ${name}, check \`sudo /var/vcap/bosh/bin/monit summary\` and the agent's log, /var/vcap/bosh/log/current; fix the errors they report, then run \`quorate up\` again`,
+    advice`check \`bosh -d ${deployment} instances --ps\`; on ${name}, check \`sudo /var/vcap/bosh/bin/monit summary\` and the agent's log, /var/vcap/bosh/log/current; fix the errors they report, then run ${quorate("up")} again`,
   );
 }
 

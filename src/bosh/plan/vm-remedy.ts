@@ -1,5 +1,6 @@
 // Repairs for the problems that a cloud check finds: an unresponsive agent, a missing VM, or a disk that is not mounted correctly.
 
+import { advice, quorate } from "../../core/advice";
 import type { InstanceCondition } from "../condition";
 import { canChangeOneInstance } from "../director-version";
 import { chooseResolution, reattachDisk, reattachDiskAndReboot, rebootFirst, recreateFirst } from "../resolution";
@@ -33,7 +34,7 @@ export function repairAgent(given: InstanceCase): Remedy {
       given,
       "zone-down",
       `not recreating ${name}: a reboot did not recover it and every VM in zone ${zone ?? ""} is unresponsive, so the zone's hosts are probably down`,
-      "bring the zone's hosts back online, then run `quorate up` again",
+      advice`bring the zone's hosts back online, then run ${quorate("up")} again`,
     );
   }
   if (tried.length > 1) return exhausted(given, tried);

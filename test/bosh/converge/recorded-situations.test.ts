@@ -258,6 +258,15 @@ describe("a director that restarts during our recreate", () => {
     site.declaration = { ...declared, mustRun: [site.worker] };
     await site.repairs();
   });
+
+  it("starts the instance after a later deploy if that risk is accepted", async () => {
+    const site = await interrupted();
+    deploy(site.director, deployment);
+    const risks = (await site.preview()).blockers.flatMap((blocker) => blocker.risks ?? []);
+    expect(risks.map(({ kind }) => kind)).to.deep.equal(["unexplained-stop"]);
+    site.declaration = { ...declared, accept: risks.map(({ id }) => id) };
+    await site.repairs();
+  });
 });
 
 describe("another task that holds the lock", () => {

@@ -5,6 +5,7 @@ import { realEtcdOf } from "../../../backup/create/live-snapshot";
 import { type CreatedBackup, createBackup } from "../../../backup/create/policy-backup";
 import { isComplete } from "../../../backup/policy-record";
 import { openStore } from "../../../backup/repository/open-store";
+import { advice, quorate } from "../../../core/advice";
 import { countText } from "../../../core/count";
 import { isRecoveryError } from "../../../core/errors";
 import { type Finding, fault, hasFault, note } from "../../../core/finding";
@@ -96,7 +97,7 @@ function summaryLines({ record, pruned }: CreatedBackup, location: string): read
 function findingsOf({ record, nodeFailures, unowned, pruneFailure }: CreatedBackup): readonly Finding[] {
   const findings = nodeFailures.map(({ node, message }) =>
     fault("backup-files-missing", node, `could not archive the node's files: ${oneLine(message)}`, {
-      nextStep: "run `quorate doctor`, fix the node, then take another backup",
+      nextStep: advice`run ${quorate("doctor")}, fix the node, then take another backup`,
     }),
   );
   for (const { prefix, values, key } of record.encryption) {
