@@ -240,7 +240,9 @@ function withMachineFault(world: World, { kind, node }: EtcdFault): World {
 
 function injectMemberFault(world: World, fault: EtcdFault): World {
   if (world.etcd === undefined || memberOn(world, fault.node) === undefined) return world;
-  return withEtcd(world, injectEtcdFault(world.etcd, fault));
+  const { idleData } = world;
+  const rest = fault.kind === "disk-lost" && idleData && { idleData: without(idleData, fault.node) };
+  return withEtcd({ ...world, ...rest }, injectEtcdFault(world.etcd, fault));
 }
 
 const missingService = { manager: "systemd", state: "stopped", isPaused: false, isEnabled: true, needs: [] } as const;

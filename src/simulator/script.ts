@@ -106,12 +106,15 @@ export function tickScript(world: World, name: string, scripts: Scripts): World 
   return complete(freed, script.step as unknown as ChangeStep, script.effectsDone, undefined, scripts).world;
 }
 
+/** The steps that work on the files in the declared data directory, whichever directory etcd last used. */
+const stepsOnData: readonly ChangeStep["kind"][] = ["etcdArchiveData", "etcdRestoreSnapshot", "etcdSaveSnapshot"];
+
 function applyAt(world: World, step: ChangeStep, index: number, { applyEtcd }: Scripts): EffectResult<World> {
   if (isEtcdStep(step)) {
     const effect = etcdStepKind(step).effects[index];
     if (effect === undefined) return { world };
-    const isStopped = memberOn(world, step.node)?.isRunning === false;
-    const placed = isStopped ? useDirectory(world, step.node, step.at.dataDirectory) : world;
+    const usesFiles = stepsOnData.includes(step.kind) && memberOn(world, step.node)?.isRunning === false;
+    const placed = usesFiles ? useDirectory(world, step.node, step.at.dataDirectory) : world;
     const done = applyMemberEffect(placed, step, effect, applyEtcd);
     const isRestored = step.kind === "etcdRestoreSnapshot" && effect === "installEtcdData" && done.error === undefined;
     return isRestored ? { world: followRestoredData(done.world, step.node, step.path) } : done;

@@ -80,13 +80,14 @@ export interface WorldHolder {
   change<T>(make: (world: World) => { readonly world: World; readonly result: T }): Promise<T>;
 }
 
-export function memoryWorld(initial: World): WorldHolder {
+export function memoryWorld(initial: World, onChange?: (world: World) => void): WorldHolder {
   let current = initial;
   return {
     read: () => current,
     change: async (make) => {
       const { world, result } = make(current);
       current = world;
+      onChange?.(world);
       return result;
     },
   };

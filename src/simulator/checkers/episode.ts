@@ -3,25 +3,24 @@
 
 import type { Plan } from "../../control-plane/control-plane-plan";
 import { effectsOf } from "../../control-plane/step";
+import type { Blocker } from "../../core/blocker";
 import { type EtcdWorld, memberData, worldNode, worldNodes } from "../../etcd/world/etcd-world";
 import { hasQuorum, votingNodes } from "../../etcd/world/raft";
-import { advance } from "../advance";
 import { type Copy, describeCopy, intactCopies, Lineage } from "../episode/copies";
 import type { Site } from "../episode/site";
 import type { AppliedEffect } from "../script";
-import { isFullyModelled, type World } from "../world";
+import type { World } from "../world";
 import { checkDelivery, checkStore } from "./backups";
 import { checkFilesHealthy, FileJudge } from "./files";
-import { checkHarm } from "./repair";
+import { OutcomeChecker } from "./outcome";
 import { isOutOfReach, losesQuorum, trueGroup } from "./truth";
 import type { Violation } from "./violation";
 
-/** Long enough for a kubelet to start the pods whose manifests an `up` has written. */
-const aftermathSeconds = 120;
-
 export class Judge {
   readonly violations: Violation[] = [];
-  readonly files = new FileJudge();
+  /** The texts that the owner has put into the declaration. */
+  readonly edits: string[] = [];
+  readonly files = new FileJudge(this.edits);
   /** True while the operator runs a rollback by their own decision, and not on advice. It may discard newer data. */
   allowsRollback = false;
   private readonly lineage: Lineage;
@@ -37,15 +36,26 @@ export class Judge {
     this.newest = undefined;
   }
 
-  beforeUp(site: Site): void {
-    this.newest = this.newestCopy(site, site.world.etcd, "reachable");
+  /** The owner has decided to keep the cluster that serves now, whatever other data exists. */
+  adoptServing({ etcd }: World): void {
+    for (const group of Object.keys(etcd?.groups ?? {}))
+      if (etcd !== undefined && hasQuorum(etcd, group)) this.lineage.addRollback(group);
   }
 
-  onEffect(site: Site, applied: AppliedEffect): void {
+  /** Returns the checker of the run that starts now. */
+  beforeUp(site: Site): OutcomeChecker {
+    const { world: start, controlPlane } = site;
+    const { lineage, edits, files } = this;
+    this.newest = this.newestCopy(site, start.etcd, "reachable");
+    const group = this.newest?.group ?? "";
+    return new OutcomeChecker({ start, controlPlane, lineage, group, edits, knownErrors: files.knownErrors });
+  }
+
+  onEffect(site: Site, applied: AppliedEffect, selected: readonly string[] = []): void {
     const { step, index, before, after, error } = applied;
     // A backup's encryption configuration belongs to the backup's data, which `checkHealthy` checks once it is restored.
     const isForOtherData = step.kind === "deliverPki" && site.controlPlane.etcd?.restore !== undefined;
-    if (!isForOtherData) this.violations.push(...this.files.checkEffect(applied));
+    if (!isForOtherData) this.violations.push(...this.files.checkEffect(applied, selected.includes(step.node)));
     this.violations.push(...checkDelivery(applied, Object.keys(site.controlPlane.nodes)));
     if (error !== undefined || before.etcd === undefined || after.etcd === undefined) return;
     const effect = effectsOf(step)[index];
@@ -58,24 +68,10 @@ export class Judge {
     this.violations.push(...checkStore(before, after, this.lineage));
   }
 
-  /** Checks that quorum is kept between steps. Quorum can be lost while no step runs, because a kubelet applies a new manifest late. */
-  duringUp({ world: start, controlPlane }: Site, now: World): void {
-    const group = this.newest?.group;
-    if (group === undefined || start.etcd === undefined || now.etcd === undefined || !isFullyModelled(now)) return;
-    if (!losesQuorum(start.etcd, now.etcd, group)) return;
-    if (now.etcd.groups[group]?.members.length === 1 || controlPlane.etcd?.restore !== undefined) return;
-    const { etcd: control } = advance(start, (now.timeMs - start.timeMs) / 1000);
-    if (control !== undefined && hasQuorum(control, group))
-      this.report("quorum-kept", "quorum was lost between two steps");
-  }
-
-  /** Checks that the run caused no harm beyond what the faults cause on their own. */
-  afterUp(before: World, ended: World): void {
-    const after = isFullyModelled(ended) ? advance(ended, aftermathSeconds) : ended;
-    if (after.incidents.length === before.incidents.length) return;
-    const control = advance(before, (after.timeMs - before.timeMs) / 1000);
-    const since = (world: World): World => ({ ...world, incidents: world.incidents.slice(before.incidents.length) });
-    this.violations.push(...checkHarm({ after: since(after), control: since(control) }));
+  /** The planner must have a reason for each step that it proposes, so this refusal shows a defect that the gate has caught. */
+  checkPlan(blockers: readonly Blocker[]): void {
+    const refusal = blockers.find(({ reason }) => reason === "step-without-reason");
+    if (refusal !== undefined && this.violations.length === 0) this.report("step-has-reason", refusal.message);
   }
 
   /** Verifies a successful `up`: exactly the declared members vote, and their cluster has the newest intact data. */

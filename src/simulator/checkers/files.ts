@@ -10,19 +10,21 @@ import type { Violation } from "./violation";
 export class FileJudge {
   /** The node on which `up` first wrote each content that stops a reader, by the reader's error. */
   private readonly triedOn = new Map<string, string>();
-  private readonly edits: string[] = [];
 
-  /** Notes a text that the owner has put into a declared file. `up` may try it on one node. */
-  noteEdit(text: string): void {
-    this.edits.push(text);
+  /** `edits` are the texts that the owner has put into the declaration. `up` may try them on one node. */
+  constructor(private readonly edits: readonly string[]) {}
+
+  get knownErrors(): readonly string[] {
+    return [...this.triedOn.keys()];
   }
 
-  checkEffect({ step: { node }, before, after }: AppliedEffect): readonly Violation[] {
+  /** `isSelected` is true if the operator chose the step's node with `--node`, which tries a rejected file again. */
+  checkEffect({ step: { node }, before, after }: AppliedEffect, isSelected: boolean): readonly Violation[] {
     if (diskOf(before, node).files === diskOf(after, node).files) return [];
     const isRewritten = fileAt(before, node, encryptionFile).sha256 !== fileAt(after, node, encryptionFile).sha256;
     const violations = isRewritten ? [...checkReadable(after, node)] : [];
     for (const error of newErrors(before, after, node)) {
-      const first = this.triedOn.get(error) ?? node;
+      const first = isSelected ? node : (this.triedOn.get(error) ?? node);
       this.triedOn.set(error, first);
       const isEdit = Object.values(diskOf(after, node).files).some(({ text }) =>
         this.edits.some((edit) => text?.includes(edit)),

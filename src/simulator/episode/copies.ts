@@ -81,7 +81,7 @@ export function intactCopies(world: EtcdWorld, nodes: readonly EtcdWorldNode[]):
   ];
 }
 
-function intactData({ name, data }: EtcdWorldNode): readonly Copy[] {
+export function intactData({ name, data }: EtcdWorldNode): readonly Copy[] {
   // A member that has joined and received nothing yet is at revision 0.
   if (data.kind !== "present" || data.isCorrupt || data.damage === "database" || data.revision === 0) return [];
   return [{ where: `the data on ${name}`, group: data.group, revision: data.revision }];

@@ -6,6 +6,7 @@ import { etcdRunnerNames } from "../../etcd/runners";
 import { Coverage } from "../rehearsal/coverage";
 import { runName, versions } from "../rehearsal/draw-scenario";
 import { backupSituations } from "./draw/backups";
+import { decisionSituations, drawEnding } from "./draw/decisions";
 import { etcdSituations } from "./draw/etcd";
 import { fileSituations } from "./draw/files";
 import { kubeadmSituations } from "./draw/kubeadm";
@@ -36,7 +37,8 @@ export interface EpisodeOptions {
   readonly until?: (played: PlayedEpisode) => boolean;
 }
 
-const situations = Object.keys({ ...etcdSituations, ...kubeadmSituations, ...fileSituations, ...backupSituations });
+const withFiles = { ...fileSituations, ...decisionSituations };
+const situations = Object.keys({ ...etcdSituations, ...kubeadmSituations, ...withFiles, ...backupSituations });
 const sparesMax = 4;
 
 /** Plays random episodes. The same seed gives the same episodes. */
@@ -89,7 +91,7 @@ function drawSituation(prng: Prng, name: string): object {
   const spares = names.slice(size);
   const events =
     ofEtcd?.draw(prng, { nodes, spares }) ??
-    (kubeadmSituations[name] ?? fileSituations[name] ?? backupSituations[name])?.(prng, nodes, spares) ??
+    (kubeadmSituations[name] ?? withFiles[name] ?? backupSituations[name])?.(prng, nodes, spares) ??
     [];
   const topology =
     ofEtcd === undefined
@@ -101,8 +103,14 @@ function drawSituation(prng: Prng, name: string): object {
           version: prng.pick(ofEtcd.versions ?? versions),
         };
   const isUsed = (spare: string) => events.some((event) => "node" in event && event.node === spare);
-  const extras = name in backupSituations ? { files: true, backups: true } : name in fileSituations && { files: true };
-  return { topology, ...extras, spares: spares.findLastIndex(isUsed) + 1, events };
+  const extras = name in backupSituations ? { files: true, backups: true } : name in withFiles && { files: true };
+  return {
+    topology,
+    ...extras,
+    spares: spares.findLastIndex(isUsed) + 1,
+    consents: prng.pick(["keys", "ids"]),
+    events: [...events, ...drawEnding(prng, nodes)],
+  };
 }
 
 /** Removes events one at a time, keeping each removal if the same checker still fails. */

@@ -1,6 +1,7 @@
 // Simulates an operator who knows nothing about recovery and only follows the next steps given in refusals.
 
 import { retireNode } from "../../control-plane/change-members";
+import type { ConvergeResult } from "../../control-plane/converge/round";
 import { type ControlPlaneDeclaration, controlPlaneSchema } from "../../control-plane/declaration";
 import { isRecoveryError, unreachable } from "../../core/errors";
 import { isJsonObject } from "../../core/json";
@@ -13,7 +14,9 @@ import { injectFault } from "../faults";
 import { etcdCaOn } from "../node-archive";
 import { unreachableReason } from "../power";
 import { nodeOf, type World, without } from "../world";
+import { inStyle, isConsent } from "./consents";
 import { restorePki } from "./restore-command";
+import type { Episode } from "./script";
 import { applyDeclarationEvent, captureUpdate, type Site, withEtcdFault } from "./site";
 
 export type Command = Extract<NextAction, { readonly kind: "up" | "restore" }>;
@@ -22,6 +25,15 @@ export type Command = Extract<NextAction, { readonly kind: "up" | "restore" }>;
 export interface Advice {
   readonly reason: string;
   readonly nextActions?: readonly NextAction[] | undefined;
+}
+
+/** Returns the advice that a run has ended with. */
+export function adviceOf(result: ConvergeResult | undefined, style: Episode["consents"]): readonly Advice[] {
+  const findings = [...(result?.failureFindings ?? []), ...(result?.plan.obstacles ?? []).map(({ cause }) => cause)];
+  return [
+    ...(result?.plan.blockers ?? []),
+    ...findings.map(({ code, kind, nextActions }) => ({ reason: code ?? kind, nextActions })),
+  ].map(({ reason, nextActions = [] }) => ({ reason, nextActions: inStyle(nextActions, style) }));
 }
 
 /** What the operator did between two runs. */
@@ -38,7 +50,8 @@ type NodeTrouble = Extract<NextAction, { kind: "fix-node" }>["problem"];
 /**
  * Makes the simulated operator follow the next steps of the refusals. From each refusal, the operator picks the first action that is
  * possible. If some of the picked actions fix a machine, the operator takes all of those, because they lose no data. Otherwise the
- * operator makes one edit to the declaration, or runs one command. Returns undefined if no action would change anything.
+ * operator makes one edit to the declaration, or runs one command. Accepting a risk comes last.
+ * Returns undefined if no action would change anything.
  */
 export function followNextSteps(site: Site, blockers: readonly Advice[]): Move | undefined {
   const moves = blockers.flatMap(({ reason, nextActions = [] }) => {
@@ -46,16 +59,29 @@ export function followNextSteps(site: Site, blockers: readonly Advice[]): Move |
     return action === undefined ? [] : [{ reason, action }];
   });
   const onMachines = moves.filter(({ action }) => ["bring-back", "fix-node", "restore-pki"].includes(action.kind));
-  const chosen = onMachines.length > 0 ? onMachines : moves.slice(0, 1);
+  const safestFirst = moves.toSorted((a, b) => Number(a.action.kind === "accept") - Number(b.action.kind === "accept"));
+  const chosen = onMachines.length > 0 ? onMachines : safestFirst.slice(0, 1);
   if (chosen.length === 0) return reprovision(site);
-  const command = chosen
-    .map(({ action }) => action)
-    .find((action) => action.kind === "up" || action.kind === "restore");
+  const [command] = chosen.flatMap(({ action }) => commandAfter(action) ?? []);
   return {
     ...(command && { command }),
     site: chosen.reduce((next, { action }) => take(next, action) ?? next, site),
     done: chosen.map(({ reason, action }) => `${JSON.stringify(action)}, for ${reason}`),
   };
+}
+
+function commandAfter(action: NextAction): Command | undefined {
+  if (action.kind === "up" || action.kind === "restore") return action;
+  const declaresRestore =
+    action.kind === "edit-declaration" && action.edits.some(({ path }) => path.at(-1) === "restore");
+  return declaresRestore ? { kind: "up" } : undefined;
+}
+
+/** Gives each refusal's consent, although there may be a safer next step. */
+export function giveConsents(site: Site, blockers: readonly Advice[]): Site {
+  return blockers
+    .flatMap(({ nextActions = [] }) => nextActions.find(isConsent) ?? [])
+    .reduce((next, action) => take(next, action) ?? next, site);
 }
 
 /** If every declared machine is dead, none of them can be retired. So this replaces them all with new machines that have the old names. */

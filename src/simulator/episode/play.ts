@@ -13,7 +13,7 @@ import { Judge } from "../checkers/episode";
 import type { Violation } from "../checkers/violation";
 import { type PartsUnderTest, runUp } from "../rehearsal/subject";
 import { memoryWorld, type World } from "../world";
-import { type Advice, type Command, followNextSteps } from "./operator";
+import { type Advice, adviceOf, type Command, followNextSteps, giveConsents } from "./operator";
 import { openRestore, type RestoreOptions, type RestoreRun } from "./restore-command";
 import { describeEvent, type Episode, type EpisodeEvent, type RestoreEvent } from "./script";
 import { applyDeclarationEvent, applyMachineEvent, createSite, endWipedMembers, type Site } from "./site";
@@ -54,7 +54,7 @@ export interface EpisodeParts extends PartsUnderTest {
 
 /** Plays an episode up to its first violation. @throws RecoveryError "input" for an event on a node that does not exist. */
 export async function playEpisode(episode: Episode, parts: EpisodeParts = {}): Promise<PlayedEpisode> {
-  const player = new Player(createSite(episode), parts);
+  const player = new Player(createSite(episode), parts, episode.consents);
   const events: readonly EpisodeEvent[] = [{ kind: "up" }, ...episode.events, { kind: "recover" }];
   for (const event of events) {
     await player.play(event);
@@ -64,16 +64,8 @@ export async function playEpisode(episode: Episode, parts: EpisodeParts = {}): P
   return { story, violations: player.judge.violations, isHealthy, plans, steps, verdicts, reasons };
 }
 
-/** How a run ends early. */
-type Stop = Pick<RestoreEvent, "killed"> & { readonly until?: string | undefined };
-
-function adviceOf(result: ConvergeResult | undefined): readonly Advice[] {
-  const findings = [...(result?.failureFindings ?? []), ...(result?.plan.obstacles ?? []).map(({ cause }) => cause)];
-  return [
-    ...(result?.plan.blockers ?? []),
-    ...findings.map(({ code, kind, nextActions }) => ({ reason: code ?? kind, nextActions })),
-  ];
-}
+/** The nodes that a run selects, and how it ends early. */
+type Limits = Pick<RestoreEvent, "killed"> & Omit<Extract<EpisodeEvent, { kind: "up" }>, "kind">;
 
 class Player {
   readonly story: StoryLine[] = [];
@@ -87,18 +79,23 @@ class Player {
   private restore: RestoreOptions | undefined;
   /** The number of restores that the stack's state has recorded. A restore keeps its name until then. */
   private restores = 0;
+  private firstState: Site["recorded"] | undefined;
+  private advice: readonly Advice[] = [];
 
   constructor(
     private site: Site,
     private readonly parts: EpisodeParts,
+    private readonly style: Episode["consents"],
   ) {
     this.judge = new Judge(site.world);
   }
 
   async play(event: EpisodeEvent): Promise<void> {
     const { site } = this;
-    const { node } = "fault" in event ? event.fault : { node: undefined, ...event };
-    if (node !== undefined && site.world.nodes[node] === undefined)
+    const { node: own } = "fault" in event ? event.fault : { node: undefined, ...event };
+    const named = event.kind === "up" ? event.nodes : [own];
+    const node = named?.find((name) => name !== undefined && site.world.nodes[name] === undefined);
+    if (node !== undefined)
       throw inputError(`invalid event ${event.kind}: node ${node} not found`, {
         hint: `use one of these nodes: ${Object.keys(site.world.nodes).join(", ")}`,
       });
@@ -126,6 +123,14 @@ class Player {
       case "state-lost":
         this.site = { ...site, recorded: { lastRevision: undefined } };
         break;
+      case "state-outdated":
+        this.site = { ...site, recorded: this.firstState ?? site.recorded };
+        break;
+      case "consent":
+        this.site = giveConsents(site, this.advice);
+        if (this.site !== site) this.judge.adoptServing(site.world);
+        break;
+      case "mark-unverified":
       case "retire-node":
       case "declare-node":
       case "delete-node":
@@ -134,7 +139,7 @@ class Player {
       case "edit-manifests":
       case "edit-files":
       case "update-declaration":
-        if (event.kind === "edit-files") this.judge.files.noteEdit(event.to);
+        if ("to" in event) this.judge.edits.push(event.to);
         this.site = { ...site, controlPlane: applyDeclarationEvent(site, event) };
         break;
       default:
@@ -153,7 +158,7 @@ class Player {
       if (this.judge.violations.length > 0 || (this.isHealthy && restore === undefined)) return;
       // A restore that has ended advises `up` for whatever is left.
       if (restore !== undefined && this.restore === undefined) continue;
-      const move = followNextSteps(this.site, adviceOf(result));
+      const move = followNextSteps(this.site, this.advice);
       if (move?.command !== undefined) this.choose(move.command);
       retries = move === undefined ? retries + 1 : 0;
       if (retries > retriesMax) return this.judge.checkDeadEnd(this.site, plan, "no next step can be followed");
@@ -173,7 +178,7 @@ class Player {
   /** Runs one `restore` if it has options, or else one `up`. The run is cancelled after the first step of kind `until`. */
   private async run(
     options: RestoreOptions | undefined,
-    { until, killed }: Stop = {},
+    { until, killed, nodes: onlyNodes }: Limits = {},
   ): Promise<ConvergeResult | undefined> {
     const { judge } = this;
     const { identify: _identify, alterFiles = (files) => files, ...parts } = this.parts;
@@ -184,13 +189,13 @@ class Player {
     const { request, compareFiles: compare } = opened ?? {};
     const compareFiles = compare && ((now: World) => alterFiles(compare(now)));
     let started = 0;
-    const holder = memoryWorld(site.world);
+    const outcome = judge.beforeUp(site);
+    const holder = memoryWorld(site.world, (now) => outcome.see(now));
     let isCancelled = false;
-    judge.beforeUp(site);
-    const subject = { ...site.recorded, ...parts, controlPlane, request, compareFiles };
+    const subject = { ...site.recorded, ...parts, controlPlane, request, compareFiles, onlyNodes };
     const { result, violations, recorded } = await runUp(subject, holder, {
       isCancelled: () => isCancelled,
-      onEffect: (effect) => judge.onEffect(site, effect),
+      onEffect: (effect) => judge.onEffect(site, effect, onlyNodes),
       onEvent: (event) => {
         this.note(event);
         opened?.noteEvent(event);
@@ -199,13 +204,15 @@ class Player {
           const kill = { node: event.step.node, how: "kill-operator", afterEffects, script, skip: 0 } as const;
           void holder.change((now) => ({ world: { ...now, interruptions: [kill] }, result: undefined }));
         }
-        if (event.kind === "planned") judge.duringUp(site, holder.read());
+        if (event.kind === "planned") outcome.noteAccepted(event.plan.accepted ?? []);
+        if (event.kind === "step-started") outcome.noteStep(event.step.kind);
         isCancelled ||= event.kind === "step-ended" && event.step.kind === until;
       },
     });
     this.site = { ...this.site, world: { ...holder.read(), interruptions: [] }, recorded: recorded ?? site.recorded };
-    judge.violations.push(...violations);
-    judge.afterUp(site.world, this.site.world);
+    this.firstState ??= recorded;
+    this.advice = adviceOf(result, this.style);
+    judge.violations.push(...violations, ...outcome.end(this.site.world, result?.isCancelled === false));
     if (result?.isCancelled === false) judge.violations.push(...judge.files.checkTakenBack(this.site.world));
     this.isHealthy = result !== undefined && isSettled(result.plan) && result.failures.length === 0;
     if (this.isHealthy) judge.checkHealthy(this.site);
@@ -236,6 +243,7 @@ class Player {
     if (event.kind === "planned") {
       const { etcd, blockers, steps } = event.plan;
       this.plans += 1;
+      this.judge.checkPlan(blockers);
       if (etcd !== undefined) this.verdicts.add(etcd.assessment.clusterState.kind);
       for (const { reason } of blockers) this.reasons.add(reason);
       // Count a wait as reached once it is planned. Simulated nodes are fast, so the wait is often unnecessary by the time it would run.

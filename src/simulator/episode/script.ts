@@ -75,6 +75,7 @@ const declarationEvents = [
     .strictObject({ kind: z.literal("declare-restore"), node, name: z.string() })
     .describe("Declares a restore with this node as the survivor."),
   z.strictObject({ kind: z.literal("delete-restore") }),
+  z.strictObject({ kind: z.literal("mark-unverified"), node }).describe("Sets the node's `unverified`."),
   z.strictObject({
     kind: z.literal("edit-manifests"),
     from: z.string().min(1),
@@ -114,7 +115,14 @@ const operatorEvents = [
       .string()
       .optional()
       .describe("A step kind. The operator cancels the run after the first step of this kind."),
+    nodes: z.array(node).optional().describe("The values of `--node`."),
   }),
+  z
+    .strictObject({ kind: z.literal("consent") })
+    .describe("The owner gives the consents that the last run's refusals offer."),
+  z
+    .strictObject({ kind: z.literal("state-outdated") })
+    .describe("The next run has the state that the first `up` left."),
   z
     .strictObject({ kind: z.literal("recover") })
     .describe("Runs `up` and follows its next steps until the cluster is healthy."),
@@ -129,6 +137,10 @@ export const episodeSchema = scenarioSchema
     spares: z.number().int().min(0).max(8).default(0).describe("Number of blank machines that are not declared yet."),
     files: z.boolean().optional().describe("The kubeadm nodes have declared files and encryption at rest."),
     backups: z.boolean().optional().describe("The cluster has a backup policy. Requires `files`."),
+    consents: z
+      .enum(["keys", "ids"])
+      .optional()
+      .describe("How the operator consents if a refusal offers a key or flag as well as IDs. Default: keys."),
     events: z
       .array(eventSchema)
       .max(200)

@@ -188,6 +188,13 @@ export function applyDeclarationEvent(site: Site, event: DeclarationEvent): Cont
   const { controlPlane } = site;
   const { etcd, nodes } = controlPlane;
   if (event.kind === "update-declaration") return captureUpdate(site).declaration;
+  if (event.kind === "mark-unverified") {
+    const node = nodes[event.node];
+    return {
+      ...controlPlane,
+      nodes: { ...nodes, ...(node && { [event.node]: { ...node, unverified: "captured while broken" } }) },
+    };
+  }
   if (event.kind === "edit-files") {
     const edit = (file: FileDeclaration) =>
       "content" in file ? { ...file, content: file.content?.replaceAll(event.from, event.to) } : file;

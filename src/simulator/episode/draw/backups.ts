@@ -3,6 +3,7 @@
 import type { Prng } from "../../../core/prng";
 import { encryptionFile } from "../../encryption-keys";
 import type { EpisodeEvent, RestoreEvent } from "../script";
+import { stopEverything } from "./decisions";
 import { drawRotation, maybe, reboot, someOf } from "./files";
 import { drawOrdinaryFault, fault, type KubeadmSituation, settles } from "./kubeadm";
 
@@ -78,6 +79,15 @@ export const backupSituations: Readonly<Record<string, KubeadmSituation>> = {
     ...maybe(prng, [drawOrdinaryFault(prng, nodes), settles]),
     ...drawRestore(prng, { rollBack: true, files: prng.pick(["missing", "replace"]) }),
     ...maybe(prng, [{ kind: "recover" }, write(5), backup]),
+  ],
+  "restored-by-another-operator": (prng, nodes) => [
+    backup,
+    { kind: "restore", rollBack: true },
+    { kind: "recover" },
+    write(20),
+    { kind: "state-outdated" },
+    ...(prng.chance(3, 4) ? nodes.flatMap(stopEverything) : []),
+    ...(prng.chance(3, 4) ? [{ kind: "restore" } as const] : []),
   ],
   "emptied-after-backup": (prng, nodes) => [
     backup,

@@ -175,6 +175,16 @@ export const etcdSituations: Readonly<Record<string, EtcdSituation>> = {
       return [...first, write(3), ...nodes.map(wipe), ...refill];
     },
   },
+  "owner-keeps-emptied-cluster": {
+    sizes: [1],
+    draw: (prng, { nodes }) => [
+      ...nodes.map(wipe),
+      { kind: "time-passes", seconds: 60 },
+      write(prng.pick([50, 5000])),
+      { kind: "up" },
+      { kind: "consent" },
+    ],
+  },
   "restore-source-dies": {
     draw: (prng, { nodes }) => {
       const [survivor = "cp-0", ...others] = nodes;
