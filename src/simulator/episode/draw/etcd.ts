@@ -242,6 +242,16 @@ export const etcdSituations: Readonly<Record<string, EtcdSituation>> = {
       return [...damage(split(nodes).most), recover, write(5), ...damage(split(prng.shuffle(nodes)).most)];
     },
   },
+  "state-is-from-before-a-restore": {
+    draw: (prng, { nodes }) => [
+      ...split(nodes).most.map((node) => fault({ kind: "etcd-data-damaged", node })),
+      recover,
+      { kind: "delete-restore" },
+      write(20),
+      { kind: "state-outdated" },
+      ...nodes.slice(prng.integer(0, 2)).map((node) => fault({ kind: "etcd-stopped", node })),
+    ],
+  },
   "member-cannot-start": {
     draw: (prng, { nodes }) =>
       nodes
