@@ -4,6 +4,7 @@ import { resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
 import type { Command } from "commander";
+import { adviceText } from "../core/advice";
 import { inputError, isRecoveryError, type RecoveryError } from "../core/errors";
 import { errorText } from "../core/finding-text";
 import { withVerboseSetting } from "../core/verbose";
@@ -171,10 +172,10 @@ export function reportError(context: CommandContext, thrown: unknown): void {
 /** Adapts a hint that names a config key, if the stack has a hand-written program. */
 export function withFittingHint(context: CommandContext, error: unknown): unknown {
   const location = lastLocations.get(context.stderr);
-  if (location === undefined || !isRecoveryError(error) || error.hint === undefined) return error;
+  if (location === undefined || !isRecoveryError(error) || typeof error.hint !== "object") return error;
   // Loaded lazily: only an error needs it.
-  const { hintFor } = require("../project/hand-written") as typeof import("../project/hand-written");
-  return Object.assign(error, { hint: hintFor(location, String(error.hint)) });
+  const { hasHandWrittenProgram } = require("../project/hand-written") as typeof import("../project/hand-written");
+  return Object.assign(error, { hint: adviceText(error.hint, { isHandWritten: hasHandWrittenProgram(location) }) });
 }
 
 /** Returns the exit code for an error. Unreachable hosts have their own code, so that scheduled jobs can detect network outages. */

@@ -1,6 +1,7 @@
 // The setting that scales all timeouts of a probe, which is the script that reads a node's state.
 
 import { z } from "zod";
+import { advice, configKey, inProject } from "./advice";
 import type { Blocker } from "./blocker";
 
 /** The timeout for a simple check on a node, in seconds. All other probe timeouts are defined relative to this value. */
@@ -35,8 +36,10 @@ export function timeoutAdvice(
   const find = `find out why ${node} is slow (CPU, disk, network)`;
   if (timeoutSeconds >= probeTimeoutSecondsMax) return { nextStep: find, nextActions: [fix] };
   const value = Math.min(timeoutSeconds * retryFactorMax, probeTimeoutSecondsMax);
+  const factor = Math.round((value / timeoutSeconds) * 10) / 10;
+  const setting = inProject(advice` or ${configKey("probeTimeoutSeconds", String(value))}`);
   return {
-    nextStep: `allow ${Math.round((value / timeoutSeconds) * 10) / 10} times as long with \`--probe-timeout ${value}\` or \`quorate:probeTimeoutSeconds: ${value}\`, or ${find}`,
+    nextStep: advice`allow ${factor} times as long with \`--probe-timeout ${value}\`${setting}, or ${find}`,
     nextActions: [{ kind: "edit-declaration", edits: [{ path: ["probeTimeoutSeconds"], value }] }, fix],
   };
 }

@@ -6,6 +6,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:f
 import { hostname, userInfo } from "node:os";
 import { join } from "node:path";
 import { type ProcessIdentity, processLiveness, thisProcess } from "../adapters/process-identity";
+import { type Advice, advice, quorate } from "../core/advice";
 import { replaceFile } from "../core/durable-file";
 import { lockedError } from "../core/errors";
 import type { FileBackend } from "./file-backend";
@@ -63,11 +64,10 @@ function describe({ path, holder }: FoundLock): string {
 /** Describes the locked object in the "is locked" error. */
 interface LockSubject {
   readonly name: string;
-  readonly hint: string;
+  readonly hint: Advice;
 }
 
-export const cancelHint =
-  "wait for that run to finish; if you are sure that it is no longer running, remove the lock with `quorate cancel`";
+export const cancelHint = advice`wait for that run to finish; if you are sure that it is no longer running, remove the lock with ${quorate("cancel")}`;
 
 function stackSubject(stack: string): LockSubject {
   return { name: `stack ${stack}`, hint: cancelHint };

@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, realpathSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { lock } from "proper-lockfile";
 import type { Document } from "yaml";
+import { advice, quorate } from "../core/advice";
 import { replaceFile } from "../core/durable-file";
 import { didYouMean } from "../core/edit-distance";
 import { inputError } from "../core/errors";
@@ -130,7 +131,7 @@ export class StackConfig {
       const conflict = findPathConflict(holder, part);
       if (conflict !== undefined)
         throw inputError(`${key}: ${conflict}`, {
-          hint: `run \`quorate config get ${key}\` to see the current value; nothing was changed`,
+          hint: advice`run ${quorate("config", "get", key)} to see the current value; nothing was changed`,
         });
       holder = memberOf(holder, part);
     }
@@ -228,7 +229,7 @@ export class StackConfig {
     }
     if (crypter !== undefined) return crypter.decrypt(stored.secure);
     throw inputError(`${this.path} contains secrets but no encryptionsalt`, {
-      hint: "restore the file's encryptionsalt line, or set the secrets again with `quorate config set --secret KEY`",
+      hint: advice`restore the file's encryptionsalt line, or set the secrets again with ${quorate("config", "set", "--secret", "KEY")}`,
     });
   }
 }

@@ -1,6 +1,7 @@
 // Finds, opens and creates stacks. An open stack has its state, its config and the keys that decrypt them.
 
 import { existsSync } from "node:fs";
+import { type Advice, advice, quorate } from "../core/advice";
 import { didYouMean } from "../core/edit-distance";
 import { inputError, invariantError, isRecoveryError, type RecoveryError } from "../core/errors";
 import {
@@ -111,7 +112,7 @@ export function findStack(location: StackLocation): FoundStack {
   const reference = isCloud(found.backend) ? givenName(found.project, location) : undefined;
   if (name !== undefined) return { ...found, name, ...(reference !== undefined && { reference }) };
   throw inputError("no stack is selected", {
-    hint: "pass --stack or run `quorate stack select <name>`; in a fresh clone with no stack yet, run `quorate stack init <name>`",
+    hint: advice`pass --stack or run ${quorate("stack", "select", "NAME")}; in a fresh clone with no stack yet, run ${quorate("stack", "init", "NAME")}`,
   });
 }
 
@@ -148,15 +149,15 @@ export function missingStackError(found: FoundStack): RecoveryError {
   return inputError(`stack ${name} of project ${project.name} not found in ${backend.url}`, {
     hint: withSimilarStack(
       found,
-      `set PULUMI_BACKEND_URL to the backend that stores its state, or create a new stack with \`quorate stack init ${name}\``,
+      advice`set PULUMI_BACKEND_URL to the backend that stores its state, or create a new stack with ${quorate("stack", "init", name)}`,
     ),
   });
 }
 
 /** Returns the hint for a stack that was not found. The hint starts with the name of a similar stack, if there is one. */
-export function withSimilarStack({ backend, project, name }: FoundStack, hint: string): string {
+export function withSimilarStack({ backend, project, name }: FoundStack, hint: Advice): Advice {
   const suggestion = didYouMean(name, listStacks(backend, project.name));
-  return suggestion === undefined ? hint : `${suggestion} If not, ${hint}`;
+  return suggestion === undefined ? hint : advice`${suggestion} If not, ${hint}`;
 }
 
 /**
@@ -237,7 +238,7 @@ export async function createStack(
   const name = checkStackName(location.stack);
   if (readState(found.backend, found.project.name, name) !== undefined) {
     throw inputError(`stack ${name} already exists: ${stateFile(found.backend, found.project.name, name)}`, {
-      hint: `select it with \`quorate stack select ${name}\``,
+      hint: advice`select it with ${quorate("stack", "select", name)}`,
     });
   }
   const config = StackConfig.read(found.project, name);

@@ -1,10 +1,11 @@
 // Builds the errors for an etcd database that cannot be read or written.
 
+import { advice, quorate } from "../core/advice";
 import { inputError, type RecoveryError } from "../core/errors";
 
 export function damagedError(path: string, problem: string): RecoveryError {
   return inputError(`${path} is damaged: ${problem}`, {
-    hint: "use another copy or an older backup; for the files of a member that has no other copy, run `quorate salvage`",
+    hint: advice`use another copy or an older backup; for the files of a member that has no other copy, run ${quorate("salvage")}`,
   });
 }
 

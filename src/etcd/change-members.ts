@@ -1,6 +1,7 @@
 // Pure functions that retire or add a member in an etcd declaration. The commands write the results to the stack config file.
 
 import { isIP } from "node:net";
+import { advice, declarationFile, quorate } from "../core/advice";
 import { inputError } from "../core/errors";
 import { mapStrings } from "../core/json";
 import { knownFields } from "../core/known-fields";
@@ -59,7 +60,7 @@ export function retireMember(etcd: EtcdDeclaration, node: string, retirement: Re
   const { [node]: _retired, ...members } = etcd.members;
   if (Object.keys(members).length === 0)
     throw inputError(`${node} is the last member of etcd and cannot be retired`, {
-      hint: "add its replacement with `quorate add-node` first",
+      hint: advice`add its replacement with ${quorate("add-node")} first`,
     });
   const { state: _state, ...settings } = member;
   // Drop the `access` of a BOSH instance, because Quorate cannot stop etcd there permanently. Only the director can do that. If anything
@@ -85,7 +86,7 @@ export function addMemberLike(etcd: EtcdDeclaration, added: NewNode, likeAddress
     const taken = [address, ...otherHosts].find((host) => includesHost(peerUrlsOf(member).map(hostOfUrl), host));
     if (other !== node && taken === undefined) continue;
     const hint = isRetired(etcd, other)
-      ? `finish its removal with \`quorate up\`, then delete etcd.retired.${other} from the stack config file`
+      ? advice`finish its removal with ${quorate("up")}, then delete etcd.retired.${other} from ${declarationFile}`
       : "choose a name and an address that no other node uses";
     const role = isRetired(etcd, other) ? "retired" : "declared";
     throw inputError(other === node ? `${node} is already ${role}` : `${taken} is the address of ${other}`, { hint });

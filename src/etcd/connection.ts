@@ -1,6 +1,7 @@
 // A long-lived connection to one etcd member, for the calls that stream: a snapshot and a watch. No call changes anything.
 
 import type { Readable } from "node:stream";
+import { advice, quorate } from "../core/advice";
 import { RecoveryError } from "../core/errors";
 import type { EtcdAnswer, EtcdStatus, FailedAnswer } from "./observation";
 
@@ -42,7 +43,7 @@ export function snapshotError(node: string, { message }: FailedAnswer): Recovery
   return new RecoveryError({
     code: "command-failed",
     message: `could not read a snapshot from etcd on ${node}: ${message}`,
-    hint: "run `quorate doctor` to check the member, then retry",
+    hint: advice`run ${quorate("doctor")} to check the member, then retry`,
     nodeName: node,
     retriable: true,
   });

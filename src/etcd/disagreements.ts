@@ -1,5 +1,6 @@
 // Compares etcd's effective settings on a node with the declaration.
 
+import { advice, configKey, quorate } from "../core/advice";
 import { includesUrl, mayServe } from "../core/url";
 import { directoryMismatch } from "./directories";
 import type { EffectiveSettings, ObservedSettings } from "./effective-settings";
@@ -67,8 +68,7 @@ export const identityFlags: readonly string[] = [
 ];
 
 /** How to change one of these settings on purpose. */
-export const changeByHand =
-  "make it by hand on one node at a time: stop etcd, edit its settings, move its data if a directory changes, and start etcd; then update `quorate:etcd`, and run `quorate capture --update`";
+export const changeByHand = advice`make it by hand on one node at a time: stop etcd, edit its settings, move its data if a directory changes, and start etcd; then update ${configKey("etcd")}, and run ${quorate("capture", "--update")}`;
 
 /**
  * Returns the first of these settings that a change makes contradict the declaration. `subject` names what starts etcd. The next step is
@@ -86,7 +86,7 @@ export function findNewDisagreement(
       isKnown(own, flag) ? compare(own, member, subject)?.detail : undefined;
     const detail = check(after);
     if (detail !== undefined && detail !== check(before))
-      return { detail, nextStep: field === "peerUrl" ? "run `quorate readdress`" : changeByHand };
+      return { detail, nextStep: field === "peerUrl" ? advice`run ${quorate("readdress")}` : changeByHand };
   }
   return undefined;
 }

@@ -1,6 +1,7 @@
 // The user and password for an etcd that has authentication enabled, and the errors with which etcd denies a request.
 // The password is never part of a member's settings or of a step. The adapters add it when they contact a node.
 
+import { type Advice, advice, inProgram, stackKey } from "../core/advice";
 import { etcdPasswordVariable } from "../core/child-environment";
 import { inputError } from "../core/errors";
 import type { EtcdDeclaration } from "./declaration";
@@ -38,20 +39,19 @@ export function denialOf({ read, status, members, alarms, keyCount, hash }: Etcd
     .find((message) => message !== undefined);
 }
 
-export const loginAdvice =
-  "export QUORATE_ETCD_USER and QUORATE_ETCD_PASSWORD for an etcd user with the root role, or declare etcd.client.user and the secret quorate:etcdPassword";
+export const loginAdvice = advice`export QUORATE_ETCD_USER and QUORATE_ETCD_PASSWORD for an etcd user with the root role, or declare etcd.client.user and the secret ${inProgram("etcd.client.password", stackKey("etcdPassword"))}`;
 
 /** Returns the next step after etcd has denied a request with this message. */
 export function adviseOnDenial(
   denial: string,
-  grantAdvice = "grant the root role to the common name of etcd.client.certificate",
-): string {
+  grantAdvice: Advice = "grant the root role to the common name of etcd.client.certificate",
+): Advice {
   // Source: etcd server/auth/store.go Recover, which in 3.3 and early 3.4 and 3.5 releases does not enable the token provider.
   if (denial.includes("invalid auth token"))
     return "restart etcd on this node: older etcd versions reject every token after they have joined from a snapshot";
   if (denial.includes("authentication failed"))
-    return `correct the user or the password (a restored cluster has those of its snapshot): ${loginAdvice}; the variables override the declaration`;
-  return `${loginAdvice}; or, to use the client certificate instead: ${grantAdvice}`;
+    return advice`correct the user or the password (a restored cluster has those of its snapshot): ${loginAdvice}; the variables override the declaration`;
+  return advice`${loginAdvice}; or, to use the client certificate instead: ${grantAdvice}`;
 }
 
 /** Checks for a running learner without a status. Newer etcd versions require a login for the status, and a learner rejects logins. */

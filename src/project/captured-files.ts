@@ -5,6 +5,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { type Document, isMap, isScalar } from "yaml";
 import type { Captured } from "../control-plane/capture/pods";
+import { advice, quorate } from "../core/advice";
 import { inputError } from "../core/errors";
 import { isJsonObject, type JsonObject, objectAt, textAt } from "../core/json";
 import { knownFields } from "../core/known-fields";
@@ -76,7 +77,7 @@ export function writeCaptured(
 ): CapturedFiles {
   if (!fs.existsSync(path.join(cwd, "Pulumi.yaml")))
     throw inputError(`Pulumi.yaml not found in ${path.resolve(cwd)}; nothing was written`, {
-      hint: "run this in the project directory or pass --cwd; to create a project, run `quorate init DIR`",
+      hint: advice`run this in the project directory or pass --cwd; to create a project, run ${quorate("init", "DIR")}`,
     });
   const stackFile = stackFileOf({ cwd, stack });
   const folder = path.join(cwd, "stacks", stack, "manifests");
@@ -93,7 +94,7 @@ export function writeCaptured(
   const earlier = manifestsIn(folder);
   if ((isCaptured || earlier.length > 0) && !force)
     throw inputError(`${isCaptured ? stackFile : earlier[0]} already exists; nothing was written`, {
-      hint: "pass --force to overwrite the earlier capture, or use another --stack; to adopt only the live changes, run `quorate capture --update`",
+      hint: advice`pass --force to overwrite the earlier capture, or use another --stack; to adopt only the live changes, run ${quorate("capture", "--update")}`,
     });
   const before = objectAt(document.toJS(checkedAliases), "config");
   const etcd = before["quorate:etcd"];

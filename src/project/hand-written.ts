@@ -1,19 +1,10 @@
 // Tells a command whether its stack is declared by a hand-written program, so that its advice refers to the right file.
 
-import { controlPlaneSchema } from "../control-plane/declaration";
 import { isRecoveryError } from "../core/errors";
-import { adviceForProgram, textForProgram } from "../core/program-advice";
+import { adviceForProgram } from "../core/program-advice";
 import { findStack, type StackLocation } from "../engine/stack";
 import { StackConfig } from "../engine/stack-config";
 import { isHandWritten } from "../runs/hand-written";
-
-/** Adapts a hint about an input of the ControlPlane. Other hints, such as those of `quorate config`, really mean the config file. */
-export function hintFor(location: StackLocation, hint: string): string {
-  const namesInput = Object.keys(controlPlaneSchema.shape).some((input) => hint.includes(`quorate:${input}`));
-  return namesInput && !hint.includes("quorate config") && hasHandWrittenProgram(location)
-    ? textForProgram(hint)
-    : hint;
-}
 
 /** Adapts the next steps of findings or blockers. */
 export function adviceFor<Advised extends Parameters<typeof adviceForProgram>[0]>(

@@ -4,6 +4,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { lock } from "proper-lockfile";
+import { advice, quorate } from "../core/advice";
 import { replaceFile } from "../core/durable-file";
 import { inputError, isRecoveryError, lockedError } from "../core/errors";
 import { parsedJson } from "../core/json";
@@ -67,7 +68,7 @@ function readText(file: string): string {
   } catch (cause) {
     if (isRecoveryError(cause)) throw cause;
     throw inputError(`could not read the simulated world ${file}`, {
-      hint: "run `quorate demo --keep` to create one",
+      hint: advice`run ${quorate("demo", "--keep")} to create one`,
       cause,
     });
   }
@@ -83,6 +84,6 @@ function parseWorld(file: string, text: string): World {
     );
   throw inputError(`invalid simulated world ${file}: the format does not match this version`, {
     problems,
-    hint: "run `quorate demo --keep` to create a new one",
+    hint: advice`run ${quorate("demo", "--keep")} to create a new one`,
   });
 }

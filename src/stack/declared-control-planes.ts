@@ -1,6 +1,7 @@
 // Reads the control planes that a stack's program currently declares. The stack's state cannot be used for this, because it only
 // reflects the last update or refresh.
 
+import { advice, quorate } from "../core/advice";
 import { inputError, isRecoveryError } from "../core/errors";
 import { errorText } from "../core/finding-text";
 import { printable } from "../core/printable";
@@ -62,7 +63,7 @@ function knownControlPlane(
 ): RecordedControlPlane {
   const { unknownPaths } = unwrapProperties(wireInputsOf(state));
   const unknown = inputError(`${resource} depends on values that are not known yet: ${unknownPaths.join(", ")}`, {
-    hint: "run `quorate up` to create the resources that provide them",
+    hint: advice`run ${quorate("up")} to create the resources that provide them`,
   });
   // guard: unknown-declaration
   if (unknownPaths.some((path) => purpose !== "backup" || !path.includes(".staticPods"))) throw unknown;

@@ -5,6 +5,7 @@ import * as fs from "node:fs";
 import { hostname, userInfo } from "node:os";
 import * as path from "node:path";
 import { z } from "zod";
+import { advice, quorate } from "../core/advice";
 import { replaceFile } from "../core/durable-file";
 import { inputError } from "../core/errors";
 import { parsedJson } from "../core/json";
@@ -83,7 +84,7 @@ export function findRun(stack: FoundStack, id: string): SavedRun {
     hint:
       newest === undefined
         ? "this stack has no runs yet"
-        : `run \`quorate history\` to list the runs; the latest is ${newest}`,
+        : advice`run ${quorate("history")} to list the runs; the latest is ${newest}`,
   });
 }
 

@@ -4,6 +4,7 @@
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { type Advice, advice, quorate } from "../core/advice";
 import { replaceFile } from "../core/durable-file";
 import { type JsonObject, textAt } from "../core/json";
 import { quoteWord } from "../core/quote";
@@ -66,7 +67,7 @@ function replaceCopy({ backend, project, name, reference }: FoundStack, exported
 }
 
 /** Returns the advice for going on without a remote backend. */
-export function withoutBackend({ backend, project, name }: FoundStack): string {
+export function withoutBackend({ backend, project, name }: FoundStack): Advice {
   const guide = "see docs/how-to/state-backends.md";
   let select: string;
   try {
@@ -77,7 +78,7 @@ export function withoutBackend({ backend, project, name }: FoundStack): string {
   if (name === "") return `${select} and repeat the command (${guide})`;
   const file = stateFile(backend, project.name, name);
   if (!existsSync(file))
-    return `${select} and \`quorate stack init ${name}\`, then repeat the command. This machine has no copy of the state, and an empty state has no recorded CAs or etcd revision: a replaced CA or an emptied etcd can look healthy (${guide})`;
+    return advice`${select} and ${quorate("stack", "init", name)}, then repeat the command. This machine has no copy of the state, and an empty state has no recorded CAs or etcd revision: a replaced CA or an emptied etcd can look healthy (${guide})`;
   const { mtime } = statSync(`${file}.copied`, { throwIfNoEntry: false }) ?? statSync(file);
   return `${select} and repeat the command with --stack ${name}. That uses the state as of ${mtime.toISOString()}, with the CAs and etcd revision recorded by then (${guide})`;
 }

@@ -10,6 +10,7 @@ import { observeSkippingHashes } from "../../control-plane/converge/round";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import { findMissingEtcdHosts } from "../../control-plane/discover/external-etcd";
 import type { NodeAccess } from "../../control-plane/node-access";
+import { advice, bareKey, declarationFile, quorate } from "../../core/advice";
 import type { Clock } from "../../core/clock";
 import { blockedError, hostUnreachableError, inputError, RecoveryError, unsupportedError } from "../../core/errors";
 import type { EtcdDeclaration } from "../../etcd/declaration";
@@ -73,7 +74,7 @@ export function realEtcdOf({ etcd, nodes }: ControlPlaneDeclaration): EtcdDeclar
   throw inputError("cannot take a snapshot: the control plane declares no etcd cluster", {
     hint:
       findMissingEtcdHosts({ nodes }, [])?.nextStep ??
-      "set quorate:etcd in the stack's config file; `quorate capture` writes it for a new stack",
+      advice`set ${bareKey("etcd")} in ${declarationFile}; ${quorate("capture")} writes it for a new stack`,
   });
 }
 
@@ -122,7 +123,7 @@ export async function saveLiveSnapshot(
     code: "command-failed",
     message: "could not get a snapshot from any etcd member",
     problems,
-    hint: denial === undefined ? "run `quorate doctor`, then retry" : adviseOnDenial(denial),
+    hint: denial === undefined ? advice`run ${quorate("doctor")}, then retry` : adviseOnDenial(denial),
     retriable: true,
   });
 }

@@ -9,6 +9,7 @@ import { scratchDirectory } from "../../adapters/private-directory";
 import { type BackupPolicy, defaultRetention } from "../../control-plane/backup-policy";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
+import { advice, bareKey } from "../../core/advice";
 import type { Clock } from "../../core/clock";
 import { inputError, invariantError, isRecoveryError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
@@ -132,7 +133,7 @@ export async function requireOwnStore(request: BackupRequest): Promise<void> {
 }
 
 function admissionOf({ store, recorded, acceptsOlder }: BackupRequest, records: readonly PolicyRecord[]): Admission {
-  const ownStoreAdvice = "give it its own store in quorate:backupPolicy";
+  const ownStoreAdvice = advice`give it its own store in ${bareKey("backupPolicy")}`;
   return { location: store.location, records, recorded, acceptsOlder, ownStoreAdvice };
 }
 

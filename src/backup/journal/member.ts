@@ -1,6 +1,7 @@
 // Chooses the etcd member that the journal follows. It asks all members at once, so that a dead node does not delay a failover.
 
 import type { NodeAccess } from "../../control-plane/node-access";
+import { adviceText } from "../../core/advice";
 import { majorityOf } from "../../core/majority";
 import { oneLine } from "../../core/printable";
 import type { EtcdConnection } from "../../etcd/connection";
@@ -79,7 +80,7 @@ export class MemberChooser {
       ...[...waiting.keys()].map((node) => `${node}: no response yet`),
     ].sort();
     const denial = reasons.find((reason) => denialMessage.test(reason));
-    return denial === undefined ? reasons : [...reasons, adviseOnDenial(denial)];
+    return denial === undefined ? reasons : [...reasons, adviceText(adviseOnDenial(denial))];
   }
 
   /** Closes the connections that are still being opened. */

@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import { scratchDirectory } from "../../adapters/private-directory";
+import { advice } from "../../core/advice";
 import { inputError, isRecoveryError, type RecoveryError } from "../../core/errors";
 import { oneLine } from "../../core/printable";
 import { type KeyChanges, withChanges } from "../../etcd-data/changes";
@@ -127,7 +128,7 @@ function outOfReachError(index: JournalIndex, records: readonly PolicyRecord[], 
     ? "a time without a zone is in this machine's zone, and one without a date can mean yesterday; "
     : "";
   return inputError(`the state at ${iso(atMs)} is not in the store: ${gap?.explanation ?? reason}`, {
-    hint: `${zone}the nearest ${nearest.length === 1 ? "time is" : "times are"} ${nearest.join(" and ")}; ${listHint}`,
+    hint: advice`${zone}the nearest ${nearest.length === 1 ? "time is" : "times are"} ${nearest.join(" and ")}; ${listHint}`,
   });
 }
 

@@ -1,5 +1,6 @@
 // Folds the journal's writes over a backup. No etcd replays them, so leases, transaction limits and quotas cannot change the result.
 
+import { advice, quorate } from "../../core/advice";
 import { inputError, type RecoveryError } from "../../core/errors";
 import { foldEvents, type KeyChanges } from "../../etcd-data/changes";
 import type { KeyEvent, KeyInfo, KeySpace, KeyValue } from "../../etcd-data/key-space";
@@ -23,12 +24,12 @@ async function loadSegment({ store, identities }: JournalSource, sequence: numbe
 }
 
 function brokenJournalError(problem: string, intactUntilMs: number | undefined): RecoveryError {
-  const backup = "name a backup from `quorate backup list`";
+  const backup = advice`name a backup from ${quorate("backup", "list")}`;
   return inputError(problem, {
     hint:
       intactUntilMs === undefined
         ? backup
-        : `the journal is intact up to --at ${new Date(intactUntilMs).toISOString()}; use that time, or ${backup}`,
+        : advice`the journal is intact up to --at ${new Date(intactUntilMs).toISOString()}; use that time, or ${backup}`,
   });
 }
 

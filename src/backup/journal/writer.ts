@@ -3,6 +3,7 @@
 
 import { buffer } from "node:stream/consumers";
 import { processLiveness } from "../../adapters/process-identity";
+import { advice, quorate } from "../../core/advice";
 import { lockedError, type RecoveryError, unsupportedError } from "../../core/errors";
 import { oneLine } from "../../core/printable";
 import type { SegmentHeader } from "../journal-format";
@@ -78,7 +79,7 @@ export class SegmentWriter {
     } else if (!this.isStoreChecked && (await store.put(key, bytes, options)) === "stored") {
       // guard: journal-without-conditional-writes
       throw unsupportedError(`${store.location} ignores If-None-Match, so two streams could overwrite each other`, {
-        hint: "use a store that supports conditional writes, or schedule `quorate backup create` instead",
+        hint: advice`use a store that supports conditional writes, or schedule ${quorate("backup", "create")} instead`,
       });
     }
     this.isStoreChecked = true;

@@ -1,7 +1,7 @@
 // The one rule for whether a cluster may be backed up to a store, for both formats: the store is not another cluster's, and the cluster
 // has not lost data since its last backup.
 
-import type { Advice } from "../../core/advice";
+import { type Advice, advice } from "../../core/advice";
 import type { EtcdNodeView } from "../../etcd/assessment";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import { isFromFuture } from "./backup";
@@ -16,7 +16,7 @@ export interface Admission extends Pick<ClusterPast, "recorded" | "acceptAdvice"
   /** Backs up a cluster even if it has less data than before. */
   readonly acceptsOlder?: boolean | undefined;
   /** Says how to give a cluster a store of its own. */
-  readonly ownStoreAdvice: string;
+  readonly ownStoreAdvice: Advice;
 }
 
 interface Problem {
@@ -41,7 +41,7 @@ export function admissionProblem(admission: Admission, cluster: Cluster): Proble
   const accept = mayAccept && acceptAdvice !== ownStoreAdvice ? `; if its data is correct, ${acceptAdvice}` : "";
   return {
     message: `cannot back up to ${location}: ${problem}`,
-    nextStep: `if etcd has lost its data, run \`quorate restore\`${accept}; if this is another cluster or a rebuilt one, ${ownStoreAdvice}`,
+    nextStep: advice`if etcd has lost its data, run \`quorate restore\`${accept}; if this is another cluster or a rebuilt one, ${ownStoreAdvice}`,
   };
 }
 

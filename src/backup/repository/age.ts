@@ -4,6 +4,7 @@
 // ChaCha20-Poly1305 of Node.js, because the package's own cipher is written in JavaScript and is several times slower.
 
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from "node:crypto";
+import { advice, quorate } from "../../core/advice";
 import { inputError, type RecoveryError } from "../../core/errors";
 
 type Chunks = AsyncIterable<Buffer>;
@@ -22,7 +23,7 @@ const library = () =>
 /** The error for a stored file that cannot be what Quorate wrote. */
 export function damagedFileError(name: string, reason: string): RecoveryError {
   return inputError(`${name} is damaged: ${reason}`, {
-    hint: "choose another backup from `quorate backup list`, and check it with `quorate backup verify`",
+    hint: advice`choose another backup from ${quorate("backup", "list")}, and check it with ${quorate("backup", "verify")}`,
   });
 }
 

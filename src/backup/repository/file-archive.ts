@@ -3,6 +3,7 @@
 import { createReadStream } from "node:fs";
 import { posix } from "node:path";
 import type { Readable } from "node:stream";
+import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import type { JsonObject } from "../../core/json";
 import { encryptionFlag } from "../../nodes/encryption";
@@ -36,7 +37,7 @@ export async function readArchive(tarFile: string, tar: Readable = createReadStr
   } catch (cause) {
     throw inputError(`cannot read the archive ${posix.basename(tarFile)}: ${(cause as Error).message}`, {
       cause,
-      hint: "use another backup; `quorate backup list` shows them",
+      hint: advice`use another backup; ${quorate("backup", "list")} shows them`,
     });
   }
   return withLinks(files, links);

@@ -6,6 +6,7 @@ import { rm } from "node:fs/promises";
 import { pipeline as pipe, type Readable, Transform } from "node:stream";
 import { finished, pipeline } from "node:stream/promises";
 import pLimit from "p-limit";
+import { advice, quorate } from "../../core/advice";
 import { inputError, isRecoveryError, lockedError } from "../../core/errors";
 import { oneLine } from "../../core/printable";
 import type { ObjectStore, StoredObject } from "../object-store";
@@ -138,7 +139,7 @@ async function putNew(store: ObjectStore, id: string, name: string, data: Readab
   if ((await store.put(backupKey(id, name), data, { onlyIfAbsent: true })) === "stored") return;
   // guard: overwrite-stored-backup
   throw lockedError(`another run has already stored ${name} of backup ${id} in ${store.location}`, {
-    hint: "wait for that run to finish, then check its backup with `quorate backup list`",
+    hint: advice`wait for that run to finish, then check its backup with ${quorate("backup", "list")}`,
   });
 }
 
@@ -228,7 +229,9 @@ export async function fetchBackupFile(
   }
   throw (
     firstError ??
-    inputError(`${key} is missing from ${store.location}`, { hint: "choose another backup from `quorate backup list`" })
+    inputError(`${key} is missing from ${store.location}`, {
+      hint: advice`choose another backup from ${quorate("backup", "list")}`,
+    })
   );
 }
 

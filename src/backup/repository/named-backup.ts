@@ -1,5 +1,6 @@
 // Chooses a backup by its ID or as the latest, among backups of either format, and notices a store that two clusters share.
 
+import { advice, quorate } from "../../core/advice";
 import { blockedError, inputError } from "../../core/errors";
 import { type Backup, findOtherCluster, possiblyOwnBackups } from "../plan/ownership";
 
@@ -11,7 +12,7 @@ interface Listing<T> {
   readonly unreadable: readonly { readonly id: string; readonly reason: string }[];
 }
 
-export const listHint = "`quorate backup list` shows the backups, and the times that the journal reaches";
+export const listHint = advice`${quorate("backup", "list")} shows the backups, and the times that the journal reaches`;
 
 /** `id` may be "latest". @throws RecoveryError if there is no such backup, or if "latest" could be another cluster's. */
 export function chooseNamed<T extends NamedRecord>(
@@ -42,8 +43,7 @@ export function sharedStoreProblem(records: readonly NamedRecord[]): string | un
   return other && `backups ${newest.id} and ${other.id} are from different clusters`;
 }
 
-export const sharedStoreAdvice =
-  "name a backup by its ID from `quorate backup list`, and move the other cluster's backups to a store of their own";
+export const sharedStoreAdvice = advice`name a backup by its ID from ${quorate("backup", "list")}, and move the other cluster's backups to a store of their own`;
 
 /** Warns if the store may belong to another cluster than the one in this backup. */
 export function sharedStoreWarnings(record: NamedRecord, records: readonly NamedRecord[]): readonly string[] {

@@ -4,6 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { scratchDirectory } from "../../adapters/private-directory";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
+import { type Advice, advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { parsedJson } from "../../core/json";
 import { quoteWord } from "../../core/quote";
@@ -134,9 +135,9 @@ function storeAround(folder: string, id: string): ObjectStore {
   };
 }
 
-async function hintFor(folder: string): Promise<string> {
+async function hintFor(folder: string): Promise<Advice> {
   if (["member/snap", "snap/db"].some((path) => existsSync(join(folder, path))))
-    return `this is etcd's data directory; write a snapshot with \`quorate salvage ${quoteWord(folder)} --output salvaged.db\`, and pass that file`;
+    return advice`this is etcd's data directory; write a snapshot with ${quorate("salvage", folder, "--output", "salvaged.db")}, and pass that file`;
   const found = await findBackups({ store: directoryStore(folder), directory: folder }).catch(() => undefined);
   const newest = found?.backups[0];
   if (newest === undefined)

@@ -4,6 +4,7 @@
 import { existsSync, linkSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { scratchDirectory } from "../../adapters/private-directory";
+import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import type { KeySpace } from "../../etcd-data/key-space";
 import { openSnapshot, type Snapshot } from "../../etcd-data/snapshot";
@@ -107,7 +108,7 @@ export function locationOf({ store, directory }: BackupPlaces): string {
 export function isDirectory(path: string): boolean {
   if (existsSync(path)) return statSync(path).isDirectory();
   throw inputError(`${path} does not exist`, {
-    hint: 'pass a snapshot file, the directory of a backup, "latest", a time such as 14:02, or an ID from `quorate backup list`',
+    hint: advice`pass a snapshot file, the directory of a backup, "latest", a time such as 14:02, or an ID from ${quorate("backup", "list")}`,
   });
 }
 

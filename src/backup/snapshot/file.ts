@@ -4,6 +4,7 @@ import { createReadStream, createWriteStream, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
+import { advice, quorate } from "../../core/advice";
 import { inputError, isRecoveryError, RecoveryError, unsupportedError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import { quoteWord } from "../../core/quote";
@@ -103,7 +104,7 @@ function checkUnpacked(path: string, given: string): CheckedFile {
   if (problems.length > 0)
     throw inputError(`${given} is damaged, or was copied while etcd wrote to it`, {
       problems: problems.slice(0, 3),
-      hint: "copy the member's whole data directory while etcd is stopped, and run `quorate salvage` on the copy",
+      hint: advice`copy the member's whole data directory while etcd is stopped, and run ${quorate("salvage")} on the copy`,
     });
   const warning = `${given} has no hash, so it is read as a copy of member/snap/db: its pages are consistent, but it may lack the newest writes, and a changed value cannot be detected; if you have the member's wal directory too, \`quorate salvage\` recovers those writes`;
   return { path, sha256: undefined, warnings: [warning] };

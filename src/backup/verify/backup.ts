@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import { scratchDirectory } from "../../adapters/private-directory";
+import { advice, quorate } from "../../core/advice";
 import { countText } from "../../core/count";
 import { isRecoveryError } from "../../core/errors";
 import { type Finding, fault, note } from "../../core/finding";
@@ -67,7 +68,7 @@ export interface Verification {
   readonly restore?: RestoreProof;
 }
 
-const newBackup = "take a new backup with `quorate backup create`";
+const newBackup = advice`take a new backup with ${quorate("backup", "create")}`;
 
 /** Returns what is wrong with the backup as findings. @throws RecoveryError if the key, the store or this machine is the problem. */
 export async function verifyBackup(request: VerifyRequest): Promise<Verification> {
@@ -123,7 +124,7 @@ function settingsFindings(
     const { manifestDirectory } = controlPlane;
     const differences = compareSettings({ declared, manifestDirectory, backup, applied: lastApplied?.[node] });
     const cause = `${node} has other settings than the declaration, so a restore may need --settings: ${differences.map(summarize).join(", ")}`;
-    const nextStep = `if the node's settings are right, declare them (\`quorate capture --update\`); otherwise run \`quorate up\`, and ${newBackup}`;
+    const nextStep = advice`if the node's settings are right, declare them (${quorate("capture", "--update")}); otherwise run ${quorate("up")}, and ${newBackup}`;
     return differences.length === 0 ? [] : [note("backup-settings-differ", id, cause, { variant: node, nextStep })];
   });
 }
@@ -133,7 +134,7 @@ function recordedFindings(backup: NodeBackup): readonly Finding[] {
   const { id, record } = backup;
   // The node that sent the snapshot has an archive or is listed as missing, unless the record was changed.
   const unlisted = record.files.map(({ node }) => node).filter((node) => !archivedNodes(backup).includes(node));
-  const nextStep = `repair the node, then ${newBackup}`;
+  const nextStep = advice`repair the node, then ${newBackup}`;
   const missing = [...new Set([...record.missingNodes, ...unlisted])].map((node) =>
     fault("backup-files-missing", id, `files of ${node} are missing`, { nextStep }),
   );
@@ -215,14 +216,14 @@ function countFindings(backup: NodeBackup, { revision, inventory }: ReadContent)
 type Named = Pick<NodeBackup, "id">;
 
 function damaged({ id }: Named, cause: string): Finding {
-  return fault("backup-damaged", id, cause, { nextStep: `do not rely on this backup; ${newBackup}` });
+  return fault("backup-damaged", id, cause, { nextStep: advice`do not rely on this backup; ${newBackup}` });
 }
 
 function keyFinding({ id }: Named, problem: Inventory["undecrypted"][number]): Finding {
   const cause = `cannot decrypt ${countText(problem.values, "value")}: each ${decryptionProblem(problem)}`;
   if (problem.kind === "kms")
     return note("backup-needs-kms", id, cause, { nextStep: "make sure that the KMS and its key outlive the cluster" });
-  const nextStep = `add the key to the API server's encryption configuration, then ${newBackup}`;
+  const nextStep = advice`add the key to the API server's encryption configuration, then ${newBackup}`;
   return fault("backup-key-missing", id, cause, { nextStep });
 }
 

@@ -3,6 +3,7 @@
 import { createPrivateKey, createPublicKey, type KeyObject, type X509Certificate } from "node:crypto";
 import { usualKeyPaths } from "../../certificates/key-paths";
 import { readCertificates, readPublicKey } from "../../certificates/pem";
+import { advice, quorate } from "../../core/advice";
 import { isoTimeText } from "../../core/duration";
 import { type Finding, fault, note } from "../../core/finding";
 import type { KeySpace } from "../../etcd-data/key-space";
@@ -28,7 +29,7 @@ const pairFlags = [
 const caFlags = ["--client-ca-file", "--etcd-cafile", "--requestheader-client-ca-file"];
 const tokenFlags = ["--service-account-signing-key-file", "--service-account-key-file"] as const;
 
-const nextStep = "run `quorate doctor` to check the node's certificates, then take a new backup";
+const nextStep = advice`run ${quorate("doctor")} to check the node's certificates, then take a new backup`;
 
 /** Returns the CAs that the controller manager publishes for pods. Empty before Kubernetes 1.20, or if they cannot be decrypted. */
 export function publishedCas(keySpace: KeySpace, keys: EncryptionKeys, etcdPrefix: string): readonly X509Certificate[] {
@@ -60,7 +61,7 @@ export function checkCertificates(
       pairs += 1;
       const endMs = Date.parse(certificate.validTo);
       if (endMs < nowMs && flaggedPairs(files).has(path)) {
-        const details = { path, nextStep: "after a restore, renew it with `quorate up`" };
+        const details = { path, nextStep: advice`after a restore, renew it with ${quorate("up")}` };
         findings.push(note("backup-certificate-expired", node, `${path} expired at ${isoTimeText(endMs)}`, details));
       }
     }

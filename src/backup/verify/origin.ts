@@ -2,6 +2,7 @@
 
 import type { RecordedCas } from "../../certificates/observation";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
+import { type Advice, advice, bareKey, quorate } from "../../core/advice";
 import { type Finding, fault, note } from "../../core/finding";
 import type { EtcdDeclaration } from "../../etcd/declaration";
 import type { MemberId } from "../../etcd/member-id";
@@ -45,7 +46,7 @@ function caFindings(
   { recordedCas, isEtcdOnly, records }: DeclaredCluster,
   archives: readonly ArchivedFiles[] | undefined,
 ): readonly Finding[] {
-  const unchecked = (reason: string, nextStep: string) => [
+  const unchecked = (reason: string, nextStep: Advice) => [
     note("backup-cluster-unconfirmed", id, `ownership was not checked: ${reason}`, { nextStep }),
   ];
   if (recordedCas === undefined && isEtcdOnly === true)
@@ -54,7 +55,7 @@ function caFindings(
       "check that no other cluster uses this store",
     );
   if (recordedCas === undefined)
-    return unchecked("the stack's state records no CA", "run `quorate up --yes`, which records the CAs");
+    return unchecked("the stack's state records no CA", advice`run ${quorate("up", "--yes")}, which records the CAs`);
   const files = archives?.flatMap((archive) => [...archive].filter(([path]) => path in recordedCas));
   const match = compareCas({ ...identity?.etcdCaKeyIds, ...keyIdsByPath(files ?? []) }, recordedCas);
   if (match === "same") return [];
@@ -64,8 +65,7 @@ function caFindings(
     (other) => other.id > id && uid !== undefined && other.identity?.kubeSystem?.uid === uid,
   );
   if (related.some((other) => compareCas(other.identity?.etcdCaKeyIds, recordedCas) === "same")) return [];
-  const nextStep =
-    "check that no other control plane uses this store; if a CA was replaced on purpose, run `quorate up`, then `quorate backup create`";
+  const nextStep = advice`check that no other control plane uses this store; if a CA was replaced on purpose, run ${quorate("up")}, then ${quorate("backup", "create")}`;
   if (match === "other") {
     const cause = "the backup may be from another cluster: its CAs are not the ones that the last `up` recorded";
     return [fault("backup-other-cluster", id, cause, { nextStep })];
@@ -86,8 +86,7 @@ function memberFindings(
   const isDeclared = (members: SnapshotMembers) => originOf(members, etcd, recordedId) !== "foreign";
   const foreign = (evidence: string) =>
     fault("backup-other-cluster", record.id, `the backup may be from another cluster: ${evidence}`, {
-      nextStep:
-        "give each control plane its own store in quorate:backupPolicy, then run `quorate backup create`; if this cluster has moved to other machines, `quorate restore --other-cluster` accepts the backup",
+      nextStep: advice`give each control plane its own store in ${bareKey("backupPolicy")}, then run ${quorate("backup", "create")}; if this cluster has moved to other machines, ${quorate("restore", "--other-cluster")} accepts the backup`,
     });
   const listed = opened ?? (record.identity && membersOf(record.identity));
   if (listed !== undefined && isDeclared(listed)) return [];

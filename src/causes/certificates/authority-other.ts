@@ -3,6 +3,7 @@
 import { describeFault } from "../../certificates/fault-text";
 import { factsOf } from "../../certificates/pem";
 import { predatesCa } from "../../certificates/rules";
+import { advice, quorate } from "../../core/advice";
 import { type Cause, type CauseFinding, certificateBlock } from "../cause";
 import { depthOf } from "../dependencies";
 import type { NodeFacts } from "../node-facts";
@@ -40,7 +41,7 @@ export const authorityOther: Cause = {
       const evidence = `issuer: ${certificate.issuer.replaceAll("\n", ", ")}`;
       if (replaced?.issuer !== certificate.issuer)
         return [{ about, path, cause, evidence, nextStep: renewalAdvice(path) }];
-      const nextStep = `put the old CA back: see \`quorate explain certificates-ca-replaced\`; only if the new CA is the right one, ${renewalAdvice(path)}`;
+      const nextStep = advice`put the old CA back: see ${quorate("explain", "certificates-ca-replaced")}; only if the new CA is the right one, ${renewalAdvice(path)}`;
       ofReplaced.push({
         about,
         path,

@@ -1,5 +1,6 @@
 // Detects a certificate or key file that is empty or is not valid PEM, which a power failure or a full disk can leave behind.
 
+import { type Advice, advice, quorate } from "../../core/advice";
 import type { Cause, CauseFinding } from "../cause";
 import { matchServerErrors, matchUnitErrors } from "../log-search";
 import type { NodeFacts } from "../node-facts";
@@ -83,14 +84,14 @@ export function restoreActions(node: string, path: string): Pick<CauseFinding, "
 }
 
 /** Returns the next step for a lost file of kubeadm's PKI or a lost kubeconfig. */
-export function restoreAdvice(path: string): string {
+export function restoreAdvice(path: string): Advice {
   const kubeconfig = /^\/etc\/kubernetes\/(scheduler|controller-manager)\.conf$/.exec(path)?.[1];
   if (kubeconfig !== undefined)
     return `move what is left of ${path} aside, then run \`kubeadm init phase kubeconfig ${kubeconfig}\` (with --config if the API server does not use the default address)`;
   if (sharedFile.test(path))
-    return `copy ${path} from another control-plane node, where it is the same, or restore it with \`quorate restore-pki\`; do not generate a new one`;
+    return advice`copy ${path} from another control-plane node, where it is the same, or restore it with ${quorate("restore-pki")}; do not generate a new one`;
   const name = kubeadmNameOf(path.replace(/\.key$/, ".crt"));
   if (name === undefined) return `restore ${path} from a backup`;
   const pair = path.replace(/\.(crt|key)$/, "");
-  return `restore ${path} with \`quorate restore-pki\`; or move what is left of ${pair}.crt and ${pair}.key aside, and run \`kubeadm init phase certs ${name} --config FILE\` with the cluster's configuration`;
+  return advice`restore ${path} with ${quorate("restore-pki")}; or move what is left of ${pair}.crt and ${pair}.key aside, and run \`kubeadm init phase certs ${name} --config FILE\` with the cluster's configuration`;
 }

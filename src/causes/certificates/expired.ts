@@ -5,6 +5,7 @@ import type { ValidityFault } from "../../certificates/fault";
 import { describeFault, toMinute } from "../../certificates/fault-text";
 import { commonNameOf, factsOf } from "../../certificates/pem";
 import { checkValidity } from "../../certificates/rules";
+import { advice, configKey, quorate } from "../../core/advice";
 import { type Cause, type CauseFinding, certificateBlock } from "../cause";
 import { depthOf } from "../dependencies";
 import { kubeletCredentialsMissing, rotatedCertificate } from "../kubelet/credentials-missing";
@@ -82,8 +83,7 @@ function foldExpired(found: readonly CauseFinding[]): readonly CauseFinding[] {
     ...first,
     cause: `${first.cause}; ${others.length} more of kubeadm's certificates have also expired`,
     evidence: `also expired: ${others.map(({ path }) => path).join(", ")}`,
-    nextStep:
-      "run `kubeadm certs renew all` on this node, then restart its static pods; or declare `quorate:certificates: {}` and run `quorate up`",
+    nextStep: advice`run \`kubeadm certs renew all\` on this node, then restart its static pods; or declare ${configKey("certificates", "{}")} and run ${quorate("up")}`,
   };
   return [folded, ...found.filter((finding) => !expired.includes(finding))];
 }

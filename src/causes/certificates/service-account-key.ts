@@ -2,6 +2,7 @@
 
 import type { KeyObject } from "node:crypto";
 import { readPublicKey } from "../../certificates/pem";
+import { advice, quorate } from "../../core/advice";
 import { quoteWord } from "../../core/quote";
 import type { Cause } from "../cause";
 import type { NodeFacts } from "../node-facts";
@@ -49,7 +50,7 @@ export const serviceAccountKeyMismatch: Cause = {
         about: "kube-apiserver",
         path,
         cause: `${path} does not match ${own.paths.join(" or ")}, so the API server rejects the service account tokens that it signs`,
-        nextStep: `restore the file that was changed from a backup (\`quorate restore-pki\`), or run ${derive} and pass that file as one more --service-account-key-file; ${restart}, and restart the pods that are still rejected`,
+        nextStep: advice`restore the file that was changed from a backup (${quorate("restore-pki")}), or run ${derive} and pass that file as one more --service-account-key-file; ${restart}, and restart the pods that are still rejected`,
       },
     ];
   },

@@ -1,5 +1,6 @@
 // Detects etcd's two alarms: NOSPACE and CORRUPT. Either one makes every member reject writes until it is disarmed.
 
+import { advice, quorate } from "../../core/advice";
 import { formatMebibytes, quotaOf, usedShareMax } from "../../etcd/database-size";
 import { answered } from "../../etcd/observation";
 import type { Cause } from "../cause";
@@ -59,7 +60,7 @@ export const etcdCorruptAlarm: Cause = {
         evidence: `the alarm names ${names.join(", ")}`,
         nextStep: haveEqualData(members, listedMembers(node)?.length)
           ? `all members have the same data now, so disarm the alarm on ${node.node}: \`${etcdctlLine(node, ["alarm disarm"])}\``
-          : "replace the member whose data differs from the majority's, or restore a snapshot if there is no majority; run `quorate preview` to see how, and do not disarm the alarm before that",
+          : advice`replace the member whose data differs from the majority's, or restore a snapshot if there is no majority; run ${quorate("preview")} to see how, and do not disarm the alarm before that`,
       },
     ];
   },

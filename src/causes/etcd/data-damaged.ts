@@ -1,7 +1,9 @@
 // Detects an etcd member that cannot read its data.
 
+import { advice, quorate } from "../../core/advice";
 import { dataFaultPattern, isEnvironmentFault } from "../../nodes/etcd/log";
 import type { Cause } from "../cause";
+import { previewShowsHow } from "../cause";
 import type { NodeFacts } from "../node-facts";
 import { dataDirectoryOf, isOnlyMember, matchExitError, memberOf } from "./member";
 
@@ -27,8 +29,8 @@ export const etcdDataDamaged: Cause = {
         cause: `the etcd member's data is damaged: ${damage.slice(0, 200)}`,
         evidence: logged?.line ?? damage,
         nextStep: isOnlyMember(node, peers)
-          ? `no other member has the data: in a project, \`quorate preview\` prints the command that restores it; otherwise recover it with \`quorate salvage\`, or restore a backup; delete nothing in ${dataDirectoryOf(node)}, because it is the only current copy`
-          : "replace the member if the others have quorum, or else restore the cluster; run `quorate preview` to see how",
+          ? advice`no other member has the data: in a project, ${quorate("preview")} prints the command that restores it; otherwise recover it with ${quorate("salvage")}, or restore a backup; delete nothing in ${dataDirectoryOf(node)}, because it is the only current copy`
+          : advice`replace the member if the others have quorum, or else restore the cluster${previewShowsHow}`,
       },
     ];
   },

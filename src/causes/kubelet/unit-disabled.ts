@@ -1,5 +1,6 @@
 // Detects a kubelet or a container runtime that is stopped and does not start at boot.
 
+import { advice, quorate } from "../../core/advice";
 import { componentOfService } from "../../nodes/declaration";
 import { valueIn } from "../../nodes/observation";
 import type { Cause } from "../cause";
@@ -29,7 +30,7 @@ export const unitDisabled: Cause = {
         about: componentOfService(first),
         cause: `${names.join(" and ")} ${names.length > 1 ? "are" : "is"} stopped and not enabled to start at boot`,
         nextStep: hasLostEtcdData(node)
-          ? `etcd's data directory is empty, so first run \`quorate preview\` to see how to recover the member; only then run ${enable}`
+          ? advice`etcd's data directory is empty, so first run ${quorate("preview")} to see how to recover the member; only then run ${enable}`
           : `run ${enable}`,
       },
     ];

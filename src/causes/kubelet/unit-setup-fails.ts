@@ -1,5 +1,6 @@
 // Detects a unit that systemd does not start, because of a setting in the unit or a unit that it requires.
 
+import { advice, quorate } from "../../core/advice";
 import { quoteWord } from "../../core/quote";
 import { componentOfService } from "../../nodes/declaration";
 import type { Cause, CauseFinding } from "../cause";
@@ -74,6 +75,6 @@ function describeMissing(name: string, required: string, files: readonly string[
   return {
     about: componentOfService(name),
     cause: `systemd cannot start ${name}, because it requires ${required}, which does not exist`,
-    nextStep: `install ${required} again; or, if ${name} no longer needs it, ${removal}; once the pods are ready, run \`quorate capture --update\` if the stack declares files`,
+    nextStep: advice`install ${required} again; or, if ${name} no longer needs it, ${removal}; once the pods are ready, run ${quorate("capture", "--update")} if the stack declares files`,
   };
 }

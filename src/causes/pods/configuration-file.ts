@@ -1,5 +1,6 @@
 // Detects an invalid configuration file that a server's flag names, such as an audit policy or a kubeconfig.
 
+import type { Advice } from "../../core/advice";
 import type { Cause } from "../cause";
 import { restoreAdvice } from "../certificates/damaged";
 import { errorText, firstMatch } from "../log-search";
@@ -70,7 +71,7 @@ export const configurationFileInvalid: Cause = {
       // The parser may quote the file, and these files contain keys or tokens.
       const isSecret = /encryption|kubeconfig|token|webhook/.test(flag);
       const error = isSecret ? withoutContent(errorText(line)) : errorText(line);
-      let repair = `correct that error in ${path}, or restore the file's last working version`;
+      let repair: Advice = `correct that error in ${path}, or restore the file's last working version`;
       if (flag.endsWith("kubeconfig")) repair = restoreAdvice(path);
       if (flag.startsWith("encryption")) repair += "; keep its existing keys, because the stored Secrets need them";
       return [

@@ -1,5 +1,6 @@
 // Detects a missing or empty file that a server needs.
 
+import { type Advice, advice } from "../../core/advice";
 import type { Cause, CauseFinding } from "../cause";
 import { restoreActions, restoreAdvice } from "../certificates/damaged";
 import { dataDenied } from "../etcd/data-inaccessible";
@@ -63,7 +64,7 @@ function describe(
     place === undefined
       ? `${server.name} needs ${path}, but no volume in its manifest mounts that path`
       : `${server.name} needs ${place}, which ${problem}${place === path ? "" : ` (${path} in the pod)`}`;
-  let nextStep = `fix the path or the volume in ${server.fileName}`;
+  let nextStep: Advice = `fix the path or the volume in ${server.fileName}`;
   if (place === undefined && node.file(path)?.kind === "file")
     nextStep = `add a hostPath volume and a volumeMount for ${path} to ${server.fileName}`;
   else if (why === "permission denied")
@@ -73,8 +74,8 @@ function describe(
   return [{ about: server.name, path: place, cause, evidence: line, nextStep, ...actions }];
 }
 
-function restoreOrCorrect(path: string, { fileName }: ServerFacts): string {
-  return `fix the path in ${fileName} if it is wrong; otherwise ${restoreAdvice(path)}`;
+function restoreOrCorrect(path: string, { fileName }: ServerFacts): Advice {
+  return advice`fix the path in ${fileName} if it is wrong; otherwise ${restoreAdvice(path)}`;
 }
 
 /** Finds a kubelet that exits because its client CA is missing. Source: kubernetes cmd/kubelet/app/server.go and auth.go. */
@@ -85,7 +86,7 @@ function findKubeletFile(node: NodeFacts): readonly CauseFinding[] {
     path,
     cause: `the kubelet needs ${path}, which is missing`,
     evidence: line,
-    nextStep: `fix the path in the kubelet configuration if it is wrong; otherwise ${restoreAdvice(path)}`,
+    nextStep: advice`fix the path in the kubelet configuration if it is wrong; otherwise ${restoreAdvice(path)}`,
   }));
 }
 

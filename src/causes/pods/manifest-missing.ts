@@ -1,8 +1,10 @@
 // Detects a required static pod that has no manifest on a control-plane node.
 
+import { type Advice, advice } from "../../core/advice";
 import { quoteWord } from "../../core/quote";
 import { controlPlaneComponents } from "../../nodes/pod";
 import type { Cause } from "../cause";
+import { previewShowsHow } from "../cause";
 import type { NodeFacts } from "../node-facts";
 
 export const manifestMissing: Cause = {
@@ -35,7 +37,7 @@ export const manifestMissing: Cause = {
       .map((name) => ({
         about: name,
         cause: `manifest for ${name} not found in ${node.manifestDirectory}`,
-        nextStep: `search for it with \`find / -xdev -name ${quoteWord(`${name}*.y*ml*`)}\`; ${adviceIfGone(name)}`,
+        nextStep: advice`search for it with \`find / -xdev -name ${quoteWord(`${name}*.y*ml*`)}\`; ${adviceIfGone(name)}`,
       }));
   },
 };
@@ -48,8 +50,8 @@ function isControlPlaneNode({ pods, kubeconfigs }: NodeFacts): boolean {
   );
 }
 
-function adviceIfGone(name: string): string {
-  if (name === "etcd") return "if it is gone, replace the member (run `quorate preview` to see how)";
+function adviceIfGone(name: string): Advice {
+  if (name === "etcd") return advice`if it is gone, replace the member${previewShowsHow}`;
   if (!controlPlaneComponents.includes(name))
     return "if it is gone, recreate it from the manifest on another control-plane node";
   return `if it is gone, run \`kubeadm init phase control-plane ${name.replace("kube-", "")} --config FILE\` with the cluster's configuration`;

@@ -1,5 +1,6 @@
 // Detects a manifest that the kubelet rejects. The kubelet's error is included if it logged one.
 
+import { advice, quorate } from "../../core/advice";
 import { describeUnreadable } from "../../nodes/drift";
 import { intendedPod, type ManifestContent, valueIn } from "../../nodes/observation";
 import { podName } from "../../nodes/pod";
@@ -35,7 +36,7 @@ export const manifestRefused: Cause = {
           evidence: logLine,
           nextStep: /static pods may not reference/.test(why)
             ? `remove that reference from ${fileName}, and give the pod its data in a hostPath volume`
-            : `fix that error in ${fileName}, or restore the file from a backup; in a stack, \`quorate up\` rewrites it`,
+            : advice`fix that error in ${fileName}, or restore the file from a backup; in a stack, ${quorate("up")} rewrites it`,
         },
       ];
     }),

@@ -1,5 +1,6 @@
 // Detects an API server that cannot read what etcd stores, or cannot use etcd although the member is healthy.
 
+import { advice, quorate } from "../../core/advice";
 import type { Cause } from "../cause";
 import type { NodeFacts } from "../node-facts";
 import { restartCommand } from "./commands";
@@ -93,8 +94,7 @@ export const etcdRequestsFail: Cause = {
       about,
       cause: `kube-apiserver's requests to etcd at ${node.server(about)?.flag("etcd-servers") ?? "its configured address"} fail`,
       evidence: text,
-      nextStep:
-        "run `quorate doctor` with every etcd machine as a --node, and check the --etcd-* flags of kube-apiserver",
+      nextStep: advice`run ${quorate("doctor")} with every etcd machine as a --node, and check the --etcd-* flags of kube-apiserver`,
     })),
 };
 

@@ -1,5 +1,6 @@
 // Detects a damaged database or image store of the container runtime.
 
+import { advice, quorate } from "../../core/advice";
 import { quoteWord } from "../../core/quote";
 import type { Cause, CauseFinding } from "../cause";
 import { errorText, matchNodeError, matchUnitErrors } from "../log-search";
@@ -56,7 +57,7 @@ function finding({ clues }: NodeFacts, unit: string, cause: string, evidence: st
   const reset = command === undefined ? `stop ${unit} and move its data directory aside` : `run \`${command}\``;
   const images = "ctr -n k8s.io images";
   const nextStep = canExport
-    ? `check that you can pull the node's images again, or save them if the disk has room: \`${images} export ${root}/images.tar $(${images} ls -q | grep -v ^sha256:)\`; then ${reset}, reboot the node, load any saved images with \`${images} import ${root}/images.tar && rm ${root}/images.tar\`, and run \`quorate up\``
+    ? advice`check that you can pull the node's images again, or save them if the disk has room: \`${images} export ${root}/images.tar $(${images} ls -q | grep -v ^sha256:)\`; then ${reset}, reboot the node, load any saved images with \`${images} import ${root}/images.tar && rm ${root}/images.tar\`, and run ${quorate("up")}`
     : `check that you can pull or import the node's images again; then ${reset}, reboot the node, and import the images if it has no registry`;
   return { about: "runtime", cause, evidence, nextStep };
 }

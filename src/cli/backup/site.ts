@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import type { BackupPolicy } from "../../control-plane/backup-policy";
+import { advice, bareKey, declarationFile } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import type { DeclaredControlPlane, Purpose } from "../../stack/declared-control-planes";
 import { type CommandContext, type LocationOptions, locate, withLocation } from "../context";
@@ -39,6 +40,6 @@ export async function findSite(
 export function policyOf({ controlPlane, resource }: DeclaredControlPlane): BackupPolicy {
   if (controlPlane.backupPolicy !== undefined) return controlPlane.backupPolicy;
   throw inputError(`${resource} has no backup policy`, {
-    hint: "set quorate:backupPolicy in the stack's config file; docs/how-to/backups.md has an example",
+    hint: advice`set ${bareKey("backupPolicy")} in ${declarationFile}; docs/how-to/backups.md has an example`,
   });
 }

@@ -1,5 +1,6 @@
 // Handles etcd's authentication in `init` and `capture`. They declare the user, and never write the password.
 
+import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { adviseOnDenial, denialOf, etcdLoginOf } from "../../etcd/login";
 import { type NodeObservation, valueIn } from "../../nodes/observation";
@@ -17,7 +18,7 @@ export function refuseDeniedEtcd(observations: readonly NodeObservation[]): void
     problems,
     hint: adviseOnDenial(
       problems[0],
-      "grant the root role to its common name, with the commands that `quorate doctor` prints",
+      advice`grant the root role to its common name, with the commands that ${quorate("doctor")} prints`,
     ),
   });
 }

@@ -4,6 +4,7 @@ import { type FoundationLayout, type FoundationObservation, foundationSchema } f
 import { checkFoundation } from "../../bosh/plan/foundation";
 import { effectiveSettings } from "../../bosh/plan/foundation/settings";
 import { describeLayout, renderWithLevel } from "../../bosh/text/foundation-text";
+import { advice, declarationFile } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { isEqualJson, isJsonObject, type JsonObject, parsedJson } from "../../core/json";
 import { type CaptureTarget, declaredConfig, foundationKey } from "../../project/captured-files";
@@ -33,7 +34,7 @@ export async function captureFoundation(
     const problem = `${foundationKey} is encrypted or invalid`;
     if (Object.keys(given).length === 0) return { settings: {}, notes: [`${problem}, so it was kept and not checked`] };
     throw inputError(`cannot apply the options: ${problem}`, {
-      hint: "give it a valid, unencrypted value in the stack config file",
+      hint: advice`give it a valid, unencrypted value in ${declarationFile}`,
     });
   }
   const known = effectiveSettings(parsed.data, layout);

@@ -4,7 +4,7 @@ import * as path from "node:path";
 import type { Command } from "commander";
 import type { DiscoveredControlPlane } from "../../control-plane/converge/discover";
 import { findMissingEtcdHosts } from "../../control-plane/discover/external-etcd";
-import type { Advice } from "../../core/advice";
+import { type Advice, advice, quorate } from "../../core/advice";
 import { countText } from "../../core/count";
 import { inputError } from "../../core/errors";
 import { findingSentence, nextStepLine } from "../../core/finding-text";
@@ -189,8 +189,8 @@ function refuseUnknownEtcd({ etcd, controlPlane, observations }: DiscoveredContr
   const refusal = (reason: string, nextStep: Advice = "") =>
     inputError(`cannot declare etcd: ${reason}`, {
       hint: isNeeded
-        ? `${nextStep}; to declare etcd yourself, start with \`quorate init DIR --no-etcd\``
-        : `${nextStep}; or use --no-etcd, which leaves etcd unprotected`,
+        ? advice`${nextStep}; to declare etcd yourself, start with ${quorate("init", "DIR", "--no-etcd")}`
+        : advice`${nextStep}; or use --no-etcd, which leaves etcd unprotected`,
     });
   const missing = etcd.kind === "seen" ? undefined : findMissingEtcdHosts(controlPlane, observations);
   if (missing !== undefined) throw refusal(missing.cause, missing.nextStep);

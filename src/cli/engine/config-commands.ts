@@ -4,12 +4,12 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import type { Command } from "commander";
+import { advice, quorate, stackKey } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { nextStepLine } from "../../core/finding-text";
 import { parsedJson } from "../../core/json";
 import { packageRoot } from "../../core/package-root";
 import { parsePath } from "../../core/property-path";
-import { quoteWord } from "../../core/quote";
 import { tableLines } from "../../core/table";
 import { memberOf, structureOf } from "../../engine/config-value";
 import { findStack, withPassphrase, withSimilarStack } from "../../engine/stack";
@@ -43,7 +43,7 @@ function parsePlace(text: string, isPath: boolean): ConfigPlace {
   if (!isPath) {
     if (/^([\w.-]+:)?[\w.-]+$/.test(text)) return { key: text, path: [] };
     throw inputError(`invalid config key ${JSON.stringify(text)}: must be <name> or <namespace>:<name>`, {
-      hint: "use --path to address a nested value, such as quorate:nodes.cp-0",
+      hint: advice`use --path to address a nested value, such as ${stackKey("nodes.cp-0")}`,
     });
   }
   const [, namespace = "", rest = ""] = /^([\w.-]+:)?(.*)$/s.exec(text) ?? [];
@@ -90,7 +90,7 @@ async function set(
   const { key, path } = parsePlace(name, options.path === true);
   const isPassword = passwordKeys.includes(key);
   if (isPassword && options.secret !== true)
-    throw inputError(`${key} must be a secret`, { hint: `run \`quorate config set --secret ${key}\`` });
+    throw inputError(`${key} must be a secret`, { hint: advice`run ${quorate("config", "set", "--secret", key)}` });
   const location = locate(context, options);
   const found = findStack(location);
   const engine = stackEngine(location, found);
@@ -98,7 +98,10 @@ async function set(
   const { isFile, path: file } = stored;
   if (!isFile && !(await engine.exists()))
     throw inputError(`stack ${found.name} not found, and ${file} does not exist`, {
-      hint: withSimilarStack(found, `run \`quorate stack init ${found.name}\`, or select another stack with --stack`),
+      hint: withSimilarStack(
+        found,
+        advice`run ${quorate("stack", "init", found.name)}, or select another stack with --stack`,
+      ),
     });
   // Prompt for the passphrase before the value is read from the terminal.
   if (options.secret === true) await withPassphrase(location, found, stored.findSalt() === undefined);
@@ -108,7 +111,7 @@ async function set(
     await StackConfig.change(found.project, found.name, async (config) => {
       if (config.isSecret(key, path))
         throw inputError(`${name} is a secret in ${file}; refusing to replace it with plain text`, {
-          hint: `pass --secret; to store plain text, first run \`quorate config rm ${options.path === true ? "--path " : ""}${quoteWord(name)}\``,
+          hint: advice`pass --secret; to store plain text, first run ${quorate("config", "rm", ...(options.path === true ? ["--path"] : []), name)}`,
         });
       config.set(key, value, undefined, path);
       config.write();
@@ -141,7 +144,7 @@ async function get(context: CommandContext, name: string, options: ConfigOptions
   const entry = config.find(key, blinded, path);
   if (entry === undefined) {
     throw inputError(`${name} is not set in ${config.path}`, {
-      hint: config.suggestKey(key) ?? "run `quorate config` to list the keys that are set",
+      hint: config.suggestKey(key) ?? advice`run ${quorate("config")} to list the keys that are set`,
     });
   }
   const { secret } = entry;

@@ -4,6 +4,7 @@ import { createReadStream, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { text } from "node:stream/consumers";
 import type { Command } from "commander";
+import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { readSelectedStack, writeSelectedStack } from "../../engine/project";
 import { type PropertyMap, withoutSecrets } from "../../engine/property-value";
@@ -51,7 +52,7 @@ async function select(context: CommandContext, name: string, options: StackOptio
     throw inputError(`stack ${name} of project ${found.project.name} not found in ${found.backend.url}`, {
       hint: withSimilarStack(
         found,
-        known === "" ? `create it with \`quorate stack init ${name}\`` : `use one of: ${known}`,
+        known === "" ? advice`create it with ${quorate("stack", "init", name)}` : `use one of: ${known}`,
       ),
     });
   }
@@ -77,7 +78,7 @@ async function exportState(context: CommandContext, options: StackOptions): Prom
   else writeFileSync(resolve(context.cwd, options.file), json, { mode: 0o600 });
 }
 
-const exportFirst = "use a file written by `quorate stack export`";
+const exportFirst = advice`use a file written by ${quorate("stack", "export")}`;
 
 async function importState(context: CommandContext, options: StackOptions): Promise<void> {
   const engine = stackEngine(locate(context, options));
@@ -137,7 +138,7 @@ async function remove(context: CommandContext, name: string | undefined, options
   const count = found.checkpoint.resources.length;
   if (count > 0 && options.force !== true) {
     throw inputError(`stack ${found.name} still has ${count} ${count === 1 ? "resource" : "resources"}`, {
-      hint: "run `quorate destroy` first, or pass --force to remove the stack anyway",
+      hint: advice`run ${quorate("destroy")} first, or pass --force to remove the stack anyway`,
     });
   }
   requireConsent(context, options, "stack rm");

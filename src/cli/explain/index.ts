@@ -5,6 +5,7 @@ import { boshReasons } from "../../bosh/blocker-reasons";
 import { causes } from "../../causes";
 import { preflightExplanations } from "../../causes/preflight/explanations";
 import { controlPlaneReasons } from "../../control-plane/blocker-reasons";
+import { advice, quorate } from "../../core/advice";
 import type { Explanation } from "../../core/blocker";
 import { inputError } from "../../core/errors";
 import { tableLines } from "../../core/table";
@@ -62,7 +63,7 @@ function explain(asked: string | undefined): string {
     const hint =
       similar.length > 0
         ? `did you mean ${similar.join(", ")}?`
-        : "run `quorate explain` to list all codes; the problems that recover.sh finds are explained in its preflight.txt";
+        : advice`run ${quorate("explain")} to list all codes; the problems that recover.sh finds are explained in its preflight.txt`;
     throw inputError(`unknown code "${asked}"`, { hint });
   }
   const { meaning, cause, act, avoid } = found;

@@ -4,6 +4,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Command } from "commander";
+import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { readPackage } from "../../project/npm-files";
 import { writeProject } from "../../project/write-project";
@@ -85,8 +86,8 @@ export function requireEmptyDirectory(folder: string): void {
   const isProject = fs.existsSync(path.join(folder, "Pulumi.yaml"));
   throw inputError(`${folder} is not empty: it contains ${other}`, {
     hint: isProject
-      ? "this is already a project; run `quorate capture` to add a control plane to it"
-      : "run `quorate init DIR` with a new or empty directory",
+      ? advice`this is already a project; run ${quorate("capture")} to add a control plane to it`
+      : advice`run ${quorate("init", "DIR")} with a new or empty directory`,
   });
 }
 

@@ -3,6 +3,7 @@
 
 import * as path from "node:path";
 import type { Command } from "commander";
+import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { readProject } from "../../engine/project";
 import { pluginDirectory } from "../../project/links";
@@ -28,7 +29,7 @@ function link(context: CommandContext, folder: string): void {
   const project = readProject(folder);
   if (!expectsPackage(project))
     throw inputError(`${project.file} does not load the plugin from ./${pluginDirectory}`, {
-      hint: "add that path to plugins.providers under the name quorate, or create a project with `quorate init DIR`",
+      hint: advice`add that path to plugins.providers under the name quorate, or create a project with ${quorate("init", "DIR")}`,
     });
   const notes = repairProject(project.root);
   context.stdout.write(

@@ -2,6 +2,7 @@
 
 import { isIP } from "node:net";
 import type { Command } from "commander";
+import { advice, bareKey, declarationFile, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { isJsonList, isJsonObject, type JsonValue, objectAt, parsedJson, stringsAt, textAt } from "../../core/json";
 import type { PathPart } from "../../core/property-path";
@@ -84,19 +85,19 @@ function declareMove(config: Settings, { node, address }: Move, made: MadeMove[]
   const [own, member] = places.map(([key, path]) => read(key, path));
   if (own === undefined)
     throw inputError(`node ${node} is not declared in the stack`, {
-      hint: "use a name from quorate:nodes; if they come from an inventory or fleet.yaml, change the address there",
+      hint: advice`use a name from ${bareKey("nodes")}; if they come from an inventory or fleet.yaml, change the address there`,
     });
   const peerUrl = textAt(member, "peerUrl");
   const known = addressesOf(own, member);
   const old = known.find((candidate) => isIP(candidate) === isIP(address)) ?? known[0];
   if (old === undefined)
     throw inputError(`the stack does not declare the current IP address of ${node}`, {
-      hint: `if it has only DNS names, point them to the new address; otherwise set quorate:nodes.${node}.values.address and the URLs of its etcd member manually`,
+      hint: advice`if it has only DNS names, point them to the new address; otherwise set ${bareKey(`nodes.${node}.values.address`)} and the URLs of its etcd member manually`,
     });
   if (isSameHost(old, address)) return [];
   if (isIP(old) !== isIP(address))
     throw inputError(`${old} and ${address} are in different address families`, {
-      hint: "edit the stack config file and the manifests manually, because URLs and flags must change too",
+      hint: advice`edit ${declarationFile} and the manifests manually, because URLs and flags must change too`,
     });
   const [formerOwner] =
     Object.entries(objectAt(read("quorate:etcd", []), "members")).find(
@@ -104,7 +105,7 @@ function declareMove(config: Settings, { node, address }: Move, made: MadeMove[]
     ) ?? [];
   if (formerOwner !== undefined)
     throw inputError(`${address} is declared as the former address of ${formerOwner}`, {
-      hint: `after \`quorate up\` has finished that move, remove formerPeerUrl of ${formerOwner} from the stack config file`,
+      hint: advice`after ${quorate("up")} has finished that move, remove formerPeerUrl of ${formerOwner} from ${declarationFile}`,
     });
   const [owner] =
     Object.entries(objectAt(read("quorate:nodes", []))).find(

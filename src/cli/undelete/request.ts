@@ -3,6 +3,7 @@
 import { accessSync, constants, existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { isBackupId } from "../../backup/policy-record";
+import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { readUserText } from "../../core/user-file";
 import { adminKubeconfigs } from "../../nodes/api/client";
@@ -61,7 +62,7 @@ function readSource(context: CommandContext, options: UndeleteOptions, file: str
   if (from === "history" || from === "backup") return { kind: from };
   if (from !== "wal" && !isBackupId(from))
     throw inputError(`${JSON.stringify(from)} is not a source`, {
-      hint: "use history, backup, wal, or an ID from `quorate backup list`; for a file, use --snapshot",
+      hint: advice`use history, backup, wal, or an ID from ${quorate("backup", "list")}; for a file, use --snapshot`,
     });
   if (at !== undefined)
     throw inputError(`--at cannot be used with --from ${from}`, {

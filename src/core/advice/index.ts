@@ -67,7 +67,7 @@ export function commandFor(action: CommandAction): Advice {
 export function mapCommands(given: Advice, change: (action: CommandAction) => CommandAction): Advice {
   const map = (part: Part): Part => {
     if (typeof part === "string") return part;
-    if (part.kind === "in-project") return { ...part, parts: part.parts.map(map), otherwise: part.otherwise.map(map) };
+    if (part.kind === "if") return { ...part, parts: part.parts.map(map), otherwise: part.otherwise.map(map) };
     return part.kind === "command-for" ? { ...part, action: change(part.action) } : part;
   };
   return of(...partsOf(given).map(map));
@@ -78,7 +78,7 @@ export function doing(action: NextAction, text: Advice): Advice {
   return of({ kind: "action", action }, ...partsOf(text));
 }
 
-/** A config key or the input of the same name, in backticks: `key("certificates", "{}")`. */
+/** A config key or the input of the same name, in backticks: `configKey("certificates", "{}")`. */
 export function configKey(path: string, value?: string): Advice {
   return of({ kind: "key", path, value });
 }
@@ -86,6 +86,11 @@ export function configKey(path: string, value?: string): Advice {
 /** Like `configKey`, but a stack's key has no backticks. */
 export function bareKey(path: string): Advice {
   return of({ kind: "key", path, isBare: true });
+}
+
+/** A config key for which the ControlPlane has no input. */
+export function stackKey(path: string): Advice {
+  return of({ kind: "stack-key", path });
 }
 
 /** A whole instruction: to run `quorate config set`, or to set the input. The edit is listed in `nextActions`. */
@@ -104,7 +109,16 @@ export function acceptRisks(ids: readonly string[]): Advice {
 
 /** Advice that a run without a project leaves out, or replaces. */
 export function inProject(given: Advice, otherwise: Advice = ""): Advice {
-  return of({ kind: "in-project", parts: partsOf(given), otherwise: partsOf(otherwise) });
+  return of({ kind: "if", condition: "has-project", parts: partsOf(given), otherwise: partsOf(otherwise) });
+}
+
+export function inProgram(given: Advice, otherwise: Advice): Advice {
+  return of({ kind: "if", condition: "has-program", parts: partsOf(given), otherwise: partsOf(otherwise) });
+}
+
+/** Advice that is left out if the output already shows the repair. */
+export function unlessPlanShown(given: Advice): Advice {
+  return of({ kind: "if", condition: "shows-plan", parts: [], otherwise: partsOf(given) });
 }
 
 /** Settings to paste, printed below the text as YAML or TypeScript. */
@@ -119,6 +133,11 @@ export function scriptBelow(lines: string): Advice {
 
 export function adviceText(given: Advice, audience: Audience = {}): string {
   return typeof given === "string" ? given : render(given.parts, audience).text;
+}
+
+/** Checks whether two next steps say the same, so that one of them need not be printed. */
+export function isSameAdvice(a: Advice | undefined, b: Advice | undefined): boolean {
+  return a?.toString() === b?.toString();
 }
 
 /** Hides secrets. A secret may span parts, so advice that contains one becomes text. */

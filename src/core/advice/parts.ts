@@ -9,13 +9,19 @@ export type Part =
   | { readonly kind: "command"; readonly words: readonly string[]; readonly environment?: string }
   /** A config key, without `quorate:`. `value` is text that is valid in both YAML and TypeScript. */
   | { readonly kind: "key"; readonly path: string; readonly value?: string | undefined; readonly isBare?: boolean }
+  | { readonly kind: "stack-key"; readonly path: string }
   | { readonly kind: "set"; readonly path: string; readonly value: unknown }
   | { readonly kind: "declaration-file" }
   | { readonly kind: "accept"; readonly ids: readonly string[] }
   | { readonly kind: "command-for"; readonly action: CommandAction }
   /** Prints nothing, and adds to `nextActions`. */
   | { readonly kind: "action"; readonly action: NextAction }
-  | { readonly kind: "in-project"; readonly parts: readonly Part[]; readonly otherwise: readonly Part[] }
+  | {
+      readonly kind: "if";
+      readonly condition: "has-project" | "has-program" | "shows-plan";
+      readonly parts: readonly Part[];
+      readonly otherwise: readonly Part[];
+    }
   /** The next two are printed below the text. */
   | { readonly kind: "settings"; readonly choices: readonly SettingsChoice[] }
   | { readonly kind: "script"; readonly lines: string };
@@ -28,6 +34,8 @@ export interface Audience {
   readonly isPulumi?: boolean | undefined;
   /** Set in a run without a project: the options that select the nodes, quoted for a shell. */
   readonly nodeOptions?: string | undefined;
+  /** True if the output also shows the repair, as `preview` would. */
+  readonly showsPlan?: boolean | undefined;
   /** The command that takes `--accept`, such as "restore" or "backup create". Default: "up". */
   readonly command?: string | undefined;
   /** The nodes to which `up` is limited. */

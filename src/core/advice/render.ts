@@ -5,7 +5,7 @@ import { quoteWord } from "../quote";
 import { choicesAsTypeScript, choicesAsYaml } from "../settings-text";
 import type { Audience, Part, Snippet } from "./parts";
 
-type Leaf = Exclude<Part, { kind: "in-project" | "command-for" }>;
+type Leaf = Exclude<Part, { kind: "if" | "command-for" }>;
 
 interface Rendered {
   /** Includes the lines of the snippet. */
@@ -34,8 +34,13 @@ function leavesOf(parts: readonly Part[], audience: Audience): readonly Leaf[] {
         { ...part, kind: "action" },
         { kind: "command", words: commandWords(part.action) },
       ];
-    if (part.kind !== "in-project") return part;
-    return leavesOf(audience.nodeOptions === undefined ? part.parts : part.otherwise, audience);
+    if (part.kind !== "if") return part;
+    const holds = {
+      "has-project": audience.nodeOptions === undefined,
+      "has-program": audience.isHandWritten,
+      "shows-plan": audience.showsPlan,
+    };
+    return leavesOf(holds[part.condition] ? part.parts : part.otherwise, audience);
   });
 }
 
@@ -49,6 +54,8 @@ function textOf(leaf: Leaf, audience: Audience): string {
       if (audience.isHandWritten) return `the input \`${text}\``;
       return leaf.isBare ? `quorate:${text}` : `\`quorate:${text}\``;
     }
+    case "stack-key":
+      return `quorate:${leaf.path}`;
     case "set":
       return setText(leaf.path, leaf.value, audience);
     case "declaration-file":

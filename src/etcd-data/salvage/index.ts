@@ -1,5 +1,6 @@
 // Rebuilds the keys of a damaged etcd member from its database, its WAL and a backup. It only reads these files.
 
+import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import type { KeySpace, KeyValue } from "../key-space";
 import { FileValues } from "../wal/file-values";
@@ -65,7 +66,7 @@ function checkReadable({ databaseFile, backup }: SalvageSources, database: Datab
     `nothing can be salvaged: ${databaseFile} has no readable keys, and the WAL has no readable entries`,
     {
       problems: database.problems.slice(0, 3),
-      hint: `restore ${backup === undefined ? "a" : "the"} backup with \`quorate restore\``,
+      hint: advice`restore ${backup === undefined ? "a" : "the"} backup with ${quorate("restore")}`,
     },
   );
 }

@@ -2,6 +2,7 @@
 // Space is checked before a snapshot is saved on a healthy member's node. It is also checked before a member is removed, because its
 // replacement will download the entire database.
 
+import { advice, quorate } from "../../core/advice";
 import type { NextAction } from "../../core/next-action";
 import type { AssessedMember } from "../assessment";
 import { diskSpaceForDatabase, formatMegabytes } from "../database-size";
@@ -26,7 +27,7 @@ export function diskFullBlocker(planning: Planning, member: AssessedMember): Etc
     "etcd-disk-full",
     member.node,
     `cannot start a member on ${member.node}: the disk for ${full.path} is full (${full.freeBytes} bytes free)`,
-    `free up space on ${member.node} outside ${full.path} (start with logs, old snapshots and archives), then run \`quorate preview\``,
+    advice`free up space on ${member.node} outside ${full.path ?? "the data directory"} (start with logs, old snapshots and archives), then run ${quorate("preview")}`,
   );
 }
 
@@ -51,7 +52,7 @@ export function databaseSpaceBlocker(planning: Planning, node: string, databaseB
     "etcd-disk-full",
     node,
     `not enough disk space on ${node} for a new copy of the database: ${formatMegabytes(neededBytes)} needed in ${dataDirectory}, ${formatMegabytes(freeBytes)} free`,
-    `free up space on ${node} outside ${dataDirectory} (start with unneeded archives in ${archiveDirectory}), then run \`quorate preview\``,
+    advice`free up space on ${node} outside ${dataDirectory} (start with unneeded archives in ${archiveDirectory}), then run ${quorate("preview")}`,
   );
 }
 
@@ -64,7 +65,7 @@ function walSpaceBlocker(planning: Planning, node: string): EtcdBlocker | undefi
     "etcd-disk-full",
     node,
     `not enough disk space on ${node} for a new write-ahead log: ${formatMegabytes(neededBytes)} needed in ${disk.path}, ${formatMegabytes(disk.freeBytes)} free`,
-    `free up space on that disk outside ${disk.path} (start with unneeded archives in ${disk.path}-archive), then run \`quorate preview\``,
+    advice`free up space on that disk outside ${disk.path} (start with unneeded archives in ${disk.path}-archive), then run ${quorate("preview")}`,
   );
 }
 
@@ -118,7 +119,7 @@ export function snapshotSource(planning: Planning, sources: readonly AssessedMem
     "etcd-no-snapshot",
     first?.node ?? firstNode(planning),
     `no healthy voter can store the etcd snapshot required before a destructive step: ${why}`,
-    `${renewal}${permissions}free up space on one of the voters, or declare etcd.snapshotDirectory on a disk with enough space, then run \`quorate preview\``,
+    advice`${renewal}${permissions}free up space on one of the voters, or declare etcd.snapshotDirectory on a disk with enough space, then run ${quorate("preview")}`,
   );
   const nextActions = voters.map(
     ({ node }): NextAction => ({ kind: "fix-node", node, problem: hasExpired(node) ? "certificates" : "disk-space" }),

@@ -1,5 +1,6 @@
 // Reports how etcd differs from the declaration. Also creates notes, which tell the operator about issues that no step handles.
 
+import { advice, quorate } from "../../core/advice";
 import { type Finding, note } from "../../core/finding";
 import { areSameUrls } from "../../core/url";
 import { observedViews } from "../assessment";
@@ -128,8 +129,7 @@ function definitionNotes(planning: Planning): readonly Finding[] {
   const forcing = planning.settings.filter(({ node }) => etcdOf(planning, node)?.definition.isForcingNewCluster);
   return forcing.map(({ node }) => {
     const text = `etcd on ${node} is configured with --force-new-cluster: its next start would remove all other members`;
-    const nextStep =
-      "remove that setting before etcd restarts; `quorate up` removes it from a declared file or manifest";
+    const nextStep = advice`remove that setting before etcd restarts; ${quorate("up")} removes it from a declared file or manifest`;
     return note(forcesNewClusterKind, node, text, { nextStep });
   });
 }

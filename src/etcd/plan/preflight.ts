@@ -1,6 +1,7 @@
 // Checks in advance that a member can start correctly on a node. These checks run before any member is removed: a removal cannot be
 // undone, and if the replacement fails to start, the cluster is left one member short.
 
+import { advice, isSameAdvice, quorate } from "../../core/advice";
 import type { JsonObject } from "../../core/json";
 import { memoized } from "../../core/memoized";
 import { isMemberUrl } from "../declared-fields";
@@ -52,7 +53,9 @@ function checkNode(planning: Planning, node: string): readonly EtcdBlocker[] {
     undeclaredUrlsBlocker(planning, node),
     ...obstacles.map((obstacle) => obstacle && unready(node, obstacle)),
   ].filter((refusal) => refusal !== undefined);
-  return found.filter(({ nextStep }, index) => found.findIndex((other) => other.nextStep === nextStep) === index);
+  return found.filter(
+    ({ nextStep }, index) => found.findIndex((other) => isSameAdvice(other.nextStep, nextStep)) === index,
+  );
 }
 
 /** Returns an obstacle if etcd could not use files that belong to the declared owner. */
@@ -136,7 +139,7 @@ export function memberListBlocker(planning: Planning, node: string): EtcdBlocker
     "etcd-member-unknown",
     node,
     `cannot start the member on ${node}, because it may have moved to another machine: could not read the member list on ${silent}`,
-    `check ${silent} for high load or a hung disk, then run \`quorate preview\``,
+    advice`check ${silent} for high load or a hung disk, then run ${quorate("preview")}`,
   );
 }
 
@@ -167,7 +170,7 @@ function undeclaredPod(planning: Planning, node: string): EtcdBlocker | undefine
     "etcd-pod-undeclared",
     node,
     `etcd on ${node} is a static pod, but its Pod is not declared, so it could not be started again`,
-    `declare staticPods["${pod}"] for ${node}; \`quorate capture\` generates it from a healthy node`,
+    advice`declare staticPods["${pod}"] for ${node}; ${quorate("capture")} generates it from a healthy node`,
   );
 }
 

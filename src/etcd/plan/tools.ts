@@ -1,6 +1,7 @@
 // Refuses etcd's steps while a tool that they run is missing or has the wrong version. A member can be observed without these tools. A
 // repair must not find that out after it has removed or stopped a member.
 
+import { advice, quorate } from "../../core/advice";
 import { type Finding, note } from "../../core/finding";
 import { quoteWord } from "../../core/quote";
 import { parseVersion } from "../../core/version";
@@ -50,7 +51,7 @@ function withToolBlockers(
         "etcd-tool-failure",
         node,
         `etcd is left unchanged, because its repair needs ${detail}`,
-        `${nextStep}; then run \`quorate preview\``,
+        advice`${nextStep}; then run ${quorate("preview")}`,
       ),
     ),
   );

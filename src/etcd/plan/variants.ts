@@ -2,6 +2,7 @@
 // correct, so a verified copy of each is stored on the operator's machine before any member is replaced.
 
 import { basename } from "node:path";
+import { advice, quorate } from "../../core/advice";
 import { reportsInconsistency } from "../../nodes/etcd/log";
 import { type AssessedMember, observedViews } from "../assessment";
 import { isListedForReplacement } from "../declaration";
@@ -76,7 +77,7 @@ function suspectMajority(planning: QuorumPlanning, node: string): EtcdBlocker {
     reason: "etcd-majority-suspect",
     where: node,
     message: `the member on ${node} was rebuilt and differs from the majority again, so the majority's data may be corrupt; the member is not replaced a second time`,
-    nextStep: `compare the copies ${planning.input.history.directory ?? "."}/variant-*.db, stop etcd on every member, then run \`quorate restore --survivor NODE\` with a node whose data is correct`,
+    nextStep: advice`compare the copies ${planning.input.history.directory ?? "."}/variant-*.db, stop etcd on every member, then run ${quorate("restore", "--survivor", "NODE")} with a node whose data is correct`,
     nextActions: [{ kind: "choose-survivor" }],
   };
 }

@@ -1,6 +1,7 @@
 // Plans the repair of a cluster that has a quorum: re-enable automatic restarts, free space, remove retired members that are down, repair
 // or add members one at a time (the leader last), then remove retired members that still vote.
 
+import { advice, quorate } from "../../core/advice";
 import type { AssessedMember } from "../assessment";
 import type { EtcdBlocker } from "../etcd-plan";
 import { isSameId } from "../member-id";
@@ -221,7 +222,7 @@ function noMajority(planning: Planning): EtcdBlocker | undefined {
     "etcd-corrupt-no-majority",
     firstNode(planning),
     `${planning.assessment.clusterState.summary}: replacing any member could destroy the only correct data`,
-    `run \`quorate up\` to copy each member's data to ${planning.input.history.directory ?? "."}/variant-*.db; find the correct copy, stop etcd on every member, then run \`quorate restore --snapshot FILE\` with that file`,
+    advice`run ${quorate("up")} to copy each member's data to ${planning.input.history.directory ?? "."}/variant-*.db; find the correct copy, stop etcd on every member, then run ${quorate("restore", "--snapshot", "FILE")} with that file`,
   );
 }
 
@@ -268,6 +269,6 @@ function clearCorruptAlarm(planning: QuorumPlanning, isProvenEqual: boolean): Pl
   if (!isAlarmed || isNeeded || first === undefined) return nothing;
   if (isProvenEqual) return act([disarmAlarms(planning, first.node, "all voters have the same data")]);
   const what = "cannot disarm the CORRUPT alarm: the voters' hashes could not be compared at the same revision";
-  const next = "run `quorate preview` again; the alarm blocks writes, so the revisions will converge";
+  const next = advice`run ${quorate("preview")} again; the alarm blocks writes, so the revisions will converge`;
   return refuse({ ...blocker("etcd-corrupt-no-majority", first.node, what, next), nextActions: [{ kind: "retry" }] });
 }

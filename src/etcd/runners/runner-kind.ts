@@ -4,6 +4,7 @@
 //
 // To "pause" etcd is to keep it from starting: its manifest is moved out, its unit is blocked, or monit stops monitoring it.
 
+import type { Advice } from "../../core/advice";
 import type { EtcdCertificateFile, EtcdWriter } from "../declared-fields";
 import type { InitialMember } from "../membership";
 import type { EtcdDefinition } from "../observation";
@@ -79,7 +80,7 @@ export interface EtcdRunnerKind<Runner extends { readonly kind: string }> {
   membershipPlace?(definition: EtcdDefinition): EtcdMembershipLocation | undefined;
 
   /** How to renew the certificates, as an instruction. A message appends ", then run ..." to it. */
-  readonly renewal: string;
+  readonly renewal: Advice;
   /** The command that renews the certificates on the node, if there is one. */
   readonly renewalCommand?: string;
   /** How to issue new certificates from a different CA. */

@@ -2,6 +2,7 @@
 
 import { dirname } from "node:path";
 import { z } from "zod";
+import { advice, configKey, quorate } from "../../core/advice";
 import { name } from "../declared-fields";
 import type { EtcdManifestLocation, EtcdRunnerKind } from "./runner-kind";
 
@@ -45,8 +46,7 @@ export const staticPod: EtcdRunnerKind<z.infer<typeof staticPodSchema>> = {
   stoppedState: "stopped",
   isMember: () => false,
   isStartedBy: () => false,
-  renewal:
-    "set `quorate:certificates: {}` to enable certificate renewal and run `quorate up`, or renew the certificates on the node (`for name in server peer healthcheck-client; do kubeadm certs renew etcd-$name; done`), or correct the node's clock",
+  renewal: advice`set ${configKey("certificates", "{}")} to enable certificate renewal and run ${quorate("up")}, or renew the certificates on the node (\`for name in server peer healthcheck-client; do kubeadm certs renew etcd-$name; done\`), or correct the node's clock`,
   renewalCommand: "for name in server peer healthcheck-client; do kubeadm certs renew etcd-$name; done",
   issuing: "`kubeadm init phase certs etcd-server`, and the same for etcd-peer and etcd-healthcheck-client",
   installing: "set the host name, install the container runtime, the kubelet and openssl, and do not run kubeadm",

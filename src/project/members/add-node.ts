@@ -4,6 +4,7 @@ import * as fs from "node:fs";
 import { isIP } from "node:net";
 import * as path from "node:path";
 import { accessLike } from "../../control-plane/change-members";
+import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { type JsonObject, mapStrings, objectAt, textAt } from "../../core/json";
 import { quoteWord } from "../../core/quote";
@@ -67,7 +68,7 @@ function addOne(edit: StackEdit, added: NewNode): string | undefined {
   if (edit.read("nodes", node) !== undefined) throw inputError(`${node} is already in quorate:nodes`);
   if (isBoshInstance(peer))
     throw inputError(`${like} is a BOSH instance, and only the director can create new instances`, {
-      hint: "raise the instance count of its group and run `bosh deploy` (TKGI: change the plan and upgrade the cluster), then run `quorate capture --force`",
+      hint: advice`raise the instance count of its group and run \`bosh deploy\` (TKGI: change the plan and upgrade the cluster), then run ${quorate("capture", "--force")}`,
     });
   const peerAccess = accessSchema.safeParse(peer.access);
   if (!peerAccess.success)

@@ -2,6 +2,7 @@
 
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { type JsonValue, parsedJson } from "../../core/json";
 import { plainMessages } from "../../core/mistake";
@@ -49,7 +50,7 @@ export class StackEdit {
       });
     if (declared === undefined)
       throw inputError(`cannot change members: ${this.config.path} does not declare quorate:etcd`, {
-        hint: "run `quorate capture` to declare it; if the nodes come from an inventory or fleet.yaml, edit that file instead",
+        hint: advice`run ${quorate("capture")} to declare it; if the nodes come from an inventory or fleet.yaml, edit that file instead`,
       });
     const parsed = etcdDeclarationSchema.safeParse(declared, plainMessages);
     if (parsed.success) return parsed.data;

@@ -1,5 +1,6 @@
 // Keeps the files that may contain a credential in `quorate:secretFiles`, encrypted with the stack's passphrase.
 
+import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { mapValues } from "../../core/json";
 import { type Crypter, openCrypter } from "../../engine/passphrase";
@@ -43,7 +44,7 @@ export function describeWithheld(path: string): string {
   return `${path} may contain a credential, and there is no passphrase to encrypt it: \`up\` cannot restore its content`;
 }
 
-export const withheldStep = "set PULUMI_CONFIG_PASSPHRASE, then run `quorate capture --update`";
+export const withheldStep = advice`set PULUMI_CONFIG_PASSPHRASE, then run ${quorate("capture", "--update")}`;
 
 /** Stores the secret contents that changed. */
 export function setSecrets(

@@ -2,6 +2,7 @@
 
 import type { PointRequest } from "../../backup/journal-point";
 import { isBackupId } from "../../backup/policy-record";
+import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 
 const timeHint = 'use a time such as 14:02, 14:02:30, "2026-03-01 14:02", 2026-03-01T13:02:00Z or "10m ago"';
@@ -29,7 +30,7 @@ export function parsePoint(text: string, nowMs: number): PointRequest {
   if (isBackupId(text)) return { kind: "backup", id: text };
   if (/:|ago/.test(text)) return { kind: "time", atMs: parseTime(text, nowMs) };
   throw inputError(`${JSON.stringify(text)} is not a backup ID, a time or "latest"`, {
-    hint: `\`quorate backup list\` shows the IDs; or ${timeHint}`,
+    hint: advice`${quorate("backup", "list")} shows the IDs; or ${timeHint}`,
   });
 }
 

@@ -12,6 +12,7 @@ import {
 } from "../../backup/repository/node-backups";
 import type { DataRequest, DataSources, OpenedData } from "../../backup/repository/open-data";
 import { backupPolicySchema } from "../../control-plane/backup-policy";
+import { advice, bareKey, declarationFile } from "../../core/advice";
 import { inputError, isRecoveryError } from "../../core/errors";
 import { knownFields } from "../../core/known-fields";
 import { readUserBytes } from "../../core/user-file";
@@ -72,7 +73,7 @@ export function requirePlaces(
   const found = backupPlaces(context, options, declared);
   if (found !== undefined) return found;
   throw inputError("no backup store is declared", {
-    hint: "pass --store with a directory or s3://bucket/prefix, or set quorate:backupPolicy in the stack's config file",
+    hint: advice`pass --store with a directory or s3://bucket/prefix, or set ${bareKey("backupPolicy")} in ${declarationFile}`,
   });
 }
 

@@ -4,6 +4,7 @@ import { buffer } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { pack } from "tar-stream";
 import type { ArchivedFiles } from "../../backup/repository/file-archive";
+import { advice, quorate } from "../../core/advice";
 import { countText } from "../../core/count";
 import { blockedError } from "../../core/errors";
 import { type EncryptedValues, isEncryptionConfig, keyStatus, parseEncryptionConfig } from "../../objects/encryption";
@@ -94,7 +95,7 @@ function missingError(backupId: string, subject: string, nodes: NodeFiles, paths
     `backup ${backupId} does not contain ${subject}; nothing was written`,
     [...nodes].map(([node, files]) => `the files of ${node} lack ${lacking(files, paths).join(", ")}`),
     {
-      hint: "choose another backup from `quorate backup list`, or pass the certificates with --pki-backup (in a stack: pkiBackup)",
+      hint: advice`choose another backup from ${quorate("backup", "list")}, or pass the certificates with --pki-backup (in a stack: pkiBackup)`,
     },
   );
 }

@@ -1,6 +1,7 @@
 // Checks that Quorate will have the root role in the restored cluster. Otherwise the restore would stop after the first member.
 
 import { commonNameOf, readCertificates } from "../../certificates/pem";
+import { advice } from "../../core/advice";
 import { observedViews } from "../../etcd/assessment";
 import { type EtcdLogin, etcdLoginOf, loginAdvice } from "../../etcd/login";
 import { resolveMembers } from "../../etcd/settings";
@@ -31,7 +32,7 @@ export function requireSnapshotAccess(session: Session, file: string): void {
     throw refusal("restore-access-denied", {
       message: "the snapshot has etcd's authentication enabled, and would deny Quorate's requests",
       problems: [...problems, listed],
-      nextStep: `${loginAdvice}; if the snapshot's password is lost or differs from the running cluster's, add --disable-etcd-auth`,
+      nextStep: advice`${loginAdvice}; if the snapshot's password is lost or differs from the running cluster's, add --disable-etcd-auth`,
     });
   if (checks.some(({ isPassed }) => isPassed === undefined))
     session.print(

@@ -2,13 +2,14 @@
 
 import type { Blocker } from "../../control-plane/control-plane-plan";
 import type { restoreReasons } from "../../control-plane/restore-reasons";
+import type { Advice } from "../../core/advice";
 import { blockedError, type RecoveryError } from "../../core/errors";
 import type { NextAction } from "../../core/next-action";
 
 interface Refusal {
   readonly message: string;
   readonly problems?: readonly string[];
-  readonly nextStep: string;
+  readonly nextStep: Advice;
   /** Default: an operator must decide. */
   readonly nextActions?: readonly NextAction[];
 }

@@ -11,6 +11,7 @@ import {
   refuseUndo,
   undoFileBlocker,
 } from "../../control-plane/plan/undo/file-checks";
+import { advice, quorate } from "../../core/advice";
 import type { ChangedFile } from "../../core/changed-file";
 import { knownFields } from "../../core/known-fields";
 import { sha256Of } from "../../nodes/files/record";
@@ -57,7 +58,7 @@ export async function readArchivedFile(
       changed,
       "node-unreachable",
       outcome.message,
-      "make the node reachable, then run `quorate undo` again",
+      advice`make the node reachable, then run ${quorate("undo")} again`,
     );
   if (outcome.kind !== "done") return undoFileBlocker(changed, "undo-unusable", outcome.message);
   const text = readFileSync(path, "utf8");

@@ -6,6 +6,7 @@ import type { Blocker } from "../../control-plane/control-plane-plan";
 import type { ControlPlaneDeclaration } from "../../control-plane/declaration";
 import type { NodeAccess } from "../../control-plane/node-access";
 import { checkEarlierManifest, type EarlierManifest } from "../../control-plane/plan/undo";
+import { advice, quorate } from "../../core/advice";
 import { parseManifest } from "../../nodes/manifest-reader";
 import type { RecordedManifest } from "./replaced-manifests";
 
@@ -27,8 +28,8 @@ export async function readArchivedManifest(
       message: `node ${node}: could not read the previous manifest of ${pod}: ${outcome.message}`,
       nextStep:
         outcome.kind === "interrupted"
-          ? "make the node reachable, then run `quorate undo` again"
-          : "fix the declaration by hand, then run `quorate up`; the archive keeps only the last 20 versions of each manifest",
+          ? advice`make the node reachable, then run ${quorate("undo")} again`
+          : advice`fix the declaration by hand, then run ${quorate("up")}; the archive keeps only the last 20 versions of each manifest`,
     };
   const bytes = readFileSync(path);
   return checkEarlierManifest(replaced, parseManifest(bytes), textOf(bytes), controlPlane);

@@ -2,6 +2,7 @@
 
 import { basename } from "node:path";
 import type { ReplacedManifest } from "../../control-plane/plan/undo";
+import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import type { RunEntry } from "../../reports/run-record";
 import type { SavedRun } from "../../stack/run-history";
@@ -34,7 +35,7 @@ export function chooseChanges(
   const all = [...run.records.flatMap(manifestsOf), ...run.records.flatMap(changedFilesOf)];
   if (all.length === 0)
     throw inputError(`nothing to restore: run ${id} did not replace any manifests or files`, {
-      hint: `run \`quorate show ${id}\` to see its steps`,
+      hint: advice`run ${quorate("show", id)} to see its steps`,
     });
   const chosen = all.filter(
     (change) => (node?.includes(change.node) ?? true) && (file?.some((name) => hasName(change, name)) ?? true),

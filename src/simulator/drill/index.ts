@@ -2,6 +2,7 @@
 
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { advice, quorate } from "../../core/advice";
 import { editDistance } from "../../core/edit-distance";
 import { inputError, isRecoveryError } from "../../core/errors";
 import { type JsonValue, textAt } from "../../core/json";
@@ -32,7 +33,9 @@ const kinds = new Map<string, OpenDrills>([
  */
 export function openDrills(file: DrillFile, options: DrillOptions, comparison?: string): readonly DrillSession[] {
   if (isEpisode(file))
-    throw inputError(`${file.path} is an episode, not a drill`, { hint: `run \`quorate rehearse ${file.path}\`` });
+    throw inputError(`${file.path} is an episode, not a drill`, {
+      hint: advice`run ${quorate("rehearse", file.path)}`,
+    });
   const open = kinds.get(file.kind);
   if (open !== undefined) return open(file, options, comparison);
   // The kind is unknown. Validate the file first, so that the user sees all its schema errors at once.
@@ -109,7 +112,7 @@ function readDrill(file: string): DrillFile {
   } catch (cause) {
     if (isRecoveryError(cause)) throw cause;
     throw inputError(`could not read drill ${file}`, {
-      hint: "pass the path of a scenario file, or a name from `quorate drill list`",
+      hint: advice`pass the path of a scenario file, or a name from ${quorate("drill", "list")}`,
       cause,
     });
   }

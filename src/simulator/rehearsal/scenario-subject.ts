@@ -7,6 +7,7 @@ import {
   defaultArchiveDirectory,
   defaultManifestDirectory,
 } from "../../control-plane/declaration";
+import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import type { JsonObject } from "../../core/json";
 import { type EtcdDeclaration, etcdDeclarationSchema } from "../../etcd/declaration";
@@ -31,7 +32,9 @@ export interface RehearsalSetup {
 export function setUpScenario(scenario: Scenario): RehearsalSetup {
   const { topology, declaration } = scenario;
   if (topology.kind !== "etcd")
-    throw inputError(`scenario ${scenario.name} has no etcd topology`, { hint: "run it with `quorate drill`" });
+    throw inputError(`scenario ${scenario.name} has no etcd topology`, {
+      hint: advice`run it with ${quorate("drill")}`,
+    });
   const count = topology.members + topology.joining;
   const plain = declare(topology.runner, count);
   const healthy = createEtcdWorld({ etcd: plain, version: topology.version, joining: topology.joining });

@@ -1,5 +1,6 @@
 // Runs a preview, update, refresh or destroy with the Pulumi CLI, and reports it as the embedded engine would.
 
+import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { quoteWord } from "../../core/quote";
 import { type EventSink, message, StepTally } from "../../engine/events";
@@ -66,7 +67,7 @@ function refreshFor(recorded: readonly ResourceState[], requested: boolean | und
   if (requested === true || !recorded.some(lacksRefreshMark)) return requested;
   if (requested === undefined && recorded.every((state) => isComponentOrProvider(state) || isOwn(state))) return true;
   throw inputError("an older Pulumi CLI wrote this state, so the nodes are read only if all resources are refreshed", {
-    hint: "add --refresh to `quorate preview` or `quorate up`; for other commands, upgrade the Pulumi CLI and run `quorate refresh` once",
+    hint: advice`add --refresh to ${quorate("preview")} or ${quorate("up")}; for other commands, upgrade the Pulumi CLI and run ${quorate("refresh")} once`,
   });
 }
 

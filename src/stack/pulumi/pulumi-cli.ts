@@ -5,6 +5,7 @@ import { statSync } from "node:fs";
 import { delimiter, isAbsolute, join } from "node:path";
 import { text as textOf } from "node:stream/consumers";
 import { commandLineText, logExchange } from "../../adapters/verbose-log";
+import { advice } from "../../core/advice";
 import { inputError, lockedError, type RecoveryError, stateError, unsupportedError } from "../../core/errors";
 import { signalGroup, spawnGroup } from "../../engine/child-process";
 import { absoluteBackendUrl } from "../../engine/file-backend";
@@ -143,7 +144,7 @@ export class PulumiCli {
     const { backend } = this.stack;
     if (backend.isRemote !== true) return stateError(errorLine(end));
     return stateError(`could not read the state from ${backend.url}: ${errorLine(end)}`, {
-      hint: `check the backend and its credentials; ${withoutBackend(this.stack)}`,
+      hint: advice`check the backend and its credentials; ${withoutBackend(this.stack)}`,
     });
   }
 
@@ -155,7 +156,7 @@ export class PulumiCli {
         ? withoutBackend(this.stack)
         : 'or follow "Recover without the Pulumi CLI" in docs/how-to/state-backends.md';
     throw unsupportedError(`this stack needs the Pulumi CLI, and \`pulumi\` is not on PATH: ${this.reason}`, {
-      hint: `install the Pulumi CLI (https://www.pulumi.com/docs/install/) and add its directory to PATH; ${otherwise}`,
+      hint: advice`install the Pulumi CLI (https://www.pulumi.com/docs/install/) and add its directory to PATH; ${otherwise}`,
     });
   }
 }

@@ -1,5 +1,6 @@
 // Reaches a stack through the Pulumi CLI, with its backends, secrets providers, languages, plugins and locks.
 
+import { advice, quorate } from "../../core/advice";
 import { inputError } from "../../core/errors";
 import { type JsonObject, mapValues, textAt } from "../../core/json";
 import { unsealed } from "../../engine/checkpoint-resource";
@@ -99,7 +100,7 @@ export class PulumiEngine implements StackEngine {
     const { project, name, backend } = this.stack;
     if (await this.exists())
       throw inputError(`stack ${name} already exists in ${backend.url}`, {
-        hint: `select it with \`quorate stack select ${name}\``,
+        hint: advice`select it with ${quorate("stack", "select", name)}`,
       });
     // The CLI only verifies the passphrase when it decrypts a secret, so verify it here.
     const other = sibling === undefined ? "{}" : await this.cli.output(["stack", "export", "--stack", sibling]);

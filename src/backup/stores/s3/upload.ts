@@ -3,6 +3,7 @@
 import { createHash, randomUUID } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 import { text } from "node:stream/consumers";
+import { advice, quorate } from "../../../core/advice";
 import { unsupportedError } from "../../../core/errors";
 import type { PutOptions } from "../../object-store";
 import type { Bucket } from "./bucket";
@@ -83,7 +84,9 @@ async function create(
     if (mustBeAtomic === true)
       throw unsupportedError(
         `the S3 bucket ${bucket.name} rejects a write with If-None-Match, which keeps two streams from overwriting each other: ${error.message}`,
-        { hint: "use a store that supports conditional writes, or schedule `quorate backup create` instead" },
+        {
+          hint: advice`use a store that supports conditional writes, or schedule ${quorate("backup", "create")} instead`,
+        },
       );
   }
   // guard: overwrite-without-condition

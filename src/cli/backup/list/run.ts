@@ -6,6 +6,7 @@ import { filesNotListed, type PolicyBackups } from "../../../backup/repository";
 import { type FoundBackups, findBackups } from "../../../backup/repository/node-backups";
 import { locationOf } from "../../../backup/repository/open-data";
 import type { StackBackup } from "../../../backup/repository/stack-backup";
+import { advice, quorate } from "../../../core/advice";
 import { countText } from "../../../core/count";
 import { durationText } from "../../../core/duration";
 import { type Finding, fault, hasFault, note } from "../../../core/finding";
@@ -95,7 +96,7 @@ function backupFindings(
   { unreadable }: FoundBackups,
   isStackOnly: boolean,
 ): readonly Finding[] {
-  const nextStep = "run `quorate backup create`";
+  const nextStep = advice`run ${quorate("backup", "create")}`;
   const findings = unreadable.map(({ id, reason }) =>
     fault("backup-damaged", id, reason, {
       nextStep: "check the file with the version of Quorate that wrote it, or delete this backup from the store",
@@ -104,7 +105,9 @@ function backupFindings(
   for (const { id, status, problems } of backups) {
     if (status === "damaged")
       findings.push(
-        fault("backup-damaged", id, problems.join("; "), { nextStep: `${nextStep}, then delete the damaged backup` }),
+        fault("backup-damaged", id, problems.join("; "), {
+          nextStep: advice`${nextStep}, then delete the damaged backup`,
+        }),
       );
   }
   const [newest] = backups;
@@ -112,7 +115,9 @@ function backupFindings(
     findings.push(fault("backup-missing", "store", "there is no backup", { nextStep }));
   if (newest?.status === "incomplete") {
     const cause = `the newest backup is incomplete: ${newest.problems.join("; ")}`;
-    findings.push(fault("backup-incomplete", newest.id, cause, { nextStep: `${nextStep}, and fix what it reports` }));
+    findings.push(
+      fault("backup-incomplete", newest.id, cause, { nextStep: advice`${nextStep}, and fix what it reports` }),
+    );
   }
   return findings;
 }
@@ -120,17 +125,23 @@ function backupFindings(
 function journalFindings({ newest, damagedLastSegment }: JournalReach, nowMs: number): readonly Finding[] {
   if (damagedLastSegment !== undefined) {
     const cause = `${damagedLastSegment} is damaged, so the newest writes cannot be restored`;
-    const nextStep = "run `quorate backup stream`, which begins a new chain with a new backup";
+    const nextStep = advice`run ${quorate("backup", "stream")}, which begins a new chain with a new backup`;
     return [fault("backup-damaged", "journal", cause, { nextStep })];
   }
   if (newest === undefined) return [];
   if (!newest.hasBase) {
     const cause = "the newest writes in the journal cannot be restored until there is a newer backup";
-    return [fault("journal-without-backup", "journal", cause, { nextStep: "run `quorate backup create`" })];
+    return [
+      fault("journal-without-backup", "journal", cause, { nextStep: advice`run ${quorate("backup", "create")}` }),
+    ];
   }
   if (!newest.isStopped && nowMs - newest.atMs < silentStreamMs) return [];
   const cause = `the stream ${newest.isStopped ? "was stopped" : "last wrote"} at ${secondText(newest.atMs)}`;
-  return [note("journal-stopped", "journal", cause, { nextStep: "run `quorate backup stream`, or check its log" })];
+  return [
+    note("journal-stopped", "journal", cause, {
+      nextStep: advice`run ${quorate("backup", "stream")}, or check its log`,
+    }),
+  ];
 }
 
 const secondText = (atMs: number) => zonedTimeText(Math.floor(atMs / 1000) * 1000);

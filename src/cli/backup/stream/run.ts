@@ -6,6 +6,7 @@ import { createBackup, requireOwnStore } from "../../../backup/create/policy-bac
 import { type StreamStatus, streamJournal } from "../../../backup/journal/stream";
 import type { StreamNotice } from "../../../backup/journal-format";
 import { openStore } from "../../../backup/repository/open-store";
+import { advice, quorate } from "../../../core/advice";
 import { replaceFile } from "../../../core/durable-file";
 import { unsupportedError } from "../../../core/errors";
 import { oneLine } from "../../../core/printable";
@@ -40,7 +41,7 @@ export async function stream(
   const members = Object.keys(etcd.members);
   if (!members.some((node) => isQueriedDirectly(etcd, node)))
     throw unsupportedError("cannot follow etcd: no member has an https client URL without a client command", {
-      hint: "declare each member's https clientUrl and client certificate, or schedule `quorate backup create` instead",
+      hint: advice`declare each member's https clientUrl and client certificate, or schedule ${quorate("backup", "create")} instead`,
     });
   const store = openStore(policy.store, context.env);
   const warn = (text: string): void => void context.stderr.write(`${oneLine(text)}\n`);

@@ -16,6 +16,7 @@ import { type Verification, verifyBackup } from "../../../backup/verify/backup";
 import { verifyData } from "../../../backup/verify/data";
 import type { DeclaredCluster } from "../../../backup/verify/origin";
 import { findScratchPrograms, type ScratchPrograms } from "../../../backup/verify/scratch-restore/programs";
+import { advice, quorate } from "../../../core/advice";
 import { inputError } from "../../../core/errors";
 import { fault, hasFault } from "../../../core/finding";
 import { runResult } from "../../../reports/run-result";
@@ -56,7 +57,7 @@ export async function verify(context: CommandContext, id: string | undefined, op
   const { location, store, found, backups, unreadable, data } = await select(request, sources, options.all === true);
   const records = found.backups.map(namedRecord);
   const print = (text: string) => options.json === true || context.stdout.write(text);
-  const nextStep = "do not rely on this backup; take a new backup with `quorate backup create`";
+  const nextStep = advice`do not rely on this backup; take a new backup with ${quorate("backup", "create")}`;
   const broken = unreadable.map((backup) => fault("backup-damaged", backup.id, backup.reason, { nextStep }));
   const isNewest = request.kind === "latest";
   const shared = isNewest ? sharedStoreProblem(records) : undefined;
@@ -86,7 +87,7 @@ export async function verify(context: CommandContext, id: string | undefined, op
       store && found.stored
         ? await verifyJournal(store, found.stored.records, secrets.identities, options.all)
         : { isGood: false, summary: "a backup stack keeps no journal" };
-  const journalStep = "check that `quorate backup stream` is running, then take a backup with `quorate backup create`";
+  const journalStep = advice`check that ${quorate("backup", "stream")} is running, then take a backup with ${quorate("backup", "create")}`;
   const journalFaults =
     journal?.isGood === false ? [fault("backup-damaged", "journal", journal.summary, { nextStep: journalStep })] : [];
   if (journal !== undefined)
@@ -164,8 +165,10 @@ async function select(request: DataRequest, sources: DataSources, isAll: boolean
   );
   if (backups.length + unreadable.length > 0) return { ...all, backups, unreadable };
   throw request.kind === "latest"
-    ? inputError(`${all.location} has no backup`, { hint: "take one with `quorate backup create`" })
-    : inputError(`${all.location} has no backup ${request.id}`, { hint: "`quorate backup list` shows the backups" });
+    ? inputError(`${all.location} has no backup`, { hint: advice`take one with ${quorate("backup", "create")}` })
+    : inputError(`${all.location} has no backup ${request.id}`, {
+        hint: advice`${quorate("backup", "list")} shows the backups`,
+      });
 }
 
 function detailsOf({ id, backup, revision, findings, content, restore }: Verification): object {

@@ -8,6 +8,7 @@ import { listAdoptedFiles } from "../../../control-plane/capture/files";
 import { findVerifiedNodes } from "../../../control-plane/capture/verified";
 import { withApiChecks } from "../../../control-plane/converge/api-checks";
 import { observeAll } from "../../../control-plane/converge/round";
+import { advice, allWorded, quorate } from "../../../core/advice";
 import { countText } from "../../../core/count";
 import { inputError } from "../../../core/errors";
 import { type Finding, fault, note } from "../../../core/finding";
@@ -165,8 +166,8 @@ async function compare(
   const shown = {
     adopted,
     adoptedFiles,
-    kept: [...update.kept, ...keptFiles.filter(({ kind }) => kind !== "edited")],
-    findings: [...keptFindings(update), ...notes],
+    kept: [...update.kept, ...allWorded(keptFiles.filter(({ kind }) => kind !== "edited"))],
+    findings: allWorded([...keptFindings(update), ...notes]),
   };
   return {
     ...(mapStrings(shown, (text) => mask(String(withoutPasswords(text)))) as typeof shown),
@@ -184,7 +185,7 @@ function editByHand(resource: string): Finding {
     resource,
     "this resource is declared in your program, not in a stack config file and manifests",
     {
-      nextStep: "make the changes above in the program, then run `quorate preview`",
+      nextStep: advice`make the changes above in the program, then run ${quorate("preview")}`,
     },
   );
 }

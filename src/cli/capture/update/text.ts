@@ -3,6 +3,7 @@
 import type { AdoptedPod, DeclarationUpdate } from "../../../control-plane/capture/declaration";
 import type { AdoptedFile } from "../../../control-plane/capture/files";
 import type { KeptFile } from "../../../control-plane/capture/node-files";
+import { type Advice, advice, quorate } from "../../../core/advice";
 import { type Finding, fault, note } from "../../../core/finding";
 import { findingLines } from "../../../core/finding-text";
 import type { JsonValue } from "../../../core/json";
@@ -49,9 +50,9 @@ function changeLines(path: string, declared: JsonValue | undefined, live: JsonVa
 }
 
 const nextSteps = {
-  faulty: "run `quorate preview` to see the repair; if the change is intended, fix the pod and run this command again",
+  faulty: advice`run ${quorate("preview")} to see the repair; if the change is intended, fix the pod and run this command again`,
   unobserved: "run this command again when the node can be observed",
-  unproven: "if the pod is still starting, retry in a minute; otherwise run `quorate preview` to see the repair",
+  unproven: advice`if the pod is still starting, retry in a minute; otherwise run ${quorate("preview")} to see the repair`,
 } as const;
 
 /** Returns one finding for each pod or node whose live changes were not written into the declaration. */
@@ -64,16 +65,13 @@ export function keptFindings({ kept, adopted }: DeclarationUpdate): readonly Fin
   });
 }
 
-const fileSteps: Readonly<Record<KeptFile["kind"], string>> = {
-  faulty:
-    "run `quorate preview` to see the repair; if the change is intended, edit or remove the file's entry in the declaration",
+const fileSteps: Readonly<Record<KeptFile["kind"], Advice>> = {
+  faulty: advice`run ${quorate("preview")} to see the repair; if the change is intended, edit or remove the file's entry in the declaration`,
   unobserved: nextSteps.unobserved,
   unhealthy: "run this command again when the node is healthy",
-  unloaded:
-    "if the change is intended, restart that program and run this command again; otherwise run `quorate preview`",
-  edited: "run `quorate up` to apply the edit",
-  conflict:
-    "to keep both, undo your edit in the project, run this command again, and repeat the edit; otherwise run `quorate preview`",
+  unloaded: advice`if the change is intended, restart that program and run this command again; otherwise run ${quorate("preview")}`,
+  edited: advice`run ${quorate("up")} to apply the edit`,
+  conflict: advice`to keep both, undo your edit in the project, run this command again, and repeat the edit; otherwise run ${quorate("preview")}`,
 };
 
 export function keptFileFindings(kept: readonly KeptFile[]): readonly Finding[] {

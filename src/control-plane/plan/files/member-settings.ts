@@ -1,6 +1,7 @@
 // Judges the settings that a node's etcd member would have once its files are changed. A restart cannot test these: etcd starts well
 // with a quota that is too small, and a start in another directory must never be tried.
 
+import type { Advice } from "../../../core/advice";
 import type { JsonObject } from "../../../core/json";
 import { defaultQuotaBytes, parseQuota, type QuotaShortfall, quotaShortfall } from "../../../etcd/database-size";
 import { directoryMismatch } from "../../../etcd/directories";
@@ -27,7 +28,7 @@ interface Problem {
   /** What would be wrong after the change. */
   readonly detail: string;
   /** The next step for an operator who wants the change. */
-  readonly intent: string;
+  readonly intent: Advice;
   /** What must be corrected along with the file. */
   readonly alsoRevert?: string;
   readonly shortfall?: QuotaShortfall;

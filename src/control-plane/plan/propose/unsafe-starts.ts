@@ -1,5 +1,6 @@
 // Reports the etcd members that must not restart as they are set up now, unless the plan corrects that.
 
+import { isSameAdvice } from "../../../core/advice";
 import { unsafeStartBlocker } from "../../../etcd/plan/assess/unsafe-start";
 import { resolveMembers } from "../../../etcd/settings";
 import { type NodeObservation, observedNode, valueIn } from "../../../nodes/observation";
@@ -33,6 +34,6 @@ export function withUnsafeStarts(plan: Plan, blockers: readonly Blocker[]): Plan
 /** Adds the blockers that ask for something new on their node. */
 export function mergeBlockers(known: readonly Blocker[], more: readonly Blocker[]): readonly Blocker[] {
   const isNew = ({ where, nextStep }: Blocker): boolean =>
-    !known.some((other) => other.where === where && other.nextStep === nextStep);
+    !known.some((other) => other.where === where && isSameAdvice(other.nextStep, nextStep));
   return [...known, ...more.filter(isNew)];
 }

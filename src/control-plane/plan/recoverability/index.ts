@@ -1,6 +1,7 @@
 // Reports what would block the recovery of a healthy control plane, for `init`, `doctor --preflight` and previews.
 
 import { notChecked } from "../../../causes/preflight/risk";
+import { isSameAdvice } from "../../../core/advice";
 import { type Finding, fault } from "../../../core/finding";
 import type { EtcdAssessment } from "../../../etcd/assessment";
 import { etcdctlMissingKind } from "../../../etcd/plan/tools";
@@ -48,7 +49,8 @@ export function recoveryStatus({ obstacles, unchecked }: RecoveryCheck): "recove
 export function withoutRepeatedNotes(findings: readonly Finding[], obstacles: readonly Finding[]): readonly Finding[] {
   const isRepeated = ({ kind, where, nextStep }: Finding, obstacle: Finding): boolean =>
     obstacle.where === where &&
-    (obstacle.nextStep === nextStep || (kind === etcdctlMissingKind && obstacle.code === "etcd-tool-failure"));
+    (isSameAdvice(obstacle.nextStep, nextStep) ||
+      (kind === etcdctlMissingKind && obstacle.code === "etcd-tool-failure"));
   return findings.filter(
     (finding) => finding.severity === "fault" || !obstacles.some((obstacle) => isRepeated(finding, obstacle)),
   );

@@ -1,5 +1,6 @@
 // Blockers for members that are left unchanged: one for each state that quorate cannot assess or repair.
 
+import { type Advice, advice, quorate } from "../../../core/advice";
 import { type NextAction, restoreNewestBackup } from "../../../core/next-action";
 import { timeoutAdvice } from "../../../core/probe-timeout";
 import { type AssessedMember, type EtcdMemberState, observedViews } from "../../assessment";
@@ -14,7 +15,7 @@ import { blocker } from "../plan-part";
 interface BlockerTemplate {
   readonly reason: EtcdBlockerReason;
   what(node: string): string;
-  next(node: string, planning: Planning): string;
+  next(node: string, planning: Planning): Advice;
 }
 
 const refusals: Readonly<Partial<Record<EtcdMemberState, BlockerTemplate>>> = {
@@ -22,18 +23,18 @@ const refusals: Readonly<Partial<Record<EtcdMemberState, BlockerTemplate>>> = {
     reason: "etcd-node-unreachable",
     what: (node) => `cannot replace the member on ${node} while the node is unreachable: it may still be running`,
     next: (node) =>
-      `bring ${node} back or reprovision it; \`quorate preview\` then prints the command to accept its new host key`,
+      advice`bring ${node} back or reprovision it; ${quorate("preview")} then prints the command to accept its new host key`,
   },
   unknown: {
     reason: "etcd-member-unknown",
     what: (node) => `${node} is left unchanged, because the state of its member is unknown`,
-    next: () => "fix the error above, then run `quorate preview`",
+    next: () => advice`fix the error above, then run ${quorate("preview")}`,
   },
   "half-seen": {
     reason: "etcd-member-unknown",
     what: (node) =>
       `the member on ${node} votes but was only partly observed, so it is not counted toward the quorum for membership changes`,
-    next: (node) => `check ${node} for high load or a hung disk, then run \`quorate preview\``,
+    next: (node) => advice`check ${node} for high load or a hung disk, then run ${quorate("preview")}`,
   },
   misrouted: {
     reason: "etcd-endpoint-misrouted",
@@ -66,15 +67,15 @@ const refusals: Readonly<Partial<Record<EtcdMemberState, BlockerTemplate>>> = {
     reason: "etcd-tool-failure",
     what: (node) => `could not query etcd on ${node}, so the member is left unchanged`,
     next: () =>
-      "install a working etcdctl of the server's version on the node (see client.command), then run `quorate preview`",
+      advice`install a working etcdctl of the server's version on the node (see client.command), then run ${quorate("preview")}`,
   },
 };
 
 /** New certificates do not help if no node has any data. */
-function lostEverythingAdvice({ input: { etcd, views } }: Planning): string | undefined {
+function lostEverythingAdvice({ input: { etcd, views } }: Planning): Advice | undefined {
   const isLost = etcd.restore === undefined && views.every((view) => view.kind === "observed" && isBlank(view.etcd));
   return isLost
-    ? "no node has etcd's data: run `quorate restore`, which also puts missing certificates back from the backup"
+    ? advice`no node has etcd's data: run ${quorate("restore")}, which also puts missing certificates back from the backup`
     : undefined;
 }
 
@@ -136,7 +137,7 @@ export function timeoutBlocker(planning: Planning, { node, timeouts = [] }: Asse
     where: node,
     message: `etcd on ${node} timed out (${timeouts.slice(0, 4).join(", ")}${timeouts.length > 4 ? ", ..." : ""}); ${consequence}`,
     nextStep: mayBeCutOff
-      ? `${nextStep}; if it still does not respond, check that it can reach its peers on the peer port`
+      ? advice`${nextStep}; if it still does not respond, check that it can reach its peers on the peer port`
       : nextStep,
     nextActions: mayBeCutOff ? [...nextActions, { kind: "fix-node", node, problem: "network" }] : nextActions,
   };
@@ -161,7 +162,7 @@ function startFailedBlocker(planning: Planning, { node, startFailure }: Assessed
     reason: "etcd-start-failed",
     where: node,
     message: `etcd on ${node} exits ${what}, so the member is not replaced: ${problem}`,
-    nextStep: `${fix}, then run \`quorate up\`; only if the data is damaged, ${consent.text}`,
+    nextStep: advice`${fix}, then run ${quorate("up")}; only if the data is damaged, ${consent.text}`,
     nextActions: [{ kind: "fix-node", node, problem: "settings" }, consent.action],
   };
 }
@@ -180,15 +181,15 @@ function movedAdvice(node: string, planning: Planning): string {
 }
 
 /** Returns the next step for a node with the wrong CA, where renewing the certificates would not help. */
-function foreignCaAdvice(node: string, planning: Planning): string | undefined {
+function foreignCaAdvice(node: string, planning: Planning): Advice | undefined {
   const own = etcdOf(planning, node);
   const voters = planning.assessment.quorum?.nodes.filter((other) => other !== node) ?? [];
   const peers = observedViews(planning.input.views).filter((view) => voters.includes(view.node));
   if (own === undefined || foreignCaFaults(own, peers).length === 0) return undefined;
-  return `replace the etcd CA on ${node} with the CA from ${voters[0]}, move the member's certificates aside and reissue them (${runnerOf(planning).issuing}), then run \`quorate preview\``;
+  return advice`replace the etcd CA on ${node} with the CA from ${voters[0] ?? "a voter"}, move the member's certificates aside and reissue them (${runnerOf(planning).issuing}), then run ${quorate("preview")}`;
 }
 
 /** Returns the next step for renewing certificates, which depends on how etcd is run (static pod, systemd unit or BOSH job). */
-export function certificateAdvice(planning: Planning): string {
-  return `${runnerOf(planning).renewal}, then run \`quorate preview\``;
+export function certificateAdvice(planning: Planning): Advice {
+  return advice`${runnerOf(planning).renewal}, then run ${quorate("preview")}`;
 }

@@ -1,6 +1,7 @@
 // Judges the settings of a member's declared Pod before its manifest is written. etcd starts well with these mistakes, so its restart
 // would not show them.
 
+import { type Advice, advice, quorate } from "../../../core/advice";
 import { defaultQuotaBytes, quotaShortfall } from "../../database-size";
 import { dataDirectoryOf, walDirectoryOfPod } from "../../declared-pod";
 import { findNewDisagreement } from "../../disagreements";
@@ -26,7 +27,7 @@ export function declaredPodBlocker(planning: Planning, node: string): EtcdBlocke
   const { etcd, pods, definitionDrifts } = planning.input;
   const pod = pods[node];
   if (pod === undefined || definitionDrifts[node] === undefined || isRetired(etcd, node)) return undefined;
-  const refuse = (detail: string, nextStep: string): EtcdBlocker => ({
+  const refuse = (detail: string, nextStep: Advice): EtcdBlocker => ({
     ...blocker("etcd-node-unready", node, `not writing etcd's manifest on ${node}: ${detail}`, nextStep),
     nextActions: [{ kind: "update-declaration" }],
   });
@@ -47,7 +48,7 @@ export function declaredPodBlocker(planning: Planning, node: string): EtcdBlocke
     shortfall &&
     refuse(
       shortfall.detail,
-      `set --quota-backend-bytes to at least ${shortfall.leastBytes} in the declared Pod, then run \`quorate up\``,
+      advice`set --quota-backend-bytes to at least ${shortfall.leastBytes} in the declared Pod, then run ${quorate("up")}`,
     )
   );
 }

@@ -1,6 +1,7 @@
 // Pauses etcd on nodes where it is not safe to start, by moving its manifest out or disabling its unit or job. The pause must come
 // before the plan starts a service that would start etcd (the kubelet, monit or a systemd unit).
 
+import { advice, quorate } from "../../../core/advice";
 import type { AssessedMember, EtcdQuorum } from "../../assessment";
 import type { EtcdBlocker } from "../../etcd-plan";
 import { isSameId } from "../../member-id";
@@ -77,7 +78,7 @@ export function pauseBlocker(planning: Planning, { node, state }: AssessedMember
     "etcd-quorum-would-be-lost",
     node,
     `cannot stop the member on ${node} (${state}) before starting services on that node: ${isNeeded ? "the quorum depends on its vote" : "it is running and could not be assessed"}`,
-    `find out why ${node} is in state ${state}, then run \`quorate preview\``,
+    advice`find out why ${node} is in state ${state}, then run ${quorate("preview")}`,
   );
 }
 

@@ -2,6 +2,7 @@
 // promote. Each step is planned only if the observation shows that it is still needed, so the next plan can resume after a crash at any
 // point.
 
+import { advice, quorate } from "../../../core/advice";
 import type { AssessedMember } from "../../assessment";
 import { isRejectedAsLearner } from "../../login";
 import type { MemberId } from "../../member-id";
@@ -288,7 +289,7 @@ function isJoining(planning: QuorumPlanning, { member, etcd: { service, definiti
 function noSurvivor({ quorum }: QuorumPlanning, { node, state }: AssessedMember): PlanPart {
   if (state === "voting") return nothing;
   const what = `cannot replace ${node}: no other healthy voter is available to make the membership change`;
-  const restore = "the cluster has no other member; restore its newest backup with `quorate restore --roll-back`";
+  const restore = advice`the cluster has no other member; restore its newest backup with ${quorate("restore", "--roll-back")}`;
   const nextStep = quorum.members.length === 1 ? restore : "bring another voter back first";
   return refuse(blocker("etcd-quorum-would-be-lost", node, what, nextStep));
 }

@@ -8,6 +8,7 @@
 //
 // A voter is removed before it is stopped, because the removal needs its vote in a cluster of two.
 
+import { advice, quorate } from "../../../core/advice";
 import { directoryObstacle } from "../../disagreements";
 import { diskObstacle } from "../../disks";
 import { effectiveSettingsOf } from "../../effective-settings";
@@ -55,7 +56,7 @@ export function unknownRetiredBlockers(planning: Planning): readonly EtcdBlocker
   return retiredMembers(planning).flatMap(({ node, machine }) => {
     if (machine.kind !== "unknown") return [];
     const message = `could not stop etcd on retired node ${node}: ${machine.reason}`;
-    const nextStep = `run \`quorate up\` again, or power off the machine and delete etcd.retired.${node}.access`;
+    const nextStep = advice`run ${quorate("up")} again, or power off the machine and delete etcd.retired.${node}.access`;
     const edits = [{ path: ["etcd", "retired", node, "access"] }];
     const nextActions = [{ kind: "retry" }, { kind: "edit-declaration", edits }] as const;
     return [{ ...blocker("etcd-member-unknown", node, message, nextStep), nextActions }];

@@ -1,5 +1,6 @@
 // Collects all blockers for restoring a lost cluster, so that they are reported together.
 
+import { isSameAdvice } from "../../../core/advice";
 import { observedViews } from "../../assessment";
 import type { EtcdBlocker } from "../../etcd-plan";
 import { isSameId } from "../../member-id";
@@ -123,7 +124,9 @@ function isRollBack({ restore: { source } }: RestoreGoal): boolean {
 // guard: restore-for-wrong-owner
 function ownerBlocker(planning: Planning, node: string): EtcdBlocker | undefined {
   const obstacle = ownerObstacle(planning, node);
-  const isReported = preflightBlockers(planning, node).some(({ nextStep }) => nextStep === obstacle?.nextStep);
+  const isReported = preflightBlockers(planning, node).some(({ nextStep }) =>
+    isSameAdvice(nextStep, obstacle?.nextStep),
+  );
   if (obstacle === undefined || isReported) return undefined;
   return blocker(
     "etcd-node-unready",
